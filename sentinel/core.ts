@@ -1,3 +1,5 @@
+// The core's entry points. A deterministic state machine for one monitor and one group: inputs in, effects out.
+
 import {
   onAddressed,
   reconcileVirtualAddress,
@@ -54,16 +56,14 @@ import { evaluateServers, onConnectionLost, onProbeResult, probeDue, probeSoon }
 import { reportLastingEvents } from './show/lasting-events.js';
 import { isImpossible } from './consensus/epoch-check.js';
 
-/** What a monitor starts with: the seed of its random numbers, the time, and the record on its disk. */
 export interface Start {
-  /** Seed of the random numbers, any integer. Two runs with the same seed and the same inputs do the same. */
+  /** Any integer. The same seed and inputs produce the same effects. */
   readonly seed: number;
   readonly now: number;
   /** What the last run left on disk; null at the first start. */
   readonly record: DurableRecord | null;
 }
 
-/** The state of a monitor that begins to take part in one group. */
 export function create(config: CoreConfig, start: Start): State {
   const record = start.record ?? EMPTY_RECORD;
   const state: State = {
@@ -121,27 +121,26 @@ export function create(config: CoreConfig, start: Start): State {
   return state;
 }
 
-/** Takes in one input. The effects collect until `takeEffects` is called. */
+/** Processes one input. Effects accumulate until `takeEffects` is called. */
 export function step(state: State, input: Input, now: number): void {
   passTime(state, now);
   onInput(state, input);
   advance(state);
 }
 
-/** Brings the state up to date with the time. Call it at `deadline(state)` at the latest. */
+/** Advances time. Must be called no later than `deadline(state)`. */
 export function tick(state: State, now: number): void {
   passTime(state, now);
   advance(state);
 }
 
-/** The effects that the core wants, in order. The list is empty afterwards. */
+/** Removes and returns the pending effects, in order. */
 export function takeEffects(state: State): readonly Effect[] {
   const { effects } = state;
   state.effects = [];
   return effects;
 }
 
-/** What this monitor knows of the group, for people and programs. */
 export function inspect(state: State): GroupSnapshot {
   return snapshot(state);
 }
@@ -168,7 +167,7 @@ function advance(state: State): void {
   const before = state.record;
   maintain(state);
   detectFailures(state);
-  // Before deciding: a monitor cannot vote against its own master until it has fenced it and given up the lease.
+  // Before deciding: a monitor cannot vote against its own master until it has fenced it and abandoned the lease.
   enforceLease(state);
   decide(state);
   // And again, because a transition may have changed the master or the epoch, and with it the right to accept writes.
@@ -201,7 +200,9 @@ function enforceLease(state: State): void {
   reconcileVirtualAddress(state);
 }
 
-/** Timeouts, operator requests and deferred votes all affect which transition is due, so the state machine runs last. */
+/**
+ * Timeouts, operator requests and deferred votes all affect which transition is due, so the state machine runs last.
+ */
 function decide(state: State): void {
   expireActions(state);
   evaluateRequests(state);
@@ -328,7 +329,7 @@ function onLinked(state: State, monitor: MonitorId): void {
   state.isHeartbeatDue = true;
 }
 
-/** A closed link is the earliest sign that a monitor ended. If it was the leader, this monitor stops waiting for it. */
+/** A closed link is the earliest sign that a monitor has exited. If it was the leader, stop waiting for it. */
 function onUnlinked(state: State, monitor: MonitorId, isClosed: boolean): void {
   const peer = state.peers.get(monitor);
   if (peer === undefined) return;

@@ -1,3 +1,5 @@
+// Computes when the next tick is due, so that an idle monitor can sleep.
+
 import { isCalm } from './detection/probe.js';
 import { catchUpByMs } from './failover/switchover.js';
 import { suspicionMs, type ServerHealth } from './state/detector.js';
@@ -7,7 +9,7 @@ import { ANNOUNCE_TIMEOUT_MS } from './fencing/master-writable.js';
 import { freeAtMs, leaseEndMs } from './lease/lease.js';
 import type { State } from './state/state.js';
 
-/** The shortest time between two ticks, in ms. */
+/** Minimum interval between ticks. */
 const SHORTEST_MS = 2;
 
 /**

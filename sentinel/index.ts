@@ -1,4 +1,5 @@
-/** The public interface of the voting core: everything that the shell may use of it. */
+// The core's public interface. The shell imports nothing else from this folder.
+
 export type { Action, ActionResult, AskedAction, Asker, ServerAction } from './model/action.js';
 export type { GroupEvent, FailoverSummary, EventData, Removal } from './model/event.js';
 export type { CoreConfig, LeaseLength } from './model/config.js';

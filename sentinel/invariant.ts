@@ -1,3 +1,5 @@
+// Assertions that run after every step, including in production.
+
 import { majorityOf } from './model/quorum.js';
 import { votersOf } from './members/members.js';
 import { holdsLease } from './lease/lease.js';
@@ -6,15 +8,14 @@ import type { DurableRecord } from './model/record.js';
 import type { State } from './state/state.js';
 import { compareGroupStates } from './model/group-state.js';
 
-/** A rule that must always hold was broken. That is a defect of the program, and the process must end. */
+/** Indicates a bug. The process must exit. */
 export class InvariantError extends Error {
   constructor(rule: string) {
-    super(`invariant broken: ${rule}`);
+    super(`invariant violated: ${rule}`);
     this.name = 'InvariantError';
   }
 }
 
-/** Throws an `InvariantError` when `condition` does not hold. */
 export function invariant(condition: boolean, rule: string): asserts condition {
   if (!condition) throw new InvariantError(rule);
 }
@@ -22,19 +23,19 @@ export function invariant(condition: boolean, rule: string): asserts condition {
 /** Checks what must be true after every step, whatever the input was, as far as one monitor can see it. */
 export function checkInvariants(state: State, before: DurableRecord): void {
   const { record } = state;
-  invariant(record.promised >= before.promised, 'the promised epoch never goes back');
+  invariant(record.promised >= before.promised, 'the promised epoch never regresses');
   const isRevote =
     record.promised === before.promised && before.votedFor !== null && record.votedFor !== before.votedFor;
   invariant(!isRevote, 'one vote for one candidate in an epoch');
-  invariant(compareGroupStates(record.groupState, before.groupState) >= 0, 'the group state never goes back');
+  invariant(compareGroupStates(record.groupState, before.groupState) >= 0, 'the group state never regresses');
   checkGroupState(record);
   checkLeadership(state);
   checkAddress(state);
 }
 
 /**
- * At most one host holds the virtual addresses. A local monitor without a lease for an open master has released them, or is
- * about to.
+ * At most one host holds the virtual addresses. A local monitor without a lease for an unfenced master has released
+ * them, or is about to.
  */
 function checkAddress(state: State): void {
   if (!state.config.hasVirtualAddress || !isRuleOn(state.config, 'release-address')) return;
@@ -50,7 +51,7 @@ function checkGroupState(record: DurableRecord): void {
   invariant(groupState.epoch <= record.promised, 'no group state of an epoch above the promised one');
   invariant(
     (groupState.target === null) === (groupState.phase === 'stable'),
-    'a target exactly while a change is under way',
+    'a target is set exactly while a change is in progress',
   );
   invariant(groupState.order.every(isFirst), 'no server twice in the order');
 }

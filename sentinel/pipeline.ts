@@ -1,17 +1,16 @@
+// Orders effects against disk writes. A promise is sent only once the record that it depends on is durable. All other
+// effects start immediately, in order.
+
 import type { Effect } from './model/effect.js';
 import type { DurableRecord } from './model/record.js';
 
-/** Every effect but `persist`, whose record goes to the disk. */
 export type OutgoingEffect = Exclude<Effect, { readonly kind: 'persist' }>;
 
-/**
- * The effects of one group on their way out. One rule holds here: a promise leaves this monitor only when the record
- * that it depends on is on disk. All other effects leave at once, in their order. Plain data: it can be copied.
- */
+/** Plain data, so it can be copied. */
 export interface Pipeline {
-  /** The record that is being written; null when there is none. */
+  /** The record that is being written; null if there is none. */
   writing: DurableRecord | null;
-  /** The record to write next; null when there is none. It includes all that the records it replaced held. */
+  /** The record to write next, if any. It subsumes the records that it replaced. */
   next: DurableRecord | null;
   /** Promises that depend on the record being written. */
   readonly afterWriting: OutgoingEffect[];
@@ -21,17 +20,15 @@ export interface Pipeline {
 
 /** Carries out the effects that leave the pipeline. */
 export interface Performer {
-  /** Begins to write a record; `endWrite` reports the end. Never called while another record is being written. */
+  /** Starts to write a record; `endWrite` reports the end. Never called while another record is being written. */
   write(record: DurableRecord): void;
   perform(effect: OutgoingEffect): void;
 }
 
-/** Nothing is on its way. */
 export function newPipeline(): Pipeline {
   return { writing: null, next: null, afterWriting: [], afterNext: [] };
 }
 
-/** Takes in the effects that the core wants, in their order. */
 export function pushEffects(pipeline: Pipeline, effects: readonly Effect[], performer: Performer): void {
   for (const effect of effects) {
     if (effect.kind === 'persist') {
@@ -45,8 +42,8 @@ export function pushEffects(pipeline: Pipeline, effects: readonly Effect[], perf
 }
 
 /**
- * The write of a record has ended. If it failed, the promises that depend on the record are never made, and the
- * monitors that asked for them ask again. Call this before the core hears of the end.
+ * Completes a write. If it failed, the dependent promises are dropped and their requesters will retry. Call this before
+ * passing the result to the core.
  */
 export function endWrite(pipeline: Pipeline, isStored: boolean, performer: Performer): void {
   const promises = pipeline.afterWriting.splice(0);
@@ -67,8 +64,8 @@ export function isPromise(effect: Effect): boolean {
 }
 
 /**
- * Whether the message tells a change of voters to a monitor that has no vote yet. That is a promise, too: if the sender
- * forgot the change in a crash, a new member might wait for voters that do not know it.
+ * Whether the message announces a voter change to a joining member. This is also a promise: if the sender forgot the
+ * change in a crash, the new member might wait for voters that do not know it.
  */
 function isAdmission(effect: Effect): boolean {
   if (effect.kind !== 'send' || (effect.message.kind !== 'write' && effect.message.kind !== 'groupState')) return false;

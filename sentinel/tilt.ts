@@ -1,11 +1,13 @@
+// Tilt: recovery after this process or its machine was suspended.
+
 import { forgetSilence } from './state/detector.js';
 import { endRequests } from './failover/request-replies.js';
 import { majorityTripMs } from './members/pace.js';
 import { emitEvent, type State } from './state/state.js';
 
 /**
- * A step that comes much too late means that this process, or its machine, was paused. Silence during the pause says
- * nothing about other hosts. The monitor forgets it, and probes again before it judges.
+ * A very late step indicates a suspension. Silence during that time is no evidence about other hosts, so the monitor
+ * discards it and probes again.
  */
 export function maybeTilt(state: State, before: number): void {
   const gapMs = state.now - before;
@@ -13,8 +15,8 @@ export function maybeTilt(state: State, before: number): void {
   emitEvent(state, { kind: 'monitorPaused', pauseMs: Math.round(gapMs) });
   for (const health of state.serverHealth.values()) forgetSilence(health, state.now);
   for (const peer of state.peers.values()) if (peer.heardAtMs !== null) peer.heardAtMs = state.now;
-  // Another leader may have been elected during the pause. A leader that goes on with its old group state would undo the
-  // other one's changes. If there is none, the next leader finishes what this one has begun.
+  // Another leader may have been elected during the pause. A leader that continues with its old group state would undo
+  // the other one's changes. If there is none, the next leader finishes what this one has started.
   if (state.leadership.state !== 'idle') {
     state.leadership = { state: 'idle' };
     endRequests(state, { kind: 'paused' });

@@ -1,3 +1,5 @@
+// Decides whether the group needs an election, and when it is this monitor's turn to campaign.
+
 import { isFailoverAllowed } from '../detection/confirmation.js';
 import { currentPause } from '../state/pause.js';
 import { highestKnown } from './epoch-check.js';
@@ -36,12 +38,10 @@ import {
 import { compareGroupStates, forcedTarget, isAtRest, type GroupState } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 
-/**
- * Longest random part of a candidate's wait, in ms. It keeps two candidates of equal rank from standing together again.
- */
+/** Maximum random delay before a campaign. Breaks ties between candidates of equal rank. */
 const JITTER_MS = 40;
 
-/** Why this monitor should stand for election now; null when no election is needed, or it may not stand. */
+/** Why this monitor should campaign now; null if no election is needed or it may not campaign. */
 export function causeToLead(state: State): Cause | null {
   if (isStandingDown(state) || isBackingOff(state)) return null;
   const cause = causeToCampaign(state);
@@ -57,19 +57,19 @@ export function mayVote(state: State, voter: MonitorId): boolean {
   return (peer?.heardAtMs ?? 0) + (peer?.heartbeat?.abstainsMs ?? 0) - state.now < voteDelayMs(state);
 }
 
-/** Whether this monitor leaves the work to another one. A lost master does not wait for a leader that has finished. */
+/** Whether this monitor defers to another. A failover does not wait for a leader that has already finished. */
 function isStandingDown(state: State): boolean {
   const { groupState, promised } = state.record;
   if (state.now >= state.standDownUntilMs) return false;
   return groupState === null || !isAtRest(groupState) || promised > groupState.epoch || masterLostAtMs(state) === null;
 }
 
-/** Whether this monitor still waits after a failed attempt. The loss of the master since then ends the wait. */
+/** Losing the master after the failed attempt cancels the backoff. */
 function isBackingOff(state: State): boolean {
   return !isBackoffOver(state) && (masterLostAtMs(state) ?? Number.NEGATIVE_INFINITY) < state.pace.failedAtMs;
 }
 
-/** Since when the master is down; null unless the quorum agrees, and if it only lacks a lease. */
+/** When the master went down; null if it is not odown, or is merely fenced. */
 function masterLostAtMs(state: State): number | null {
   const { groupState } = state.record;
   if (groupState === null || !state.isOdown) return null;
@@ -79,8 +79,8 @@ function masterLostAtMs(state: State): number | null {
 }
 
 /**
- * Whether the voter would refuse its vote, because it still renews its promise to a local monitor that this monitor does not
- * hear. Other local monitors may have released their voters since the last heartbeats.
+ * Whether the voter is still renewing a promise to a local monitor that is unreachable from here, and so would refuse
+ * its vote. Other local monitors may have released their voters since the last heartbeats.
  */
 function isBoundElsewhere(state: State, voter: MonitorId): boolean {
   const peer = state.peers.get(voter);
@@ -131,15 +131,16 @@ function causeToCampaign(state: State): Cause | null {
 }
 
 /**
- * Whether a change of members has lost its leader. The master stays, so its local monitor may lead; a lost master comes first.
+ * Whether a membership change has lost its leader. The master is unchanged, so its local monitor may lead. A failover
+ * takes precedence.
  */
 function isHalfChanged(state: State, { phase, next, master }: GroupState): boolean {
   return phase === 'stable' && next !== null && !healthOf(state, master).isDown;
 }
 
 /**
- * Voters that have promised a later epoch grant no lease under this group state, even if that election failed. So the local monitor
- * of a healthy master writes the same group state in a new epoch before its lease ends.
+ * Voters that have promised a later epoch grant no lease under this group state, even if that election failed. So the
+ * local monitor of a healthy master writes the same group state in a new epoch before its lease expires.
  */
 function isOvertaken(state: State, groupState: GroupState): boolean {
   if (groupState.phase !== 'stable' || localMaster(state) === null) return false;
@@ -149,15 +150,15 @@ function isOvertaken(state: State, groupState: GroupState): boolean {
   return presentMaster(state) !== null && !shouldAbandon(state, groupState.master);
 }
 
-/** Such a voter is about to tell its group state, which may name another master. */
+/** Such a voter is about to send its group state, which may name another master. */
 function hasNewerGroupState({ peers, record }: State, voter: MonitorId): boolean {
   return compareGroupStates(peers.get(voter)?.heartbeat?.version ?? null, record.groupState) > 0;
 }
 
-/** A lease that is renewed in time always has at least this part left. */
+/** A lease that is renewed on time always has at least this fraction remaining. */
 const FADING_PART = 0.3;
 
-/** Whether it is this monitor's turn to stand. Sets the time of the turn once the servers' positions are known. */
+/** Also schedules the campaign, once the servers' positions are known. */
 export function isMyTurn(state: State, leadership: Looking): boolean {
   if (!isSeenSince(state, leadership.sinceMs)) return false;
   if (!canHelp(state, leadership.cause)) {
@@ -170,9 +171,8 @@ export function isMyTurn(state: State, leadership: Looking): boolean {
 }
 
 /**
- * After a network partition each side still finds the other side's servers down. Until all monitors have had time to
- * probe again, a candidate does not choose a server that only its own side reaches, and does not pass over one of the
- * other side.
+ * Just after a partition heals, each side still considers the other side's servers down. Until all monitors have probed
+ * again, a candidate neither chooses a server that only its side reaches nor skips one on the other side.
  */
 function isPartitionHealing(state: State, { cause, sinceMs }: Looking): boolean {
   if (state.now - sinceMs >= state.config.downAfterMs) return false;
@@ -182,7 +182,9 @@ function isPartitionHealing(state: State, { cause, sinceMs }: Looking): boolean 
   return !isWellReached(state, best) || (cause === 'failover' && replicas.some((each) => isAboutToAnswer(state, each)));
 }
 
-/** A voter agrees to a failover only if it finds the master down itself. Without enough of them no election is won. */
+/**
+ * A voter agrees to a failover only if it considers the master down itself. Without enough of them no election is won.
+ */
 function canBeAgreed(state: State, master: ServerId): boolean {
   return countAgreeing(state, master) >= needed(state) || !isRuleOn(state.config, 'finds-master-down');
 }
@@ -203,7 +205,7 @@ function canHelp(state: State, cause: Cause): boolean {
   );
 }
 
-/** Whether the server is near enough to the high-water marks of enough voters. Otherwise an elected leader would pass it over. */
+/** Whether the server is close to the high-water marks of enough voters. If not, an elected leader would skip it. */
 function isAcceptable(state: State, server: ServerId): boolean {
   const master = state.record.groupState?.master;
   const witness = master === undefined ? null : soleObserver(state, master);
@@ -221,10 +223,7 @@ function reportNoSuccessor(state: State, leadership: Looking): void {
   emitEvent(state, { kind: 'noSuccessor' });
 }
 
-/**
- * How long a candidate waits after a lost election. Rivals that have split the votes stand again in the order of their
- * addresses, so far apart that each hears the one before it.
- */
+/** After a split vote, rivals retry in address order, far enough apart that each hears from its predecessor. */
 export function backoffAfterDefeatMs(state: State, { votes }: Campaigning): number {
   const rivals = [...votes.values()].map(({ refusal }) => (refusal?.kind === 'epochPromised' ? refusal.to : null));
   const ahead = new Set(rivals.filter((rival) => rival !== null && rival < state.config.self)).size;
@@ -233,8 +232,8 @@ export function backoffAfterDefeatMs(state: State, { votes }: Campaigning): numb
 }
 
 /**
- * How long a candidate waits after a lost election for the promises of its voters to end; 0 if none was in the way. For
- * a voter that abstains it waits only briefly: the heartbeats of that voter tell the rest, and others may be enough.
+ * How long a defeated candidate waits for its voters' promises to expire; 0 if none blocked it. An abstaining voter
+ * causes only a short wait: its heartbeats report the remainder, and the other voters may suffice.
  */
 export function promisesLeftMs(state: State, { votes }: Campaigning): number {
   const leftMs = [...votes.values()].map(({ refusal, freeInMs }) => {
@@ -250,7 +249,7 @@ function waitMs(state: State, cause: Cause): number {
   return index <= 0 ? 0 : index * candidateStepMs(state) + roll(state.random, JITTER_MS);
 }
 
-/** The voters in the order in which they stand: local monitors of the best servers first, then the rest. */
+/** The campaign order: the local monitors of the best servers, then the other voters. */
 function line(state: State, cause: Cause): readonly MonitorId[] {
   const servers = cause === 'failover' ? likelySuccessors(state) : preferred(state, cause);
   const localMonitors = servers.map((server) => localMonitorOf(state, server));
@@ -260,7 +259,7 @@ function line(state: State, cause: Cause): readonly MonitorId[] {
 
 function preferred(state: State, cause: Cause): readonly ServerId[] {
   const { master = null, target = null } = state.record.groupState ?? {};
-  // The master's local monitor can begin at once: all others have promised it a lease.
+  // The master's local monitor can start immediately, because the others' promises were made to it.
   if (cause === 'relieve' && master !== null) return [master];
   if (cause === 'resume' && target !== null && isReachable(state, target)) return [target];
   const sole = cause === 'found' ? soleMaster(state) : null;

@@ -1,3 +1,5 @@
+// Leader election: requesting, granting and counting votes. README.md lists the voting rules.
+
 import { highestKnown, isImpossible, reportImpossibleEpoch } from './epoch-check.js';
 import type { Campaigning, LeadershipState, Intent } from '../state/leadership.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
@@ -38,7 +40,7 @@ export function campaign(state: State, intent: Intent): Campaigning {
   return askForVotes(state, { state: 'campaigning', epoch, intent, ...asked });
 }
 
-/** Asks the voters for their votes. May be repeated, because a message may have been lost. */
+/** Safe to repeat if a message was lost. */
 export function askForVotes(state: State, leadership: Campaigning): Campaigning {
   const { epoch, intent } = leadership;
   const requested = intent.kind === 'request' ? { isRequested: true as const } : {};
@@ -47,7 +49,6 @@ export function askForVotes(state: State, leadership: Campaigning): Campaigning 
   return { ...leadership, askedAtMs: state.now };
 }
 
-/** A candidate asks for this monitor's vote. */
 export function onVoteRequest(state: State, from: MonitorId, request: VoteRequest): void {
   if (isImpossible(state, request.epoch)) {
     const peer = state.peers.get(from);
@@ -61,7 +62,7 @@ export function onVoteRequest(state: State, from: MonitorId, request: VoteReques
   else decideVote(state, from, { epoch: request.epoch, refusal });
 }
 
-/** Answers the candidates that wait for the end of a promise. */
+/** Replies to candidates whose vote was deferred until a promise expired. */
 export function answerWaiting(state: State): void {
   for (const [from, request] of state.waitingCandidates) {
     const refusal = whyNot(state, from, request);
@@ -72,8 +73,8 @@ export function answerWaiting(state: State): void {
 }
 
 /**
- * Whether only a promise forbids the vote, and that ends before the candidate gives up. Then the candidate waits for
- * the answer, as it would on a slow network. A refusal would cost another election.
+ * Whether the only obstacle is a promise that expires before the election times out. The reply is then deferred, as if
+ * the network were slow, because a refusal would cost another election.
  */
 function isSoonFree(state: State, refusal: VoteRefusal | null): boolean {
   return refusal !== null && 'leftMs' in refusal && refusal.leftMs < voteDelayMs(state);
@@ -85,15 +86,14 @@ function decideVote(state: State, from: MonitorId, { epoch, refusal }: Pick<Vote
 }
 
 /**
- * Whether this monitor has learned of other voters since it asked for votes. It must ask again, in a new epoch: with
- * the old votes it could lead an epoch in which another monitor was elected already.
+ * Whether the set of voters has changed during the campaign. If so, it must restart in a new epoch: the old votes could
+ * elect a second leader for this one.
  */
 export function isVoid(state: State, { electorates: asked }: Campaigning): boolean {
   const deciding = electorates(state);
   return deciding.length !== asked.length || deciding.some((voters, n) => !isSameElectorate(voters, asked[n] ?? []));
 }
 
-/** Whether an election is won, lost or still open. */
 export function tally(state: State, leadership: Campaigning): 'won' | 'lost' | 'open' {
   // A candidate that forgot its own vote could lead the same epoch twice.
   const hasOwnVote = hasVoted(state, state.config.self, leadership);
@@ -124,7 +124,7 @@ function isLostAmong(state: State, voters: readonly MonitorId[], { votes }: Camp
   return voters.length - refused < neededOf(state, voters);
 }
 
-/** Takes in a voter's answer. It also carries the voter's epoch and group state, which may be newer than the candidate's. */
+/** A vote also carries the voter's epoch and group state, which may be newer than the candidate's. */
 export function onVote(state: State, from: MonitorId, vote: Vote): void {
   if (!votersOf(state).includes(from)) return;
   const peer = state.peers.get(from);
@@ -142,7 +142,7 @@ function purposeOf(state: State, intent: Intent): VoteRequest['purpose'] {
   return intent.kind === 'failover' || phase === 'promoting' ? 'failover' : 'change';
 }
 
-/** Which rule forbids the vote; null when none does. */
+/** Which rule forbids the vote; null if none does. */
 function whyNot(state: State, from: MonitorId, request: VoteRequest): VoteRefusal | null {
   const { promised, votedFor, groupState } = state.record;
   const muted = mutedReason(state, state.config.self);
@@ -157,7 +157,9 @@ function whyNot(state: State, from: MonitorId, request: VoteRequest): VoteRefusa
   return leaseForbids(state, from) ?? whyNotNow(state, from, request);
 }
 
-/** Refuses to replace a living master, or any during a pause, and a new change while this monitor works on one. */
+/**
+ * Refuses a failover while the master is up or failovers are paused, and any new change while one is in progress here.
+ */
 function whyNotNow(state: State, from: MonitorId, request: VoteRequest): VoteRefusal | null {
   const { groupState } = state.record;
   if (groupState === null || groupState.phase !== 'stable') return null;
@@ -173,20 +175,21 @@ function whyNotNow(state: State, from: MonitorId, request: VoteRequest): VoteRef
 }
 
 /**
- * Whether a new group state of the candidate would not bring the master back. A fenced master gets its lease under a group state of
- * the latest epoch. One that was not opened may wait for such a group state, too, and only its local monitor knows that.
+ * Whether a new group state from the candidate would fail to restore the master. A fenced master gets its lease under a
+ * group state of the latest epoch. A `not-opened` master may also be waiting for one, which only its local monitor
+ * knows.
  */
 function isBeyondHelp(state: State, master: ServerId, candidate: MonitorId): boolean {
   const health = healthOf(state, master);
   return isOutOfUse(health) && (health.evidence !== 'unfence-failed' || localMonitorOf(state, master) !== candidate);
 }
 
-/** States in which this monitor works on no change. In `looking` it only waits for its turn. */
+/** In `looking`, the monitor is only waiting for its turn. */
 const NOT_BUSY: ReadonlySet<LeadershipState> = new Set<LeadershipState>(['idle', 'leading', 'looking']);
 
 function grant(state: State, to: MonitorId, epoch: Epoch): void {
   const isNew = epoch > state.record.promised;
-  // A new vote leaves only once it is on disk. The candidate's time starts then (`onPersisted`).
+  // A new vote is sent only once it is on disk, so the candidate's timeout starts in `onPersisted`.
   if (!isNew) state.standDownUntilMs = state.now + leaderTimeoutMs(state);
   else {
     save(state, { promised: epoch, votedFor: to });

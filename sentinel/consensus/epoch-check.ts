@@ -1,3 +1,5 @@
+// Rejects implausibly high epochs, so that one faulty peer cannot disrupt the group.
+
 import type { Epoch, MonitorId } from '../model/ids.js';
 import { votersOf } from '../members/members.js';
 import { peersNeededToRecover } from '../model/quorum.js';
@@ -5,20 +7,20 @@ import { isRuleOn } from '../model/switchable-rules.js';
 import { emitEvent, type State } from '../state/state.js';
 
 /**
- * How far an epoch may be above every known one before it counts as a mistake. Failed elections follow each other more
- * and more slowly, so a monitor still accepts the group's epoch after years of absence.
+ * The maximum plausible jump in epochs. Failed elections back off, so a monitor still accepts the group's epoch after
+ * years of absence.
  */
 const IMPOSSIBLE_LEAP = 1_000_000;
 
 /** Whether an epoch is too high to come from missed elections. A monitor that knows no epoch accepts any. */
 export function isImpossible(state: State, epoch: Epoch): boolean {
-  // Nearly every epoch passes here, without a count of what the peers claim.
+  // Fast path that avoids counting the peers' claims.
   if (epoch <= state.record.promised + IMPOSSIBLE_LEAP) return false;
   const known = highestKnown(state);
   return known > 0 && epoch > known + IMPOSSIBLE_LEAP && isRuleOn(state.config, 'impossible-epoch');
 }
 
-/** Reports that a peer speaks of an impossible epoch. Several in a row are reported once. */
+/** Consecutive occurrences are reported once. */
 export function reportImpossibleEpoch(
   state: State,
   { from, before, epoch }: { from: MonitorId; before: Epoch | null; epoch: Epoch },
@@ -27,7 +29,6 @@ export function reportImpossibleEpoch(
   emitEvent(state, { kind: 'epochIgnored', monitor: from, epoch, promised: state.record.promised });
 }
 
-/** The highest epoch that this monitor knows of. */
 export function highestKnown(state: State): Epoch {
   let highest = Math.max(state.record.promised, state.record.groupState?.epoch ?? 0, claimedByMany(state));
   for (const peer of state.peers.values()) highest = Math.max(highest, peer.heartbeat?.promised ?? 0);

@@ -1,3 +1,5 @@
+// Replicates the group state: the leader writes a version, voters store it, and lagging monitors catch up.
+
 import { isImpossible } from './epoch-check.js';
 import type { Write } from '../state/leadership.js';
 import { leadsEpoch } from './heartbeat.js';
@@ -33,19 +35,19 @@ import {
 } from '../model/group-state.js';
 import { probeSoon, wantReports } from '../detection/probe.js';
 
-/** What a leader changes in the group state; the rest stays as it is. */
+/** The fields that a leader changes. */
 export interface GroupStateChange {
   readonly phase: Phase;
   readonly master: ServerId;
   readonly target: ServerId | null;
   readonly order?: readonly ServerId[];
-  /** Takes the place of order, voters and former members. */
+  /** Replaces the order, voters and former members. */
   readonly members?: Membership;
-  /** If left out, it stays as it is. */
+  /** Unchanged if omitted. */
   readonly pause?: Pause | null | undefined;
-  /** The planned next members; if left out, they stay as they are. */
+  /** The planned membership; unchanged if omitted. */
   readonly next?: Membership | null;
-  /** If left out, it stays for as long as that server is the master. */
+  /** If omitted, retained for as long as that server is the master. */
   readonly forced?: ServerId | undefined;
 }
 
@@ -74,14 +76,14 @@ export function nextGroupState(state: State, epoch: Epoch, change: GroupStateCha
   };
 }
 
-/** A master that is about to be replaced before it has served well is added to those before it. */
+/** Records a master that is being replaced before it proved stable. */
 function shortLivedAfter(state: State, change: GroupStateChange): Pick<GroupState, 'shortLived'> {
   const isShort = isLoss(state, change) && !state.tenure.hasProvenStable;
   const shortLived = [...recentLosses(state), ...(isShort ? [change.master] : [])].slice(-MAX_SHORT_LIVED);
   return shortLived.length === 0 ? {} : { shortLived };
 }
 
-/** The preferred master has failed from its loss on, until it has the role again or an operator changes the order. */
+/** The preferred master counts as failed until it is master again or an operator changes the order. */
 function failedAfter(state: State, change: GroupStateChange, [first]: readonly ServerId[]): Pick<GroupState, 'failed'> {
   const { config, record, now, unixOffsetMs } = state;
   if (config.rejoin === 'manual' && isLoss(state, change) && change.master === first) {
@@ -92,12 +94,12 @@ function failedAfter(state: State, change: GroupStateChange, [first]: readonly S
   return failed === undefined || failed.server !== first || isBack ? {} : { failed };
 }
 
-/** Whether the change begins a failover. A switchover may end as one, too, but its master has not failed. */
+/** Whether the change starts a failover. A switchover may end as one, too, but its master has not failed. */
 function isLoss({ record: { groupState } }: State, { phase }: GroupStateChange): boolean {
   return groupState?.phase === 'stable' && phase === 'promoting';
 }
 
-/** Stores the group state here and asks every voter to store it, all at the same time. */
+/** Stores the group state locally and on all voters, in parallel. */
 export function startWrite(state: State, groupState: GroupState): Write {
   adopt(state, groupState, null);
   const write: Write = { groupState, stored: new Set(), refused: new Set(), sentAtMs: state.now };
@@ -105,7 +107,7 @@ export function startWrite(state: State, groupState: GroupState): Write {
   return write;
 }
 
-/** Stores a group state that no majority has agreed to, and tells it to the peers. Only a reset does that. */
+/** Stores and broadcasts a group state without a majority. Used only by a reset. */
 export function impose(state: State, groupState: GroupState): void {
   adopt(state, groupState, null, { promised: groupState.epoch, votedFor: state.config.self });
   sendAll(state, { kind: 'groupState', groupState });
@@ -128,9 +130,8 @@ export function isStoredByMajority(state: State, write: Write): boolean {
 }
 
 /**
- * Whether enough voters have the group state on disk or are still writing it. The leader does not give up such a write. A voter
- * that is bound by an old promise learns the group state, too, but may have to refuse it for up to a minute. The leader does
- * not wait for that.
+ * Whether enough voters have stored the group state or are still writing it, in which case the leader keeps waiting. A
+ * voter bound by an old promise does not count: it may have to refuse for up to a minute.
  */
 export function isBeingStored(state: State, { groupState, stored, refused }: Write): boolean {
   return isEnough(state, (voter) => {
@@ -176,8 +177,8 @@ export function onWritten(from: MonitorId, answer: Written, write: Write | null)
 }
 
 /**
- * A peer tells its group state, but does not ask this monitor to store it. A newer group state is taken over, and raises the promised
- * epoch if its own is later; the peer gets no confirmation.
+ * Handles a group state sent for information. A newer one is adopted and may raise the promised epoch, but is not
+ * acknowledged.
  */
 export function onGroupState(state: State, from: MonitorId, groupState: GroupState): void {
   if (isImpossible(state, groupState.epoch) || !isSound(groupState)) return;
@@ -185,13 +186,13 @@ export function onGroupState(state: State, from: MonitorId, groupState: GroupSta
   // Nobody else writes in an epoch that this monitor leads.
   if (leadsEpoch(state) === groupState.epoch) return;
   adopt(state, groupState, from);
-  // A leader was working on a change when it wrote this group state: it gets the time to finish.
+  // A change is in progress, so give its leader time to finish.
   if (groupState.phase !== 'stable') state.standDownUntilMs = state.now + leaderTimeoutMs(state);
 }
 
 /**
- * A new member may be the only one that still has the change that adds it: the leader ended before the voters had it on
- * disk. They do not know this monitor, and without its group state nobody would ever finish the change.
+ * If the leader died before the voters stored a membership change, the new member may hold the only copy. The voters do
+ * not know that member yet, but must accept its group state or the change would never finish.
  */
 export function maybeAdoptLostChange(state: State, from: MonitorId, groupState: GroupState | null): void {
   const isAdded = groupState?.next?.voters.includes(from) === true;
@@ -200,8 +201,8 @@ export function maybeAdoptLostChange(state: State, from: MonitorId, groupState: 
 }
 
 /**
- * A monitor that has lost its disk may have learned an old group state from a host that was removed. The members of the new
- * group state are strangers to it then, and tell it that group state.
+ * A monitor that lost its disk may have learned an old group state from a removed host. It must then accept the current
+ * one from monitors that it considers non-members.
  */
 export function maybeCatchUp(state: State, from: MonitorId, groupState: GroupState): void {
   const voters = [...groupState.voters, ...(groupState.next?.voters ?? [])];
@@ -209,8 +210,8 @@ export function maybeCatchUp(state: State, from: MonitorId, groupState: GroupSta
 }
 
 /**
- * Whether the group state belongs to another group: it names this member neither as a voter nor as removed. This happens when
- * a state file was copied from a host of one group to a host of another.
+ * Whether the group state belongs to another group: it names this member neither as a voter nor as removed. This
+ * happens when a state file was copied from a host of one group to a host of another.
  */
 function isForeign(state: State, from: MonitorId, { voters, next, former }: GroupState): boolean {
   const { self } = state.config;
@@ -229,7 +230,8 @@ function adopt(state: State, groupState: GroupState, from: MonitorId | null, ext
     before === null || isNewTenure(before, groupState)
       ? firstHighWaterMark(state, groupState)
       : state.record.highWaterMark;
-  // The group state proves that a leader was elected in its epoch: this monitor has no vote left in that epoch or below.
+  // The group state proves that a leader was elected in its epoch: this monitor has no vote left in that epoch or
+  // below.
   const isLater = groupState.epoch > state.record.promised;
   const { promised, votedFor } = isLater ? { promised: groupState.epoch, votedFor: null } : state.record;
   noteNewPause(state, groupState);
@@ -261,8 +263,8 @@ function adopt(state: State, groupState: GroupState, from: MonitorId | null, ext
 }
 
 /**
- * The position that the master had a moment ago, during the change or before the first group state; null if that is not known.
- * Without it, a master that comes back empty before its next report would count as complete.
+ * The position that the master had a moment ago, during the change or before the first group state; null if that is not
+ * known. Without it, a master that comes back empty before its next report would count as complete.
  */
 function firstHighWaterMark(state: State, { master, version }: GroupState): Position | null {
   const { highWaterMark, groupState } = state.record;
@@ -275,8 +277,8 @@ function firstHighWaterMark(state: State, { master, version }: GroupState): Posi
 }
 
 /**
- * Whether the saved position of the master (the high-water mark) is out of date: the master has changed, or may have changed under
- * a leader that was missed, or a change has just ended.
+ * Whether the high-water mark is obsolete: the master changed, may have changed under a leader that this monitor
+ * missed, or a change has just completed.
  */
 function isNewTenure(before: GroupState | null, groupState: GroupState): boolean {
   if (before === null) return false;

@@ -1,3 +1,5 @@
+// Sends and receives heartbeats, which carry a monitor's view of the servers and its lease request.
+
 import { virtualAddressNotes } from '../fencing/virtual-address.js';
 import { isImpossible, reportImpossibleEpoch } from './epoch-check.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
@@ -37,7 +39,7 @@ export function maybeBeat(state: State): void {
   for (const [to, peer] of state.peers) if (peer.isLinked) emit(state, { kind: 'send', to, message: beat });
 }
 
-/** The epoch that this monitor leads at this moment; null when it leads nothing. */
+/** The epoch that this monitor currently leads, if any. */
 export function leadsEpoch(state: State): Epoch | null {
   const { leadership } = state;
   return 'epoch' in leadership && leadership.state !== 'campaigning' ? leadership.epoch : null;
@@ -77,10 +79,10 @@ function heartbeat(state: State): Heartbeat {
   };
 }
 
-/** The reason may be the output of a program, and peers refuse a heartbeat with a very long text. In characters. */
+/** In characters. The reason may be program output, and peers reject oversized heartbeats. */
 const MAX_REASON = 1000;
 
-/** What only this monitor knows of the failures of the server on its host. */
+/** Failures of the local server that other monitors cannot observe. */
 function failuresHere(state: State): Pick<Heartbeat, 'openFailure' | 'givenUp'> {
   const [openFailure, master] = [openFailureHere(state), localMaster(state)];
   const givenUp = master === null ? null : localVerdict(state, master);
@@ -90,7 +92,6 @@ function failuresHere(state: State): Pick<Heartbeat, 'openFailure' | 'givenUp'> 
   };
 }
 
-/** Takes in a peer's view. */
 export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): void {
   const peer = state.peers.get(from);
   if (peer === undefined) return;
@@ -111,7 +112,7 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   if (!wasLive) {
     emitEvent(state, { kind: 'monitorConnected', monitor: from });
     peer.linkTurnedAtMs = state.now;
-    // Leaders pass over the server of a local monitor that hears no majority.
+    // Leaders skip a server whose local monitor cannot reach a majority.
     state.isHeartbeatDue = true;
   }
   sendNewerGroupState(state, from, peer);
@@ -123,10 +124,7 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   if (groupState !== null && !isAbandoned(state, groupState.master)) onLeaseRequest(state, from, beat);
 }
 
-/**
- * A heartbeat of a monitor that is not a member: it is to be added, or was removed. It gets the current group state. Only its
- * group state version and whether it could vote are noted.
- */
+/** A joining or removed monitor is sent the current group state. Only its version and ability to vote are recorded. */
 export function onNonMemberHeartbeat(state: State, from: MonitorId, { version, muted }: Heartbeat): void {
   const peer = state.peers.get(from);
   if (peer === undefined) return;
@@ -159,7 +157,7 @@ const EMPTY_HEARTBEAT: Heartbeat = {
   virtualAddressNotes: [],
 };
 
-/** While another monitor leads a change, this one does not stand for election. */
+/** Do not campaign while another monitor is leading a change. */
 function noteLeader(state: State, beat: Heartbeat): void {
   const { promised, groupState } = state.record;
   if (beat.leads === null || beat.leads < promised || groupState === null || isAtRest(groupState)) return;
@@ -174,8 +172,8 @@ function noteProof(state: State, from: MonitorId, peer: Peer): void {
 }
 
 /**
- * A peer that is behind gets the group state, once per version. A peer without memory gets it again and again, because it
- * cannot vote before it has the group state.
+ * Updates a lagging peer once per version. A peer that lost its state is updated repeatedly, since it cannot vote until
+ * then.
  */
 function sendNewerGroupState(state: State, to: MonitorId, peer: Peer): void {
   const { groupState } = state.record;

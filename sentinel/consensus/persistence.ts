@@ -1,3 +1,5 @@
+// Prevents a monitor from voting while its persistent state is missing, stale or unwritable, and recovers from that.
+
 import { isImpossible } from './epoch-check.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
 import { isMember, isPresent, votersOf } from '../members/members.js';
@@ -8,13 +10,12 @@ import type { DurableRecord } from '../model/record.js';
 import { emitEvent, save, persistRecord, type State } from '../state/state.js';
 import { compareGroupStates } from '../model/group-state.js';
 
-/** How long a monitor that cannot write waits before it tries its disk again, in ms. */
 const PERSIST_RETRY_MS = 1000;
 
 /**
- * A monitor without memory may have voted in an earlier run. It votes again once it has heard enough voters: at least
- * one of them was in every majority that it may have helped to form. It then promises at least their highest epoch.
- * Its configuration may still name former voters, so it first learns the group state of the voters that it hears.
+ * A monitor without persistent state may have voted in an earlier run. Before voting again it must hear from enough
+ * voters to intersect every majority that it may have been part of, and promise at least their highest epoch. It learns
+ * their group state first, because its configuration may list former voters.
  */
 export function maybeRecoverState(state: State): void {
   if (!state.isBlank) return;
@@ -27,12 +28,12 @@ export function maybeRecoverState(state: State): void {
     state.record.promised,
     ...beats.map((beat) => Math.max(beat.promised, reportedBefore(state, beat))),
   );
-  // A candidate that got this monitor's vote just before the loss of memory may still be collecting votes.
+  // A candidate that received this monitor's vote just before the state was lost may still be campaigning.
   if (promised > 0 && state.now - state.startedAtMs < electionMs(state)) return;
   state.isBlank = false;
   state.isHeartbeatDue = true;
-  // If no epoch was ever promised, there was no group state and so no lease. A former member owes nothing either: the group
-  // adds it again only after its old promises have ended.
+  // If no epoch was ever promised, there was no group state and so no lease. A former member owes nothing either: the
+  // group adds it again only after its old promises have expired.
   const owedMs = Math.max(...beats.map(({ longestLeaseMs }) => longestLeaseMs));
   const isFree = promised === 0 || isOutside;
   state.lease.owedUntilMs = isFree ? state.now : Math.max(state.lease.owedUntilMs, state.startedAtMs + owedMs);
@@ -43,16 +44,19 @@ export function maybeRecoverState(state: State): void {
   save(state, { promised: promised as Epoch, votedFor, longestLeaseMs });
 }
 
-/** Whether the voter is present and has no later group state than this monitor. A later group state may name other voters. */
+/**
+ * Whether the voter is present and has no later group state than this monitor. A later group state may name other
+ * voters.
+ */
 function isRecoverySource(state: State, voter: MonitorId): boolean {
   const version = state.peers.get(voter)?.heartbeat?.version ?? null;
   return isPresent(state, voter) && compareGroupStates(version, state.record.groupState) <= 0;
 }
 
 /**
- * After its state file or its host was restored from an old copy, a monitor has forgotten promises. If a peer remembers
- * a later promise, the monitor begins again without memory. If it has already acted on the old state, its group state may
- * differ from the peer's group state of the same version: only an operator can resolve that.
+ * Detects a state file or host restored from an old copy. If a peer remembers a later promise, this monitor recovers as
+ * if it had no state. If it has already acted on the stale state, two group states may share a version, which only an
+ * operator can resolve.
  */
 export function checkForStaleState(state: State, from: MonitorId, beat: Heartbeat): void {
   const { master, version } = beat;
@@ -73,7 +77,7 @@ export function checkForStaleState(state: State, from: MonitorId, beat: Heartbea
   }
 }
 
-/** The highest epoch that this monitor told the peer it had promised and had on disk. */
+/** The highest promised epoch that this monitor ever reported to the peer as durable. */
 function reportedBefore(state: State, { echoes }: Heartbeat): number {
   const reported = echoes.find(({ monitor }) => monitor === state.config.self)?.kept ?? (0 as Epoch);
   return isImpossible(state, reported) ? 0 : reported;
@@ -108,7 +112,6 @@ export function onPersisted(state: State, written: DurableRecord): void {
   emitEvent(state, { kind: 'monitorUnmuted', monitor: state.config.self });
 }
 
-/** Tries the disk again from time to time. */
 export function maybeRetryPersist(state: State): void {
   if (state.nextPersistAtMs === null || state.now < state.nextPersistAtMs) return;
   state.nextPersistAtMs = state.now + PERSIST_RETRY_MS;

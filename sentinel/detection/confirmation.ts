@@ -1,3 +1,5 @@
+// Delays an automatic failover: during a pause, for the confirmation delay, and after repeated failovers.
+
 import type { ServerId } from '../model/ids.js';
 import { isRepeated, recentLosses } from '../state/failures.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -8,7 +10,7 @@ import { hasLostData } from './lost-data.js';
 import { successors } from './successor.js';
 import { localVerdict, troubleOf } from './past-failures.js';
 
-/** Whether a lost master is replaced now without an operator. */
+/** Applies to automatic failovers only. */
 export function isFailoverAllowed(state: State): boolean {
   return currentPause(state) === null && !isLossUnconfirmed(state) && currentBackoff(state) === null;
 }
@@ -33,14 +35,14 @@ export interface Backoff {
   readonly successor: ServerId;
   /** How many failovers in a row have not helped. */
   readonly failovers: number;
-  /** How long after the last one the next may begin, in ms. */
+  /** Minimum time since the last failover. */
   readonly delayMs: number;
 }
 
-/** After so many failovers that did not help, the next waits. The wait doubles with each further one. */
+/** The first `free` ineffective failovers are not delayed. The delay doubles with each further one. */
 const BACKOFF = { free: 3, firstMs: 10_000, maxMs: 300_000 };
 
-/** The backoff that is in force; null if there is none. A server that has not failed is never kept waiting. */
+/** The active backoff, if any. Promotion of a server that has not failed is never delayed. */
 export function currentBackoff(state: State): Backoff | null {
   const { groupState } = state.record;
   const failovers = recentLosses(state).length;

@@ -1,3 +1,5 @@
+// Chooses a server for a forced promotion, and builds the refusals that suggest one.
+
 import { canActOn, serversOf } from '../members/members.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
@@ -8,7 +10,7 @@ import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { isAnswering, judgedReplicas, successors } from './successor.js';
 
-/** Why not even an operator can promote the server; null when that is possible. Its history is never a reason. */
+/** Why even an operator cannot promote the server, or null. Its lineage is never a reason. */
 export function whyNotForcible(state: State, server: ServerId): Unfit | null {
   const { report } = healthOf(state, server);
   if (!isAnswering(state, server)) return 'unreachable';
@@ -16,13 +18,10 @@ export function whyNotForcible(state: State, server: ServerId): Unfit | null {
   return report?.upstream?.isSyncing === true && report.hasData === false ? 'never-synced' : null;
 }
 
-/**
- * The server that probably loses least in a forced promotion; null if none of them can be promoted. One that is barred
- * comes only before an empty one.
- */
+/** The promotable server likely to lose the least data, if any. A barred server ranks above empty ones only. */
 export function bestForcible(state: State, servers: readonly ServerId[] = serversOf(state)): ServerId | null {
   const isEmpty = (server: ServerId): number => Number(healthOf(state, server).report?.hasData === false);
-  // The last master took the latest writes, so it has them unless its position shows that it has lost some.
+  // The last master has the latest writes, unless its position shows otherwise.
   const lack = (server: ServerId): number =>
     knownLag(state, server) ?? (server === state.record.groupState?.master ? 0 : Number.MAX_SAFE_INTEGER);
   const offset = (server: ServerId): number => healthOf(state, server).report?.position?.offset ?? 0;
@@ -33,8 +32,8 @@ export function bestForcible(state: State, servers: readonly ServerId[] = server
 }
 
 /**
- * How many bytes of the master's writes the server lacks; null if this monitor cannot tell. Another replica may have
- * writes that came after the last probe of the master.
+ * Bytes of the master's writes that the server is missing; null if unknown. Includes writes that other replicas
+ * received after the master's last probe.
  */
 export function knownLag(state: State, server: ServerId): number | null {
   const { highWaterMark } = state.record;
@@ -47,13 +46,15 @@ export function knownLag(state: State, server: ServerId): number | null {
   return Math.max(lack, ...ahead.map((other) => lagBehind(other, position) ?? 0));
 }
 
-/** The refusal when no server may take the master's place. If the master is lost, it names the way out. */
+/** The refusal when there is no eligible successor. If the master is down, it suggests a server to force. */
 export function noReplica(state: State): Outcome {
   const forcible = state.isOdown ? bestForcible(state) : null;
   return { kind: 'noReplica', replicas: judgedReplicas(state), ...(forcible === null ? {} : { forcible }) };
 }
 
-/** The refusal of a change that needs the master. It tells the operator to wait only for a failover that can come. */
+/**
+ * The refusal of a change that needs the master. It notifies the operator to wait only for a failover that can come.
+ */
 export function masterDown(state: State, master: ServerId): Outcome {
   if (state.isOdown && serversOf(state).length > 1 && successors(state).length === 0) return noReplica(state);
   return { kind: currentPause(state) === null ? 'masterDown' : 'masterDownInPause', master };

@@ -1,3 +1,5 @@
+// Tracks the master's highest known position. Neither a successor nor the master itself may fall far below it.
+
 import { isEnough, serversOf } from '../members/members.js';
 import { highWaterMarkPeriodMs } from '../members/pace.js';
 import type { ServerId } from '../model/ids.js';
@@ -15,10 +17,7 @@ interface Reports {
   readonly report: ServerReport;
 }
 
-/**
- * Remembers the master's highest position (the high-water mark): neither a successor nor the master itself may later hold much
- * less. A large step counts only after another report confirms it. Written to disk at most once a second.
- */
+/** A large jump counts only once a second report confirms it. Persisted at most once a second. */
 export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { before, report }: Reports): void {
   const groupState = state.record.groupState;
   if (groupState?.phase !== 'stable' || groupState.master !== health.server || report.role !== 'master') return;
@@ -26,7 +25,7 @@ export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { be
   if (report.position === null || hasLostData(state, health)) return;
   if (hasRestarted(state, health) && !isNewLineageSettled(state, health, report.position)) return;
   health.isRestarted = false;
-  // The server may have copied other data since its last report. Then that report says nothing about the present ones.
+  // The previous report is irrelevant if the server has since copied other data.
   const earlier = before?.position ?? null;
   const known = earlier !== null && !hasLeft(report.position, earlier) ? earlier : state.record.highWaterMark;
   const position = isAlone(state)
@@ -38,8 +37,9 @@ export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { be
 }
 
 /**
- * Whether a process that had the data has forked below the high-water mark. The stream from the old master may end in the middle of
- * a record. PostgreSQL counts that part as received, and drops it when it forks. No write is lost by that.
+ * Whether a process that had the data has forked below the high-water mark. The stream from the old master may end in
+ * the middle of a record. PostgreSQL counts that part as received, and drops it when it forks. No write is lost by
+ * that.
  */
 function hasDroppedRemnant(state: State, { before, report }: Reports): boolean {
   const { highWaterMark } = state.record;
@@ -50,9 +50,9 @@ function hasDroppedRemnant(state: State, { before, report }: Reports): boolean {
 }
 
 /**
- * Whether the lineage that a restart has begun counts from now on: a replica follows it, or it has more writes than a
- * failover may lose. Until then the replicas with the old lineage can still take the master's place. If they are all away
- * and the master lacks nothing, its first write is enough: after another restart it may not name the old lineage any more.
+ * Whether to adopt the lineage started by a restart: a replica follows it, or it has more writes than a failover may
+ * lose. Until then, replicas on the old lineage can still replace the master. If they are all down and the master is
+ * missing nothing, one write suffices, because after another restart it may no longer list the old lineage.
  */
 function isNewLineageSettled(state: State, master: ServerHealth, position: Position): boolean {
   const { highWaterMark } = state.record;
@@ -83,7 +83,7 @@ function remember(state: State, highWaterMark: Position): void {
   save(state, { highWaterMark });
 }
 
-/** A master that goes on from a snapshot never reaches the high-water mark of its former lineage. */
+/** A master restored from an RDB snapshot or backup never reaches the high-water mark of its former lineage. */
 function nextHighWaterMark(highWaterMark: Position | null, position: Position): Position {
   return highWaterMark !== null && hasLeft(position, highWaterMark)
     ? position
@@ -91,9 +91,9 @@ function nextHighWaterMark(highWaterMark: Position | null, position: Position): 
 }
 
 /**
- * Accepts the master's data loss when no server can take its place: its present data become the data of the group. This
- * happens at once if no other server has better data, as after a power cut in which every server began a new lineage.
- * Otherwise a server with better data first gets the time to come back, unless it could not be elected anyway.
+ * Accepts the master's remaining data as authoritative when no server can replace it. This is immediate if no server
+ * has better data, as after a power cut in which each started a new lineage. Otherwise a server with better data is
+ * given time to return, unless the failover could not win an election anyway.
  */
 export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   const position = health.report?.position ?? null;
@@ -110,12 +110,14 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   save(state, { highWaterMark: position });
 }
 
-/** False if the histories cannot be compared, as after a restart from an append-only file: nothing may be lost then. */
+/** False if the lineages cannot be compared, as after a restart from an append-only file: nothing may be lost then. */
 function isBelowHighWaterMark({ record: { highWaterMark } }: State, position: Position): boolean {
   return highWaterMark !== null && hasLeft(position, highWaterMark) && lagBehind(highWaterMark, position) !== null;
 }
 
-/** Before the high-water mark moves to a new master: reports what the best of its positions lacks of the old one. */
+/**
+ * Reports how far the new master's best position falls short of the old high-water mark. Call before moving the mark.
+ */
 export function maybeReportLoss(state: State, server: ServerId, positions: readonly (Position | null)[]): void {
   const highWaterMark = state.votedHighWaterMark?.highWaterMark ?? state.record.highWaterMark;
   const known = positions.filter((position) => position !== null);
@@ -125,7 +127,7 @@ export function maybeReportLoss(state: State, server: ServerId, positions: reado
   if (bytes !== 0) emitEvent(state, { kind: 'writesLost', server, bytes });
 }
 
-/** Whether so many voters have nothing against the master's present lineage that the others cannot elect a leader. */
+/** Whether so many voters accept the master's current lineage that the rest cannot elect a leader. */
 function isAcceptedByOthers(state: State, master: ServerId, { lineage }: Position): boolean {
   const accepting = viewsOf(state, master).filter(
     ({ view }) => view.evidence === null && view.position?.lineage === lineage,
@@ -134,8 +136,8 @@ function isAcceptedByOthers(state: State, master: ServerId, { lineage }: Positio
 }
 
 /**
- * Whether the server answers, and has no more of the lost history than the master. If it has nothing of it, it must also
- * have no data if the master has none.
+ * Whether the server responds and has no more of the old lineage than the master. If it has none of it and the master
+ * is empty, it must be empty too.
  */
 function isNoBetter(state: State, other: ServerHealth, master: ServerHealth): boolean {
   const { highWaterMark } = state.record;
@@ -144,7 +146,7 @@ function isNoBetter(state: State, other: ServerHealth, master: ServerHealth): bo
   if (highWaterMark === null || report.position === null) return false;
   const reach = reachIn(highWaterMark, report.position);
   if (reach === null) return master.report?.hasData === true || report.hasData === false;
-  // An earlier report may lack writes that were still on their way.
+  // An earlier report may omit writes that were in flight.
   const isFinal = (reportedAtMs ?? 0) > (master.downSinceMs ?? state.now) + state.periods.graceMs;
   const own = master.report?.position ?? null;
   return isFinal && own !== null && reach <= (reachIn(highWaterMark, own) ?? -1);

@@ -1,3 +1,5 @@
+// Detects a master that restarted empty or with old data.
+
 import { serversOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import { hasLeft, reachIn } from '../model/position.js';
@@ -8,10 +10,7 @@ import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { lacksData, successors } from './successor.js';
 
-/**
- * Whether the master has come back without its data, or from an old snapshot. A replica that still has the data must then
- * take its place, before it copies what the master has.
- */
+/** If so, a replica that still has the data must be promoted before it resynchronizes from the master. */
 export function hasLostData(state: State, health: ServerHealth): boolean {
   const { report, server } = health;
   if (state.record.groupState?.master !== server || report?.role !== 'master' || isAlone(state)) return false;
@@ -19,14 +18,14 @@ export function hasLostData(state: State, health: ServerHealth): boolean {
   return report.position !== null && hasRestarted(state, health) && isAnotherFurther(state, report.position);
 }
 
-/** Whether the master has begun a new lineage by a restart, and the high-water mark is still in the old one. */
+/** Whether the master has started a new lineage by a restart, and the high-water mark is still in the old one. */
 export function hasRestarted({ record: { highWaterMark } }: State, { report, isRestarted }: ServerHealth): boolean {
   const position = report?.position ?? null;
   if (highWaterMark === null || position === null || position.lineage === highWaterMark.lineage) return false;
   return isRestarted || hasLeft(position, highWaterMark);
 }
 
-/** Whether the group has only one server. Its data are then the data of the group, even if it has lost some. */
+/** The data of a group's only server is authoritative, even after a loss. */
 export function isAlone(state: State): boolean {
   return serversOf(state).length === 1;
 }
@@ -43,8 +42,8 @@ function isAnotherFurther(state: State, master: Position): boolean {
 }
 
 /**
- * The servers that a restarted master is compared with: its successor, since a failover must not lose more than it saves.
- * While no failover is possible all count, but only where the master can be fenced meanwhile.
+ * The servers that a restarted master is compared with: its successor, since a failover must not lose more than it
+ * saves. While no failover is possible all count, but only where the master can be fenced meanwhile.
  */
 function rivalsOf(state: State): readonly ServerId[] {
   const [successor] = currentPause(state) === null ? successors(state) : [];
@@ -52,7 +51,7 @@ function rivalsOf(state: State): readonly ServerId[] {
   return state.config.lease === null ? [] : serversOf(state);
 }
 
-/** Whether a restarted master cannot be judged yet, because another server has not reported since `sinceMs`. */
+/** Whether a restarted master cannot be evaluated yet, because another server has not reported since `sinceMs`. */
 export function isComparisonDue(state: State, master: ServerHealth, sinceMs: number): boolean {
   if (!hasRestarted(state, master)) return false;
   return serversOf(state).some((server) => {

@@ -1,3 +1,5 @@
+// Identifies servers that recently failed as master and are likely to fail again.
+
 import { isPresent, localMonitorOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
@@ -11,14 +13,13 @@ export type Trouble =
   /** It was lost soon after its promotion, more than once. */
   | { readonly cause: 'short-lived' };
 
-/** What speaks against the server from the last times that it was the master; null if nothing does. */
 export function troubleOf(state: State, server: ServerId): Trouble | null {
   const reason = openFailureOf(state, server);
   if (reason !== null) return { cause: 'unfence-failed', reason };
   return recentLosses(state).filter((lost) => lost === server).length > 1 ? { cause: 'short-lived' } : null;
 }
 
-/** Why the local monitor of the server could not open it lately; null if it says nothing of the kind. */
+/** Why the server's local monitor recently failed to unfence it, or null. */
 export function openFailureOf(state: State, server: ServerId): string | null {
   const localMonitor = localMonitorOf(state, server);
   if (localMonitor === state.config.self) return openFailureHere(state);
@@ -26,9 +27,8 @@ export function openFailureOf(state: State, server: ServerId): string | null {
 }
 
 /**
- * Why the local monitor has given up its master although that may answer; null if it has not. Only the local monitor sees every
- * crash and every attempt to open the server, so the others believe it. If no failover follows, the master gets another
- * chance.
+ * Why the local monitor has abandoned a master that may still respond, or null. The others trust this verdict because
+ * only the local monitor sees every crash and unfence attempt. It expires if no failover follows.
  */
 export function localVerdict(state: State, master: ServerId): Evidence | null {
   const localMonitor = localMonitorOf(state, master);

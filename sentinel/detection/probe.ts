@@ -1,3 +1,5 @@
+// Schedules probes, processes their results, and updates each server's health (sdown).
+
 import { maybeAcceptLoss, maybeRaiseHighWaterMark } from './high-water-mark.js';
 import { noteTimeline } from './timeline.js';
 import { hasLostData } from './lost-data.js';
@@ -23,7 +25,6 @@ import { emit, emitEvent, sendAll, type State } from '../state/state.js';
 import type { View } from '../model/message.js';
 import { completed } from '../model/position.js';
 
-/** Takes in the result of a probe. */
 export function onProbeResult(state: State, server: ServerId, reported: ProbeResult): void {
   const health = state.serverHealth.get(server);
   if (health === undefined) return;
@@ -34,21 +35,20 @@ export function onProbeResult(state: State, server: ServerId, reported: ProbeRes
   if (isCrash(state, health, result)) noteCrash(state);
   onProbed(health, result, state.now);
   const gapMs = result.kind === 'refused' ? state.periods.refusalGapMs : probePeriodMs(state, server);
-  // If a report was requested while a pulse was under way, the next probe follows at once.
+  // If a report was requested while a pulse was in progress, the next probe follows immediately.
   const isOwed = health.isReportWanted && result.kind === 'alive';
   health.nextProbeAtMs = isOwed ? state.now : askedAtMs + gapMs;
   if ((health.fault?.kind ?? null) !== wasFaulty) state.isHeartbeatDue = true;
   if (result.kind === 'answered') onReport(state, health, before, result);
 }
 
-/** Whether the master has ended while this monitor had it open. It may be back before any other monitor notices. */
+/** Whether the local master exited while unfenced. It may restart before any other monitor notices. */
 function isCrash(state: State, { server, report }: ServerHealth, result: ProbeResult): boolean {
   const isNew = result.kind === 'answered' && report !== null && result.instance !== report.instance;
   if (!isNew && result.kind !== 'refused' && result.kind !== 'loading') return false;
   return state.guard.state === 'open' && state.record.groupState?.phase === 'stable' && localMaster(state) === server;
 }
 
-/** Probes every server that is due. */
 export function probeDue(state: State): void {
   for (const server of watchedServers(state)) {
     const health = healthOf(state, server);
@@ -72,7 +72,9 @@ export function probeSoon(state: State, server: ServerId): void {
   if (health !== undefined) wantReport(state, health);
 }
 
-/** A lost connection is the first sign that a server has ended. In a switchover the old master may end on purpose. */
+/**
+ * A lost connection is the first sign that a server has exited. In a switchover, the old master may exit deliberately.
+ */
 export function onConnectionLost(state: State, server: ServerId): void {
   const { groupState } = state.record;
   if (groupState?.phase !== 'switchover' || groupState.master !== server) probeSoon(state, server);
@@ -89,8 +91,8 @@ function wantReport(state: State, health: ServerHealth): void {
 }
 
 /**
- * A probe that is due soon is sent now, so that several probes and the heartbeat need only one wake-up. Not while a new
- * master is being opened: probes would follow each other without a pause, and its local monitor needs that time.
+ * Probes run slightly early to share a wake-up with other probes and the heartbeat. The exception is while a new master
+ * is being unfenced, when back-to-back probes would slow its local monitor.
  */
 function isDue(state: State, health: ServerHealth): boolean {
   const isExact = health.unansweredSinceMs !== null || state.leadership.state === 'opening';
@@ -100,8 +102,8 @@ function isDue(state: State, health: ServerHealth): boolean {
 }
 
 /**
- * How much earlier than planned a task with this period may run now. To wake up costs more than the task. So if the own server
- * is probed seldom, all that is due before its next probe is done when it has answered.
+ * How early a periodic task may run. Waking up costs more than the task, so if the local server is probed infrequently,
+ * everything due before its next probe runs when it responds.
  */
 export function earlyMs(state: State, periodMs: number): number {
   const { ownProbeMs, slackMs, tickMs } = state.periods;
@@ -110,7 +112,7 @@ export function earlyMs(state: State, periodMs: number): number {
   return Math.min(periodMs / 2, ownProbeMs - 2 * slackMs);
 }
 
-/** Whether no change is under way, and every server answers as the group state says. */
+/** Whether no change is in progress and every server matches the group state. */
 export function isCalm(state: State): boolean {
   return isAtRest(state) && serversOf(state).every((server) => isHealthy(state, healthOf(state, server)));
 }
@@ -123,7 +125,7 @@ function probe(state: State, health: ServerHealth): void {
 }
 
 /**
- * How long a probe may take. Over a slow network a new connection needs several round trips before the first answer.
+ * How long a probe may take. Over a slow network a new connection needs several round trips before the first response.
  */
 function timeoutMs(state: State, server: ServerId): number {
   const { min, max } = TIMEOUTS_MS;
@@ -132,7 +134,7 @@ function timeoutMs(state: State, server: ServerId): number {
 
 const TIMEOUTS_MS = { min: 300, max: 3000 };
 
-/** Whether a pulse is enough. While nothing changes, a full report is read only from time to time. */
+/** While nothing changes, a full report is needed only periodically. */
 function isPulseEnough(state: State, health: ServerHealth): boolean {
   if (health.isReportWanted || health.reportedAtMs === null || !isAtRest(state) || !isHealthy(state, health))
     return false;
@@ -144,7 +146,10 @@ function isHealthy(state: State, health: ServerHealth): boolean {
   return health.loadingSinceMs === null && isAsInGroupState(state, health);
 }
 
-/** Whether the server reports what the group state says: a master that takes writes, or a replica linked to the master. */
+/**
+ * Whether the server reports what the group state says: a master that accepts writes, or a replica linked to the
+ * master.
+ */
 function isAsInGroupState({ record: { groupState } }: State, { report, server }: ServerHealth): boolean {
   if (groupState === null || report === null) return false;
   if (server === groupState.master)
@@ -152,7 +157,7 @@ function isAsInGroupState({ record: { groupState } }: State, { report, server }:
   return isLinkedTo(report, groupState.master);
 }
 
-/** Whether no change is under way, and the server on this host is being neither fenced nor opened. */
+/** Whether no change is in progress, and the local server is being neither fenced nor unfenced. */
 function isAtRest({ corrections, leadership, guard, isBlank, record, requests, unreportedSwitch }: State): boolean {
   const isIdle = leadership.state === 'idle' || leadership.state === 'leading';
   const isGuardStill = guard.state !== 'fencing' && guard.state !== 'opening';
@@ -160,7 +165,7 @@ function isAtRest({ corrections, leadership, guard, isBlank, record, requests, u
   return isIdle && isGuardStill && isCalm && !isBlank && record.groupState?.phase === 'stable';
 }
 
-/** Judges anew whether each server is down, and reports what has changed. */
+/** Updates each server's sdown verdict and reports changes. */
 export function evaluateServers(state: State): void {
   for (const health of state.serverHealth.values()) {
     maybeAcceptLoss(state, health);
@@ -187,8 +192,8 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
 }
 
 /**
- * Whether a replica has all that the master had one report ago, and nearly all that it had last. This is judged when the
- * report comes: later the master has moved on, and the replica would seem to be behind.
+ * Whether a replica has reached the master's previous position and is close to its latest. Evaluated when the report
+ * arrives, because the master moves on and the replica would later appear to lag.
  */
 function isKeepingUp(state: State, report: ServerReport): boolean {
   const master = state.record.groupState?.master;
@@ -198,7 +203,7 @@ function isKeepingUp(state: State, report: ServerReport): boolean {
   return missingBytes(report, latest?.position ?? null) <= state.config.maxLagBytes;
 }
 
-/** A master may be back from an old snapshot. The replicas are asked what they have, before they copy its data. */
+/** A master may have restarted with old data, so probe the replicas before they resynchronize from it. */
 function onRestarted(state: State, health: ServerHealth, before: ServerReport): void {
   emitEvent(state, { kind: 'serverRestarted', server: health.server });
   const isAgain = state.now - (health.restarts?.lastAtMs ?? state.now) < STABLE_MS;
@@ -238,7 +243,9 @@ function healthContext(state: State, health: ServerHealth): HealthContext {
   };
 }
 
-/** How old this monitor's lease promise to the local monitor is. The local monitor itself uses the lease that it holds. */
+/**
+ * How old this monitor's lease promise to the local monitor is. The local monitor itself uses the lease that it holds.
+ */
 function leaseOf(state: State, localMonitor: MonitorId | null): HealthContext['lease'] {
   const { given } = state.lease;
   if (given === null || given.localMonitor !== localMonitor || state.now >= given.untilMs) return 'none';
@@ -256,7 +263,7 @@ function maybeReportHealth(state: State, health: ServerHealth): void {
   );
 }
 
-/** A local monitor whose server does not answer asks the other monitors to probe it, so that their waiting time begins now. */
+/** When the local server stops responding, ask the peers to probe it so that their timeouts start now. */
 function maybeCallPeers(state: State, health: ServerHealth): void {
   if (health.hasCalled || missingMs(health, state.now) <= suspicionMs(state.config)) return;
   if (!isLocalServer(state, health.server)) return;
@@ -265,8 +272,8 @@ function maybeCallPeers(state: State, health: ServerHealth): void {
 }
 
 /**
- * The report, with all ancestors that are known of its history. A server may name only the nearest one (Redis does), and
- * this monitor may have been away when the older ones ended. So it also uses what its peers see.
+ * Adds all known ancestors to the reported position. A server may list only the nearest (Redis does), and this monitor
+ * may have missed older ones, so the peers' views are used too.
  */
 function withAncestors(state: State, report: ServerReport): ServerReport {
   if (report.position === null) return report;
@@ -274,7 +281,7 @@ function withAncestors(state: State, report: ServerReport): ServerReport {
   return position === report.position ? report : { ...report, position };
 }
 
-/** Masters first: a replica names the place where it changed over to the new lineage, which may be before the fork. */
+/** Masters first: a replica reports the offset at which it switched lineage, which may precede the fork. */
 function knownPositions(state: State): readonly Position[] {
   const masters: Position[] = state.record.highWaterMark === null ? [] : [state.record.highWaterMark];
   const others: Position[] = [];

@@ -1,3 +1,5 @@
+// Decides when to abandon a master that its local monitor may still be able to reach.
+
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isOutOfUse } from '../lease/lease.js';
@@ -9,19 +11,18 @@ import { autoSwitchover } from './successor.js';
 import { countViews, isWellReached, viewsOf } from './verdict.js';
 
 /**
- * Whether the master is given up: enough voters for an election cannot reach it, so clients probably cannot reach it
- * either. Its local monitor may still reach it. If these voters reach no possible successor, another master would be no
- * better, and this one stays.
+ * Whether enough voters to win an election cannot reach the master, so that clients probably cannot either. The master
+ * is retained if they cannot reach a possible successor.
  */
 export function isAbandoned(state: State, master: ServerId): boolean {
-  // This is asked several times in every step, and nearly always nobody misses the master.
+  // Fast path: this runs several times per step, and the master is nearly always reachable.
   if (!mayBeMissed(state, master) || countViews(state, master, isOutOfReach) < needed(state)) return false;
   return serversOf(state).some(
     (server) => server !== master && mayReplace(state, server) && isWellReached(state, server),
   );
 }
 
-/** A quick test that errs on one side: it is also true if a peer misses another server. */
+/** A cheap check with false positives: also true if a peer cannot reach some other server. */
 function mayBeMissed(state: State, master: ServerId): boolean {
   let isDown = healthOf(state, master).isDown;
   state.peers.forEach(({ heartbeat }) => void (isDown ||= heartbeat?.views.some(isOutOfReach) === true));
@@ -29,8 +30,8 @@ function mayBeMissed(state: State, master: ServerId): boolean {
 }
 
 /**
- * The local monitor of a master that is given up, if the local monitor still reaches it; else null. Also null shortly after a link
- * has changed: the others may be about to find the master again.
+ * The local monitor of an abandoned master, if it still reaches it. Null just after a link change, when the others may
+ * be about to reach the master again.
  */
 export function soleObserver(state: State, master: ServerId): MonitorId | null {
   if (!isAbandoned(state, master) || hasNewLink(state)) return null;
@@ -43,7 +44,10 @@ function hasNewLink(state: State): boolean {
   return [...state.peers.values()].some((peer) => isNewlyLinked(state, peer));
 }
 
-/** Any present monitor's view is enough: the local monitor of a master that is cut off may not reach the other servers. */
+/**
+ * Any present monitor's view is enough: the local monitor of a master that is partitioned may not reach the other
+ * servers.
+ */
 function mayReplace(state: State, server: ServerId): boolean {
   if (isNeverPromoted(state.config, server)) return false;
   if (healthOf(state, server).report?.isUnpromotable === true) return false;
@@ -51,15 +55,15 @@ function mayReplace(state: State, server: ServerId): boolean {
 }
 
 /**
- * Whether the local monitor gives up its master, so that another server can take its place: the master is down or given up, or
- * it should be relieved and this monitor cannot lead the move.
+ * Whether the local monitor should let its master be replaced: it is down or abandoned, or needs an automatic
+ * switchover that this monitor cannot lead.
  */
 export function shouldAbandon(state: State, master: ServerId): boolean {
   if (isOutOfUse(healthOf(state, master)) || isAbandoned(state, master)) return true;
   return autoSwitchover(state) !== null && !canLead(state);
 }
 
-/** A server that only refuses writes counts as reached: it lacks a lease. */
+/** A fenced server is reachable; it only needs a lease. */
 function isOutOfReach({ isDown, evidence }: View): boolean {
   return isDown && evidence !== 'fenced';
 }

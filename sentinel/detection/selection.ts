@@ -1,3 +1,5 @@
+// Pure rules for which servers are eligible for promotion and how they rank.
+
 import type { ServerId } from '../model/ids.js';
 import { lagBehind, reachIn } from '../model/position.js';
 import type { Unfit } from '../model/outcome.js';
@@ -9,31 +11,31 @@ export interface Candidate {
   readonly report: ServerReport | null;
   /** Whether it answered recently enough for its report to be believed. */
   readonly isReachable: boolean;
-  /** Its place in the operator's order, from 0. */
+  /** Zero-based index in the operator's order. */
   readonly place: number;
   /** Whether a majority of the voters reaches it, as clients will have to. */
   readonly isWellReached: boolean;
   /** Whether a monitor can promote it. With some engines only the monitor on the server's own host can. */
   readonly isActedOn: boolean;
-  /** Whether its local monitor is present and can get a lease, to open it; always true without leases. */
+  /** Whether its local monitor is present and can get a lease, to unfence it; always true without leases. */
   readonly isGuarded: boolean;
   /** Whether an operator is about to restart its host. */
   readonly isDrained?: boolean;
   /** Whether the configuration bars it from becoming the master. */
   readonly isBarred?: boolean;
-  /** Whether it has failed as the master lately, and will probably do so again. */
+  /** Whether it has failed as the master recently, and will probably do so again. */
   readonly isTroubled?: boolean;
 }
 
 /** The conditions that a successor must meet. */
 export interface Rules {
-  /** The highest known position of the old master; null when none is known. */
+  /** The highest known position of the old master; null if none is known. */
   readonly highWaterMark: Position | null;
   /** How far a successor may be behind the high-water mark, in bytes. */
   readonly maxLagBytes: number;
-  /** How long a replica's link to the old master may have been down, in ms. */
+  /** How long a replica's link to the old master may have been down. */
   readonly maxLinkDownMs: number;
-  /** Too few servers answer to be sure that one of them has every acknowledged write. */
+  /** Too few servers respond to be sure that one of them has every acknowledged write. */
   readonly isUnconfirmed?: boolean;
   /** The master still serves, so every successor will get all its writes. */
   readonly isPlanned?: boolean;
@@ -61,7 +63,7 @@ export function exclusion(candidate: Candidate, rules: Rules): Exclusion | null 
   }
 }
 
-/** Why a server cannot be the successor; null when it can. */
+/** Why a server cannot be the successor; null if it can. */
 export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
   const { report, isReachable, isActedOn } = candidate;
   if (candidate.isBarred === true) return 'never-promote';
@@ -78,9 +80,9 @@ export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
 }
 
 /**
- * The servers that can be promoted, best first. First come those that clients can reach, that accept writes, that
- * have not failed as the master lately, that have a local monitor and that are not drained; then priority, position, place in the order and id decide. A backlog counts after the
- * position, and in a switchover before it.
+ * The eligible servers, best first. Preference goes to servers that are reachable by clients, would accept writes, have
+ * not recently failed as master, have a local monitor and are not drained. Ties are broken by priority, position, order
+ * and ID. A replay backlog ranks after position in a failover, and before it in a switchover.
  */
 export function rank(candidates: readonly Candidate[], given: Rules): readonly Candidate[] {
   const rules = rulesAmong(candidates, given);
@@ -90,8 +92,8 @@ export function rank(candidates: readonly Candidate[], given: Rules): readonly C
 }
 
 /**
- * The time of a lost link only stands for the age of the data, and a restarted replica has forgotten it. So it does not
- * exclude a server that has more writes than one that may be promoted.
+ * Link downtime is only a proxy for the age of the data, and a restarted replica forgets it. It therefore does not
+ * exclude a server that is ahead of an eligible one.
  */
 export function rulesAmong(candidates: readonly Candidate[], rules: Rules): Rules {
   const fit = candidates.filter((candidate) => unfitness(candidate, rules) === null);
@@ -105,8 +107,8 @@ function isAhead(report: ServerReport | null, other: ServerReport | null): boole
 }
 
 /**
- * The furthest position that continues the high-water mark. A master that was restarted goes on in a new lineage, and the high-water mark
- * may still name the old one. Then only the replicas show how far the new one went.
+ * The furthest position that continues the high-water mark. A master that was restarted continues in a new lineage, and
+ * the high-water mark may still name the old one. Then only the replicas show how far the new one went.
  */
 function latestPosition(candidates: readonly Candidate[], highWaterMark: Position | null): Position | null {
   if (highWaterMark === null) return null;
@@ -137,12 +139,15 @@ function compare(
   );
 }
 
-/** Whether the server would refuse writes as a master, for another reason than a lack of replicas. */
+/** Whether the server would refuse writes as a master, for a reason other than a lack of replicas. */
 export function isRefusing({ report }: Pick<Candidate, 'report'>): boolean {
   return report !== null && report.refusal !== null && report.refusal !== 'few-replicas';
 }
 
-/** Whether nothing shows that the server has the master's data: it shares no lineage with the high-water mark, or never had a link. */
+/**
+ * Whether nothing shows that the server has the master's data: it shares no lineage with the high-water mark, or never
+ * had a link.
+ */
 function isUnproven(report: ServerReport, highWaterMark: Position | null): boolean {
   if (highWaterMark !== null && report.position !== null) return lagBehind(highWaterMark, report.position) === null;
   return report.upstream !== null && report.upstream.downMs === null;
@@ -152,7 +157,7 @@ function linkDownMs(report: ServerReport | null): number {
   return report?.upstream?.downMs ?? 0;
 }
 
-/** How many bytes of the old master's writes the server lacks; 0 where a position is unknown. */
+/** How many bytes of the old master's writes the server is missing; 0 where a position is unknown. */
 export function missingBytes(report: ServerReport | null, highWaterMark: Position | null): number {
   const position = report?.position ?? null;
   return highWaterMark === null || position === null

@@ -1,3 +1,5 @@
+// Applies the rules of selection.ts to the current state, to choose a successor or a group's first master.
+
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { JudgedReplica, Unfit } from '../model/outcome.js';
@@ -40,19 +42,19 @@ const LINK_DOWN_FACTOR = 10;
 interface Allowance {
   /** How many bytes of writes the operator has agreed to lose. */
   readonly acceptLossBytes: number;
-  /** An operator asks, so a server that has failed may be chosen, too. */
+  /** On an operator's request, a failed server is eligible too. */
   readonly takesFailed?: true;
 }
 
-/** The servers that could take the master's place, best first. */
+/** The servers that could replace the master, best first. */
 export function successors(state: State, allowance: Allowance = { acceptLossBytes: 0 }): readonly ServerId[] {
   const rules = rulesOf(state, allowance);
   return rank(candidatesOf(state), rules).map((candidate) => candidate.server);
 }
 
 /**
- * The servers that will probably be able to take the master's place, best first. All monitors must find the same order.
- * While answers are late, positions do not count: each monitor would have a newer one of its own server than of others.
+ * The probable successors, best first, in an order that all monitors agree on. Positions are ignored while responses
+ * are slow, because each monitor would see its local server as the most advanced.
  */
 export function likelySuccessors(state: State): readonly ServerId[] {
   if (!isAnswerLate(state)) return successors(state);
@@ -64,7 +66,7 @@ export function likelySuccessors(state: State): readonly ServerId[] {
   return rank(candidates, rulesOf(state, { acceptLossBytes: 0 })).map((candidate) => candidate.server);
 }
 
-/** Whether a server that could take the master's place answers so late that its position may be out of date. */
+/** Whether a server that could replace the master responds so late that its position may be out of date. */
 function isAnswerLate(state: State): boolean {
   return candidatesOf(state).some(({ server }) => {
     const health = healthOf(state, server);
@@ -74,8 +76,8 @@ function isAnswerLate(state: State): boolean {
 }
 
 /**
- * The server that should take over from a master that answers but refuses writes, for example because its memory is
- * full, or whose local monitor is too slow. Null when no move is needed, or no server would do better.
+ * The replacement for a master that responds but refuses writes (out of memory, for example), or whose local monitor is
+ * too slow. Null if no switchover is needed or no server would do better.
  */
 export function autoSwitchover(state: State): ServerId | null {
   const master = state.record.groupState?.master;
@@ -85,8 +87,8 @@ export function autoSwitchover(state: State): ServerId | null {
 }
 
 /**
- * The server that could relieve the master, even if no move is due yet; null when there is none. A server that has
- * failed before may fail again, so it only replaces a master that takes no writes at all.
+ * The target of an automatic switchover, even if none is due yet. A server that has failed before replaces only a
+ * master that accepts no writes at all.
  */
 export function healthierSuccessor(state: State): ServerId | null {
   const master = state.record.groupState?.master;
@@ -100,12 +102,12 @@ export function healthierSuccessor(state: State): ServerId | null {
   return successors(state).find(isHealthier) ?? null;
 }
 
-/** How long a server that was full as a master does not replace another full master, in ms. */
+/** How long a server that was full as a master does not replace another full master. */
 const FULL_AGAIN_MS = 3_600_000;
 
 /**
- * Whether the server would be full again soon in the place of a full master. A replica needs a little less memory than a
- * master with the same data, so the role would move back and forth for ever.
+ * Whether the server would soon run out of memory too. A replica needs slightly less memory than a master with the same
+ * data, so without this check the role would flap.
  */
 function isSoonFull(state: State, server: ServerId): boolean {
   const master = state.record.groupState?.master;
@@ -122,7 +124,7 @@ function needsSwitchover(state: State, master: ServerId): boolean {
   return sinceMs !== null && state.now - sinceMs >= state.config.downAfterMs;
 }
 
-/** How late the monitor on the server's host runs its steps. What an absent one has said last does not count. */
+/** The scheduling delay of the server's local monitor; 0 if that monitor is absent. */
 function latenessBeside(state: State, server: ServerId): number {
   const localMonitor = localMonitorOf(state, server);
   return localMonitor === null || !isPresent(state, localMonitor)
@@ -130,7 +132,7 @@ function latenessBeside(state: State, server: ServerId): number {
     : (state.peers.get(localMonitor)?.heartbeat?.lateMs ?? 0);
 }
 
-/** The best server that was not tried yet; null when there is none. */
+/** The best server that was not tried yet; null if there is none. */
 export function chooseSuccessor(state: State, tried: readonly ServerId[], allowance?: Allowance): ServerId | null {
   return successors(state, allowance).find((server) => !tried.includes(server)) ?? null;
 }
@@ -153,7 +155,7 @@ export function hasLostWrites(state: State, server: ServerId, position: Position
   );
 }
 
-/** Another server with the old data may not be fit at this moment. It gets `rebootAfterMs` from the loss of the master. */
+/** Another server with the old data may not be fit now. It gets `rebootAfterMs` from the loss of the master. */
 function isWorthWaiting(state: State, highWaterMark: Position, emptied: ServerId): boolean {
   const lostAtMs = healthOf(state, state.record.groupState?.master ?? emptied).downSinceMs;
   if (lostAtMs === null || state.now - lostAtMs > state.config.rebootAfterMs) return false;
@@ -164,12 +166,12 @@ function isWorthWaiting(state: State, highWaterMark: Position, emptied: ServerId
   });
 }
 
-/** Why the server cannot take the master's place; null when it can. */
+/** Why the server cannot replace the master; null if it can. */
 export function whyUnfit(state: State, server: ServerId): Unfit | null {
   return whyExcluded(state, server)?.unfit ?? null;
 }
 
-/** The same, with the limit that the server breaks. */
+/** Like `whyUnfit`, but includes the exceeded limit. */
 export function whyExcluded(state: State, server: ServerId): Exclusion | null {
   const candidates = candidatesOf(state);
   const candidate = candidates.find((each) => each.server === server);
@@ -177,7 +179,7 @@ export function whyExcluded(state: State, server: ServerId): Exclusion | null {
   return exclusion(candidate, rulesAmong(candidates, rulesOf(state, { acceptLossBytes: 0 })));
 }
 
-/** Whether the server lacks no more writes than a successor may, by this monitor's high-water mark together with that of a voter. */
+/** Whether the server is within the maximum lag of both this monitor's high-water mark and a voter's. */
 export function isNearHighWaterMark(state: State, server: ServerId, voted: Position | null): boolean {
   const highWaterMark = furthest(state.record.highWaterMark, voted);
   return (
@@ -185,18 +187,18 @@ export function isNearHighWaterMark(state: State, server: ServerId, voted: Posit
   );
 }
 
-/** Every server but the master, with why it cannot take the master's place. */
+/** Every server but the master, with why it cannot replace the master. */
 export function judgedReplicas(state: State): readonly JudgedReplica[] {
   const replicas = serversOf(state).filter((server) => server !== state.record.groupState?.master);
   return replicas.map((server) => ({ server, unfit: whyUnfit(state, server) }));
 }
 
-/** Whether the server answers at this moment, as far as this monitor can see. */
+/** Whether the server responds now, as far as this monitor can see. */
 export function isReachable(state: State, server: ServerId): boolean {
   return !healthOf(state, server).isDown && isAnswering(state, server);
 }
 
-/** Whether the server answers, even if it counts as down because of its role or its data. */
+/** Whether the server responds, even if it counts as down because of its role or its data. */
 export function isAnswering(state: State, server: ServerId): boolean {
   const health = healthOf(state, server);
   if (health.unansweredSinceMs !== null || health.fault !== null || health.loadingSinceMs !== null) return false;
@@ -204,13 +206,13 @@ export function isAnswering(state: State, server: ServerId): boolean {
   return state.now - health.answeredAtMs <= 5 * probePeriodMs(state, server) + 2 * usualMs(state, server);
 }
 
-/** Whether the server answers, and is a master or can be made one. */
+/** Whether the server responds, and is a master or can be made one. */
 export function canServe(state: State, server: ServerId): boolean {
   if (!isReachable(state, server)) return false;
   return canActOn(state, server) || healthOf(state, server).report?.role === 'master';
 }
 
-/** Whether every server that can still answer has sent a report since `sinceMs`, or the time for that is over. */
+/** Whether every server that can still respond has sent a report since `sinceMs`, or the time for that is over. */
 export function isSeenSince(state: State, sinceMs: number): boolean {
   if (state.now - sinceMs >= positionWaitMs(state)) return true;
   const master = state.record.groupState?.master;
@@ -221,7 +223,7 @@ export function isSeenSince(state: State, sinceMs: number): boolean {
 }
 
 /**
- * The master of the group state if it can keep its role: it answers, is still a master and has its data. Else null. It may count
+ * The recorded master if it can keep its role: it responds, is still a master and has its data. Else null. It may count
  * as down for lack of a lease.
  */
 export function presentMaster(state: State): ServerId | null {
@@ -231,14 +233,16 @@ export function presentMaster(state: State): ServerId | null {
   return report?.role === 'master' && !lacksData(state, report) ? master : null;
 }
 
-/** Whether the server is further behind the master's saved position (the high-water mark) than the configuration allows. */
+/**
+ * Whether the server is further behind the master's saved position (the high-water mark) than the configuration allows.
+ */
 export function lacksData(state: State, report: ServerReport): boolean {
   return missingBytes(report, state.record.highWaterMark) > state.config.maxLagBytes;
 }
 
 /**
- * The master of a group that has no group state yet: the only server that reports to be a master while a majority of the
- * servers answers. Else null: if several do, the operator must choose. Servers without data need no such care.
+ * The master of a group that has no group state yet: the only server that reports to be a master while a majority of
+ * the servers answers. Else null: if several do, the operator must choose. Servers without data need no such care.
  */
 export function soleMaster(state: State): ServerId | null {
   const servers = serversOf(state);
@@ -282,7 +286,7 @@ function candidatesOf(state: State): readonly Candidate[] {
   return candidates;
 }
 
-/** Whether only the local monitor can act on the server, and says that it cannot. */
+/** Whether only the local monitor can act on the server, and reports that it cannot. */
 function isFaultyLocally(state: State, server: ServerId): boolean {
   const localMonitor = state.config.actsFrom === 'own-host' ? localMonitorOf(state, server) : null;
   return (
@@ -299,7 +303,7 @@ function hearsEnough(state: State, localMonitor: MonitorId): boolean {
   return isEnough(state, (voter) => voter === localMonitor || heard.some(({ monitor }) => monitor === voter));
 }
 
-/** Whether the last report is fresh enough to judge by. After a probe without an answer it may be out of date. */
+/** A report may be stale once a probe has gone unanswered. */
 export function hasFreshReport(state: State, server: ServerId): boolean {
   return isReachable(state, server) && missingMs(healthOf(state, server), state.now) < positionWaitMs(state);
 }
@@ -331,7 +335,9 @@ function lacksWitnesses(state: State): boolean {
   return serversOf(state).filter(counts).length <= needed;
 }
 
-/** Whether the server can be kept from acknowledging more writes: by its own local monitor, or by that of the master. */
+/**
+ * Whether the server can be kept from acknowledging more writes: by its own local monitor, or by that of the master.
+ */
 function canBeFinal(state: State, server: ServerId): boolean {
   const master = state.record.groupState?.master ?? server;
   if (server === master || (canActOn(state, server) && !isFaultyLocally(state, server))) return true;

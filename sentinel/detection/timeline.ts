@@ -1,9 +1,11 @@
+// Tracks the group's highest timeline, so that a promotion never reuses a number.
+
 import { sharedLineage } from '../model/position.js';
 import type { ServerId } from '../model/ids.js';
 import type { ServerReport } from '../model/report.js';
 import { save, type State } from '../state/state.js';
 
-/** Notes the timeline in a report, unless the server has other data than the group. */
+/** Ignores servers whose data is unrelated to the group's. */
 export function noteTimeline(state: State, server: ServerId, { timeline, position }: ServerReport): void {
   const { groupState, highWaterMark, highestTimeline = 0 } = state.record;
   if (timeline === undefined || timeline <= highestTimeline) return;
@@ -12,8 +14,8 @@ export function noteTimeline(state: State, server: ServerId, { timeline, positio
 }
 
 /**
- * Remembers a timeline that this monitor or a peer has seen. A new master needs a lease from a majority, so its local monitor
- * hears of every timeline that a majority knows.
+ * Remembers a timeline that this monitor or a peer has seen. A new master needs a lease from a majority, so its local
+ * monitor hears of every timeline that a majority knows.
  */
 export function raiseTimeline(state: State, timeline: number): void {
   if (timeline <= (state.record.highestTimeline ?? 0)) return;

@@ -1,3 +1,5 @@
+// Combines the monitors' views of a server into the quorum's verdict (odown).
+
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isEnough, isLive, isNewlyLinked, localMonitorOf, quorumOf, votersOf } from '../members/members.js';
 import type { Evidence, View } from '../model/message.js';
@@ -15,7 +17,7 @@ export function viewsOf(state: State, server: ServerId): readonly { monitor: Mon
   return views;
 }
 
-/** Evidence of a server that answers but takes no writes. `writeStop` says why it takes none. */
+/** Evidence of a server that responds but accepts no writes. `writeStop` says why it takes none. */
 const CLOSED: ReadonlySet<Evidence> = new Set<Evidence>(['fenced', 'unfence-failed']);
 
 /** Whether a monitor has evidence that the server does not serve at all. */
@@ -28,7 +30,7 @@ export function isLost(state: State, views: readonly { readonly view: View }[]):
   return views.filter((each) => each.view.isDown && isDoubtful(each)).length >= quorumOf(state);
 }
 
-/** How many monitors that are present find the server down. */
+/** How many monitors that are present consider the server down. */
 export function countAgreeing(state: State, server: ServerId): number {
   return countViews(state, server, (view) => view.isDown);
 }
@@ -39,15 +41,15 @@ export function countViews(state: State, server: ServerId, isSo: (view: View) =>
   return viewsOf(state, server).filter(({ monitor, view }) => isSo(view) && voters.includes(monitor)).length;
 }
 
-/** Whether enough voters to elect a leader reach the server at this moment. */
+/** Whether enough voters to elect a leader reach the server now. */
 export function isWellReached(state: State, server: ServerId): boolean {
   const reaching = reachingMonitors(state, server);
   return isEnough(state, (voter) => reaching.has(voter));
 }
 
 /**
- * Whether enough voters reach the server, or may reach it soon. A voter that was cut off a moment ago still waits for
- * answers that were lost. If it does not reach a server yet, that is no evidence against the server.
+ * Whether enough voters reach the server, or soon may. Just after a partition a voter is still waiting for lost
+ * responses, so its view is not evidence against the server.
  */
 export function mayBeWellReached(state: State, server: ServerId): boolean {
   const reaching = reachingMonitors(state, server);
@@ -57,7 +59,9 @@ export function mayBeWellReached(state: State, server: ServerId): boolean {
   });
 }
 
-/** Whether the server is silent here, but its local monitor reaches it and was itself cut off from here a moment ago. */
+/**
+ * Whether the server is unresponsive from here, but reachable by its local monitor, which has only just reconnected.
+ */
 export function isAboutToAnswer(state: State, server: ServerId): boolean {
   const localMonitor = localMonitorOf(state, server);
   const peer = localMonitor === null ? undefined : state.peers.get(localMonitor);
@@ -74,12 +78,11 @@ function isReached({ evidence, role }: View): boolean {
   return role !== null && (evidence === null || evidence === 'fenced');
 }
 
-/** Whether the quorum finds the server down. */
 export function isServerOdown(state: State, server: ServerId): boolean {
   return healthOf(state, server).isDown && countAgreeing(state, server) >= quorumOf(state);
 }
 
-/** Brings the quorum's verdict of the master up to date. */
+/** Updates the master's odown verdict and reports changes. */
 export function evaluateMaster(state: State): void {
   const master = state.record.groupState?.master ?? null;
   if (master === null) return;

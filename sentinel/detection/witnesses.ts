@@ -1,3 +1,5 @@
+// Ensures that a failover under synchronous replication loses no acknowledged write. README.md has the proof.
+
 import { isLocalServer, serversOf } from '../members/members.js';
 import type { Epoch, ServerId } from '../model/ids.js';
 import type { Heartbeat } from '../model/message.js';
@@ -6,8 +8,8 @@ import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
 /**
- * With how many other servers a successor must compare its writes; 0 if replication is asynchronous. An acknowledged
- * write is on the master and on `acknowledgements` replicas. So it is on the successor or on one of that many others.
+ * How many other servers a successor must compare its writes with; 0 if replication is asynchronous. An acknowledged
+ * write is on the master and `acknowledgements` replicas, and hence on the successor or one of these witnesses.
  */
 export function neededWitnesses(state: State): number {
   const { acknowledgements = 0 } = state.config;
@@ -21,8 +23,8 @@ export interface Detachment {
 }
 
 /**
- * What the server on this host must do as a witness; null if nothing. The plan must be on this monitor's disk: after a
- * restart with an older group state it would tell the server to follow the lost master again. The successor is detached by its
+ * What the local server must do as a witness; null if nothing. The plan must be on this monitor's disk: after a restart
+ * with an older group state it would tell the server to follow the lost master again. The successor is detached by its
  * promotion, and may have to fetch writes from the lost master before.
  */
 export function detachmentHere(state: State): Detachment | null {
@@ -36,8 +38,8 @@ export function detachmentHere(state: State): Detachment | null {
 }
 
 /**
- * How this monitor knows that the master which its group state replaces is fenced: it is the local monitor, or has heard the local monitor say
- * so under the same plan. Null if it does not know.
+ * How this monitor knows that the outgoing master is fenced: first-hand, or from its local monitor under the same plan.
+ * Null if it does not know.
  */
 export function masterFence(state: State): NonNullable<Heartbeat['masterFence']> | null {
   const { groupState } = state.record;
@@ -47,14 +49,14 @@ export function masterFence(state: State): NonNullable<Heartbeat['masterFence']>
 }
 
 /**
- * Whether the local monitor of the lost master has confirmed its fence under the plan of this epoch, also through a third
+ * Whether the lost master's local monitor has confirmed its fence under the plan of this epoch, also through a third
  * monitor. Then no write is acknowledged any more, and a witness counts without being detached.
  */
 export function isFenceConfirmed(state: State, epoch: Epoch): boolean {
   return !isRuleOn(state.config, 'detach-witnesses') || isFenceReported(state, epoch);
 }
 
-/** The same, whichever rules a simulation has switched off. */
+/** Like `isFenceConfirmed`, but unaffected by rules that a simulation disables. */
 export function isFenceReported(state: State, epoch: Epoch): boolean {
   return (
     state.record.groupState?.epoch === epoch && (masterFence(state) !== null || isReportedByPeer(state, 'heard', epoch))
@@ -68,8 +70,8 @@ function isReportedByPeer({ peers }: State, fence: Heartbeat['masterFence'], epo
 }
 
 /**
- * Whether the master is lost, and acknowledged no write without its replicas. What the successor and its witnesses lack was
- * then never acknowledged, however much it is.
+ * Whether the master is lost, and acknowledged no write without its replicas. What the successor and its witnesses lack
+ * was then never acknowledged, however much it is.
  */
 export function isCoveredBySync(state: State): boolean {
   const master = state.record.groupState?.master;

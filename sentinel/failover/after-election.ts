@@ -1,3 +1,5 @@
+// Chooses a new leader's task: an unfinished change, a failover, or an operator's request.
+
 import type { Campaigning, Leadership, Task, Leading, Underway } from '../state/leadership.js';
 import { isFencedHere } from '../fencing/guard.js';
 import type { Epoch, ServerId } from '../model/ids.js';
@@ -27,10 +29,7 @@ import { emitPromote } from './underway.js';
 import { healthOf } from '../state/server-health.js';
 import { isRefusing } from '../detection/selection.js';
 
-/**
- * A majority voted for this monitor. The votes tell whether a change is unfinished: the new leader finishes it, or
- * begins its own.
- */
+/** The votes reveal any unfinished change, which the new leader completes instead of starting its own. */
 export function takeOffice(state: State, leadership: Campaigning): Leadership {
   emitEvent(state, { kind: 'leaderElected', epoch: leadership.epoch });
   adoptHighWaterMarks(state, leadership);
@@ -48,7 +47,7 @@ export function beginRequested(state: State, epoch: Epoch, id: string): Leadersh
   return task === null ? becomeLeader(state, epoch) : begin(state, epoch, { task, trail: [] });
 }
 
-/** Begins a task. Every task except a return is first written to a majority. */
+/** Every task except a rollback is first recorded on a majority. */
 export function begin(state: State, epoch: Epoch, given: Pick<Underway, 'task' | 'trail'>): Underway {
   const lead = { ...given, epoch, sinceMs: state.now };
   if (given.task.kind === 'return') {
@@ -75,8 +74,8 @@ function planOf(state: State, task: Exclude<Task, { kind: 'return' }>): GroupSta
 }
 
 /**
- * If the voters stay the same, one version of the group state is enough. Otherwise the old and the new voters agree first.
- * A server also leaves a synchronous group in two steps.
+ * If the voters stay the same, one version of the group state is enough. Otherwise the old and the new voters agree
+ * first. A server also leaves a synchronous group in two steps.
  */
 function membersPlan(state: State, { master, next }: Extract<Task, { kind: 'members' }>): GroupStateChange {
   const stable = { phase: 'stable', master, target: null } as const;
@@ -90,9 +89,9 @@ function becomeLeader(state: State, epoch: Epoch): Leading {
 }
 
 /**
- * For the choice of a successor the voters' high-water marks count as much as this monitor's own, with one exception. If only the
- * local monitor of the old master still reaches it, the latest writes there are lost anyway, and the local monitor's high-water mark must not rule out
- * the other servers. The result is not kept: whether the local monitor is the only one is clear only after some time.
+ * Merges the voters' high-water marks for the choice of a successor. If only its local monitor still reaches the old
+ * master, that monitor's mark is excluded: those writes are lost anyway and must not disqualify every replica. The
+ * result is not persisted, because it takes time to establish that no other monitor reaches the master.
  */
 function adoptHighWaterMarks(state: State, leadership: Campaigning): void {
   const master = state.record.groupState?.master;
@@ -111,7 +110,7 @@ function forcedTask(state: State, { intent }: Campaigning): Task | null {
   return intent.kind === 'request' && change?.kind === 'force' ? taskFor(state, change, intent.id) : null;
 }
 
-/** The task that a dead leader left unfinished; null when there is none. */
+/** The task that a dead leader left unfinished; null if there is none. */
 function unfinishedTask(state: State, groupState: GroupState | null): Task | null {
   if (groupState === null) return null;
   if (groupState.target === null) return unfinishedMembers(state, groupState);
@@ -133,8 +132,8 @@ function unfinishedTask(state: State, groupState: GroupState | null): Task | nul
 }
 
 /**
- * Whether the old master of a switchover takes writes, or has taken more of them than its successor. The last leader
- * may have undone the move, and the successor may have obeyed its promotion only after that.
+ * Whether a switchover's old master accepts writes or is ahead of its successor. The previous leader may have rolled
+ * back before the successor executed its promotion.
  */
 function wasRolledBack(state: State, former: ServerId, target: ServerId): boolean {
   const [old, next] = [former, target].map((server) => healthOf(state, server).report);
@@ -180,20 +179,23 @@ function relieveBy(state: State, target: ServerId): Task | null {
   return { kind: 'switchover', former, target, order, mark: null, held: null, request: null };
 }
 
-/** Whether the master is lost, and takes no more writes. */
+/** Whether the master is lost, and accepts no more writes. */
 function canReplace(state: State): boolean {
   const { groupState } = state.record;
   return state.isOdown && groupState !== null && !mayTakeWrites(state, groupState.master);
 }
 
-/** What the votes do not exclude: the master is open on this host, or is unfenceable and fell silent after the votes. */
+/**
+ * Cases that the votes do not rule out: the master is local and unfenced, or is unfenceable and went silent after the
+ * vote.
+ */
 function mayTakeWrites(state: State, master: ServerId): boolean {
   return !isFencedHere(state, master) || state.now < unfenceableUntilMs(state);
 }
 
 /**
- * The present master, to be confirmed in a group state of the new epoch. Without that group state it would get no lease: no voter
- * promises one under an older epoch.
+ * The current master, to be confirmed in a group state of the new epoch. Without that group state it would get no
+ * lease: no voter promises one under an older epoch.
  */
 function confirmedMaster(state: State): ServerId | null {
   return state.config.lease === null ? null : presentMaster(state);
@@ -211,9 +213,7 @@ function lostMasterTask(target: ServerId): Extract<Task, { kind: 'failover' }> {
   return { kind: 'failover', cause: 'master-down', target, tried: [], order: null, request: null };
 }
 
-/**
- * The task for a request that can be carried out now; null when nothing is left to do (the request is answered then).
- */
+/** The task for a request that can be carried out now; null if nothing is left to do (the request is answered then). */
 function requestedTask(state: State, id: string): Task | null {
   const change = state.requests.get(id)?.change;
   const { groupState } = state.record;
@@ -228,7 +228,7 @@ function requestedTask(state: State, id: string): Task | null {
   return task;
 }
 
-/** What a leader does for the change; null when that is impossible at present. Only looks at the state. */
+/** The task that implements the change; null if it is currently impossible. Has no side effects. */
 export function taskFor(state: State, change: Change, request: string): Task | null {
   switch (change.kind) {
     case 'order':
@@ -275,7 +275,9 @@ function pauseTask(state: State, pause: Pause | null, request: string): Task | n
   return groupState && { kind: 'settle', master: groupState.master, order: groupState.order, pause, request };
 }
 
-/** Gives the master's role to the best replica: by a switchover while the master lives, by a failover when it is lost. */
+/**
+ * Gives the master's role to the best replica: by a switchover while the master lives, by a failover when it is lost.
+ */
 function changeMasterTask(state: State, acceptLossBytes: number, request: string): Task | null {
   const target = chooseSuccessor(state, [], { acceptLossBytes, takesFailed: true });
   const { groupState } = state.record;

@@ -1,3 +1,5 @@
+// Delays a removal from a synchronous group until enough remaining replicas have every acknowledged write.
+
 import { isReachable } from '../detection/successor.js';
 import { serversOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
@@ -9,13 +11,13 @@ import type { Underway } from '../state/leadership.js';
 import { healthOf } from '../state/server-health.js';
 import type { PendingRequest, State } from '../state/state.js';
 
-/** How long a removal waits for the replicas before it is refused, in ms. Nothing has changed until then. */
+/** How long a removal waits for the replicas before it is refused. Nothing has changed until then. */
 const CATCH_UP_MS = 2000;
 
-/** How long the plan of a removal stands at least, in ms. Meanwhile commits wait for the replicas that stay. */
+/** Minimum timeout for a recorded removal. Meanwhile, commits wait for the remaining replicas. */
 export const LEAVE_MS = 5000;
 
-/** Time between two probes while a removal waits, in ms. */
+/** Time between two probes while a removal waits. */
 const PROBE_MS = 50;
 
 /**
@@ -72,7 +74,7 @@ export function maybeMarkLeave(state: State, leadership: Underway): Underway {
   return { ...leadership, task: { ...task, mark: report.position } };
 }
 
-/** Why the server of a planned removal may not leave yet; null when it may, or none is leaving. */
+/** Why the server of a planned removal may not leave yet; null if it may, or none is leaving. */
 export function whyNotLeave(state: State, { task }: Underway): Outcome | null {
   const server = leavingServer(state);
   if (task.kind !== 'members' || server === null) return null;

@@ -1,3 +1,5 @@
+// Drives the leadership state machine: derives events from the current state, timeouts and action results.
+
 import { isVirtualAddressFree, awaitVirtualAddress, waitsForVirtualAddress } from '../fencing/virtual-address.js';
 import { causeToLead, isMyTurn } from '../consensus/candidacy.js';
 import type { Campaigning, Leadership, Looking, Underway } from '../state/leadership.js';
@@ -25,7 +27,7 @@ import { healthOf } from '../state/server-health.js';
 import { probeSoon } from '../detection/probe.js';
 import type { Action } from '../model/action.js';
 
-/** More transitions than this in one step would be an endless loop. */
+/** Guards against an infinite loop within one step. */
 const MAX_TRANSITIONS = 12;
 
 /** Takes every transition that is due. */
@@ -104,7 +106,7 @@ function whileConfirming(state: State, leadership: Underway): LeadershipEvent | 
 function whileCatchingUp(state: State, leadership: Underway): LeadershipEvent | null {
   const marked = maybeMark(state, leadership);
   state.leadership = marked;
-  // After a pause the last answers may be out of date, so the timeout is checked before them.
+  // After a pause the last responses may be out of date, so the timeout is checked before them.
   if (state.now >= catchUpByMs(state, leadership)) return { kind: 'late' };
   if (leadership.state === 'nearing' && isNear(state, marked)) return { kind: 'near' };
   if (leadership.state === 'equalising' && isEqual(state, marked)) return { kind: 'equal' };
@@ -118,7 +120,7 @@ function whileOpening(state: State, leadership: Underway): LeadershipEvent | nul
   if (isMasterWritable(state)) return { kind: 'open' };
   if (isLeftFenced(state)) return whileLeftFenced(state, masterAfter(leadership.task));
   if (state.now - leadership.sinceMs >= ANNOUNCE_TIMEOUT_MS && !isLocalMonitorMissed(state)) return { kind: 'late' };
-  // Until the local monitor has opened the master, probes would only take time from it.
+  // Until the local monitor has unfenced the master, probes would only take time from it.
   if (!isLocalMonitorUnfencing(state))
     hurry(
       state,
@@ -128,8 +130,8 @@ function whileOpening(state: State, leadership: Underway): LeadershipEvent | nul
 }
 
 /**
- * The leader opens the master right after an answer: one that hangs would execute the command when it wakes up, perhaps
- * beside its successor. The leader waits for that answer until the master is down.
+ * The leader unfences the master only right after a response, because a hung server would execute the command on
+ * waking, possibly after being replaced. It waits for that response until the master is down.
  */
 function whileLeftFenced(state: State, master: ServerId): LeadershipEvent | null {
   const health = healthOf(state, master);
@@ -169,7 +171,7 @@ function whileRecorded(state: State, leadership: Underway): LeadershipEvent | nu
 
 /**
  * How long the plan may take to reach a majority. A voter that promised a lease under an older set of voters agrees to
- * another change of members only when that lease has ended.
+ * another change of members only when that lease has expired.
  */
 function recordingMs(state: State, { task }: Underway): number {
   const boundMs = task.kind === 'members' ? (state.config.lease?.lengthMs ?? 0) : 0;
@@ -184,10 +186,9 @@ function hurry(state: State, servers: readonly ServerId[]): void {
   }
 }
 
-/** How an action on a server ended, for a leader that waits for it. */
 type End = Extract<LeadershipEvent, { readonly kind: 'done' | 'failed' }>;
 
-/** Lets this monitor go on with what it leads, if it waits for this action. */
+/** Advances the state machine if the leader is waiting for this action. */
 export function endAction(state: State, { action, server }: { action: Action; server: ServerId }, end: End): void {
   const awaited = awaitedAction(state);
   if (awaited?.action !== action || awaited.server !== server) return;

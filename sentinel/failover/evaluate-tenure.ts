@@ -1,3 +1,5 @@
+// Tracks whether the current master is stable, crash-looping or impossible to unfence (ADR 0062).
+
 import { successors } from '../detection/successor.js';
 import { localVerdict, troubleOf } from '../detection/past-failures.js';
 import { countAgreeing, viewsOf } from '../detection/verdict.js';
@@ -11,17 +13,17 @@ import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
-/** A failover has helped when the master has taken writes for this long with all other servers as its replicas, in ms. */
+/** A failover has helped when the master has accepted writes for this long with all other servers as its replicas. */
 const REPLICATED_MS = 1000;
 
-/** Remembers how the master fares. Its local monitor gives it up if it keeps failing, and another server would do better. */
+/** The local monitor abandons a master that keeps failing, provided that another server would do better. */
 export function evaluateTenure(state: State): void {
   const { groupState } = state.record;
   if (groupState?.phase !== 'stable') return;
   const { master } = groupState;
   const { tenure } = state;
   const health = healthOf(state, master);
-  // With a small quorum, a monitor that is cut off would take its own trouble for a crash.
+  // With a small quorum, a partitioned monitor would mistake its own isolation for a crash.
   const isLost = state.isOdown && isOutOfUse(health) && countAgreeing(state, master) >= needed(state);
   if (isLost && localVerdict(state, master) === null) noteCrash(state);
   const evidence = reasonToAbandon(state, master);
@@ -44,7 +46,7 @@ function reasonToAbandon(state: State, master: ServerId): Evidence | null {
   return isNewCrash && isRepeated(tenure.crashes, confirmedMs) ? 'crash-loop' : null;
 }
 
-/** A master that serves now and then is better than none, and as good as a server with the same trouble. */
+/** An intermittent master is better than none, and no worse than a successor with the same fault. */
 function hasBetterSuccessor(state: State): boolean {
   const [successor] = currentPause(state) === null ? successors(state) : [];
   if (successor === undefined || troubleOf(state, successor) !== null) return false;

@@ -1,3 +1,5 @@
+// Validates requests to add or remove members.
+
 import { fewAcknowledgers } from './data-quorum.js';
 import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import { isLive, neededOf, serversOf, settledVoters, usableVoters } from '../members/members.js';
@@ -12,10 +14,10 @@ import { healthOf } from '../state/server-health.js';
 
 type Add = Extract<Change, { kind: 'add' }>;
 
-/** How long a request waits for a new member before it is refused, in ms. The link to it may not be up yet. */
+/** How long a request waits for a new member before it is refused. The link to it may not be up yet. */
 const NEWCOMER_MS = 5000;
 
-/** What is wrong with the request itself; null when nothing is. */
+/** Why the request is invalid, or null. */
 export function mistakenMembers(state: State, change: MemberChange): Outcome | null {
   const { voters, order, former } = membershipOf(state);
   const { monitor, server } = change;
@@ -26,7 +28,7 @@ export function mistakenMembers(state: State, change: MemberChange): Outcome | n
   return member === null ? { kind: 'noHostNamed' } : { kind: 'memberUnknown', member, members: [...order, ...voters] };
 }
 
-/** The answer when the group has these members already; null when it has not. */
+/** The outcome if the group already has the requested members, or null. */
 export function settledMembers(state: State, change: MemberChange): Outcome | null {
   const { groupState } = state.record;
   const member = change.server ?? change.monitor;
@@ -40,7 +42,7 @@ export function isNewcomerAwaited(state: State, change: Change, sinceMs: number)
   return change.kind === 'add' && state.now - sinceMs < NEWCOMER_MS && whyNotReady(state, change) !== null;
 }
 
-/** Why the members cannot be changed in this way at present; null when they can. */
+/** Why the members cannot be changed in this way now; null if they can. */
 export function impossibleMembers(state: State, change: MemberChange): Outcome | null {
   const { groupState } = state.record;
   if (groupState === null) return { kind: 'noMaster' };
@@ -116,7 +118,7 @@ function unkept(state: State, change: MemberChange): Outcome | null {
 }
 
 /**
- * A master that requires more replicas than are left would refuse writes for ever. If the number is not configured, it
+ * A master that requires more replicas than are left would refuse writes forever. If the number is not configured, it
  * adapts to the members.
  */
 function fewReplicas(state: State, change: MemberChange): Outcome | null {

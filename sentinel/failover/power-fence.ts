@@ -1,5 +1,6 @@
-// Power fencing: a failover promotes only when the lost master is known to take no writes. Either its local monitor confirms the
-// fence, or the leader switches its host off. This also covers a host that is paused, which no lease can stop.
+// Power fencing: a failover promotes only once the lost master's local monitor has confirmed the fence, or the leader
+// has powered off its host. This also covers a suspended host, which no lease can stop.
+
 import { isFenceReported } from '../detection/witnesses.js';
 import { isPresent, localMonitorOf } from '../members/members.js';
 import { leaderTimeoutMs, backOffAfterFailure } from '../members/pace.js';
@@ -19,7 +20,7 @@ export function needsPowerFence(state: State, leadership: Underway): boolean {
   return lostMaster(state, leadership) !== task.target && !isFenceReported(state, epoch);
 }
 
-/** Until when the local monitor may confirm its fence. One that is still heard gets longer: its host should stay on. */
+/** The deadline for confirming the fence. A reachable local monitor gets longer, to avoid a needless power-off. */
 export function confirmByMs(state: State, leadership: Underway): number {
   const localMonitor = localMonitorOf(state, lostMaster(state, leadership));
   const isHeard = localMonitor !== null && isPresent(state, localMonitor);
@@ -34,7 +35,6 @@ export function powerOff(state: State, leadership: Underway): Underway {
   return proceed(state, leadership, 'fencing');
 }
 
-/** The host of the lost master is off. */
 export function onPoweredOff(state: State, leadership: Underway): Underway {
   emitEvent(state, { kind: 'powerFenceDone', server: lostMaster(state, leadership) });
   return proceedPromoting(state, leadership, masterAfter(leadership.task));

@@ -1,3 +1,5 @@
+// Dry runs: predicts the result of an operator's request with the rules that would execute it.
+
 import { taskFor } from './after-election.js';
 import { missingBytes } from '../detection/selection.js';
 import { knownLag } from '../detection/force.js';
@@ -15,15 +17,18 @@ import { absence, earlyAnswer } from './request-checks.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
-/** What an operator's request would do if it were made now. `src/texts/forecast-text.ts` writes the sentence. */
+/** What an operator's request would do if it were made now. `src/texts/forecast-text.ts` renders it. */
 export type Preview =
-  /** It would end at once: refused, or with nothing left to do. */
+  /** The request would be refused, or has nothing to do. */
   | { readonly kind: 'answered'; readonly outcome: Outcome }
-  /** `master` would take the role of a healthy `former`. The move is undone if it cannot catch up within `timeoutMs`. */
+  /**
+   * `master` would take the role of a healthy `former`. The switchover is rolled back if it cannot catch up within
+   * `timeoutMs`.
+   */
   | { readonly kind: 'switchover'; readonly former: ServerId; readonly master: ServerId; readonly timeoutMs: number }
   /**
-   * `master` would be promoted without the help of `former`, which is lost; null where the group has no group state yet. The
-   * writes that it lacks would be lost.
+   * `master` would be promoted without the help of `former`, which is lost; null if the group has no group state yet.
+   * The writes that it is missing would be lost.
    */
   | {
       readonly kind: 'promotion';
@@ -32,7 +37,7 @@ export type Preview =
       readonly missingBytes: number;
     }
   | ({ readonly kind: 'forcedPromotion'; readonly former: ServerId | null } & Loss)
-  /** The group would go on without the `lost` voters. `promotion` is null if the master stays. */
+  /** The group would continue without the `lost` voters. `promotion` is null if the master stays. */
   | {
       readonly kind: 'reset';
       readonly lost: readonly MonitorId[];
@@ -49,7 +54,7 @@ export interface Loss {
   readonly master: ServerId;
   /** `none`: it is empty. `unknown`: its data cannot be compared with the last known position of the old master. */
   readonly data: 'none' | 'unknown' | 'comparable' | 'stateless';
-  /** How many bytes of the known writes it lacks; null unless `data` is `comparable`. */
+  /** How many bytes of the known writes it is missing; null unless `data` is `comparable`. */
   readonly missingBytes: number | null;
   /** The configuration lists it in `never_promote`. */
   readonly isBarred?: true;
@@ -60,10 +65,9 @@ export interface Loss {
 /** `overwritten`: it replicates from the new master already, or nothing is saved on its host. */
 export type Fate = 'saved' | 'saved-on-return' | 'overwritten';
 
-/** The changes that can be previewed. */
 export type PreviewedChange = Extract<Change, { readonly kind: 'order' | 'failover' | 'force' | 'reset' }>;
 
-/** What the request would do, by the rules for a real one; changes nothing. */
+/** Has no side effects. */
 export function previewOf(state: State, change: PreviewedChange): Preview {
   if (change.kind === 'reset') return resetPreview(state);
   const outcome = earlyAnswer(state, change);

@@ -1,3 +1,5 @@
+// The steps from a recorded plan to a writable master: promote, retry, record the result and unfence.
+
 import type { Leadership, Task, Idle, Leading, Underway } from '../state/leadership.js';
 import { approach, rollBack } from './switchover.js';
 import { needsPowerFence } from './power-fence.js';
@@ -17,10 +19,10 @@ import { probeNow } from '../detection/probe.js';
 import type { FailoverSummary } from '../model/event.js';
 import { neededWitnesses } from '../detection/witnesses.js';
 
-/** How often the promotion of one server is tried while it is not down. */
+/** Maximum promotion attempts per server, as long as it is not down. */
 const TRIES = 2;
 
-/** The plan is on the disks of a majority: carries it out. */
+/** Executes the plan once a majority has it on disk. */
 export function afterRecording(state: State, leadership: Underway): Leadership {
   const { task } = leadership;
   if (needsPowerFence(state, leadership)) return proceed(state, leadership, 'confirming');
@@ -38,7 +40,7 @@ function enterMembers(state: State, leadership: Underway, task: Extract<Task, { 
   return proceedWriting(state, leadership, 'settling', groupState);
 }
 
-/** The successor is a master now: the group state is written to say so. */
+/** Records the successor as master. */
 export function onPromoted(state: State, leadership: Underway, event: { position: Position | null }): Underway {
   const { task } = leadership;
   const target = masterAfter(task);
@@ -62,8 +64,8 @@ export function onPromoted(state: State, leadership: Underway, event: { position
 }
 
 /**
- * Tries the same server once more, then the next one; a switchover is undone instead. A server that was too slow to
- * answer, but is seen to be the master by now, has not failed: it may take writes already.
+ * Tries the same server once more, then the next one; a switchover is rolled back instead. A server that was too slow
+ * to respond, but is seen to be the master by now, has not failed: it may accept writes already.
  */
 export function onPromotionFailed(state: State, leadership: Underway, event: { setback: Setback }): Leadership {
   const { task } = leadership;
@@ -80,24 +82,24 @@ export function onPromotionFailed(state: State, leadership: Underway, event: { s
   return promoteNext(state, leadership, { ...task, tried });
 }
 
-/** A majority has the master on disk: waits until the master takes writes. */
+/** A majority has the master on disk: waits until the master accepts writes. */
 export function awaitOpening(state: State, leadership: Underway): Underway {
   return proceed(state, leadership, 'opening');
 }
 
-/** A majority has the new master on disk, and its local monitor is dead: the leader opens it. */
+/** A majority has the new master on disk, and its local monitor is dead: the leader unfences it. */
 export function unfenceAsLeader(state: State, leadership: Underway): Underway {
   emit(state, { kind: 'unfence', server: masterAfter(leadership.task) });
   return proceed(state, leadership, 'unfencing');
 }
 
-/** The master takes writes. */
+/** The master accepts writes. */
 export function onUnfenced(state: State, leadership: Underway): Leading {
   emitEvent(state, { kind: 'serverUnfenced', server: masterAfter(leadership.task) });
   return finish(state, leadership);
 }
 
-/** The task is done: reports that, answers its requests, and goes back to `leading`. */
+/** Reports the task's completion, replies to its requests and returns to `leading`. */
 export function finish(state: State, leadership: Underway): Leading {
   const { task } = leadership;
   if (task.kind === 'switchover') {
@@ -108,7 +110,7 @@ export function finish(state: State, leadership: Underway): Leading {
   }
   if (task.kind === 'failover') reportEnd(state, leadership, { cause: task.cause, outcome: 'done' });
   if (task.kind === 'return') reportEnd(state, leadership, { cause: 'switchover', outcome: 'rolled-back' });
-  // A failed move that no operator asked for is tried again, but less and less often.
+  // A failed switchover that no operator asked for is tried again, but less and less often.
   if (task.kind === 'return' && task.request === null) backOffAfterFailure(state, state.periods.retryMs);
   else noteSuccess(state);
   releaseWriters(state, task);
@@ -132,7 +134,7 @@ function promoteNext(state: State, leadership: Underway, task: Extract<Task, { k
   return { state: 'idle' };
 }
 
-/** Ends the wait of the writes on the old master: clients can now learn which server is the master. */
+/** Releases the writes held on the old master, now that clients can discover the current one. */
 function releaseWriters(state: State, task: Task): void {
   if (task.kind === 'return') emit(state, { kind: 'resume', server: task.master, dismissesClients: false });
   if (task.kind === 'switchover') emit(state, { kind: 'resume', server: task.former, dismissesClients: true });

@@ -1,3 +1,5 @@
+// Delegates a leader's actions to each server's local monitor, for engines that can only be controlled locally.
+
 import { isImpossible } from '../consensus/epoch-check.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
 import { probeSoon } from '../detection/probe.js';
@@ -15,12 +17,11 @@ import { endAction } from './drive.js';
 import { awaitedAction } from './underway.js';
 import { emit, save, send, type State } from '../state/state.js';
 
-/** The end of an action, as the shell reports it. */
 type Performed = Extract<Input, { readonly kind: 'performed' }>;
 
 /**
- * For groups in which a server can be changed only on its own host. Turns each action on another host into a request to
- * the local monitor there. The rest of the core sees no difference: it wants an action, and later hears how it ended.
+ * Rewrites each action on a remote server as a request to its local monitor. This is transparent to the rest of the
+ * core.
  */
 export function delegateActions(state: State): void {
   if (state.config.actsFrom !== 'own-host') return;
@@ -30,7 +31,7 @@ export function delegateActions(state: State): void {
   maybeAskAgain(state);
 }
 
-/** What a leader does to servers. Only the local monitor of a server fences it and keeps its history; a power fence needs no local monitor. */
+/** Only the local monitor fences a server and saves its diverged writes, and power fencing needs no local monitor. */
 type LeadersAction = Exclude<ServerAction, { readonly kind: 'fence' | 'saveDivergedWrites' | 'powerOff' }>;
 
 /** Whether a leader can ask another monitor for an action. */
@@ -50,10 +51,10 @@ function isAsked(action: LeadersAction): action is AskedAction {
   return IS_ASKED[action.kind];
 }
 
-/** Clocks differ: at least this part of a time that is measured here has passed on every other clock. */
+/** Allows for clock drift: at least this fraction of a locally measured interval has elapsed on every other clock. */
 const SURE_PART = 0.9;
 
-/** The request to the local monitor; empty when no local monitor can be asked. Then the action fails at the next step. */
+/** The request to the local monitor; empty if no local monitor can be asked. Then the action fails at the next step. */
 function ask(state: State, action: LeadersAction): readonly Effect[] {
   const { asked, now } = state;
   const { kind, server } = action;
@@ -72,8 +73,8 @@ function ask(state: State, action: LeadersAction): readonly Effect[] {
 }
 
 /**
- * A request or its reply is lost when a link is replaced. So the leader repeats the request for which it waits, with the
- * time that is left. An earlier one is not repeated: it would overtake the later ones.
+ * Reconnecting can lose a request or its reply, so the leader resends the awaited request with its remaining time.
+ * Earlier requests are not resent, because they would arrive out of order.
  */
 function maybeAskAgain(state: State): void {
   const { asked, now } = state;
@@ -88,17 +89,14 @@ function maybeAskAgain(state: State): void {
     send(state, localMonitor, { kind: 'act', epoch, seq, heard, withinMs, action });
 }
 
-/**
- * The latest heartbeat of a local monitor, and how long ago it came at least: clocks run at different rates. Null when the local monitor
- * is absent.
- */
+/** The local monitor's latest heartbeat and a lower bound on its age; null if that monitor is absent. */
 function latestHeard(state: State, localMonitor: MonitorId): Act['heard'] | null {
   const { heartbeat = null, heardAtMs = null } = state.peers.get(localMonitor) ?? {};
   if (!isPresent(state, localMonitor) || heartbeat === null || heardAtMs === null) return null;
   return { seq: heartbeat.seq, agoMs: Math.floor(SURE_PART * (state.now - heardAtMs)) };
 }
 
-/** Gives up every action whose local monitor is absent, has ended, or did not answer in time. */
+/** Fails every action whose local monitor is absent, has exited or has timed out. */
 export function expireActions(state: State): void {
   for (const [seq, { action, server, localMonitor, untilMs }] of state.asked.open) {
     const hasEnded = localMonitor !== null && state.peers.get(localMonitor)?.hasClosed !== false;
@@ -110,7 +108,7 @@ export function expireActions(state: State): void {
   }
 }
 
-/** The local monitor's answer, as the end of the action; null when nobody waits for it any more. */
+/** Converts the reply to an action result; null if it is no longer awaited. */
 export function onActed(
   state: State,
   from: MonitorId,
@@ -120,27 +118,26 @@ export function onActed(
   return asked === null ? null : { kind: 'performed', action: asked.action, server: asked.server, result };
 }
 
-/** The local monitor refuses the action. */
 export function onActRefused(state: State, from: MonitorId, message: Extract<Message, { kind: 'actRefused' }>): void {
   const asked = takePendingAction(state, from, message);
   const setback = { kind: 'localMonitorRefused', refusal: message.refusal } as const;
   if (asked !== null) endAction(state, asked, { kind: 'failed', setback });
 }
 
-/** The question that was answered; it is not open any more. Null when nobody waits for the answer. */
+/** Removes and returns the request that a reply belongs to, if it is still pending. */
 function takePendingAction(
   state: State,
   from: MonitorId,
   { epoch, seq }: Pick<Act, 'epoch' | 'seq'>,
 ): PendingAction | null {
   const asked = state.asked.open.get(seq);
-  // The numbers begin anew when a monitor restarts, but then it leads another epoch.
+  // Sequence numbers reset when a monitor restarts, but it then leads a different epoch.
   if (asked === undefined || asked.localMonitor !== from || asked.epoch !== epoch) return null;
   state.asked.open.delete(seq);
   return asked;
 }
 
-/** The leader asks this monitor to act on its server. A repeated request is not judged again, and gets the same reply. */
+/** Handles a leader's request to act on the local server. A duplicate gets the original reply. */
 export function onAct(state: State, from: MonitorId, act: Act): void {
   const { epoch, seq, action } = act;
   const known = state.asked.received.get(from);
@@ -157,7 +154,7 @@ export function onAct(state: State, from: MonitorId, act: Act): void {
   emit(state, { kind: 'performFor', asker: { monitor: from, epoch, seq }, action });
 }
 
-/** Tells the leader how its action ended. */
+/** Sends the action's result to the leader. */
 export function onPerformedFor(state: State, input: Extract<Input, { readonly kind: 'performedFor' }>): void {
   const { asker, server, result } = input;
   const reply = { kind: 'acted', epoch: asker.epoch, seq: asker.seq, result } as const;
@@ -167,7 +164,7 @@ export function onPerformedFor(state: State, input: Extract<Input, { readonly ki
   probeSoon(state, server);
 }
 
-/** Why this monitor refuses the leader's request; null when it agrees. */
+/** Why this monitor refuses the leader's request; null if it agrees. */
 function whyNot(state: State, { epoch, heard, withinMs, action }: Act): ActRefusal | null {
   const { config, now, pace, record } = state;
   if (!isLocalServer(state, action.server)) return { kind: 'notLocalMonitor', monitor: config.self };

@@ -1,3 +1,5 @@
+// Validates operator requests, forwards them to the coordinator, and starts or expires them.
+
 import { admit } from '../members/connections.js';
 import { impossibleMembers, isNewcomerAwaited, mistakenMembers, settledMembers } from './member-checks.js';
 import { askReset, resetAnswer } from './reset.js';
@@ -33,7 +35,7 @@ import { healthOf } from '../state/server-health.js';
 import { currentPause } from '../state/pause.js';
 import { probeNow } from '../detection/probe.js';
 
-/** An operator's request, from here or handed over by a peer: answered at once, handed on, or carried out. */
+/** `from` is the forwarding peer, or null for a local request. */
 export function onRequest(state: State, id: string, change: Change, from: MonitorId | null): void {
   if (change.kind === 'reset') return onResetRequest(state, id, from);
   const early = absence(state) ?? mistake(state, change) ?? whyNoQuorum(state, from);
@@ -61,7 +63,7 @@ function forwardRequest(state: State, id: string, request: PendingRequest & { re
   send(state, request.to, { kind: 'ask', id, change: request.change });
 }
 
-/** A reset needs no leader, and is never handed on. */
+/** A reset needs no leader and is never forwarded. */
 function onResetRequest(state: State, id: string, from: MonitorId | null): void {
   const outcome = absence(state) ?? askReset(state);
   if (outcome !== null) return answer(state, id, from, outcome);
@@ -69,7 +71,7 @@ function onResetRequest(state: State, id: string, from: MonitorId | null): void 
   state.requests.set(id, { change: { kind: 'reset' }, from, to: null, ...times });
 }
 
-/** Judges the requests for which new probes have been answered, and begins those that are possible. */
+/** Evaluates each request once fresh probe results are in, and starts it if possible. */
 export function evaluateRequests(state: State): void {
   for (const [id, request] of state.requests) {
     if (request.evaluateAfterMs === null || state.now < request.evaluateAfterMs) continue;
@@ -83,7 +85,8 @@ export function evaluateRequests(state: State): void {
       continue;
     }
     if (isNewLeaseAwaited(state, request)) continue;
-    // The local monitor was out of reach when the operator asked. Now it renews its lease, and no other monitor is elected.
+    // The local monitor was out of reach when the operator asked. Now it renews its lease, and no other monitor is
+    // elected.
     const localMonitor = state.tenureSinceMs > request.sinceMs ? null : usableLocalMonitor(state);
     if (request.from === null && localMonitor !== null && localMonitor !== state.config.self) {
       forwardRequest(state, id, { ...request, to: localMonitor, evaluateAfterMs: null });
@@ -105,7 +108,7 @@ export function evaluateRequests(state: State): void {
   }
 }
 
-/** How a request would end if it were made now and could not begin; null when it would be carried out. */
+/** The outcome of a request that would not be started now; null if it would be. */
 export function earlyAnswer(state: State, change: Change): Outcome | null {
   return (
     absence(state) ??
@@ -117,7 +120,10 @@ export function earlyAnswer(state: State, change: Change): Outcome | null {
   );
 }
 
-/** Whether the master has changed since the request, and its new local monitor has the lease. Only that monitor can lead now. */
+/**
+ * Whether the master has changed since the request, and its new local monitor has the lease. Only that monitor can lead
+ * now.
+ */
 function hasNewCoordinator(state: State, { sinceMs }: PendingRequest): boolean {
   const refusal = leaseForbids(state, state.config.self);
   return (
@@ -125,7 +131,10 @@ function hasNewCoordinator(state: State, { sinceMs }: PendingRequest): boolean {
   );
 }
 
-/** Whether the master has changed since the request, and its local monitor is about to get the lease. An election would prevent that. */
+/**
+ * Whether the master has changed since the request, and its local monitor is about to get the lease. An election would
+ * prevent that.
+ */
 function isNewLeaseAwaited(state: State, { sinceMs }: PendingRequest): boolean {
   if (state.config.lease === null || state.tenureSinceMs <= sinceMs || state.isOdown) return false;
   return (usableLocalMonitor(state) ?? state.config.self) !== state.config.self;
@@ -144,13 +153,13 @@ function isBeingFenced(state: State): boolean {
   return groupState !== null && state.isOdown && !isFencedHere(state, groupState.master);
 }
 
-/** The answer to a request that was handed over. */
+/** Handles the reply to a forwarded request. */
 export function onAsked(state: State, id: string, outcome: Outcome): void {
   const request = state.requests.get(id);
   if (request !== undefined && request.to !== null) answer(state, id, request.from, outcome);
 }
 
-/** Refuses requests whose time is up, or whose monitor was lost. */
+/** Fails requests that have timed out or lost their coordinator. */
 export function expireRequests(state: State): void {
   for (const [id, request] of state.requests) {
     request.deadlineMs = Math.max(request.deadlineMs, request.sinceMs + requestTimeoutMs(state));
@@ -163,8 +172,8 @@ export function expireRequests(state: State): void {
 }
 
 /**
- * While the master's local monitor has its lease, no other monitor is elected. So a request fails on a monitor that cannot
- * hear the local monitor.
+ * While the master's local monitor has its lease, no other monitor is elected. So a request fails on a monitor that
+ * cannot hear the local monitor.
  */
 function whyLate(state: State, { to }: PendingRequest): Outcome {
   const { self } = state.config;
@@ -176,8 +185,8 @@ function whyLate(state: State, { to }: PendingRequest): Outcome {
 }
 
 /**
- * The monitor that carries out changes: the local monitor of the master, otherwise the leader, otherwise the monitor that was
- * asked.
+ * The monitor that carries out changes: the master's local monitor, otherwise the leader, otherwise the monitor that
+ * was asked.
  */
 function coordinatorOf(state: State): MonitorId {
   const localMonitor = usableLocalMonitor(state);
@@ -187,7 +196,7 @@ function coordinatorOf(state: State): MonitorId {
   return leader ?? (canLead(state) ? state.config.self : (usable[0] ?? state.config.self));
 }
 
-/** The local monitor of the master, if it is present and able to vote. */
+/** The master's local monitor, if it is present and able to vote. */
 function usableLocalMonitor(state: State): MonitorId | null {
   const { groupState } = state.record;
   const localMonitor = groupState === null ? null : localMonitorOf(state, groupState.master);
@@ -208,7 +217,7 @@ export function absence(state: State): Outcome | null {
   return { kind: 'notMember', monitor: self, group, voters: votersOf(state) };
 }
 
-/** What is wrong with the request itself. */
+/** Why the request is invalid, or null. */
 function mistake(state: State, change: Change): Outcome | null {
   if (change.kind === 'add' || change.kind === 'remove') return mistakenMembers(state, change);
   const known = serversOf(state);
@@ -226,7 +235,7 @@ function mistake(state: State, change: Change): Outcome | null {
 
 /**
  * Why this monitor cannot lead now. A request that was made here (`from` is null) needs only the quorum: a monitor that
- * cannot vote passes it on.
+ * cannot vote forwards it.
  */
 function whyNoQuorum(state: State, from: MonitorId | null): Outcome | null {
   const { self } = state.config;
@@ -235,7 +244,7 @@ function whyNoQuorum(state: State, from: MonitorId | null): Outcome | null {
   return hasQuorum(state) ? null : { kind: 'noQuorum', counts: voterCounts(state) };
 }
 
-/** The answer when the group already has what the request asks for. */
+/** The response when the group already has what the request asks for. */
 function settled(state: State, change: Change): Outcome | null {
   const { groupState } = state.record;
   if (change.kind === 'add' || change.kind === 'remove') return settledMembers(state, change);
@@ -251,7 +260,7 @@ function settled(state: State, change: Change): Outcome | null {
   return { kind: 'orderSet', order: groupState.order, master: groupState.master, isNew: false };
 }
 
-/** The refusal while another change is under way. An equal request is not refused: it joins the running one. */
+/** The refusal while another change is in progress. An equal request is not refused: it joins the running one. */
 function busy(state: State, change: Change, asId = ''): Outcome | null {
   const { leadership } = state;
   if (leadership.state === 'looking' && leadership.hasReportedNoSuccessor) return null;
@@ -265,7 +274,7 @@ function busy(state: State, change: Change, asId = ''): Outcome | null {
   return isSameChange(running.change, change) ? null : { kind: 'otherRequest', change: running.change };
 }
 
-/** Why the requested change is impossible at present; null when it is possible. */
+/** Why the requested change is impossible now; null if it is possible. */
 function impossible(state: State, change: Change): Outcome | null {
   const { groupState } = state.record;
   if (change.kind === 'order') return impossibleOrder(state, change.order);
@@ -283,7 +292,7 @@ function impossible(state: State, change: Change): Outcome | null {
   return noReplica(state);
 }
 
-/** Force lifts the rules for the choice of a successor, and none of those that keep the old master from taking writes. */
+/** Force overrides the eligibility rules, but never those that stop the old master from accepting writes. */
 function impossibleForce(state: State, server: ServerId): Outcome | null {
   const { groupState } = state.record;
   if (groupState === null) return { kind: 'noMaster' };
@@ -296,7 +305,7 @@ function impossibleForce(state: State, server: ServerId): Outcome | null {
   return unfit === null ? null : { kind: 'serverUnfit', server, unfit };
 }
 
-/** A pause is written under the present master, so a lost one must be replaced first. The end of a pause does that. */
+/** A pause is written under the current master, so a lost one must be replaced first. The end of a pause does that. */
 function impossiblePause(state: State, pause: Pause | null): Outcome | null {
   const { groupState } = state.record;
   if (groupState === null) return { kind: 'noMaster' };
@@ -323,14 +332,17 @@ function impossibleOrder(state: State, order: readonly ServerId[]): Outcome | nu
   return writeLoss(state, groupState.master, [first]);
 }
 
-/** The refusal of a move after which clients could not write. `fit`: the servers that could be promoted, best first. */
+/**
+ * The refusal of a switchover after which clients could not write. `fit`: the servers that could be promoted, best
+ * first.
+ */
 function writeLoss(state: State, master: ServerId, fit: readonly ServerId[]): Outcome | null {
   const servers = fit.flatMap((server) => {
     const health = healthOf(state, server);
     const cause = health.report?.refusal ?? null;
     return isRefusing(health) && cause !== null ? [{ server, cause }] : [];
   });
-  // If the master refuses writes too, nothing is lost by the move.
+  // If the master refuses writes too, nothing is lost by the switchover.
   const isLoss = servers[0]?.server === fit[0] && !isRefusing(healthOf(state, master));
   return isLoss ? { kind: 'writesWouldEnd', servers } : null;
 }

@@ -1,3 +1,5 @@
+// Replies to operator requests, directly or through the monitor that forwarded them.
+
 import type { Task } from '../state/leadership.js';
 import type { MonitorId } from '../model/ids.js';
 import { membershipOf } from '../members/membership.js';
@@ -7,23 +9,22 @@ import { healthOf } from '../state/server-health.js';
 import { emit, send, type PendingRequest, type State } from '../state/state.js';
 import { masterAfter } from './underway.js';
 
-/** How long an operator waits at most for an answer, in ms. A move needs some agreements, and the time to catch up. */
+/** Allows a switchover several consensus rounds and time to catch up. */
 export function requestTimeoutMs(state: State): number {
   const { min, max } = REQUEST_TIMEOUTS_MS;
   return Math.min(max, Math.max(min, 2 * state.config.switchoverTimeoutMs + 8 * agreementMs(state)));
 }
 
-/** `ts` gives up after a minute. */
+/** `ts` times out after a minute. */
 const REQUEST_TIMEOUTS_MS = { min: 10_000, max: 50_000 };
 
-/** Answers the operator, here or through the monitor that handed the request over. */
 export function answer(state: State, id: string, from: MonitorId | null, outcome: Outcome): void {
   state.requests.delete(id);
   if (from === null) emit(state, { kind: 'answer', id, outcome });
   else send(state, from, { kind: 'asked', id, outcome });
 }
 
-/** Whether the request is being carried out here, by the task that is under way. */
+/** Whether the request is being carried out here, by the task that is in progress. */
 export function isUnderway(request: PendingRequest): boolean {
   return request.to === null && request.evaluateAfterMs === null;
 }
@@ -33,14 +34,13 @@ export function endRequests(state: State, outcome: Outcome): void {
   for (const [id, request] of state.requests) if (isUnderway(request)) answer(state, id, request.from, outcome);
 }
 
-/** Voters are bound by a promise for `waitMs`. The requests are judged again when it has ended. */
+/** Re-evaluates the requests after `waitMs`, when the voters' promises have expired. */
 export function postponeRequests(state: State, waitMs: number): void {
   for (const request of state.requests.values()) {
     if (isUnderway(request)) request.evaluateAfterMs = state.now + waitMs;
   }
 }
 
-/** The task is done: answers the requests that are being carried out here. */
 export function finishRequests(state: State, task: Task): void {
   endRequests(state, outcomeOf(state, task));
 }

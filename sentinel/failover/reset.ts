@@ -1,7 +1,6 @@
-/**
- * The way out when a majority of the voters is lost for good: the monitors that are left write a group state without them. No
- * majority agrees to it, so it rests on the operator's word. README.md says what that leaves of the promises.
- */
+// Recovery from the permanent loss of a majority: the survivors write a group state without the lost voters. Its safety
+// rests on the operator's confirmation instead of a vote. README.md explains which guarantees remain.
+
 import { highestKnown } from '../consensus/epoch-check.js';
 import { impose, nextGroupState } from '../consensus/group-state-write.js';
 import { bestForcible } from '../detection/force.js';
@@ -24,25 +23,24 @@ import { compareGroupStates, type Membership } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
-/** What a reset would do now. */
 export interface ResetPlan {
   readonly kind: 'plan';
   readonly lost: readonly MonitorId[];
   readonly members: Membership;
   readonly master: ServerId;
-  /** Whether `master` must be promoted: the present one is lost, or a change of the master was under way. */
+  /** Whether `master` must be promoted: the current one is lost, or a change of the master was in progress. */
   readonly isPromotion: boolean;
-  /** For how long the lost hosts must stay silent after the operator's word, in ms. */
+  /** How long the lost hosts must remain silent after the operator confirms. */
   readonly waitMs: number;
 }
 
 /** More epochs than the lost hosts can have used without this one, and far fewer than count as impossible. */
 const EPOCH_LEAP = 100_000;
 
-/** A reset that is not repeated this long after its wait is forgotten, in ms. */
+/** A reset that is not repeated this long after its wait is forgotten. */
 const FORGET_MS = 10_000;
 
-/** The plan; or the answer, if there is nothing to reset or that is not possible. Changes nothing. */
+/** Returns an outcome instead if a reset is unnecessary or impossible. Has no side effects. */
 export function planReset(state: State): ResetPlan | Outcome {
   const { config, record } = state;
   const { groupState } = record;
@@ -67,8 +65,9 @@ export function planReset(state: State): ResetPlan | Outcome {
 }
 
 /**
- * The first request begins the wait, and one after its end writes the group state. So an operator who stops asking stops the
- * reset. @returns the answer; null if the group state was written, and the answer waits for the disk
+ * The first request starts the wait, and a request after the wait writes the group state. An operator therefore cancels
+ * a reset by not repeating it.
+ * @returns the outcome; null if the reply must wait for the group state to reach the disk
  */
 export function askReset(state: State): Outcome | null {
   const plan = planReset(state);
@@ -93,7 +92,7 @@ export function askReset(state: State): Outcome | null {
   return null;
 }
 
-/** The answer to a reset whose group state was written; null until that is on disk. */
+/** The response to a reset whose group state was written; null until that is on disk. */
 export function resetAnswer(state: State): Outcome | null {
   const { muted, durable, record, config } = state;
   if (muted !== null) return { kind: 'monitorMuted', monitor: config.self, cause: muted };
@@ -105,7 +104,7 @@ function membersSet(state: State): Outcome {
   return { kind: 'membersSet', servers, voters };
 }
 
-/** The lost voters with their servers, and the servers that have no monitor on their host and do not answer. */
+/** The lost voters with their servers, and the servers that have no monitor on their host and do not respond. */
 function lostHosts(state: State, lost: readonly MonitorId[]): { monitor: MonitorId | null; server: ServerId | null }[] {
   const watched = liveVoters(state).map(hostOf);
   const unwatched = serversOf(state).filter((server) => !watched.includes(hostOf(server)));

@@ -1,3 +1,11 @@
+// Switchover and its rollback:
+// 1. The successor proves that it is streaming. After a full sync, the first data may take a second to arrive.
+// 2. Writes on the master are held.
+// 3. The successor catches up to the held position.
+// 4. The master is demoted, then the successor is promoted.
+// Every step before the demotion is reversible. After it the old master accepts no writes, so the successor has every
+// acknowledged write.
+
 import type { Leadership, Task, Idle, Underway } from '../state/leadership.js';
 import { isOutOfLease } from '../fencing/guard.js';
 import { begin } from './after-election.js';
@@ -13,16 +21,6 @@ import { canServe, chooseSuccessor } from '../detection/successor.js';
 import { emitPromote, masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
 import { healthOf } from '../state/server-health.js';
 
-/**
- * A switchover, step by step:
- * 1. The successor proves that it receives the stream of writes now. After a first copy of the data the first piece may
- *    take a second.
- * 2. The master's writes wait.
- * 3. The successor catches up to the point where they stopped.
- * 4. The master is demoted, then the successor is promoted.
- * Until the demotion everything can be undone. After it the old master takes no writes, so the successor has every
- * acknowledged write.
- */
 export function approach(state: State, leadership: Underway): Underway {
   return proceed(state, leadership, 'nearing');
 }
@@ -36,7 +34,7 @@ export function maybeMark(state: State, leadership: Underway): Underway {
   return { ...leadership, task: { ...task, mark: report.position } };
 }
 
-/** Whether the successor has reached the position that the master had a moment ago, and could take writes soon. */
+/** Whether the successor has reached the position that the master had a moment ago, and could accept writes soon. */
 export function isNear(state: State, leadership: Underway): boolean {
   const { task } = leadership;
   if (task.kind !== 'switchover') return false;
@@ -45,7 +43,7 @@ export function isNear(state: State, leadership: Underway): boolean {
   return isMarked && !hasBacklog && hasReached(state, leadership, task.mark);
 }
 
-/** Lets the writes of the master wait, for a limited time. */
+/** Holds the master's writes, with a timeout. */
 export function hold(state: State, leadership: Underway): Underway {
   const { task } = leadership;
   if (task.kind !== 'switchover') return leadership;
@@ -53,7 +51,7 @@ export function hold(state: State, leadership: Underway): Underway {
   return proceed(state, leadership, 'holding');
 }
 
-/** The master's writes wait: its history ends at `position`. */
+/** `position` is the master's final position. */
 export function onHeld(state: State, leadership: Underway, event: { position: Position | null }): Underway {
   const { task } = leadership;
   if (task.kind !== 'switchover') return leadership;
@@ -67,7 +65,7 @@ export function isEqual(state: State, leadership: Underway): boolean {
   return task.kind === 'switchover' && hasReached(state, leadership, task.held);
 }
 
-/** Whether the successor has said in this state that it holds everything up to `mark`. */
+/** Whether the successor has reported in this state that it holds everything up to `mark`. */
 function hasReached(state: State, leadership: Underway, mark: Position | null): boolean {
   if (leadership.task.kind !== 'switchover') return false;
   const { report, reportedAtMs } = healthOf(state, leadership.task.target);
@@ -85,33 +83,32 @@ export function demote(state: State, leadership: Underway): Underway {
   return proceed(state, leadership, 'demoting');
 }
 
-/** The old master takes no more writes: the successor is promoted. */
+/** The old master accepts no more writes: the successor is promoted. */
 export function onDemoted(state: State, leadership: Underway): Underway {
   const { task } = leadership;
   if (task.kind !== 'switchover') return leadership;
   return proceedPromoting(state, leadership, task.target);
 }
 
-/** The timeout for the successor to catch up with the master. */
+/** The deadline for the successor to catch up. */
 export function catchUpByMs(state: State, { task, sinceMs }: Underway): number {
   if (task.kind !== 'switchover') return sinceMs + state.config.switchoverTimeoutMs;
   return sinceMs + catchUpMs(state, task.former, task.target);
 }
 
-/** The successor did not catch up in time: the move is undone. */
 export function rollBackLate(state: State, leadership: Underway): Leadership {
   return undo(state, leadership, { kind: 'successorLate', timeoutMs: state.config.switchoverTimeoutMs });
 }
 
 /**
- * The virtual addresses did not leave the old master's host, and clients follow them: the move is undone. The successor
- * was promoted but took no write, because it is opened only when the group state names it as master.
+ * Rolls back because the virtual addresses, which clients follow, are still on the old master's host. The promoted
+ * successor has accepted no writes: it stays fenced until the group state names it as master.
  */
 export function rollBackUnreleased(state: State, leadership: Underway): Leadership {
   return undo(state, leadership, { kind: 'addressStays', reason: state.virtualAddress.problem });
 }
 
-/** The master is down, or an action on a server failed: the move is undone. */
+/** The master is down, or an action on a server failed: the switchover is rolled back. */
 export function rollBack(state: State, leadership: Underway, event: { setback: Setback }): Leadership {
   return undo(state, leadership, event.setback);
 }
@@ -126,7 +123,7 @@ function undo(state: State, leadership: Underway, setback: Setback): Leadership 
   return proceed(state, leadership, 'returning', { task: back });
 }
 
-/** The old master has its role back: the group state is written to say so. */
+/** Records that the old master has its role back. */
 export function onReturned(state: State, leadership: Underway): Underway {
   const { task } = leadership;
   if (task.kind !== 'return') return leadership;
@@ -135,8 +132,8 @@ export function onReturned(state: State, leadership: Underway): Underway {
 }
 
 /**
- * The old master did not confirm that it has its role back. It is told again, or another server is promoted if it
- * cannot take writes any more. If no monitor can act on it, but it is still a master, it has kept its role.
+ * The old master did not confirm the rollback. Retries, or promotes another server if it can no longer accept writes.
+ * If no monitor can act on it but it is still a master, the rollback counts as complete.
  */
 export function onReturnFailed(state: State, leadership: Underway): Underway | Idle {
   const { task } = leadership;
@@ -157,20 +154,20 @@ export function onReturnFailed(state: State, leadership: Underway): Underway | I
 
 type Return = Extract<Task, { kind: 'return' }>;
 
-/** How often the old master is told to take its role back. With a slow disk it has the role long before it says so. */
+/** Maximum rollback attempts. With a slow disk, the old master has its role back long before it confirms. */
 const MAX_RETURNS = 3;
 
 function returnAgain(state: State, leadership: Underway, task: Return): Underway | Idle {
   const failures = (task.failures ?? 0) + 1;
-  // If the quorum finds the master down, another attempt would only delay its replacement.
+  // If the quorum considers the master down, another attempt would only delay its replacement.
   if (failures >= MAX_RETURNS || state.isOdown) return leaveToElection(state, leadership, task);
   emitPromote(state, task.master);
   return { ...leadership, task: { ...task, failures } };
 }
 
 /**
- * The old master may only be slow, and still take writes under its lease. The next leader confirms it as master, or
- * waits until the lease has ended.
+ * The old master may only be slow, and still accept writes under its lease. The next leader confirms it as master, or
+ * waits until the lease has expired.
  */
 function leaveToElection(state: State, leadership: Underway, { master }: Return): Idle {
   emitEvent(state, { kind: 'rollbackFailed', epoch: leadership.epoch, former: master });
@@ -179,10 +176,7 @@ function leaveToElection(state: State, leadership: Underway, { master }: Return)
   return { state: 'idle' };
 }
 
-/**
- * How long writes may wait. This is longer than the switchover may take, and limited, so that writers do not wait for
- * ever when the leader is lost.
- */
+/** Longer than a switchover may take, but finite, so that writers do not block forever if the leader dies. */
 function holdMs(state: State): number {
   const { groupState } = state.record;
   const actionMs = groupState === null ? state.config.actionTimeoutMs : actionTimeoutMs(state, groupState.master);

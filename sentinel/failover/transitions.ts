@@ -1,3 +1,5 @@
+// The transition table of the leadership state machine. docs/internals/failover.md is generated from it.
+
 import { highestKnown } from '../consensus/epoch-check.js';
 import { movesRemoteVirtualAddress } from '../fencing/virtual-address.js';
 import type {
@@ -45,7 +47,6 @@ import { endRequests, postponeRequests } from './request-replies.js';
 import { emitEvent, type State } from '../state/state.js';
 import { probeNow } from '../detection/probe.js';
 
-/** What can happen to a monitor's leadership. */
 export type LeadershipEvent =
   | { readonly kind: 'lost'; readonly cause: Cause }
   | { readonly kind: 'over' }
@@ -65,7 +66,6 @@ export type LeadershipEvent =
   | { readonly kind: 'late' }
   | { readonly kind: 'deposed' };
 
-/** One way from a state to another. The table below describes every failover; the diagram in docs/ is made from it. */
 export interface Transition {
   readonly from: LeadershipState;
   readonly on: LeadershipEvent['kind'];
@@ -93,7 +93,7 @@ const UNDERWAY = [
 export const TRANSITIONS: readonly Transition[] = [
   row('idle', 'lost', ['looking'], { why: 'the group needs a leader and nobody leads', act: startLooking }),
   row('leading', 'lost', ['looking'], {
-    why: 'the group needs an election, even under the present leader',
+    why: 'the group needs an election, even under the current leader',
     act: startLooking,
   }),
   row('looking', 'lost', ['looking'], { why: 'the cause has changed', act: startLooking }),
@@ -102,13 +102,13 @@ export const TRANSITIONS: readonly Transition[] = [
     why: 'all positions are known, and it is this monitor’s turn',
     act: stand,
   }),
-  row('idle', 'asked', ['campaigning'], { why: 'an operator wants a change', act: campaignForRequest }),
+  row('idle', 'asked', ['campaigning'], { why: 'an operator requests a change', act: campaignForRequest }),
   row('looking', 'asked', ['campaigning'], {
-    why: 'an operator wants a change that no monitor makes by itself',
+    why: 'an operator requests a change that no monitor makes by itself',
     act: campaignForRequest,
   }),
   row('leading', 'asked', ['recording', 'leading', 'campaigning'], {
-    why: 'an operator asks the present leader for a change',
+    why: 'an operator asks the current leader for a change',
     act: serveRequest,
   }),
   row('campaigning', 'elected', ['recording', 'returning', 'leading'], {
@@ -124,14 +124,14 @@ export const TRANSITIONS: readonly Transition[] = [
     act: loseElection,
   }),
   row('campaigning', 'deposed', ['idle'], {
-    why: 'this monitor has promised a higher epoch, has learned of other voters, or cannot lead any more',
+    why: 'this monitor has promised a higher epoch, has learned of other voters, or can no longer lead',
     act: becomeIdle,
   }),
   row('leading', 'deposed', ['idle'], {
-    why: 'this monitor has promised a higher epoch, or cannot lead any more',
+    why: 'this monitor has promised a higher epoch, or can no longer lead',
     act: becomeIdle,
   }),
-  row('recording', 'unanswered', ['recording'], { why: 'no majority has answered yet: ask again', act: writeAgain }),
+  row('recording', 'unanswered', ['recording'], { why: 'no majority has acknowledged yet: resend', act: writeAgain }),
   row('recording', 'recorded', ['promoting', 'confirming', 'nearing', 'settling', 'leading'], {
     why: 'a majority has the plan on disk',
     act: afterRecording,
@@ -141,26 +141,26 @@ export const TRANSITIONS: readonly Transition[] = [
     act: abandonPlan,
   }),
   row('confirming', 'fenced', ['promoting'], {
-    why: 'the local monitor of the lost master has confirmed its fence',
+    why: 'the lost master’s local monitor has confirmed its fence',
     act: (state, leadership) => proceedPromoting(state, leadership, masterAfter(leadership.task)),
   }),
-  row('confirming', 'late', ['fencing'], { why: 'no fence is confirmed, so the host is switched off', act: powerOff }),
+  row('confirming', 'late', ['fencing'], { why: 'no fence is confirmed, so the host is powered off', act: powerOff }),
   row('fencing', 'done', ['promoting'], { why: 'the host of the lost master is off', act: onPoweredOff }),
-  row('fencing', 'failed', ['idle'], { why: 'the host could not be switched off', act: onPowerFenceFailed }),
+  row('fencing', 'failed', ['idle'], { why: 'the host could not be powered off', act: onPowerFenceFailed }),
   row('fencing', 'asked', ['campaigning'], { why: 'an operator forces the promotion', act: campaignForRequest }),
   row('nearing', 'near', ['holding'], { why: 'the successor receives the stream of writes', act: hold }),
   row('nearing', 'late', ['returning'], { why: 'the successor is too far behind', act: rollBackLate }),
   row('nearing', 'failed', ['returning'], { why: 'the master is down', act: rollBack }),
   row('holding', 'done', ['equalising'], { why: 'the master holds back new writes', act: onHeld }),
   row('holding', 'failed', ['returning'], { why: 'the master cannot hold back its writes', act: rollBack }),
-  row('equalising', 'equal', ['demoting'], { why: 'the successor has all that the master has', act: demote }),
+  row('equalising', 'equal', ['demoting'], { why: 'the successor has caught up', act: demote }),
   row('equalising', 'late', ['returning'], { why: 'the successor did not catch up in time', act: rollBackLate }),
   row('equalising', 'failed', ['returning'], { why: 'the master is down', act: rollBack }),
-  row('demoting', 'done', ['promoting'], { why: 'the old master takes no more writes', act: onDemoted }),
+  row('demoting', 'done', ['promoting'], { why: 'the old master accepts no more writes', act: onDemoted }),
   row('demoting', 'failed', ['returning'], { why: 'the old master could not be demoted', act: rollBack }),
-  row('promoting', 'done', ['settling'], { why: 'the successor says that it is the master', act: onPromoted }),
+  row('promoting', 'done', ['settling'], { why: 'the successor reports that it is the master', act: onPromoted }),
   row('promoting', 'failed', ['promoting', 'settling', 'recording', 'returning', 'idle'], {
-    why: 'the promotion is tried again, or the next replica is promoted; or the server is master already, and only answered late',
+    why: 'the promotion is retried, or the next replica is promoted; or the server is master already, and only answered late',
     act: onPromotionFailed,
   }),
   row('promoting', 'late', ['returning'], {
@@ -169,34 +169,34 @@ export const TRANSITIONS: readonly Transition[] = [
   }),
   row('returning', 'done', ['settling'], { why: 'the old master is the master again', act: onReturned }),
   row('returning', 'failed', ['returning', 'settling', 'recording', 'idle'], {
-    why: 'this is tried again; or the old master has kept its role; or it is lost, and another server is promoted',
+    why: 'the rollback is retried; or the old master has kept its role; or it is lost, and another server is promoted',
     act: onReturnFailed,
   }),
-  row('settling', 'unanswered', ['settling'], { why: 'no majority has answered yet: ask again', act: writeAgain }),
+  row('settling', 'unanswered', ['settling'], { why: 'no majority has acknowledged yet: resend', act: writeAgain }),
   row('settling', 'recorded', ['opening'], { why: 'a majority has the new group state on disk', act: awaitOpening }),
-  row('opening', 'open', ['leading'], { why: 'the master takes writes', act: finish }),
+  row('opening', 'open', ['leading'], { why: 'the master accepts writes', act: finish }),
   row('opening', 'late', ['leading'], {
-    why: 'the master does not take writes yet: its local monitor will open it',
+    why: 'the master does not accept writes yet: its local monitor will unfence it',
     act: finish,
   }),
   row('opening', 'unkept', ['unfencing'], {
-    why: 'no local monitor can open the master, so the leader does it',
+    why: 'no local monitor can unfence the master, so the leader does it',
     act: unfenceAsLeader,
   }),
-  row('unfencing', 'done', ['leading'], { why: 'the master takes writes', act: onUnfenced }),
+  row('unfencing', 'done', ['leading'], { why: 'the master accepts writes', act: onUnfenced }),
   row('unfencing', 'failed', ['leading'], {
-    why: 'the master cannot be opened: it will soon count as down',
+    why: 'the master cannot be unfenced: it will soon count as down',
     act: finish,
   }),
   ...UNDERWAY.map((from) =>
     row(from, 'deposed', ['idle'], {
-      why: 'this monitor has promised a higher epoch, or cannot lead any more',
+      why: 'this monitor has promised a higher epoch, or can no longer lead',
       act: abandonTask,
     }),
   ),
 ];
 
-/** Takes the transition for an event. An event without a transition in the present state is ignored. */
+/** Takes the transition for an event. An event without a transition in the current state is ignored. */
 export function fire(state: State, event: LeadershipEvent): Transition | null {
   const found = TRANSITIONS.find((each) => each.from === state.leadership.state && each.on === event.kind);
   if (found === undefined) return null;
@@ -247,7 +247,7 @@ function campaignForRequest(state: State, _leadership: Leadership, event: On<'as
 }
 
 /**
- * Some requests need a new election even under the present leader. A lost master may still have a lease, and a master
+ * Some requests need a new election even under the current leader. A lost master may still have a lease, and a master
  * on another host still has its virtual addresses: only an election shows that these have ended. And a monitor that has
  * promised a later epoch, even if only to itself, stores no group state of this epoch any more.
  */

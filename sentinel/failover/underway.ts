@@ -1,3 +1,5 @@
+// Steps shared by all of a leader's tasks: entering the next state and tracking the awaited action.
+
 import type { Task, Underway, Write } from '../state/leadership.js';
 import type { ServerId } from '../model/ids.js';
 import type { Action } from '../model/action.js';
@@ -18,7 +20,7 @@ export function proceed(state: State, leadership: Underway, to: Underway['state'
   return { ...leadership, write: null, ...change, state: to, sinceMs: state.now, trail: [...leadership.trail, left] };
 }
 
-/** Goes on to a state that waits until a majority has `groupState` on disk. */
+/** Enters a state that waits until a majority has `groupState` on disk. */
 export function proceedWriting(
   state: State,
   leadership: Underway,
@@ -28,7 +30,7 @@ export function proceedWriting(
   return proceed(state, leadership, to, { write: startWrite(state, groupState) });
 }
 
-/** Goes on to a state that waits until `server` says that it is a master. */
+/** Promotes `server` and waits for confirmation. */
 export function proceedPromoting(state: State, leadership: Underway, server: ServerId): Underway {
   emitEvent(state, { kind: 'promotionStarted', server });
   const isLost = leadership.task.kind === 'failover' && leadership.task.isForced !== true && !isLossAccepted(state);
@@ -47,7 +49,7 @@ export function emitPromote(state: State, server: ServerId, witnesses = 0): void
   emit(state, { kind: 'promote', server, opens, isReturn, ...(witnesses > 0 ? { witnesses } : {}) });
 }
 
-/** The action that the leadership waits for. The end of any other action does not matter to it. */
+/** The action that the leader is waiting for. It ignores the results of all others. */
 export function awaitedAction({ leadership, record }: State): { action: Action; server: ServerId } | null {
   if (!('task' in leadership)) return null;
   const { state, task } = leadership;

@@ -1,3 +1,5 @@
+// Enforces the lease on the local server: unfences it while the lease is held, and fences it otherwise.
+
 import { isVirtualAddressFree } from './virtual-address.js';
 import { countLinked } from './master-writable.js';
 import { holdsLease, isOutOfUse, isRegaining, localMaster, releaseLease } from '../lease/lease.js';
@@ -16,38 +18,35 @@ import { currentPause } from '../state/pause.js';
 import { emit, emitEvent, type State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 
-/**
- * For a server that is already down: how long it is asked once more to refuse writes, and how long it may take until it
- * is stopped, in ms.
- */
+/** Fence timeouts for a server that is already down: for one last request to refuse writes, and for stopping it. */
 const HUNG = { askMs: 40, timeoutMs: 300 };
 
-/** Time from a failed fence to the next attempt, in ms. */
 export const GUARD_RETRY_MS = 50;
 
-/** Time between two attempts to open a server when this monitor has no right to open it, in ms. */
+/** Retry interval after an unfence was denied for lack of permission. */
 const FORBIDDEN_MS = 2000;
 
-/**
- * How long an open server keeps its number of required replicas at least, in ms, even if it refused the last change.
- */
+/** Minimum interval between changes to an unfenced server's required replica count, even after a failed one. */
 const ADJUST_MS = 1000;
 
-/** The server on this host, also one that was removed with it; null where there is none, or where leases are off. */
+/** The local server, even after this host's removal; null if there is none or leases are disabled. */
 function guardedServer(state: State): ServerId | null {
   if (state.config.lease === null) return null;
   const removal = ownRemoval(state);
   return removal === null ? localServer(state) : removal.server;
 }
 
-/** A local monitor may replace its own master despite its promise, but must first fence it and release its addresses. */
+/**
+ * A local monitor may replace its own master despite its promise, but must first fence it and release its addresses.
+ */
 export function isFencedHere(state: State, master: ServerId): boolean {
   return guardedServer(state) !== master || isOutOfServiceHere(state);
 }
 
 /**
  * Whether the leader may replace the master without a new election, although a lease of this epoch may still run. Only
- * the master's local monitor knows that its lease has ended. Other leaders need an election, in which every promise counts.
+ * the master's local monitor knows that its lease has expired. Other leaders need an election, in which every promise
+ * counts.
  */
 export function isOutOfLease(state: State, master: ServerId): boolean {
   return state.config.lease === null || (guardedServer(state) === master && isOutOfServiceHere(state));
@@ -57,14 +56,14 @@ function isOutOfServiceHere(state: State): boolean {
   return state.guard.state === 'fenced' && isVirtualAddressFree(state);
 }
 
-/** Opens the server on this host under a lease, fences it without one, and frees the voters when it is gone. */
+/** Fences or unfences the local server, and releases the lease once the server is gone. */
 export function reconcileGuard(state: State): void {
   const server = guardedServer(state);
   // While a removed host is added again, its server has no local monitor: so the result of a fence is missed.
   if (server === null && state.guard.state !== 'unknown') become(state, 'unknown');
   if (server === null) return;
   noteProcess(state, server);
-  // A command that opens the server may still reach its next process: the lease is kept until the command has ended.
+  // A pending unfence may still reach the server's next process, so hold the lease until it completes.
   if (isGone(state, server) && !['fenced', 'opening'].includes(state.guard.state)) become(state, 'fenced');
   if (state.guard.state === 'fenced' && isLetGo(state, server)) maybeRelease(state);
   noteTampering(state, server);
@@ -73,20 +72,20 @@ export function reconcileGuard(state: State): void {
   else maybeFence(state, server);
 }
 
-/** Whether the own server would be opened if the group state had a fencing token for it. */
+/** Whether the local server would be unfenced if the group state had a fencing token for it. */
 export function awaitsToken(state: State): boolean {
   const server = localMaster(state);
   return server !== null && lacksToken(state, server) && !isGone(state, server) && shouldUnfence(state, server);
 }
 
-/** What the watchdog of the own server must do. It stops the traffic of that server even if this monitor is dead. */
+/** What the watchdog of the local server must do. It stops the traffic of that server even if this monitor is dead. */
 export type WatchdogOrder =
-  /** Let the traffic pass until then, on the clock of the steps, and stop it afterwards. */
+  /** Let the traffic pass until then, on the monotonic clock, and stop it afterwards. */
   | { readonly kind: 'renew'; readonly server: ServerId; readonly untilMs: number }
-  /** `expire`: the server may take writes, and has no lease. `disarm`: it takes none, so clients may read from it. */
+  /** `expire`: the server may accept writes, and has no lease. `disarm`: it takes none, so clients may read from it. */
   | { readonly kind: 'expire' | 'disarm'; readonly server: ServerId };
 
-/** Null where this host has no server, or leases are off. The traffic stops before the promises of the voters end. */
+/** Null if this host has no server, or leases are disabled. The traffic stops before the promises of the voters end. */
 export function watchdogOrder(state: State): WatchdogOrder | null {
   const server = guardedServer(state);
   if (server === null || !isRuleOn(state.config, 'watchdog')) return null;
@@ -99,7 +98,7 @@ export function watchdogOrder(state: State): WatchdogOrder | null {
 
 /**
  * The same for a monitor that is being stopped. While failovers are paused, an operator who stops the monitor wants the
- * master to go on without it.
+ * master to continue without it.
  */
 export function lastWatchdogOrder(state: State): WatchdogOrder | null {
   const order = watchdogOrder(state);
@@ -112,7 +111,7 @@ interface Guarded {
   readonly result: ActionResult;
 }
 
-/** How a fence or an unfence of the own server ended; the guard ignores other servers. */
+/** Handles the result of a fence or unfence. Ignores remote servers. */
 export function onGuarded(state: State, { action, server, result }: Guarded): void {
   if (server !== guardedServer(state)) return;
   const { isDone } = result;
@@ -125,7 +124,7 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
     state.guard = { ...state.guard, obstacle: obstacleIn(result) };
     noteUnfenceResult(state, server, result);
     become(state, isDone ? 'open' : 'unknown');
-    // A server that can be opened does not refuse connections: it has been started again since.
+    // A server that can be unfenced does not refuse connections: it has been started again since.
     if (isDone && isGone(state, server))
       Object.assign(healthOf(state, server), { refusals: 0, nextProbeAtMs: state.now });
     if (isDone) reportGuard(state, 'serverUnfenced');
@@ -133,8 +132,8 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
 }
 
 /**
- * Notes whether the server cannot be opened. That takes longer than a lease: until then it may only wait for the end of
- * its former work. A server that is away or still loads its data is judged by that, and a missing right is shown as such.
+ * Tracks unfence failures. They must outlast a lease to count, since the server may just be finishing earlier work.
+ * Unresponsive or loading servers and permission errors are reported separately.
  */
 function noteUnfenceResult(state: State, server: ServerId, result: ActionResult): void {
   const { tenure, config, now } = state;
@@ -150,16 +149,17 @@ function obstacleIn(result: ActionResult): Obstacle | null {
   return result.isDone ? null : { reason: result.reason, isForbidden: result.isForbidden === true };
 }
 
-/**
- * Whether the server should be open. A lease is not enough: it must report to be the master and have the master's data.
- */
+/** A lease is not enough: the server must also report the master role and have the master's data. */
 function shouldUnfence(state: State, server: ServerId): boolean {
   const health = healthOf(state, server);
   const isMine = localMaster(state) === server && holdsLease(state);
   return isMine && health.report?.role === 'master' && !shouldAbandon(state, server) && !isSucceeded(state, server);
 }
 
-/** Whether the successor of a switchover has taken writes already. All monitors may have lost the group state that says so. */
+/**
+ * Whether the successor of a switchover has accepted writes already. All monitors may have lost the group state that
+ * says so.
+ */
 function isSucceeded(state: State, server: ServerId): boolean {
   const target = state.record.groupState?.target ?? null;
   const next = target === null ? null : healthOf(state, target).report;
@@ -177,7 +177,7 @@ function maybeUnfence(state: State, server: ServerId): void {
   if (state.guard.obstacle?.isForbidden === true && state.now - state.guard.sinceMs < FORBIDDEN_MS) return;
   if (isAwaitingVoters(state) && healthOf(state, server).report?.isFenced !== false) return;
   if (isRepeated(state.tenure.openings) && state.now - state.guard.sinceMs < GUARD_RETRY_MS) return;
-  // An open master gives its replicas a copy, which would replace newer data that they have not reported yet.
+  // Replicas resynchronize from an unfenced master, which would overwrite newer data that they have not reported yet.
   if (isComparisonDue(state, healthOf(state, server), state.guard.sinceMs)) return;
   become(state, 'opening');
   state.guard = { ...state.guard, minReplicas: requiredReplicas(state) };
@@ -185,8 +185,8 @@ function maybeUnfence(state: State, server: ServerId): void {
 }
 
 /**
- * Tells an open master how many replicas it must have now. It is never asked for more than it has: a new host that
- * still copies the data would stop all writes. A stranger raises the number in any case.
+ * Updates an unfenced master's required replica count. It is not raised above the number connected, or a new host's
+ * initial sync would block all writes. An unmanaged replica always raises it.
  */
 function maybeAdjust(state: State, server: ServerId): void {
   const { guard, now, record } = state;
@@ -207,7 +207,7 @@ function maybeFence(state: State, server: ServerId): void {
   become(state, 'fencing');
   const { report, isMadeReplica, isDown, unansweredSinceMs } = healthOf(state, server);
   const isHarmless = report?.isFenced === true && guard.state === 'unknown' && guard.minReplicas === null;
-  // A server that has not answered for so long will hardly answer now: it is stopped rather than asked.
+  // A server that has been unresponsive this long is unlikely to respond now, so escalate quickly.
   const { askMs, timeoutMs } =
     isDown && unansweredSinceMs !== null ? hungFenceTimeouts(guard) : fenceTimeouts(state, isHarmless);
   // A server that has not answered yet may only be busy. It is not stopped before it counts as down.
@@ -220,13 +220,13 @@ function hungFenceTimeouts({ failures }: Guard): typeof HUNG {
   return { ...HUNG, timeoutMs: HUNG.timeoutMs * 2 ** Math.min(4, failures) };
 }
 
-/** The part of the timeout for which a server is asked to refuse writes, before stronger means are used. */
+/** The fraction of the timeout spent on the first fencing method before escalating. */
 const ASK_PART = 0.45;
 
 /**
- * How long a fence may take: what is left of the promises, and less if this monitor acts late. Before the first group state
- * there are no promises, and a slow server must not be stopped: it gets as long to answer as every other server. So does
- * a harmless one, which started fenced and was never opened: a late monitor must not take it for one that hangs.
+ * A fence must complete within the remaining promises, less this monitor's scheduling delay. Two cases get the full
+ * `downAfterMs`, so that a slow server is not stopped as hung: before the first group state, when there are no
+ * promises, and a harmless server that started fenced and was never unfenced.
  */
 function fenceTimeouts(state: State, isHarmless: boolean): { askMs: number; timeoutMs: number } {
   const { periods, lease, now, config } = state;
@@ -239,12 +239,13 @@ function fenceTimeouts(state: State, isHarmless: boolean): { askMs: number; time
 }
 
 /**
- * Whether the server is left as it is: its local monitor may still get its first lease of this run, or has only just tried.
+ * Whether the server is left as it is: its local monitor may still get its first lease of this run, or has only just
+ * tried.
  */
 function isLeftAlone(state: State, server: ServerId): boolean {
   if (state.now - state.guard.sinceMs < GUARD_RETRY_MS && state.now - state.startedAtMs >= GUARD_RETRY_MS) return true;
   const health = healthOf(state, server);
-  // A server that has hung since this monitor started may be an open master when it wakes up, also a replaced one.
+  // A server that has hung since this monitor started may be an unfenced master when it wakes up, also a replaced one.
   const isSuspect = localMaster(state) === server || health.evidence === 'silent';
   const isRisk = health.answeredAtMs === null && isSuspect && !holdsLease(state);
   if (health.report === null && !health.isDown && !isRisk) return true;
@@ -265,9 +266,9 @@ export function isFounded({ peers }: State): boolean {
 
 /**
  * Whether the server may be the only master of a group that was running before its monitors were installed. They must
- * not stop it before all of them run, nor during a slow command. While most servers answer and none of the others is a
- * master, no other server can have been promoted. A host that is cut off has no such proof: its monitor may have lost
- * the group state with its disk.
+ * not stop it before all of them run, nor during a slow command. While most servers respond and none of the others is a
+ * master, no other server can have been promoted. A host that is partitioned has no such proof: its monitor may have
+ * lost the group state with its disk.
  */
 function mayBeSoleMaster(state: State, server: ServerId): boolean {
   const servers = serversOf(state);
@@ -276,13 +277,13 @@ function mayBeSoleMaster(state: State, server: ServerId): boolean {
   return 2 * (up.length + 1) > servers.length && up.every(({ report }) => report?.role !== 'master');
 }
 
-/** Whether the server's process has ended: its port refuses connections. */
+/** Whether the server's process has exited: its port refuses connections. */
 function isGone(state: State, server: ServerId): boolean {
   const health = healthOf(state, server);
   return health.isDown && health.refusals > 0;
 }
 
-/** Gives the lease back early: the server is out of use and takes no writes, so the voters need not wait. */
+/** Releases the lease early. The server accepts no writes, so the voters need not wait. */
 function maybeRelease(state: State): void {
   if (!isVirtualAddressFree(state)) return;
   if (state.lease.heldUntilMs > Number.NEGATIVE_INFINITY || state.lease.given?.localMonitor === state.config.self) {
@@ -290,7 +291,7 @@ function maybeRelease(state: State): void {
   }
 }
 
-/** Notices that another program opened or fenced the master: the master's later report counts. */
+/** Detects that another program has fenced or unfenced the master. */
 function noteTampering(state: State, server: ServerId): void {
   const { report, reportedAtMs } = healthOf(state, server);
   const isSince = reportedAtMs !== null && reportedAtMs > state.guard.sinceMs + state.periods.fenceLeadMs;

@@ -1,3 +1,5 @@
+// Determines whether the master accepts writes, and announces a new master to clients once it does.
+
 import { isLocalMonitorGone } from '../lease/unfenceable.js';
 import { isPresent, localMonitorOf, minReplicas, serversOf } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
@@ -6,7 +8,7 @@ import { compareGroupStates, type GroupState } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 import { emitEvent, type State } from '../state/state.js';
 
-/** Whether clients can write to the master of the group state, as far as this monitor knows. */
+/** Whether clients can write to the recorded master, as far as this monitor knows. */
 export function isMasterWritable(state: State): boolean {
   const { groupState } = state.record;
   if (groupState === null || state.config.lease === null) return true;
@@ -16,7 +18,7 @@ export function isMasterWritable(state: State): boolean {
   return isUnfencedBy(state, localMonitor, groupState) && hasReplicas(state, groupState);
 }
 
-/** Whether the local monitor of the master is present, and is still to open it. */
+/** Whether the master's local monitor is present but has not unfenced it yet. */
 export function isLocalMonitorUnfencing(state: State): boolean {
   const { groupState } = state.record;
   const localMonitor = groupState === null ? null : localMonitorOf(state, groupState.master);
@@ -28,7 +30,7 @@ export function isLocalMonitorUnfencing(state: State): boolean {
   );
 }
 
-/** Whether the master refuses writes and has no local monitor that could open it under a lease. */
+/** Whether the master refuses writes and has no local monitor that could unfence it under a lease. */
 export function isLeftFenced(state: State): boolean {
   const { groupState } = state.record;
   return (
@@ -43,10 +45,10 @@ function reportsMaster(state: State, server: ServerId, { isFenced }: { isFenced:
   return report?.role === 'master' && (report.isFenced === true) === isFenced;
 }
 
-/** How long clients are kept from a new master that takes no writes yet, in ms. */
+/** Maximum delay before a new master is announced, even if it does not accept writes yet. */
 export const ANNOUNCE_TIMEOUT_MS = 1000;
 
-/** Sends clients to the new master when it takes writes, or after `ANNOUNCE_TIMEOUT_MS`. */
+/** Sends clients to the new master when it accepts writes, or after `ANNOUNCE_TIMEOUT_MS`. */
 export function maybeAnnounceMaster(state: State): void {
   const { unreportedSwitch } = state;
   const master = state.record.groupState?.master;
@@ -66,7 +68,7 @@ function isUnfencedBy(state: State, localMonitor: MonitorId, groupState: GroupSt
 }
 
 /**
- * Whether as many replicas are linked as the master needs, or all that answer. The promotion disconnects replicas that
+ * Whether as many replicas are linked as the master needs, or all that respond. The promotion disconnects replicas that
  * followed the successor before it: only reports since then count.
  */
 function hasReplicas(state: State, groupState: GroupState): boolean {
@@ -77,7 +79,7 @@ function hasReplicas(state: State, groupState: GroupState): boolean {
   return countLinked(state, groupState.master, sinceMs) >= Math.min(minReplicas(state), reachable.length);
 }
 
-/** How many servers answer, and have reported since `sinceMs` that they are linked to the master. */
+/** How many servers respond, and have reported since `sinceMs` that they are linked to the master. */
 export function countLinked(state: State, master: ServerId, sinceMs: number): number {
   return serversOf(state).filter((server) => {
     const { isDown, report, reportedAtMs } = healthOf(state, server);

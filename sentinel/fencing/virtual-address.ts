@@ -1,3 +1,5 @@
+// Keeps the virtual addresses on the writable master's host, and on no other.
+
 import { isLocalServer } from '../members/members.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { emit, emitEvent, type State } from '../state/state.js';
@@ -9,29 +11,11 @@ import type { Position } from '../model/report.js';
 import { hostOf } from '../model/ids.js';
 import type { VirtualAddressNote } from '../model/message.js';
 
-/** Whether this host has none of the virtual addresses: only then may another host have them. */
-export function isVirtualAddressFree(state: State): boolean {
-  return state.virtualAddress.state === 'free' || !isRuleOn(state.config, 'release-address');
-}
-
-/**
- * Whether a request moves the virtual addresses away from another host. The monitor there keeps them until its lease
- * ends, and may not hear of the move. So the move needs the votes of a majority whose promises to that monitor have
- * ended.
- */
-export function movesRemoteVirtualAddress(state: State, request: string): boolean {
-  const master = state.record.groupState?.master;
-  const change = state.requests.get(request)?.change;
-  if (!state.config.hasVirtualAddress || master === undefined || isLocalServer(state, master)) return false;
-  return change?.kind === 'failover' || (change?.kind === 'order' && change.order[0] !== master);
-}
-
-/** Time from a failed release to the next attempt, in ms. */
 const RELEASE_RETRY_MS = 50;
 
 /**
- * Keeps the virtual addresses on the host where the master takes writes, and nowhere else. The local monitor claims them when
- * its server is open, extends the claim with its lease, and removes them before another host can have them.
+ * The local monitor claims the addresses once its server is unfenced, extends the claim with its lease, and releases
+ * them before another host can claim them.
  */
 export function reconcileVirtualAddress(state: State): void {
   if (!state.config.hasVirtualAddress) return;
@@ -45,7 +29,7 @@ export function reconcileVirtualAddress(state: State): void {
   emit(state, { kind: 'releaseVirtualAddress', timeoutMs: state.periods.fenceLeadMs });
 }
 
-/** Tells the shell once to prepare when a server of this host is to become the master or is being opened. */
+/** Tells the shell once to prepare when a server of this host is to become the master or is being unfenced. */
 function noteExpected(state: State): void {
   const { groupState } = state.record;
   const isTarget = groupState !== null && groupState.target !== null && isLocalServer(state, groupState.target);
@@ -55,7 +39,7 @@ function noteExpected(state: State): void {
   if (isExpected) emit(state, { kind: 'prepareVirtualAddress' });
 }
 
-/** How a claim or a release ended. */
+/** Handles the result of a claim or release. */
 export function onAddressed(
   state: State,
   action: 'claimVirtualAddress' | 'releaseVirtualAddress',
@@ -75,7 +59,8 @@ export function onAddressed(
 }
 
 /**
- * Whether a switchover has to wait: the group state may name the successor only after this host has released the addresses.
+ * Whether a switchover has to wait: the group state may name the successor only after this host has released the
+ * addresses.
  */
 export function waitsForVirtualAddress(state: State, action: Action): boolean {
   const { leadership } = state;
@@ -89,9 +74,9 @@ export function awaitVirtualAddress(state: State, position: Position | null): vo
 }
 
 /**
- * Whether this host may have the addresses. In a switchover that this monitor leads, they stay until the old master
- * is demoted: soon after that the successor takes writes. A leader elsewhere was elected by voters whose promises had
- * ended.
+ * Whether this host may have the addresses. In a switchover that this monitor leads, they stay until the old master is
+ * demoted: soon after that the successor accepts writes. A leader elsewhere was elected by voters whose promises had
+ * expired.
  */
 function mayHold(state: State): boolean {
   const { leadership, record } = state;
@@ -159,7 +144,7 @@ interface AddressIncident {
   readonly text: string;
 }
 
-/** Notes a problem on this host that would make the addresses useless here; null when it is over. */
+/** Notes a problem on this host that would make the addresses useless here; null if it is over. */
 export function onVirtualAddressWarning(state: State, text: string | null): void {
   if (state.virtualAddress.doubt === text) return;
   state.virtualAddress = { ...state.virtualAddress, doubt: text };
@@ -167,10 +152,10 @@ export function onVirtualAddressWarning(state: State, text: string | null): void
   emitEvent(state, text === null ? { kind: 'addressWarningCleared' } : { kind: 'addressWarning', text });
 }
 
-/** How long an incident is shown, in ms. */
+/** How long an incident is shown. */
 const INCIDENT_MS = 60_000;
 
-/** What is wrong with the addresses on this host, for all group states. */
+/** This host's virtual address problems, which every monitor displays. */
 export function virtualAddressNotes(state: State): readonly VirtualAddressNote[] {
   const { incident, doubt, problem } = state.virtualAddress;
   const host = hostOf(state.config.self);
@@ -181,4 +166,21 @@ export function virtualAddressNotes(state: State): readonly VirtualAddressNote[]
     notes.push({ kind: 'virtualAddressIncident', host, reason: incident.text });
   }
   return notes;
+}
+
+/** Whether this host has none of the virtual addresses: only then may another host have them. */
+export function isVirtualAddressFree(state: State): boolean {
+  return state.virtualAddress.state === 'free' || !isRuleOn(state.config, 'release-address');
+}
+
+/**
+ * Whether a request moves the virtual addresses away from another host. The monitor there keeps them until its lease
+ * expires, and may not hear of the switchover. So the switchover needs the votes of a majority whose promises to that
+ * monitor have ended.
+ */
+export function movesRemoteVirtualAddress(state: State, request: string): boolean {
+  const master = state.record.groupState?.master;
+  const change = state.requests.get(request)?.change;
+  if (!state.config.hasVirtualAddress || master === undefined || isLocalServer(state, master)) return false;
+  return change?.kind === 'failover' || (change?.kind === 'order' && change.order[0] !== master);
 }

@@ -1,3 +1,5 @@
+// Diagnoses why clients cannot write to a responsive master.
+
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { heldMs } from '../lease/lease.js';
 import { hasQuorum, isPresent, localMonitorOf, minReplicas, serversOf } from '../members/members.js';
@@ -10,22 +12,21 @@ import { isReachable } from '../detection/successor.js';
 import { openFailureOf } from '../detection/past-failures.js';
 import { isLost, viewsOf } from '../detection/verdict.js';
 
-/** Why clients cannot write to a master that answers. */
 export type WriteStop =
   /** Too few monitors promise its local monitor a lease. */
   | { readonly cause: 'no-lease' }
-  /** The master is fenced although leases are off. */
+  /** The master is fenced although leases are disabled. */
   | { readonly cause: 'fenced' }
-  /** It cannot be opened before it has loaded or replayed its data. */
+  /** It cannot be unfenced before it has loaded or replayed its data. */
   | { readonly cause: 'loading' }
-  /** The monitor's user has no right to open it. */
+  /** The monitor's user does not have permission to unfence it. */
   | { readonly cause: 'no-permission'; readonly reason: string }
-  /** Its local monitor has had the lease, and has failed to open it. `reason` comes from the engine. */
+  /** Its local monitor has had the lease, and has failed to unfence it. `reason` comes from the engine. */
   | { readonly cause: 'unfence-failed'; readonly reason: string }
   | { readonly cause: Exclude<WriteRefusal, 'few-replicas'> }
   | ({ readonly cause: 'few-replicas' } & Shortage);
 
-/** What keeps clients from writing to the master of the group state; null when nothing does, as far as the monitors know. */
+/** Null if the monitors know of nothing that blocks writes. */
 export function writeStop(state: State): WriteStop | null {
   const { groupState } = state.record;
   if (groupState === null || groupState.phase !== 'stable') return null;
@@ -45,7 +46,10 @@ function hasSeen({ view }: { readonly view: View }): boolean {
   return view.role !== null;
 }
 
-/** Why the master is fenced; null when it is open. Its local monitor knows best; without a local monitor its own report counts. */
+/**
+ * Why the master is fenced; null if it is unfenced. Its local monitor knows best; without a local monitor its own
+ * report counts.
+ */
 function closure(state: State, localMonitor: MonitorId | null): WriteStop | null {
   const master = state.record.groupState?.master;
   if (master === undefined) return null;
@@ -61,12 +65,12 @@ function closure(state: State, localMonitor: MonitorId | null): WriteStop | null
   return failure === null ? { cause: 'no-lease' } : { cause: 'unfence-failed', reason: failure };
 }
 
-/** Why this local monitor may not open its server; null when it may. */
+/** The permission error that prevents unfencing the local server, or null. */
 export function obstacleHere({ guard: { obstacle } }: State): string | null {
   return obstacle?.isForbidden === true ? obstacle.reason : null;
 }
 
-/** The master's own count of replicas; if that is unknown, the replicas that answer and report a link to it. */
+/** The master's own count of replicas; if that is unknown, the replicas that respond and report a link to it. */
 function shortageOf(state: State, master: ServerId): Shortage {
   const reported = healthOf(state, master).report?.shortage ?? null;
   const strangers = unmanagedReplicasOf(state).length;
@@ -76,19 +80,19 @@ function shortageOf(state: State, master: ServerId): Shortage {
       linked: Math.max(0, reported.linked - strangers),
       needed: Math.max(1, reported.needed - strangers),
     };
-  // The master has said that it has too few. The reports of the replicas may be newer.
+  // The master has reported that it has too few. The reports of the replicas may be newer.
   const needed = minReplicas(state);
   return { linked: Math.min(linkedReplicas(state, master).length, Math.max(0, needed - 1)), needed };
 }
 
-/** The servers that answer and report a link to the master. */
+/** The servers that respond and report a link to the master. */
 export function linkedReplicas(state: State, master: ServerId): readonly ServerId[] {
   return serversOf(state).filter(
     (server) => isReachable(state, server) && isLinkedTo(healthOf(state, server).report, master),
   );
 }
 
-/** The replicas that a master lacks for synchronous replication, if it takes writes without them; else null. */
+/** The replicas that a master is missing for synchronous replication, if it accepts writes without them; else null. */
 export function lostSync(state: State, master: ServerId): Shortage | null {
   const { report, isDown } = healthOf(state, master);
   return !isDown && report?.shortage?.isSync === true && report.refusal === null ? report.shortage : null;

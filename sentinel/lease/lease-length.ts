@@ -1,3 +1,5 @@
+// Adapts the lease length to current latency, and persists the longest length that may still bind a voter.
+
 import type { CoreConfig, LeaseLength } from '../model/config.js';
 import { majorityTripMs, maxLateMs } from '../members/pace.js';
 import { save, type State } from '../state/state.js';
@@ -22,17 +24,17 @@ export function askedLengthMs(state: State, { lengthMs }: LeaseLength): number {
 }
 
 /**
- * The longest lease that this monitor promises, in ms. One mistake cannot block a failover for longer. A local monitor whose
- * configuration was changed before that of its voters still gets its lease.
+ * Caps promises, so that one misconfigured monitor cannot block failover for long. The cap is generous enough for a
+ * local monitor that was reconfigured before its voters.
  */
 export function maxLengthMs({ lease }: Pick<CoreConfig, 'lease'>): number {
   return Math.max(MAX_TIMES * (lease?.lengthMs ?? 0), ALWAYS_MS);
 }
 
 /**
- * Keeps on disk how long a promise may bind this voter after a restart. The length shrinks when half of it was enough
- * for that whole time: every longer promise has then ended. A smaller change is not worth a write, because the next
- * longer request would have to wait for the disk again.
+ * Persists how long a promise may bind this voter after a restart. The value shrinks once half of it has sufficed for
+ * its whole duration, by which time every longer promise has expired. A smaller reduction is not worthwhile, because
+ * the next longer request would have to wait for the disk.
  */
 export function noteLength(state: State, lengthMs: number): void {
   if (lengthMs > state.record.longestLeaseMs) save(state, { longestLeaseMs: lengthMs });

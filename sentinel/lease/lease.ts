@@ -1,3 +1,6 @@
+// The lease protocol. The master's local monitor requests a lease with each heartbeat, and voters grant it by promising
+// not to vote for anyone else. README.md has the safety argument.
+
 import type { ServerHealth } from '../state/detector.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Given } from '../state/lease-state.js';
@@ -13,7 +16,7 @@ import { compareGroupStates, type GroupState } from '../model/group-state.js';
 import { lacksToken } from './token.js';
 import { isBlind, unfenceableUntilMs } from './unfenceable.js';
 
-/** The server on this host if the group state names it as the master: this monitor may hold a lease for it. */
+/** The master, if it is local and this monitor may hold a lease for it. */
 export function localMaster(state: State): ServerId | null {
   const { groupState } = state.record;
   if (state.config.lease === null || groupState === null || groupState.phase === 'promoting') return null;
@@ -25,22 +28,22 @@ export function holdsLease(state: State): boolean {
   return localMaster(state) !== null && state.now < leaseEndMs(state);
 }
 
-/** When the lease counts as lost: early enough to fence before the promises end, even if this monitor acts late. */
+/** When the lease counts as lost: early enough to fence before the promises expire, even if this monitor acts late. */
 export function leaseEndMs(state: State): number {
   return state.lease.heldUntilMs - state.periods.fenceLeadMs - maxLateMs(state);
 }
 
 /**
- * Whether this monitor has only just begun to ask for a lease: it was started, or the group got its first group state. A
- * server that takes writes is left alone during this time.
+ * Whether this monitor has only just started to ask for a lease: it was started, or the group got its first group
+ * state. A server that accepts writes is left alone during this time.
  */
 export function isRegaining({ now, periods, groupStateSinceMs }: State): boolean {
   return now - groupStateSinceMs < periods.regainMs;
 }
 
 /**
- * The lease request for the next heartbeat; null when this monitor has nothing to ask. It asks even if its disk is
- * full: a monitor that cannot write cannot vote for another candidate either.
+ * The lease request for the next heartbeat; null if this monitor has nothing to ask. It asks even if its disk is full:
+ * a monitor that cannot write cannot vote for another candidate either.
  */
 export function requestLease(state: State, seq: number): LeaseRequest | null {
   const master = localMaster(state);
@@ -65,8 +68,8 @@ export function requestLease(state: State, seq: number): LeaseRequest | null {
 }
 
 /**
- * Whether enough voters could promise. If not, requests only bind the few that do, and the majority may need their votes
- * to replace the fenced master.
+ * Whether enough voters could promise. If not, requests only bind the few that do, and the majority may need their
+ * votes to replace the fenced master.
  */
 function mayGetLease(state: State, { epoch }: GroupState): boolean {
   const promisedBy = (voter: MonitorId): number =>
@@ -74,15 +77,17 @@ function mayGetLease(state: State, { epoch }: GroupState): boolean {
   return isEnough(state, (voter) => isPresent(state, voter) && promisedBy(voter) <= epoch);
 }
 
-/** Whether the server is down for another reason than a fence. A fenced master is healthy: it only lacks a lease. */
+/**
+ * Whether the server is down for a reason other than a fence. A fenced master is healthy: it only is missing a lease.
+ */
 export function isOutOfUse({ isDown, evidence }: ServerHealth): boolean {
   return isDown && evidence !== 'fenced';
 }
 
 /**
- * A local monitor asks for a lease. The voter promises it only if both have the same group state and the voter has promised no
- * higher epoch. The promise runs from now, which is later than the moment from which the local monitor counts. Its length must
- * be on disk first, because the voter needs it after a restart.
+ * A local monitor asks for a lease. The voter promises it only if both have the same group state and the voter has
+ * promised no higher epoch. The promise runs from now, which is later than the moment from which the local monitor
+ * counts. Its length must be on disk first, because the voter needs it after a restart.
  */
 export function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): void {
   const { groupState, promised } = state.record;
@@ -92,8 +97,8 @@ export function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): 
   if (compareGroupStates(groupState, beat.version) !== 0 || promised > groupState.epoch) return;
   const maxMs = maxLengthMs(state.config);
   if (request.lengthMs > maxMs) return;
-  // The local monitor also reports the longest lease that any voter promised. A voter that loses its memory asks this one for
-  // it.
+  // The local monitor also reports the longest lease that any voter promised. A voter that loses its persistent state
+  // asks this one for it.
   noteLength(state, Math.min(maxMs, Math.max(request.lengthMs, beat.longestLeaseMs)));
   if (request.lengthMs > state.durable.longestLeaseMs) return;
   promise(state, { localMonitor: from, lengthMs: request.lengthMs, groupState });
@@ -101,8 +106,8 @@ export function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): 
 }
 
 /**
- * Whether this voter knows its earlier promises, and no other local monitor may still rely on one. It needs no disk here: a
- * voter that cannot write votes for nobody.
+ * Whether this voter knows its earlier promises, and no other local monitor may still rely on one. It needs no disk
+ * here: a voter that cannot write votes for nobody.
  */
 function canPromise(state: State, localMonitor: MonitorId): boolean {
   const { given } = state.lease;
@@ -113,8 +118,8 @@ function canPromise(state: State, localMonitor: MonitorId): boolean {
 }
 
 /**
- * A restart may have cost this voter the group state that ended a switchover, and its promise to the new local monitor. That is
- * not so if that local monitor has no later group state itself.
+ * A restart may have cost this voter the group state that ended a switchover, and its promise to the new local monitor.
+ * That is not so if that local monitor has no later group state itself.
  */
 function mayOweSuccessor(state: State): boolean {
   const { groupState } = state.record;
@@ -137,12 +142,12 @@ function promise(
   const isRenewal = before?.localMonitor === localMonitor && before.groupState === groupState;
   const left = before === null || before.groupState === groupState ? lease.earlier : [...lease.earlier, before];
   lease.earlier = left.filter(({ untilMs }) => now < untilMs);
-  // A local monitor that asks for a shorter lease than before still relies on the earlier promise, also under a new group state.
+  // A local monitor that asks for a shorter lease than before still relies on the earlier promise, also under a new
+  // group state.
   const untilMs = Math.max(now + lengthMs, before?.localMonitor === localMonitor ? before.untilMs : now);
   lease.given = { localMonitor, sinceMs: isRenewal ? before.sinceMs : now, untilMs, groupState };
 }
 
-/** A voter gave its promise. */
 export function onLeased(state: State, from: MonitorId, seq: number): void {
   const asked = state.lease.asked.get(seq);
   if (asked === undefined || !votersOf(state).includes(from) || localMaster(state) === null) return;
@@ -158,7 +163,7 @@ function marginMs({ config }: State, lengthMs: number): number {
   return isRuleOn(config, 'margin') ? Math.max(config.lease?.marginMs ?? 0, lengthMs / 10) : 0;
 }
 
-/** The local monitor gives its lease back because its server cannot serve any more: its voters are free at once. */
+/** Frees the voters immediately, because the local server can no longer serve. */
 export function releaseLease(state: State): void {
   const { lease } = state;
   const hadAsked = lease.given?.localMonitor === state.config.self || lease.promisedUntilMs.size > 0;
@@ -169,12 +174,14 @@ export function releaseLease(state: State): void {
   sendAll(state, { kind: 'release' });
 }
 
-/** The local monitor gave its lease back. */
 export function onRelease(state: State, from: MonitorId): void {
   if (state.lease.given?.localMonitor === from) state.lease.given = null;
 }
 
-/** The peer has the same group state as this monitor. If its server is no longer the master there, it has dropped its lease. */
+/**
+ * The peer has the same group state as this monitor. If its server is no longer the master there, it has dropped its
+ * lease.
+ */
 export function onSameGroupState(state: State, peer: MonitorId): void {
   const { groupState } = state.record;
   if (
@@ -195,7 +202,7 @@ export function dropLease(state: State): void {
   lease.heldUntilMs = Number.NEGATIVE_INFINITY;
 }
 
-/** Why this voter may not vote for `candidate` now because of a promise; null when it may. */
+/** Why this voter may not vote for `candidate` now because of a promise; null if it may. */
 export function leaseForbids(state: State, candidate: MonitorId): VoteRefusal | null {
   const { given } = state.lease;
   const isBound = given !== null && given.localMonitor !== candidate && state.now < given.untilMs;
@@ -208,14 +215,14 @@ export function leaseForbids(state: State, candidate: MonitorId): VoteRefusal | 
   return unfenceableMs > 0 ? { kind: 'masterUnfenceable', leftMs: Math.ceil(unfenceableMs) } : null;
 }
 
-/** For how much longer this voter keeps its promise, and to whom; null when it keeps none. */
+/** This voter's active promise and its remaining time, or null. */
 export function promiseLeft(state: State): Heartbeat['promise'] {
   const { given } = state.lease;
   if (given === null || state.now >= given.untilMs) return null;
   return { localMonitor: given.localMonitor, leftMs: Math.round(given.untilMs - state.now) };
 }
 
-/** For how much longer this local monitor lets its server take writes; null when it does not. */
+/** The remaining lease time; null unless the local server is unfenced under a lease. */
 export function heldMs(state: State): number | null {
   const isOpen = state.guard.state === 'open' && holdsLease(state);
   return isOpen ? Math.round(leaseEndMs(state) - state.now) : null;
@@ -228,7 +235,7 @@ export function freeAtMs(state: State): number {
   return Math.max(promisedMs, abstainsUntilMs(state));
 }
 
-/** Until when this voter votes for nobody, not even for the local monitor of the master. */
+/** Until when this voter votes for nobody, not even for the master's local monitor. */
 export function abstainsUntilMs(state: State): number {
   return Math.max(forgottenUntilMs(state), unfenceableUntilMs(state));
 }
@@ -240,7 +247,7 @@ function forgottenUntilMs({ config, lease }: State): number {
 
 /**
  * The lease lasts as long as the shortest promise that it needs. It stays valid when the voters change once: they do
- * not agree to a second change until the promises have ended.
+ * not agree to a second change until the promises have expired.
  */
 function countLease(state: State): void {
   const untilMs = Math.min(...electorates(state).map((voters) => neededUntilMs(state, voters)));
@@ -248,8 +255,8 @@ function countLease(state: State): void {
 }
 
 /**
- * Until when enough of these voters keep their promise. This monitor keeps its own without being asked. Like every voter
- * it gives none after a vote in a later epoch: that vote may have elected another leader.
+ * When the promises of the required majority expire. This monitor counts itself, unless it has voted in a later epoch:
+ * that vote may have elected another leader.
  */
 function neededUntilMs(state: State, voters: readonly MonitorId[]): number {
   const { lease, config, now, record } = state;

@@ -1,8 +1,8 @@
-/**
- * Fencing tokens: each opening of a master gets a number above all before it, on any host. A token follows from the
- * group state, so nothing more is kept on disk. A monitor cannot know which tokens its earlier runs have given. So it gives
- * tokens only under a group state that was written after its start (docs/internals/adr/0058-tokens-follow-from-new-tables.md).
- */
+// Fencing tokens: each time a master is unfenced, on any host, it gets a higher number than all before.
+//
+// Tokens are derived from the group state, so they need no storage. A monitor cannot know which tokens its earlier runs
+// issued, so it issues them only under a group state written after it started (ADR 0058).
+
 import { isEnough, isPresent, mutedReason } from '../members/members.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -10,14 +10,13 @@ import { compareGroupStates, type Version } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
-/** How many tokens one group state has. */
 const TOKENS_PER_VERSION = 1_000_000;
 /** After a power cut a later epoch may use the last versions again, so an epoch counts for more than they do. */
 const VERSIONS_AN_EPOCH = 10;
 
 /**
- * Learns which group states may be older than this run. Each epoch that has had a leader is on the disks of a majority. Only
- * the leader of the last one can tell which of its versions are still to come.
+ * Learns which group states may be older than this run. Each epoch that has had a leader is on the disks of a majority.
+ * Only the leader of the last one can tell which of its versions are still to come.
  */
 export function noteSpentGroupStates(state: State): void {
   const { config, tokens, peers, record } = state;
@@ -34,7 +33,7 @@ export function noteSpentGroupStates(state: State): void {
   }
 }
 
-/** The token for an opening of the own server; absent where the group has none, or the group state has none to give. */
+/** Issues a token for unfencing the local server; absent if tokens are disabled or this version has none available. */
 export function takeToken(state: State): { readonly token?: number } {
   const token = nextToken(state);
   if (token === null) return {};
@@ -42,7 +41,9 @@ export function takeToken(state: State): { readonly token?: number } {
   return { token };
 }
 
-/** Whether the own server must wait for a new group state. One that has worked since before this run keeps its token. */
+/**
+ * Whether the local server must wait for a new group state. One that has worked since before this run keeps its token.
+ */
 export function lacksToken(state: State, server: ServerId): boolean {
   const { config, guard } = state;
   if (config.hasTokens !== true || guard.state === 'open' || guard.state === 'opening') return false;
@@ -50,7 +51,7 @@ export function lacksToken(state: State, server: ServerId): boolean {
   return !isWorking && nextToken(state) === null;
 }
 
-/** Whether the group may be older than this run, so that an earlier run may have opened the own server. */
+/** Whether the group may be older than this run, so that an earlier run may have unfenced the local server. */
 export function mayHaveOpened({ record, tokens }: State): boolean {
   return record.groupState !== null && tokens.spent?.epoch !== 0;
 }

@@ -1,10 +1,12 @@
+// Detects a master that no local monitor can fence, and bounds how long it may keep accepting writes.
+
 import { isPresent, localMonitorOf, livenessMs } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { View } from '../model/message.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
-/** Notes since when no local monitor could fence the master. Once the master is down, this does not change any more. */
+/** Records when the master became unfenceable. The value is frozen once the master is down. */
 export function evaluateLocalMonitor(state: State): void {
   const { groupState } = state.record;
   if (state.config.lease === null || groupState === null || healthOf(state, groupState.master).isDown) return;
@@ -20,7 +22,10 @@ export function evaluateLocalMonitor(state: State): void {
   state.unfenceableSinceMs = isGuarded ? null : (state.unfenceableSinceMs ?? state.now);
 }
 
-/** If a whole host is silent, its local monitor may still run and fence. If only the monitor has ended, there is no local monitor. */
+/**
+ * If the whole host is silent, its monitor may still be running and able to fence. If only the monitor exited, it is
+ * not.
+ */
 function mayBeGuarded(state: State, localMonitor: MonitorId, answeredAtMs: number): boolean {
   return state.peers.get(localMonitor)?.hasClosed !== true && answeredAtMs <= guardedUntilMs(state, localMonitor);
 }
@@ -29,8 +34,8 @@ function mayBeGuarded(state: State, localMonitor: MonitorId, answeredAtMs: numbe
 const GONE_LEASES = 2;
 
 /**
- * Whether the server has no local monitor that could open it under a lease: the local monitor has ended, or was silent for long. A
- * local monitor that is slow or briefly out of reach still counts: it would fence a server that others open.
+ * Whether the server has no local monitor, or it has exited or long been silent. One that is slow or briefly
+ * unreachable is not gone: it would fence a server that others unfence.
  */
 export function isLocalMonitorGone(state: State, server: ServerId): boolean {
   const localMonitor = localMonitorOf(state, server);
@@ -41,7 +46,8 @@ export function isLocalMonitorGone(state: State, server: ServerId): boolean {
 }
 
 /**
- * Until when a local monitor that is silent now may still have guarded its server; -Infinity if it was not heard in this run.
+ * Until when a local monitor that is silent now may still have guarded its server; -Infinity if it was not heard in
+ * this run.
  */
 function guardedUntilMs(state: State, localMonitor: MonitorId): number {
   const { given } = state.lease;
@@ -53,9 +59,9 @@ function guardedUntilMs(state: State, localMonitor: MonitorId): number {
 }
 
 /**
- * Until when a master without a local monitor may take writes. It stops by itself only after its replicas stop answering, if
- * its engine can do that. A fenced master may still be opened by a command that its leader has already sent. All
- * this holds during a switchover, too: the move may have been undone.
+ * Until when a master without a local monitor may accept writes. It stops by itself only after its replicas stop
+ * answering, if its engine can do that. A fenced master may still be unfenced by a command that its leader has already
+ * sent. All this holds during a switchover, too: the switchover may have been rolled back.
  */
 export function unfenceableUntilMs(state: State): number {
   const { groupState } = state.record;
@@ -70,7 +76,7 @@ export function unfenceableUntilMs(state: State): number {
   return Math.max(silentSinceMs, state.tenureSinceMs) + length.unfenceableMs;
 }
 
-/** Whether the monitor could never log in to its server or read it. It cannot fence the server, so it is no local monitor. */
+/** Whether the monitor has never been able to log in to its server or query it, and so cannot fence it. */
 export function isBlind({ fault, role }: View): boolean {
   return fault !== null && role === null;
 }

@@ -1,14 +1,14 @@
+// Decides which monitors to stay connected to and which servers to probe.
+
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { isMember, ownRemoval, serversOf, votersOf } from './members.js';
 import { emit, type Peer, type State } from '../state/state.js';
 
-/** How long the link to a monitor that is to be added is kept, in ms: longer than the request may take. */
+/** How long to stay connected to a joining member. Longer than the request may take. */
 const JOIN_TIMEOUT_MS = 15_000;
 
-/** How many monitors that are to be added may be linked at the same time. */
 const MAX_JOINING = 8;
 
-/** A monitor of which nothing is known. */
 export function newPeer(): Peer {
   return {
     isLinked: false,
@@ -26,8 +26,8 @@ export function newPeer(): Peer {
 }
 
 /**
- * Keeps links to the monitors that the group state names, to those that are to be added, and to removed hosts, which must learn
- * that they were removed. Forgets servers that are no longer watched.
+ * Keeps links to the monitors that the group state names, to those that are to be added, and to removed hosts, which
+ * must learn that they were removed. Forgets servers that are no longer watched.
  */
 export function reconcileConnections(state: State): void {
   const { connections, record, joining } = state;
@@ -43,7 +43,7 @@ export function reconcileConnections(state: State): void {
   reconcileLinks(state, wantedPeers(state));
 }
 
-/** Links with a monitor that an operator wants to add. */
+/** Links with a monitor that an operator requests to add. */
 export function admit(state: State, joiner: MonitorId): void {
   if (isMember(state, joiner) || joiner === state.config.self) return;
   if (!state.joining.has(joiner) && state.joining.size >= MAX_JOINING) return;
@@ -51,12 +51,12 @@ export function admit(state: State, joiner: MonitorId): void {
   state.connections.isStale = true;
 }
 
-/** Time between two knocks at a voter without a link, in ms. */
+/** Interval between attempts to contact a disconnected voter. */
 const KNOCK_MS = 3000;
 
 /**
- * A voter that has lost its state may learn an old group state from a removed host. If that group state makes it the only voter, it
- * asks nobody else, and does not know the hosts that were added since. So these call it (ADR 0068).
+ * A voter that lost its state may learn an old group state from a removed host. If that makes it the only voter, it
+ * contacts nobody, so hosts that were added since must contact it (ADR 0068).
  */
 function maybeKnock(state: State): void {
   const { connections, record, now, peers, config } = state;
@@ -66,7 +66,7 @@ function maybeKnock(state: State): void {
   for (const peer of votersOf(state)) if (peers.get(peer)?.isLinked === false) emit(state, { kind: 'knock', peer });
 }
 
-/** The only voter that is left after a removal lets an unknown monitor tell its group state. */
+/** A sole remaining voter accepts a link from an unknown monitor, which may have a newer group state. */
 export function onKnocked(state: State, peer: MonitorId): void {
   const { groupState } = state.record;
   if (groupState === null || groupState.former.length === 0) return;

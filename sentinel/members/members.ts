@@ -1,3 +1,5 @@
+// Queries about a group's members: who votes, who is present, what makes a majority, and which monitor is local.
+
 import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { MuteCause } from '../model/outcome.js';
 import { majorityOf, votesNeeded, type VoterCount } from '../model/quorum.js';
@@ -42,15 +44,14 @@ export function needed(state: State): number {
   return Math.max(...electorates(state).map((voters) => neededOf(state, voters)));
 }
 
-/** How many monitors must find a server down. */
+/** How many monitors must consider a server down. */
 export function quorumOf(state: State): number {
   return state.config.quorum ?? majorityOf(settledVoters(state).length);
 }
 
 /**
- * How many healthy replicas the master must have, unless that is configured. With this number a master takes writes
- * only on the side of a network cut that has the majority of the servers, even if nobody can fence it. A group of two
- * servers has no such limit, because it could not lose a server then.
+ * How many healthy replicas the master requires. With the default, even an unfenceable master accepts writes only on
+ * the side of a partition that has most servers. A two-server group requires none, or it could not survive a failure.
  */
 export function minReplicas(state: State): number {
   const servers = serversOf(state).length;
@@ -69,7 +70,7 @@ export function ownRemoval(state: State): Former | null {
   return state.record.groupState?.former.findLast(({ monitor }) => monitor === self) ?? null;
 }
 
-/** The voter that shares its host with the server; null where the host has several voters or several servers. */
+/** The voter that shares its host with the server; null if the host has several voters or several servers. */
 export function localMonitorOf(state: State, server: ServerId): MonitorId | null {
   const localMonitors = localMonitorCache(state);
   const known = localMonitors.byServer.get(server);
@@ -79,14 +80,13 @@ export function localMonitorOf(state: State, server: ServerId): MonitorId | null
   return localMonitor;
 }
 
-/** The server that this monitor is the local monitor of; null when there is none. */
 export function localServer(state: State): ServerId | null {
   const localMonitors = localMonitorCache(state);
   localMonitors.own ??= { server: serversOf(state).find((server) => isLocalServer(state, server)) ?? null };
   return localMonitors.own.server;
 }
 
-/** The local monitors found so far. They are forgotten when the group state changes. */
+/** Invalidated whenever the group state changes. */
 function localMonitorCache({ localMonitors, record }: State): LocalMonitorCache {
   if (localMonitors.groupState === record.groupState) return localMonitors;
   Object.assign(localMonitors, { groupState: record.groupState, own: null });
@@ -101,12 +101,14 @@ function findLocalMonitor(state: State, server: ServerId): MonitorId | null {
   return here.length === 1 && beside.length === 1 ? (here[0] ?? null) : null;
 }
 
-/** Whether this monitor is the local monitor of the server. */
 export function isLocalServer(state: State, server: ServerId): boolean {
   return localMonitorOf(state, server) === state.config.self;
 }
 
-/** Whether a monitor can act on the server now. If only the server's local monitor can, the local monitor must be present. */
+/**
+ * Whether a monitor can act on the server now. If only the server's local monitor can, the local monitor must be
+ * present.
+ */
 export function canActOn(state: State, server: ServerId): boolean {
   if (state.config.actsFrom !== 'own-host') return true;
   const localMonitor = localMonitorOf(state, server);
@@ -126,12 +128,12 @@ export function isNewlyLinked({ now, config }: State, { isLinked, linkTurnedAtMs
   return isLinked && now - (linkTurnedAtMs ?? now) < config.downAfterMs;
 }
 
-/** How long a peer that was heard counts as present: it may speak less often than this monitor does. */
+/** How long a peer counts as present after a heartbeat. Its interval may be longer than this monitor's. */
 export function livenessMs({ periods }: State, { heartbeat }: Peer): number {
   return Math.max(periods.livenessMs, 3 * Math.min(MAX_HEARTBEAT_INTERVAL_MS, heartbeat?.everyMs ?? 0));
 }
 
-/** The longest time between two heartbeats of a peer that this monitor believes, in ms. */
+/** Caps the interval that a peer advertises. */
 const MAX_HEARTBEAT_INTERVAL_MS = 2000;
 
 /** This monitor and every voter that is present, in the order of the voters. */
@@ -139,7 +141,7 @@ export function liveVoters(state: State): readonly MonitorId[] {
   return votersOf(state).filter((voter) => isPresent(state, voter));
 }
 
-/** Whether another voter that is present says that it hears the monitor. */
+/** Whether another voter that is present reports that it hears the monitor. */
 export function isHeardByOthers(state: State, monitor: MonitorId): boolean {
   return liveVoters(state).some((voter) => {
     const peer = state.peers.get(voter);
@@ -148,7 +150,7 @@ export function isHeardByOthers(state: State, monitor: MonitorId): boolean {
   });
 }
 
-/** Whether the monitor is this one, or is heard at this moment. */
+/** Whether the monitor is this one, or is heard now. */
 export function isPresent(state: State, monitor: MonitorId): boolean {
   if (monitor === state.config.self) return true;
   const peer = state.peers.get(monitor);
@@ -160,13 +162,13 @@ export function usableVoters(state: State): readonly MonitorId[] {
   return liveVoters(state).filter((voter) => mutedReason(state, voter) === null);
 }
 
-/** Why a voter cannot vote at this moment: its disk, or that it has no memory of what it promised. */
+/** Why the monitor cannot vote, or null. */
 export function mutedReason(state: State, monitor: MonitorId): MuteCause | null {
   if (monitor !== state.config.self) return state.peers.get(monitor)?.heartbeat?.muted ?? null;
   return whyCannotPromise(state) ?? (isMember(state, monitor) ? null : { kind: 'notMember' });
 }
 
-/** Why this monitor could not keep a promise; null when it could. A future voter must be able to keep one, too. */
+/** Why this monitor could not keep a promise; null if it could. A future voter must be able to keep one, too. */
 export function whyCannotPromise({ muted, isBlank, pace, now }: State): MuteCause | null {
   if (muted !== null) return muted;
   if (isBlank) return { kind: 'noState' };
@@ -174,12 +176,13 @@ export function whyCannotPromise({ muted, isBlank, pace, now }: State): MuteCaus
   return isStuck ? { kind: 'diskStuck' } : null;
 }
 
-/** A write to disk that takes as long as this counts as stuck, in ms. */
+/** A write to disk that takes as long as this counts as stuck. */
 const STUCK_MS = 10_000;
 
 /**
- * Whether this monitor has just started, and a voter has not spoken yet or has a later group state. That voter may have reset
- * the cluster without this host, and gets a moment to say so. A fenced master counts as down only after twice `downAfterMs`.
+ * Whether this monitor has just started and some voter has not been heard from or has a later group state. That voter
+ * may have reset the cluster without this host. The wait is harmless: a fenced master counts as down only after twice
+ * `downAfterMs`.
  */
 export function isAwaitingVoters(state: State): boolean {
   const { config, now, startedAtMs, peers } = state;
@@ -190,7 +193,7 @@ export function isAwaitingVoters(state: State): boolean {
   });
 }
 
-/** Twice the time between two attempts to link with a monitor, in ms. */
+/** Twice the time between two attempts to link with a monitor. */
 const AWAIT_VOTERS_MS = 2000;
 
 /** Whether enough voters are present to decide anything. */

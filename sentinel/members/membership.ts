@@ -1,3 +1,5 @@
+// Computes and reports membership changes.
+
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { ownRemoval, serversOf, settledVoters } from './members.js';
 import type { Removal } from '../model/event.js';
@@ -5,7 +7,6 @@ import type { Change } from '../model/request.js';
 import { emitEvent, type State } from '../state/state.js';
 import { MAX_FORMER, isSameOrder, type Former, type Membership, type GroupState } from '../model/group-state.js';
 
-/** A change of the members of a group. */
 export type MemberChange = Extract<Change, { kind: 'add' | 'remove' }>;
 
 /** The members by the group state, or by the configuration while there is no group state. */
@@ -25,8 +26,8 @@ export function isSameElectorate(a: readonly MonitorId[], b: readonly MonitorId[
 }
 
 /**
- * Whether this voter still keeps a promise from an older set of voters than the one that `groupState` is about to replace.
- * It may not agree to a further change before that promise has ended (the argument is in README.md).
+ * Whether this voter still keeps a promise from an older set of voters than the one that `groupState` is about to
+ * replace. It may not agree to a further change before that promise has expired (the argument is in README.md).
  */
 export function isBoundByFormerVoters(state: State, groupState: GroupState): boolean {
   if (groupState.next === null) return false;
@@ -39,7 +40,6 @@ export function isBoundByFormerVoters(state: State, groupState: GroupState): boo
   );
 }
 
-/** Reports which members were added and which were removed. */
 export function reportMemberChanges(state: State, before: GroupState | null, after: GroupState): void {
   if (before === null || before.order === after.order) return;
   for (const monitor of missing(after.voters, before.voters)) emitEvent(state, { kind: 'memberAdded', monitor });
@@ -55,12 +55,11 @@ export function maybeReportRemoval(state: State, before: GroupState | null): voi
   emitEvent(state, { kind: 'hostRemoved', monitor: state.config.self, removal: removalOf(state, removal) });
 }
 
-/** The removal of this monitor's host, as people are told of it. */
 export function removalOf({ config }: State, { monitor, server, atUnixMs }: Former): Removal {
   return { group: config.group, monitor, server, atUnixMs };
 }
 
-/** The members without these hosts, all at once. */
+/** The membership after removing all of these hosts in one step. */
 export function afterLoss(state: State, hosts: readonly Pick<Former, 'monitor' | 'server'>[]): Membership {
   return hosts.reduce((now, gone) => removed(now, gone, state.now + state.unixOffsetMs), membershipOf(state));
 }

@@ -1,3 +1,5 @@
+// Measures disk, network and scheduling latency, and derives timeouts and backoffs from it.
+
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { electorates, isLocalServer, localMonitorOf, liveVoters, neededOf, localServer } from './members.js';
 import type { Heartbeat } from '../model/message.js';
@@ -6,10 +8,10 @@ import type { DurableRecord } from '../model/record.js';
 import { healthOf } from '../state/server-health.js';
 import type { Peer, State } from '../state/state.js';
 
-/** How long a sent heartbeat is remembered until its echo comes, in ms. */
+/** How long a sent heartbeat is remembered until its echo comes. */
 const ECHO_MS = 20_000;
 
-/** The number of a heartbeat that leaves now. */
+/** Allocates a heartbeat sequence number and records the send time. */
 export function nextSeq({ pace, now }: State): number {
   pace.seq += 1;
   pace.sentAtMs.set(pace.seq, now);
@@ -20,9 +22,7 @@ export function nextSeq({ pace, now }: State): number {
   return pace.seq;
 }
 
-/**
- * Measures the round trip to a peer, once for each heartbeat: the peer tells which one it heard last, and how long ago.
- */
+/** Measures the round-trip time. The peer echoes the last heartbeat that it received and how long it has held it. */
 export function noteEcho(state: State, peer: Peer, beat: Heartbeat): void {
   const silentMs = state.now - (peer.heardAtMs ?? peer.linkTurnedAtMs ?? state.now);
   if (silentMs > LONG_SILENCE_MS) peer.silence = { endMs: state.now, ms: silentMs };
@@ -30,12 +30,12 @@ export function noteEcho(state: State, peer: Peer, beat: Heartbeat): void {
   const sentAtMs = echo === undefined ? undefined : state.pace.sentAtMs.get(echo.seq);
   if (echo === undefined || sentAtMs === undefined || echo.seq === echoTo(state, peer.heartbeat)?.seq) return;
   const ms = Math.max(0, state.now - sentAtMs - echo.heldMs);
-  // A peer that was paused or cut off answers all heartbeats that have waited. That says nothing about the network.
+  // A peer that was paused or partitioned answers all heartbeats that have waited. That says nothing about the network.
   const hasWaited = peer.silence !== null && sentAtMs < peer.silence.endMs && peer.silence.ms > WAITED_PART * ms;
   if (!hasWaited) peer.trips = measured(peer.trips, ms);
 }
 
-/** Longer than the time between two heartbeats ever is, in ms. */
+/** Longer than the time between two heartbeats ever is. */
 const LONG_SILENCE_MS = 2500;
 /** If the network only becomes slow, the silence is half as long as the round trip. */
 const WAITED_PART = 0.75;
@@ -45,8 +45,8 @@ function echoTo({ config }: State, beat: Heartbeat | null): Heartbeat['echoes'][
 }
 
 /**
- * What this monitor last heard of each peer, to be sent back with its heartbeat. The first heartbeat on a new link
- * answers none (number 0 is never sent). It only tells the peer what the peer once promised.
+ * The latest heartbeat received from each peer. On a new link the echo has the unused sequence number 0, and only
+ * reminds the peer of its promised epoch.
  */
 export function echoesOf(state: State): Heartbeat['echoes'] {
   const echoes: Heartbeat['echoes'][number][] = [];
@@ -58,7 +58,7 @@ export function echoesOf(state: State): Heartbeat['echoes'] {
   return echoes;
 }
 
-/** Notes how late a step came. A monitor that is always late gets too little CPU time on its host. */
+/** Measures scheduling delay. A monitor that is consistently late is starved of CPU. */
 export function notePunctuality(state: State): void {
   const { pace, now } = state;
   if (now < pace.dueAtMs) return;
@@ -70,15 +70,15 @@ export function notePunctuality(state: State): void {
   pace.lateSinceMs = isTooLate(state, lateMs(state)) ? (pace.lateSinceMs ?? now) : null;
 }
 
-/** How late this monitor usually runs its steps, in ms. */
+/** How late this monitor usually runs its steps. */
 export function lateMs({ pace }: State): number {
   return Math.round(medianOf(pace.late));
 }
 
 /**
- * How late this monitor may act the next time: its longest recent delay, or the usual response time of its own server
- * if that is longer. A process that gets CPU time only at intervals plans its steps for these intervals, so its own
- * delays may look short. Answers that wait for the next interval show how long it is.
+ * The worst expected scheduling delay: the longest recent one, or the local server's usual response time if greater. A
+ * throttled process schedules its steps within its time slices, so its delays look short, but response times reveal the
+ * gaps.
  */
 export function maxLateMs(state: State): number {
   const server = localServer(state);
@@ -91,7 +91,7 @@ export function isTooLate({ periods }: State, ms: number): boolean {
   return ms >= periods.fenceLeadMs / 4;
 }
 
-/** Notes that the disk has stored a record; null when the write failed. */
+/** Notes that the disk has stored a record; null if the write failed. */
 export function noteWritten({ pace, now }: State, record: DurableRecord | null): void {
   const { writing } = pace;
   if (writing === null) return;
@@ -100,7 +100,7 @@ export function noteWritten({ pace, now }: State, record: DurableRecord | null):
   pace.writing = record === null || record === writing.record ? null : { ...writing, sinceMs: now };
 }
 
-/** After this time a measurement counts half as much, in ms. */
+/** After this time a measurement counts half as much. */
 const HALF_LIFE_MS = 1000;
 
 /** How long this monitor's disk needs for a record, by the current write and the latest one. */
@@ -109,19 +109,19 @@ export function diskMs({ pace, now }: State): number {
   return Math.round(pace.writing === null ? latelyMs : Math.max(latelyMs, now - pace.writing.sinceMs));
 }
 
-/** Time between two writes of the master's position: so long that a promise rarely has to wait for the disk. */
+/** Interval between writes of the high-water mark, long enough that a promise rarely waits for the disk. */
 export function highWaterMarkPeriodMs({ periods, pace }: State): number {
   return Math.max(periods.highWaterMarkMs, 10 * pace.diskMs);
 }
 
-/** An attempt to lead has failed. The next one has to wait, twice as long after each further failure. */
+/** Delays the next attempt to lead, with exponential backoff. */
 export function backOffAfterFailure(state: State, firstMs: number): void {
   state.pace.failures = failuresInRow(state) + 1;
   state.pace.failedAtMs = state.now;
   state.pace.backoffUntilMs = state.now + firstMs * backoffFactor(state);
 }
 
-/** Whether that wait is over. It was chosen for the disks and links of that moment, and shrinks if they get faster. */
+/** The backoff was based on the latency at the time, and shrinks if disks or links get faster. */
 export function isBackoffOver(state: State): boolean {
   const { now, pace } = state;
   return (
@@ -138,7 +138,7 @@ export function noteSuccess({ pace }: State): void {
   pace.failures = 0;
 }
 
-/** After so long without a further failure the next one counts as the first, in ms. */
+/** The failure count resets after this long without a failure. */
 const FORGET_MS = 60_000;
 
 /** How often failures can double a waiting time. */
@@ -166,12 +166,15 @@ export function agreementMs(state: State): number {
   });
 }
 
-/** How long the local monitor of a new master may need for its lease: the voters write the group state, and perhaps a longer length. */
+/**
+ * How long a new master's local monitor may need for its lease: the voters write the group state, and perhaps a longer
+ * length.
+ */
 export function firstLeaseMs(state: State): number {
   return 2 * agreementMs(state);
 }
 
-/** How long an election may take until it counts as lost. */
+/** The election timeout. */
 export function electionMs(state: State): number {
   return (state.periods.electionMs + 3 * agreementMs(state)) * backoffFactor(state);
 }
@@ -181,20 +184,17 @@ export function voteDelayMs(state: State): number {
   return electionMs(state) / 2;
 }
 
-/** How long the other monitors wait for a silent candidate or leader before they stand themselves. */
+/** How long to wait for a silent candidate or leader before campaigning. */
 export function leaderTimeoutMs(state: State): number {
   return state.periods.leaderTimeoutMs + 3 * agreementMs(state);
 }
 
-/** How long a write of the group state may take until it is sent again. */
+/** The retransmission timeout for a group state write. */
 export function writeMs(state: State): number {
   return state.periods.writeMs + 2 * agreementMs(state);
 }
 
-/**
- * How much longer each candidate waits than the one before it. In this time it hears that the other one stands for
- * election.
- */
+/** The stagger between candidates, long enough for each to learn of its predecessor's campaign. */
 export function candidateStepMs(state: State): number {
   const tripsMs = majorityMs(state, (voter) => (voter === state.config.self ? 0 : presentTripMs(state, voter)));
   return state.periods.candidateStepMs + tripsMs;
@@ -212,8 +212,8 @@ function tripMs(state: State, monitor: MonitorId): number {
 }
 
 /**
- * Round-trip time to a monitor at present. If the network has just become slow, a probe of the server beside it shows
- * this first: by the latest answer, or by one that is still missing. A server that hangs says nothing of the network.
+ * Round-trip time to a monitor now. If the network has just become slow, a probe of the server beside it shows this
+ * first: by the latest response, or by one that is still missing. A server that hangs says nothing of the network.
  */
 function presentTripMs(state: State, monitor: MonitorId): number {
   const times = [...state.serverHealth.values()].map(({ server, took, askedAtMs, evidence, isDown }) => {
@@ -232,12 +232,12 @@ export function positionWaitMs(state: State): number {
   return state.periods.positionWaitMs + 2 * slowestMs;
 }
 
-/** How long the shell lets an action on a server take: it needs several requests and replies, one after another. */
+/** Allows for several sequential round trips. */
 export function actionTimeoutMs(state: State, server: ServerId): number {
   return Math.round(state.config.actionTimeoutMs + 6 * usualMs(state, server));
 }
 
-/** How long a switchover waits for its successor: the time that writes may wait, and the answers of both servers. */
+/** How long a switchover waits for its successor: the time that writes may wait, and the responses of both servers. */
 export function catchUpMs(state: State, former: ServerId, target: ServerId): number {
   return state.config.switchoverTimeoutMs + 4 * Math.max(usualMs(state, former), usualMs(state, target));
 }
@@ -257,7 +257,6 @@ function majorityMs(state: State, ofVoter: (voter: MonitorId) => number): number
   return Math.max(0, ...times);
 }
 
-/** Time from one probe of a server to the next, in ms. */
 export function probePeriodMs(state: State, server: ServerId): number {
   return isLocalServer(state, server) ? state.periods.ownProbeMs : state.periods.probeMs;
 }

@@ -1,3 +1,5 @@
+// Accounts for replicas that follow the master but are not members, so that they cannot satisfy its replica minimum.
+
 import type { ServerId } from '../model/ids.js';
 import { isLinkedTo, type ServerReport } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
@@ -5,8 +7,8 @@ import type { State } from '../state/state.js';
 import { minReplicas, ownRemoval, serversOf } from './members.js';
 
 /**
- * The replicas that the master counts as healthy, but that are no members. A member that announces another address looks
- * the same. So for each linked member that the master does not name, one unknown address is left out.
+ * Non-members that the master counts as healthy replicas. A member that announces a different address looks the same,
+ * so one unknown address is omitted for each connected member that the master does not list.
  */
 export function unmanagedReplicasOf(state: State): readonly ServerId[] {
   const master = state.record.groupState?.master;

@@ -1,12 +1,14 @@
+// The actions that a monitor can perform on a server, and their results.
+
 import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { Position } from './report.js';
 
-/** Everything that a monitor can do to a server. */
 export type ServerAction =
   /**
-   * Make the server a master, and confirm that it is one; idempotent. With `opens` (where there are no leases) it takes
-   * writes at once, otherwise only after `unfence`. `isReturn`: the server is the master of the group state already. It stays
-   * fenced or open, as it was. `witnesses`: first it must get all writes of so many other servers that acknowledge no more.
+   * Make the server a master, and confirm that it is one; idempotent. With `opens` (where there are no leases) it
+   * accepts writes immediately, otherwise only after `unfence`. `isReturn`: the server is the recorded master already.
+   * It stays fenced or unfenced, as it was. `witnesses`: first it must get all writes of so many other servers that
+   * acknowledge no more.
    */
   | {
       readonly kind: 'promote';
@@ -16,9 +18,8 @@ export type ServerAction =
       readonly witnesses?: number | undefined;
     }
   /**
-   * Make the server on this host refuse writes, verify that, and disconnect its clients unless `keepsClients` (a
-   * replica's readers). The server is asked for `askMs` at most. If its refusal cannot be verified within `timeoutMs`,
-   * the server is stopped.
+   * Make the local server refuse writes, verify it, and disconnect its clients unless `keepsClients` (a replica's
+   * readers). Escalate after `askMs`, and stop the server if the fence cannot be verified within `timeoutMs`.
    */
   | {
       readonly kind: 'fence';
@@ -28,14 +29,14 @@ export type ServerAction =
       readonly keepsClients: boolean;
     }
   /**
-   * Let a server take writes, within the operator's own limits and with the present `minReplicas`. It is the server
-   * on this host, or the master of the group state when that has no local monitor. An open server on this host gets this again when
-   * that number has changed. `token`: the fencing token, where the group has them; an open server keeps the one it has.
+   * Let a server accept writes, subject to the operator's limits and the current `minReplicas`. Applies to the local
+   * server, or to a master without a local monitor. Repeated on the local server when `minReplicas` changes. `token` is
+   * the fencing token, if enabled; a server that is already unfenced retains its token.
    */
   | { readonly kind: 'unfence'; readonly server: ServerId; readonly token?: number }
   /**
-   * Make the server a replica of `master`. Clients are disconnected unless `keepsClients`. Idempotent. `mayDiscard`: the
-   * writes that only this server has are kept, or an operator has given them up.
+   * Make the server a replica of `master`, disconnecting clients unless `keepsClients`. Idempotent. `mayDiscard`: its
+   * diverged writes have been saved, or discarded by an operator.
    */
   | {
       readonly kind: 'follow';
@@ -44,10 +45,7 @@ export type ServerAction =
       readonly keepsClients: boolean;
       readonly mayDiscard?: true;
     }
-  /**
-   * Keep the writes that the server has and `master` (at position `reference`) lacks, so that nothing is lost when the
-   * server follows. The server is made to refuse writes first.
-   */
+  /** Fence the server, then save the writes that it has and `master` (at position `reference`) does not. */
   | {
       readonly kind: 'saveDivergedWrites';
       readonly server: ServerId;
@@ -56,16 +54,16 @@ export type ServerAction =
     }
   /** Switch the server's host off, and confirm that it is off. */
   | { readonly kind: 'powerOff'; readonly server: ServerId }
-  /** Take no write for at most `timeoutMs`, then read the position. */
+  /** Hold writes for at most `timeoutMs`, and read the position. */
   | { readonly kind: 'hold'; readonly server: ServerId; readonly timeoutMs: number }
-  /** Take writes again, and answer those that have waited; afterwards, on a former master, disconnect the clients. */
+  /** Release the held writes. On a former master, then disconnect the clients. */
   | { readonly kind: 'resume'; readonly server: ServerId; readonly dismissesClients: boolean };
 
 export type Action = ServerAction['kind'];
 
 /**
- * What a leader can ask another monitor to do. The rest belongs to the monitor on the server's own host anyway: it alone
- * fences the server, opens it, and keeps its history.
+ * The actions that a leader can delegate. A local monitor fences, unfences and saves diverged writes on its own
+ * initiative.
  */
 export type AskedAction = Extract<ServerAction, { readonly kind: 'promote' | 'follow' | 'hold' | 'resume' }>;
 
@@ -78,9 +76,9 @@ export interface Asker {
 
 export type ActionResult =
   /**
-   * `position` was read from the server after the action; null where the engine has none. `text`: what an operator
-   * should know.
+   * `position` was read from the server after the action; null if the engine has none. `text`: what an operator should
+   * know.
    */
   | { readonly isDone: true; readonly position: Position | null; readonly text?: string }
-  /** `isForbidden`: this user has no right to the action, so another attempt will fail, too. */
+  /** `isForbidden`: permission was denied, so a retry will fail too. */
   | { readonly isDone: false; readonly reason: string; readonly isForbidden?: boolean };

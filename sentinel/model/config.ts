@@ -1,7 +1,8 @@
+// A group's settings, and the intervals and timeouts derived from them.
+
 import type { MonitorId, ServerId } from './ids.js';
 import type { Rule } from './switchable-rules.js';
 
-/** What one monitor is told about one group. Durations in ms. */
 export interface CoreConfig {
   readonly group: string;
   readonly self: MonitorId;
@@ -9,13 +10,15 @@ export interface CoreConfig {
   readonly servers: readonly ServerId[];
   /** Every monitor that votes, this one included. */
   readonly voters: readonly MonitorId[];
-  /** How many monitors must find a server down, 1..voters; null: a majority of the voters, however many there are. */
+  /**
+   * How many monitors must consider a server down, 1..voters; null: a majority of the voters, however many there are.
+   */
   readonly quorum: number | null;
   readonly downAfterMs: number;
   readonly rebootAfterMs: number;
   /** How far behind the old master a successor may be, in bytes of the replication stream. */
   readonly maxLagBytes: number;
-  /** How long a switchover may hold writes back before it is undone. */
+  /** How long a switchover may hold writes back before it is rolled back. */
   readonly switchoverTimeoutMs: number;
   /** How long one action (promote, follow) may take before it counts as failed. */
   readonly actionTimeoutMs: number;
@@ -24,27 +27,29 @@ export interface CoreConfig {
    * from anywhere.
    */
   readonly actsFrom?: 'anywhere' | 'own-host';
-  /** Leases and fences; null where they are off and any majority may replace the master at once. */
+  /** Leases and fences; null if they are off and any majority may replace the master immediately. */
   readonly lease: LeaseLength | null;
-  /** Before a failover promotes, the local monitor of the lost master confirms its fence, or its host is switched off. */
+  /** Before a failover promotes, the lost master's local monitor confirms its fence, or its host is powered off. */
   readonly hasPowerFence?: boolean;
-  /** Whether the group has virtual addresses, at which its master takes writes. */
+  /** Whether the group has virtual addresses, at which its master accepts writes. */
   readonly hasVirtualAddress: boolean;
   /** With fewer linked replicas the master itself refuses writes; null: half of the servers, however many there are. */
   readonly minHealthyReplicas: number | null;
-  /** How many replicas must have a write before the master acknowledges it. Absent or 0: replication is asynchronous. */
+  /**
+   * How many replicas must have a write before the master acknowledges it. Absent or 0: replication is asynchronous.
+   */
   readonly acknowledgements?: number;
-  /** How many times as often as the others the server on the own host is probed. Absent: 10. */
+  /** Probe frequency of the local server, as a multiple of that of remote servers. Default: 10. */
   readonly localProbeFactor?: number;
-  /** How long the quorum must find the master down before it is replaced automatically. Absent: not at all. */
+  /** How long the quorum must consider the master down before it is replaced automatically. Absent: not at all. */
   readonly confirmDelayMs?: number;
   /** `manual`: the first server of the order stays out after a failover, until the order is changed. */
   readonly rejoin?: 'automatic' | 'manual';
   /** Servers that the operator has barred from becoming the master. */
   readonly neverPromoted?: readonly ServerId[];
-  /** The servers hold no data, so the first one that answers may become the first master. */
+  /** The servers hold no data, so the first one that responds may become the first master. */
   readonly picksFirstMaster?: boolean;
-  /** Each opening of the master carries a fencing token. */
+  /** Whether each unfence of the master carries a fencing token. */
   readonly hasTokens?: boolean;
   /** For a watched group: how many of its servers must work. Absent: only the master. */
   readonly minWorking?: number;
@@ -52,19 +57,18 @@ export interface CoreConfig {
   readonly isActiveActive?: boolean;
   /** How many replicas are pointed at a new master at the same time; they may answer slowly while they copy. */
   readonly parallelSyncs: number;
-  /** Unix time minus the monotonic time of the steps, in ms, measured at the start. */
+  /** Unix time minus the monotonic time of the steps, measured at the start. */
   readonly unixOffsetMs: number;
-  /** Rules that are switched off, so that a simulation can prove that it notices; absent or empty in production. */
+  /** Rules that are disabled, so that a simulation can prove that it notices; absent or empty in production. */
   readonly sabotage?: ReadonlySet<Rule>;
 }
 
-/** How long a lease is, and what is taken off or added for safety. */
 export interface LeaseLength {
-  /** For how long a voter promises, in ms. */
+  /** For how long a voter promises. */
   readonly lengthMs: number;
-  /** What the local monitor takes off, for clocks that run at different rates, in ms. */
+  /** Subtracted by the local monitor to allow for clock drift. */
   readonly marginMs: number;
-  /** How long a master that nobody can fence goes on taking writes when it has lost its replicas, in ms. */
+  /** How long a master that nobody can fence continues accepting writes when it has lost its replicas. */
   readonly unfenceableMs: number;
 }
 
@@ -75,11 +79,10 @@ export interface Moment {
   readonly now: number;
 }
 
-/** Every period that the core derives from the configuration, in one place. All in ms. */
 export interface Periods {
   /** Between two probes of a server on another host. */
   readonly probeMs: number;
-  /** Between two probes of the server on the own host: more often than the others, but at most ten a second. */
+  /** Between two probes of the server on the local host: more often than the others, but at most ten a second. */
   readonly ownProbeMs: number;
   /** Between two refusals that count as proof when seen from another host. */
   readonly refusalGapMs: number;
@@ -90,7 +93,7 @@ export interface Periods {
   readonly busyHeartbeatMs: number;
   /** A peer that was not heard for this long is not counted as present. */
   readonly livenessMs: number;
-  /** How much later each further candidate stands for election. */
+  /** The stagger between successive candidates. */
   readonly candidateStepMs: number;
   /** How long to wait for positions before the candidates are ranked without the missing ones. */
   readonly positionWaitMs: number;
@@ -111,20 +114,20 @@ export interface Periods {
   /** How long before its end a lease counts as lost, so that the server is fenced in time. */
   readonly fenceLeadMs: number;
   /**
-   * How long a local monitor leaves a serving master open while it asks for a lease, after its start or after its first group state.
+   * How long a local monitor leaves a serving master unfenced while it asks for a lease, after its start or after its
+   * first group state.
    */
   readonly regainMs: number;
   /** How much earlier than planned a regular task may run, so that it runs together with another one. */
   readonly slackMs: number;
   /** The longest time between two ticks: work without a deadline of its own is done at least this often. */
   readonly tickMs: number;
-  /** The same while all is well. If the own server is probed seldom, its probes are the only ticks then. */
+  /** Replaces `tickMs` while the group is healthy. If local probes are infrequent, they are then the only ticks. */
   readonly calmTickMs: number;
   /** Between two writes of the master's position to the disk. */
   readonly highWaterMarkMs: number;
 }
 
-/** The periods that follow from the configuration. */
 export function periodsOf(config: CoreConfig): Periods {
   const probeMs = clamp(config.downAfterMs / 4, 50, 2000);
   const lengthMs = config.lease?.lengthMs ?? config.downAfterMs;
@@ -160,7 +163,6 @@ export function periodsOf(config: CoreConfig): Periods {
   };
 }
 
-/** Whether the operator has barred the server from becoming the master. */
 export function isNeverPromoted({ neverPromoted }: CoreConfig, server: ServerId): boolean {
   return neverPromoted?.includes(server) === true;
 }

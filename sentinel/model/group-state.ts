@@ -1,3 +1,5 @@
+// The group state that the monitors agree on, with its ordering and validation.
+
 import type { Epoch, MonitorId, ServerId } from './ids.js';
 
 /**
@@ -24,20 +26,20 @@ export interface GroupState {
   /** Hosts that were removed, the latest last. Each is told so when it comes back. At most `MAX_FORMER`. */
   readonly former: readonly Former[];
   /**
-   * The members after the change that is under way; null when there is none. Its voters differ from `voters` by one at
+   * The members after the change that is in progress; null if there is none. Its voters differ from `voters` by one at
    * most. Until the change ends, everything takes a majority of both.
    */
   readonly next: Membership | null;
-  /** An operator has switched automatic failovers off for a time; null if not. */
+  /** An operator has paused automatic failovers; null if not. */
   readonly pause: Pause | null;
   /**
    * The target or master that an operator has promoted by force; absent once another server has the role. The other
-   * servers may have data that it lacks, in histories that cannot be compared with its own.
+   * servers may have data that it is missing, in lineages that cannot be compared with its own.
    */
   readonly forced?: ServerId | undefined;
   /**
-   * The masters that were lost one after the other before they had served well, the latest last. At most
-   * `MAX_SHORT_LIVED`; absent without any. It does not count once the present master has served well.
+   * Consecutive masters that failed before proving stable, oldest first; at most `MAX_SHORT_LIVED`, absent if none.
+   * Ignored once the current master has proven stable.
    */
   readonly shortLived?: readonly ServerId[] | undefined;
   /** With `rejoin: manual`: the first server of the order, if it was lost as the master; absent if it was not. */
@@ -48,15 +50,15 @@ export interface GroupState {
 
 /** For how long, and why, no monitor replaces the master by itself. */
 export interface Pause {
-  /** How long it lasts, in ms. The monitors count this time on their monotonic clocks (`state/pause.ts`). */
+  /** How long it lasts. The monitors count this time on their monotonic clocks (`state/pause.ts`). */
   readonly forMs: number;
   /** When it should end: Unix time in ms, by the clock of the monitor that was asked. It decides nothing. */
   readonly untilUnixMs: number;
-  /** In the words of the operator. */
+  /** Supplied by the operator. */
   readonly reason: string;
 }
 
-/** A pause as people are told of it. */
+/** A pause as displayed. */
 export type PauseNotice = Omit<Pause, 'forMs'>;
 
 /** The record of a server that waits for an operator. */
@@ -64,11 +66,10 @@ export interface Failure {
   readonly server: ServerId;
   /** The leader that replaced it. */
   readonly by: MonitorId;
-  /** Unix time in ms, by the clock of that leader. */
+  /** Unix time in ms, by that leader's clock. */
   readonly atUnixMs: number;
 }
 
-/** Who belongs to a group: what an operator adds to and removes from. */
 export interface Membership {
   readonly order: readonly ServerId[];
   readonly voters: readonly MonitorId[];
@@ -83,13 +84,11 @@ export interface Former {
   readonly atUnixMs: number;
 }
 
-/** How many removed hosts are remembered. */
 export const MAX_FORMER = 16;
 
-/** How many short-lived masters are remembered. */
 export const MAX_SHORT_LIVED = 16;
 
-/** The most servers, and the most voters, that a group may have. */
+/** Applies separately to servers and to voters. */
 export const MAX_MEMBERS = 64;
 
 export type Phase = 'stable' | 'promoting' | 'switchover';
@@ -106,17 +105,17 @@ export interface Version {
   readonly version: number;
 }
 
-/** Whether no change is under way, neither of the master nor of the members. */
+/** Whether no change is in progress, neither of the master nor of the members. */
 export function isAtRest({ phase, next }: GroupState): boolean {
   return phase === 'stable' && next === null;
 }
 
-/** The server whose forced promotion is under way; null when there is none. */
+/** The server whose forced promotion is in progress; null if there is none. */
 export function forcedTarget(groupState: GroupState | null): ServerId | null {
   return groupState?.phase === 'promoting' && groupState.forced === groupState.target ? groupState.target : null;
 }
 
-/** Whether a leader can have written this group state. A group state from outside is checked, not trusted. */
+/** Validates a group state from outside: whether a leader could have written it. */
 export function isSound({ phase, master, target, order, voters, next }: GroupState): boolean {
   const named = target === null ? [master] : [master, target];
   const isWhole = isWholeFor(named, { order, voters }) && (next === null || isWholeFor(named, next));
@@ -134,7 +133,6 @@ function isWholeFor(named: readonly ServerId[], { order, voters }: Pick<Membersh
   return named.every((server) => order.includes(server)) && voters.length > 0 && !isDoubled;
 }
 
-/** Whether both hold the same servers in the same order. */
 export function isSameOrder(a: readonly ServerId[], b: readonly ServerId[]): boolean {
   return a.length === b.length && a.every((server, index) => server === b[index]);
 }

@@ -1,3 +1,5 @@
+// Branded types for monitor IDs, server IDs and epochs.
+
 /**
  * The names of monitors and servers. They are opaque strings of the form `host:port` (IPv6 hosts in brackets). The core
  * compares them, and reads the host part only to learn which monitor shares a host with a server.

@@ -1,3 +1,5 @@
+// The inputs that the shell feeds to the core.
+
 import type { Action, ActionResult, Asker } from './action.js';
 import type { MonitorId, ServerId } from './ids.js';
 import type { Message } from './message.js';
@@ -5,17 +7,16 @@ import type { DurableRecord } from './record.js';
 import type { ProbeResult } from './report.js';
 import type { Change } from './request.js';
 
-/** Everything that can happen to the core, besides the passing of time. */
 export type Input =
-  /** The answer to a `probe` effect; exactly one per effect, however late. */
+  /** The response to a `probe` effect; exactly one per effect, however late. */
   | { readonly kind: 'probed'; readonly server: ServerId; readonly result: ProbeResult }
-  /** A peer's message, already checked for its shape by the shell. */
+  /** A peer's message, already validated against its schema. */
   | { readonly kind: 'received'; readonly from: MonitorId; readonly message: Message }
   /** The link to a peer came up, or went down. */
   | { readonly kind: 'linked'; readonly peer: MonitorId }
-  /** `isClosed`: the other side closed the link, so its process has ended. Otherwise nothing was heard for too long. */
+  /** `isClosed`: the peer closed the link, so its process has exited. Otherwise the link timed out. */
   | { readonly kind: 'unlinked'; readonly peer: MonitorId; readonly isClosed: boolean }
-  /** A monitor with the secret of the cluster wants a link, and this monitor does not know it. */
+  /** An unknown monitor that has the cluster secret is trying to connect. */
   | { readonly kind: 'knocked'; readonly peer: MonitorId }
   /** How an action on a server ended; exactly one per effect of these kinds (see `Action`). */
   | { readonly kind: 'performed'; readonly action: Action; readonly server: ServerId; readonly result: ActionResult }
@@ -26,9 +27,9 @@ export type Input =
       readonly server: ServerId;
       readonly result: ActionResult;
     }
-  /** How much of a lineage is kept by now, in percent; null when that is unknown. */
+  /** Progress in saving diverged writes; null if unknown. */
   | { readonly kind: 'saveProgress'; readonly server: ServerId; readonly percent: number | null }
-  /** An operator gives up a lineage that could not be kept. */
+  /** An operator discards diverged writes that could not be saved. */
   | { readonly kind: 'divergedWritesDiscarded'; readonly server: ServerId }
   /** How a `claimVirtualAddress` or a `releaseVirtualAddress` ended; exactly one per effect. */
   | {
@@ -40,7 +41,7 @@ export type Input =
   | { readonly kind: 'addressConflict'; readonly text: string }
   /** A virtual address on this host was wrong, and has been repaired. */
   | { readonly kind: 'addressRepaired'; readonly text: string }
-  /** Why the virtual addresses do not work on this host, or may not come to it; null when the problem is gone. */
+  /** Why the virtual addresses do not work on this host, or may not come to it; null if the problem is gone. */
   | { readonly kind: 'virtualAddressWarning'; readonly text: string | null }
   /** An operator asks for a change; answered by exactly one `answer` effect with the same id. */
   | { readonly kind: 'requested'; readonly id: string; readonly change: Change }
@@ -48,12 +49,12 @@ export type Input =
   | { readonly kind: 'persisted'; readonly record: DurableRecord }
   /** A record could not be written: the promises that depend on it were not made. */
   | { readonly kind: 'persistFailed'; readonly reason: string }
-  /** The server closed the connection that the probes use: the earliest sign that its process ended. */
+  /** The server closed the connection that the probes use: the earliest sign that its process exited. */
   | { readonly kind: 'connectionLost'; readonly server: ServerId }
   /** An operator is about to restart this host, or has finished. */
   | { readonly kind: 'drained'; readonly isDrained: boolean }
   /** Somebody has set the clock of the host; see `unixOffsetMs` of the state. */
   | { readonly kind: 'clockSet'; readonly unixOffsetMs: number };
 
-/** How a change of the virtual addresses ended; the reason is for an operator. */
+/** `reason` is shown to the operator. */
 export type VirtualAddressResult = { readonly isDone: true } | { readonly isDone: false; readonly reason: string };

@@ -1,3 +1,5 @@
+// The messages that monitors exchange about a group.
+
 import type { ActionResult, AskedAction } from './action.js';
 import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { ActRefusal, MuteCause, Outcome, VoteRefusal } from './outcome.js';
@@ -5,11 +7,10 @@ import type { Concern, Fault, Position, WriteRefusal } from './report.js';
 import type { Change } from './request.js';
 import type { GroupState, Version } from './group-state.js';
 
-/** Everything that monitors tell each other about one group. */
 export type Message =
   | Heartbeat
   | { readonly kind: 'groupState'; readonly groupState: GroupState }
-  /** "My server does not answer me; probe it yourself, now." */
+  /** "My server does not respond me; probe it yourself, now." */
   | { readonly kind: 'probeRequest'; readonly server: ServerId }
   /** "I promise: for the length that you asked for, from now, I vote for nobody else." Answers heartbeat `seq`. */
   | { readonly kind: 'leased'; readonly seq: number }
@@ -26,15 +27,14 @@ export type Message =
   | { readonly kind: 'acted'; readonly epoch: Epoch; readonly seq: number; readonly result: ActionResult }
   /** The monitor refuses that `act`. */
   | { readonly kind: 'actRefused'; readonly epoch: Epoch; readonly seq: number; readonly refusal: ActRefusal }
-  /** An operator's request, handed to the monitor that can carry it out, and the answer to it. */
+  /** An operator's request, forwarded to the monitor that can carry it out, and the response to it. */
   | { readonly kind: 'ask'; readonly id: string; readonly change: Change }
   | { readonly kind: 'asked'; readonly id: string; readonly outcome: Outcome }
   | Observation;
 
 /**
- * A leader asks the local monitor of a server to act on it, where that is possible only on the server's own host. The local monitor
- * begins in time or never. It measures the time from its own heartbeat, so different clocks and a slow network do no
- * harm.
+ * A leader's request that a local monitor act on its server. The action starts on time or not at all. The deadline is
+ * relative to the local monitor's own heartbeat, so clock skew and network delay are harmless.
  */
 export interface Act {
   readonly kind: 'act';
@@ -44,12 +44,12 @@ export interface Act {
   readonly seq: number;
   /** The latest heartbeat of the local monitor that the sender has heard, and how long ago that was at least, in ms. */
   readonly heard: { readonly seq: number; readonly agoMs: number };
-  /** How long after this message was sent the local monitor may still begin, in ms. The sender waits for twice as long. */
+  /** How long after this message was sent the local monitor may still start. The sender waits for twice as long. */
   readonly withinMs: number;
   readonly action: AskedAction;
 }
 
-/** One monitor's whole view, sent at once when it changes and periodically otherwise. */
+/** One monitor's whole view, sent immediately when it changes and periodically otherwise. */
 export interface Heartbeat {
   readonly kind: 'heartbeat';
   /** Grows with every heartbeat. */
@@ -60,9 +60,9 @@ export interface Heartbeat {
    * What the sender knows of each peer. It tells the peer the round-trip time, and whether the peer forgot a promise.
    */
   readonly echoes: readonly Echo[];
-  /** How long the sender's disk needs for a record at present. */
+  /** How long the sender's disk needs for a record now. */
   readonly diskMs: number;
-  /** How late the sender runs its steps, because its host gives it too little processor time. */
+  /** The sender's scheduling delay. */
   readonly lateMs: number;
   readonly promised: Epoch;
   /** The promised epoch on the sender's disk: only that is remembered after a crash. */
@@ -70,50 +70,54 @@ export interface Heartbeat {
   readonly version: Version | null;
   /** The master in the sender's group state: two group states of the same version must name the same master. */
   readonly master: ServerId | null;
-  /** Epoch that the sender leads at this moment; null when it leads nothing. */
+  /** Epoch that the sender leads now; null if it leads nothing. */
   readonly leads: Epoch | null;
   readonly views: readonly View[];
-  /** The request for a lease by the local monitor of the master; null from all other monitors. */
+  /** The request for a lease by the master's local monitor; null from all other monitors. */
   readonly lease: LeaseRequest | null;
   /**
-   * The longest lease that may still run, as far as the sender knows, in ms. A monitor that lost its memory may have
+   * The longest lease that may still run, as far as the sender knows. A monitor that lost its persistent state may have
    * promised it.
    */
   readonly longestLeaseMs: number;
   /**
-   * The local monitor to which the sender has given a promise, and how much of it was left when this was sent; null without
-   * one.
+   * The local monitor to which the sender has given a promise, and how much of it was left when this was sent; null
+   * without one.
    */
   readonly promise: { readonly localMonitor: MonitorId; readonly leftMs: number } | null;
-  /** For how much longer the sender votes for nobody, because it was restarted or the master is unfenceable, in ms. */
+  /** For how much longer the sender votes for nobody, because it was restarted or the master is unfenceable. */
   readonly abstainsMs: number;
-  /** The highest position of the master that the sender knows; null while it does not find the master down. */
+  /** The highest position of the master that the sender knows; null while it does not consider the master down. */
   readonly highWaterMark: Position | null;
-  /** For how much longer the sender holds a lease; null when it holds none. */
+  /** For how much longer the sender holds a lease; null if it holds none. */
   readonly heldMs: number | null;
-  /** Why the sender has no right to open its server; null when it has that right, or keeps no server. */
+  /** The permission error that prevents the sender from unfencing its server, or null. */
   readonly obstacle: string | null;
-  /** Why the sender's server could not be opened lately, although the sender had the lease; absent if it could. */
+  /** Why the sender's server could not be unfenced recently, although the sender had the lease; absent if it could. */
   readonly openFailure?: string | undefined;
-  /** Why the sender has given up the master on its host; absent if it has not. */
+  /** Why the sender has abandoned the master on its host; absent if it has not. */
   readonly givenUp?: Evidence | undefined;
   /** As in the sender's record. */
   readonly highestTimeline?: number | undefined;
-  /** The master that the sender's group state replaces is fenced. `own`: the sender is its local monitor. `heard`: the local monitor says so. */
+  /**
+   * The master that the sender's group state replaces is fenced. `own`: the sender is its local monitor. `heard`: the
+   * local monitor says so.
+   */
   readonly masterFence?: 'own' | 'heard' | undefined;
-  /** Why the sender cannot vote; null when it can. */
+  /** Why the sender cannot vote; null if it can. */
   readonly muted: MuteCause | null;
   /** What is wrong with the virtual addresses on the sender's host. */
   readonly virtualAddressNotes: readonly VirtualAddressNote[];
-  /** How much of the pause in the sender's group state is over, in ms; absent if that group state has none. */
+  /** How much of the pause in the sender's group state is over; absent if that group state has none. */
   readonly pausedMs?: number | undefined;
   /** An operator is about to restart the sender's host. */
   readonly isDrained?: true | undefined;
 }
 
 /**
- * Something that is wrong with the virtual addresses on a host: they could not be claimed or released (`virtualAddressProblem`),
- * they would be useless there (`virtualAddressWarning`), or another machine or program has interfered (`virtualAddressIncident`).
+ * Something that is wrong with the virtual addresses on a host: they could not be claimed or released
+ * (`virtualAddressProblem`), they would be useless there (`virtualAddressWarning`), or another machine or program has
+ * interfered (`virtualAddressIncident`).
  */
 export interface VirtualAddressNote {
   readonly kind: 'virtualAddressProblem' | 'virtualAddressWarning' | 'virtualAddressIncident';
@@ -132,11 +136,10 @@ export interface Echo {
   readonly kept: Epoch;
 }
 
-/** A local monitor asks for the promise not to vote its master away. */
+/** Asks voters to promise not to vote for a replacement of the master. */
 export interface LeaseRequest {
   /**
-   * The length of the lease, in ms. It is part of the request, so that a changed setting is safe while not all hosts
-   * have it.
+   * The length of the lease. It is part of the request, so that a changed setting is safe while not all hosts have it.
    */
   readonly lengthMs: number;
 }
@@ -144,7 +147,7 @@ export interface LeaseRequest {
 /** What one monitor sees of one server. */
 export interface View {
   readonly server: ServerId;
-  /** What speaks against the server; null when nothing does. */
+  /** Evidence of a failure, or null. */
   readonly evidence: Evidence | null;
   /** Whether the evidence has lasted long enough for this monitor to call the server down (sdown). */
   readonly isDown: boolean;
@@ -160,7 +163,7 @@ export interface View {
   readonly faultDetail: string | null;
   /** Milliseconds since it last answered, when this was sent; null if it never did. */
   readonly answeredAgoMs: number | null;
-  /** How this monitor keeps the writes that the server has and the master lacks; null when there is nothing to tell. */
+  /** This monitor's progress in saving the server's diverged writes, or null. */
   readonly divergence: SaveProgress | null;
   /** Those of its last report; absent without any. */
   readonly concerns?: readonly Concern[] | undefined;
@@ -168,12 +171,12 @@ export interface View {
 
 /** Why a server is not a replica yet: it has writes that would be lost. */
 export type SaveProgress =
-  /** Its history is being kept; `percent` is null while the size is unknown. */
+  /** `percent` is null while the size is unknown. */
   { readonly kind: 'underway'; readonly percent: number | null } | { readonly kind: 'failed'; readonly reason: string };
 
 export type Evidence = 'refused' | 'silent' | 'loading' | 'fenced' | 'unfence-failed' | 'role-mismatch' | 'crash-loop';
 
-/** What a monitor sees of a group that is only watched: sent at once when it changes, and once a second. */
+/** What a monitor sees of a watched group: sent immediately when it changes, and once a second. */
 export interface Observation {
   readonly kind: 'observation';
   readonly views: readonly View[];
@@ -190,11 +193,10 @@ export interface ElectedMaster {
   readonly sinceUnixMs: number;
 }
 
-/** A candidate asks for a vote. */
 export interface VoteRequest {
   readonly kind: 'voteRequest';
   readonly epoch: Epoch;
-  /** `failover` votes the master away; `change` keeps it, or hands its role over while it is healthy. */
+  /** `failover` replaces a failed master; `change` retains the master or performs a switchover. */
   readonly purpose: 'failover' | 'change';
   /** An operator has asked for it, so a pause does not forbid it. */
   readonly isRequested?: true | undefined;
@@ -202,14 +204,13 @@ export interface VoteRequest {
   readonly groupState: GroupState | null;
 }
 
-/** A voter’s answer, with all that a leader must know. */
 export interface Vote {
   readonly kind: 'vote';
   readonly epoch: Epoch;
   readonly isGranted: boolean;
-  /** Why not; null when granted. */
+  /** Why not; null if granted. */
   readonly refusal: VoteRefusal | null;
-  /** How long the voter's promise to a local monitor still runs, in ms; 0 when it has given none. */
+  /** How long the voter's promise to a local monitor still runs; 0 when it has given none. */
   readonly freeInMs: number;
   /** The highest epoch that the voter promised: a refused candidate tries a higher one. */
   readonly promised: Epoch;
@@ -217,7 +218,7 @@ export interface Vote {
   readonly highWaterMark: Position | null;
 }
 
-/** A voter’s answer to a write of the group state. */
+/** A voter's answer to a write of the group state. */
 export interface Written {
   readonly kind: 'written';
   readonly epoch: Epoch;

@@ -1,22 +1,23 @@
+// The outcomes of operator requests, and the reasons for refusing a vote or an action. src/texts/ renders them.
+
 import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { VoterCount } from './quorum.js';
 import type { WriteRefusal } from './report.js';
 import type { Change } from './request.js';
 import type { Pause } from './group-state.js';
 
-/** How an operator's request ended, as data: `src/texts/refusals.ts` writes the sentence and gives the code. */
 export type Outcome = Done | Mistake | Busy | NoMajority | NoMove | NoChange | NotReady | Late | WentBack;
 
-/** The group is as the request wanted it. */
+/** The request succeeded. */
 export type Done =
-  /** `former`: the master that gave its role away; null where it was lost. */
+  /** `former` is the old master of a switchover; null after a failover. */
   | {
       readonly kind: 'masterSwitched';
       readonly master: ServerId;
       readonly former: ServerId | null;
       readonly followers: readonly ServerId[];
     }
-  /** `isNew`: false where the order was so already. */
+  /** `isNew` is false if the order was unchanged. */
   | {
       readonly kind: 'orderSet';
       readonly order: readonly ServerId[];
@@ -34,7 +35,7 @@ export type Done =
 /** A host, by its server or its monitor. */
 export type Member = ServerId | MonitorId;
 
-/** The request itself is wrong, or was sent to the wrong monitor. */
+/** The request is invalid, or was sent to the wrong monitor. */
 export type Mistake =
   | {
       readonly kind: 'notMember';
@@ -53,7 +54,7 @@ export type Mistake =
   /** The host that is to be added is in the group with another monitor or server. */
   | { readonly kind: 'duplicateHost'; readonly other: Member };
 
-/** Something else comes first. */
+/** Another operation takes precedence. */
 export type Busy =
   | { readonly kind: 'changeEnding' }
   | { readonly kind: 'failoverUnderway' }
@@ -63,7 +64,7 @@ export type Busy =
   | { readonly kind: 'otherLeader' }
   /** A reset is carried out when it is repeated `waitMs` after it was first asked for. */
   | { readonly kind: 'resetWaits'; readonly waitMs: number }
-  /** The master does not answer, and the quorum has not agreed on that. */
+  /** The master does not respond, and the quorum has not agreed on that. */
   | { readonly kind: 'masterSuspect'; readonly master: ServerId }
   | { readonly kind: 'masterDown'; readonly master: ServerId }
   /** No failover follows, because an operator has switched them off. */
@@ -75,7 +76,7 @@ export type Busy =
 export type NoMajority =
   | { readonly kind: 'monitorMuted'; readonly monitor: MonitorId; readonly cause: MuteCause }
   | { readonly kind: 'noQuorum'; readonly counts: readonly VoterCount[] }
-  /** `refusals`: what the voters said; empty when too few of them answered. */
+  /** `refusals`: what the voters said; empty if too few of them answered. */
   | { readonly kind: 'notElected'; readonly refusals: readonly RefusedVote[] }
   | { readonly kind: 'membersNotAgreed' }
   | { readonly kind: 'majorityLost' }
@@ -102,17 +103,17 @@ export interface RefusedVote {
 export type VoteRefusal =
   | { readonly kind: 'muted'; readonly cause: MuteCause }
   | { readonly kind: 'notVoter'; readonly candidate: MonitorId }
-  /** `to`: the candidate that got its vote in that epoch; null when it only follows the leader. */
+  /** `to`: the candidate that got its vote in that epoch; null if it only follows the leader. */
   | { readonly kind: 'epochPromised'; readonly epoch: Epoch; readonly to: MonitorId | null }
-  /** The master may still take writes. */
+  /** The master may still accept writes. */
   | { readonly kind: 'masterUnfenced'; readonly master: ServerId }
-  /** It has promised the local monitor of the master a lease. */
+  /** It has promised the master's local monitor a lease. */
   | { readonly kind: 'leasePromised'; readonly localMonitor: MonitorId; readonly leftMs: number }
   /** It was restarted, and may have promised a lease before. */
   | { readonly kind: 'leaseForgotten'; readonly leftMs: number }
   /** The lost master had no local monitor that could fence it. */
   | { readonly kind: 'masterUnfenceable'; readonly leftMs: number }
-  /** The candidate wants a failover, and the voter does not find the master down. */
+  /** The candidate wants a failover, and the voter does not consider the master down. */
   | { readonly kind: 'masterUp'; readonly master: ServerId }
   /** The candidate wants a failover that nobody asked for, and an operator has paused those. */
   | { readonly kind: 'failoversPaused'; readonly leftMs: number }
@@ -125,7 +126,7 @@ export type VoteRefusal =
 export type NoMove =
   | { readonly kind: 'noMaster' }
   | { readonly kind: 'onlyServer'; readonly server: ServerId }
-  /** `forcible`: the best server for a forced promotion; absent while the master is up, or if no server answers. */
+  /** `forcible`: the best server for a forced promotion; absent while the master is up, or if no server responds. */
   | {
       readonly kind: 'noReplica';
       readonly replicas: readonly JudgedReplica[];
@@ -133,19 +134,19 @@ export type NoMove =
     }
   /** A master that is up is not replaced by force. */
   | { readonly kind: 'masterUp'; readonly master: ServerId; readonly server: ServerId }
-  /** The master was lost during a switchover, and nobody can take its place. */
+  /** The master was lost during a switchover, and nobody can replace it. */
   | { readonly kind: 'noReplicaLeft' }
   | { readonly kind: 'promotionFailed'; readonly server: ServerId }
   | PowerFenceFailed
   | { readonly kind: 'serverSilent'; readonly server: ServerId }
   | { readonly kind: 'serverUnfit'; readonly server: ServerId; readonly unfit: Unfit }
-  /** The master takes writes, and these servers would not. */
+  /** The master accepts writes, and these servers would not. */
   | {
       readonly kind: 'writesWouldEnd';
       readonly servers: readonly { readonly server: ServerId; readonly cause: WriteRefusal }[];
     };
 
-/** A replica, and why it cannot be promoted; null when it can. */
+/** A replica, and why it cannot be promoted; null if it can. */
 export interface JudgedReplica {
   readonly server: ServerId;
   readonly unfit: Unfit | null;
@@ -168,14 +169,14 @@ export type Unfit =
   | 'unknown-age'
   | 'link-down-too-long'
   | 'too-far-behind'
-  /** Replication is synchronous, and an acknowledged write may be only on servers that do not answer. */
+  /** Replication is synchronous, and an acknowledged write may be only on servers that do not respond. */
   | 'unconfirmed';
 
 /** The members cannot be changed as the request asks. */
 export type NoChange =
-  /** The host that is to be removed has the master. `others`: the servers that could take its place. */
+  /** The host that is to be removed has the master. `others`: the servers that could replace it. */
   | { readonly kind: 'memberIsMaster'; readonly master: ServerId; readonly others: readonly ServerId[] }
-  /** A host that a reset would give up is not lost: its server answers, or another monitor hears it. */
+  /** A host that the reset would remove is still alive: its server responds, or another monitor hears from it. */
   | { readonly kind: 'hostAlive'; readonly member: Member }
   /** No server would be left that can be the master. */
   | { readonly kind: 'noServerLeft' }
@@ -186,7 +187,7 @@ export type NoChange =
   | { readonly kind: 'tooFewReplicas'; readonly min: number; readonly left: number }
   /** Each write must be acknowledged by so many replicas, and `left` would be left. */
   | { readonly kind: 'tooFewAcknowledgers'; readonly acknowledgements: number; readonly left: number }
-  /** Without `server` too few replicas have all acknowledged writes. `behind`: those that may lack some. */
+  /** Without `server` too few replicas have all acknowledged writes. `behind`: those that may be missing some. */
   | {
       readonly kind: 'noDataQuorum';
       readonly server: ServerId;
@@ -210,10 +211,10 @@ export type NotReady =
   /** It is a master with replicas of its own. */
   | { readonly kind: 'newServerFollowed'; readonly server: ServerId; readonly replicas: readonly ServerId[] };
 
-/** The time was over; the request may still take effect. */
+/** The request timed out, but may still take effect. */
 export type Late =
   | { readonly kind: 'late' }
-  /** `carrier`: the monitor that the request was handed to. */
+  /** `carrier`: the monitor that the request was forwarded to. */
   | { readonly kind: 'coordinatorTimeout'; readonly coordinator: MonitorId }
   | { readonly kind: 'coordinatorLost'; readonly coordinator: MonitorId }
   /** `by` cannot hear the monitor beside the master, so it was not elected. */
@@ -222,10 +223,10 @@ export type Late =
   | { readonly kind: 'rollbackTimeout'; readonly master: ServerId }
   /** The monitor that carried it out was paused. */
   | { readonly kind: 'paused' }
-  /** The core gave no answer. Only the shell notices this. */
+  /** The core gave no response. Only the shell notices this. */
   | { readonly kind: 'unanswered' };
 
-/** The host of this lost master could not be switched off, so `target` is not promoted yet. */
+/** The host of this lost master could not be powered off, so `target` is not promoted yet. */
 export interface PowerFenceFailed {
   readonly kind: 'powerFenceFailed';
   readonly server: ServerId;
@@ -233,22 +234,22 @@ export interface PowerFenceFailed {
   readonly setback: Setback;
 }
 
-/** A switchover was undone: the old master serves as before. */
+/** A switchover was rolled back: the old master serves as before. */
 export interface WentBack {
   readonly kind: 'rolledBack';
   readonly master: ServerId;
   readonly setback: Setback;
 }
 
-/** Why a switchover was undone. */
+/** Why a switchover was rolled back. */
 export type Setback =
   | { readonly kind: 'successorLate'; readonly timeoutMs: number }
   | { readonly kind: 'masterLost' }
-  /** `reason` comes from the program that moves the addresses; null when it gave none. */
+  /** `reason` comes from the program that moves the addresses; null if it gave none. */
   | { readonly kind: 'addressStays'; readonly reason: string | null }
   /** `reason` comes from the engine. */
   | { readonly kind: 'actionFailed'; readonly reason: string }
-  /** Only the local monitor of the server could have acted on it. */
+  /** Only the server's local monitor could have acted on it. */
   | { readonly kind: 'localMonitorAbsent'; readonly server: ServerId }
   | { readonly kind: 'localMonitorLate'; readonly localMonitor: MonitorId }
   | { readonly kind: 'localMonitorRefused'; readonly refusal: ActRefusal }
@@ -259,9 +260,9 @@ export type Setback =
 export type ActRefusal =
   /** The server is on another host than this monitor. */
   | { readonly kind: 'notLocalMonitor'; readonly monitor: MonitorId }
-  /** The epoch of the leader is too high to be true. */
+  /** The leader's epoch is implausibly high. */
   | { readonly kind: 'epochImpossible'; readonly epoch: Epoch }
   /** It has promised this later epoch. */
   | { readonly kind: 'epochPromised'; readonly epoch: Epoch }
-  /** The leader may have given up by now. */
+  /** The leader may already have timed out. */
   | { readonly kind: 'tooLate' };

@@ -1,9 +1,11 @@
+// Compares replication positions across lineages.
+
 import { MAX_ANCESTORS, type Position } from './report.js';
 
 /**
  * Up to which offset `position` has the writes of `reference`, counted in the youngest lineage that both share. If both
- * are in the same lineage, this may be beyond the end of `reference`. Null when they share no lineage, or when
- * `position` has writes of the shared lineage that `reference` never had.
+ * are in the same lineage, this may be beyond the end of `reference`. Null if they share no lineage, or when `position`
+ * has writes of the shared lineage that `reference` never had.
  */
 export function reachIn(reference: Position, position: Position): number | null {
   const lineage = sharedLineage(reference, position);
@@ -12,7 +14,7 @@ export function reachIn(reference: Position, position: Position): number | null 
   return reach <= endIn(reference, lineage) ? reach : null;
 }
 
-/** Bytes of `reference` that `position` lacks; null when they cannot be compared. */
+/** Bytes of `reference` that `position` is missing; null if they cannot be compared. */
 export function lagBehind(reference: Position, position: Position): number | null {
   const reach = reachIn(reference, position);
   return reach === null ? null : Math.max(0, reference.offset - reach);
@@ -34,26 +36,23 @@ export function completed(position: Position, known: Position): Position {
   return { ...position, ancestors: [...position.ancestors, ...known.ancestors.slice(index)].slice(0, MAX_ANCESTORS) };
 }
 
-/**
- * The position that a server has reached for certain. A single report may be wrong: if the latest one is more than
- * `maxBytes` ahead, only the one before it counts.
- */
+/** Guards against a single bad report: returns `before` if `latest` is more than `maxBytes` ahead of it. */
 export function confirmedPosition(before: Position | null, latest: Position, maxBytes: number): Position {
   return before !== null && (lagBehind(latest, before) ?? 0) > maxBytes ? before : latest;
 }
 
-/** Whether `position` is in another lineage than `earlier`, and lacks some of its writes. */
+/** Whether `position` is in another lineage than `earlier`, and is missing some of its writes. */
 export function hasLeft(position: Position, earlier: Position): boolean {
   return position.lineage !== earlier.lineage && lagBehind(earlier, position) !== 0;
 }
 
-/** The youngest lineage that both have a part of; null when none is known. */
+/** The most recent common lineage; null if none is known. */
 export function sharedLineage(reference: Position, position: Position): string | null {
   if (descendsFrom(reference, position.lineage)) return position.lineage;
   return position.ancestors.find(({ lineage }) => descendsFrom(reference, lineage))?.lineage ?? null;
 }
 
-/** The offset at which the position's line leaves one of its histories; infinite for the lineage that it is in. */
+/** The offset at which the position's ancestry leaves `lineage`; infinite for its current lineage. */
 export function endIn(position: Position, lineage: string): number {
   if (position.lineage === lineage) return Number.POSITIVE_INFINITY;
   const index = position.ancestors.findIndex((ancestor) => ancestor.lineage === lineage);
@@ -69,12 +68,12 @@ export interface Fork {
   /** The lineage that both share up to `offset`. */
   readonly lineage: string;
   readonly offset: number;
-  /** How many bytes follow that the other lineage lacks; 0 when it has all of them. */
+  /** How many bytes follow that the other lineage is missing; 0 when it has all of them. */
   readonly bytes: number;
 }
 
 /**
- * Where the lineage of `position` branches off from that of `reference`; null when no common part is known. In the same
+ * Where the lineage of `position` branches off from that of `reference`; null if no common part is known. In the same
  * lineage `bytes` is 0: a higher offset only means that it was read later.
  */
 export function forkOf(reference: Position, position: Position): Fork | null {

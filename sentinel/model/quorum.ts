@@ -1,3 +1,5 @@
+// Majority arithmetic.
+
 import type { MonitorId } from './ids.js';
 
 /** How many of `voters` are more than half: two majorities always share a voter. */
@@ -14,8 +16,7 @@ export function votesNeeded(voters: number, quorum: number): number {
 }
 
 /**
- * How many other voters a monitor without memory must hear. Then it has heard one of every majority that it may have
- * been in.
+ * How many other voters a monitor that lost its state must hear from, to intersect every majority it may have been in.
  */
 export function peersNeededToRecover(voters: number): number {
   return Math.min(majorityOf(voters), voters - 1);

@@ -1,21 +1,22 @@
+// A monitor's persistent state for one group.
+
 import type { Epoch, MonitorId } from './ids.js';
 import type { Position } from './report.js';
 import type { GroupState } from './group-state.js';
 
-/** All that a monitor must not forget about a group. */
 export interface DurableRecord {
   /** The highest epoch in which this monitor voted or accepted a write. */
   readonly promised: Epoch;
-  /** The candidate that this monitor voted for in `promised`; null when it only accepted that leader's write. */
+  /** The candidate that this monitor voted for in `promised`; null if it only accepted that leader's write. */
   readonly votedFor: MonitorId | null;
   readonly groupState: GroupState | null;
-  /** The highest position at which this monitor saw the present master; no successor may hold much less. */
+  /** The highest position at which this monitor saw the current master; no successor may hold much less. */
   readonly highWaterMark: Position | null;
-  /** The highest timeline that any monitor has seen in the group; absent where histories have no numbers. */
+  /** The highest timeline that any monitor has seen in the group; absent if lineages have no numbers. */
   readonly highestTimeline?: number | undefined;
-  /** The longest lease that this voter may have promised and that may still run, in ms; 0 when there was none. */
+  /** The longest lease that this voter may have promised and that may still run; 0 when there was none. */
   readonly longestLeaseMs: number;
-  /** How much of the pause in the group state is over at least, in ms. Absent: nothing. */
+  /** A lower bound on the elapsed part of the pause. Default: 0. */
   readonly pausedMs?: number | undefined;
 }
 

@@ -1,15 +1,19 @@
+// The changes that an operator can request.
+
 import type { MonitorId, ServerId } from './ids.js';
 import type { Pause } from './group-state.js';
 
-/** What an operator can ask of a group. */
 export type Change =
   /** Make this the order; its first server becomes master by a switchover. */
   | { readonly kind: 'order'; readonly order: readonly ServerId[] }
-  /** Move the master to the best replica: a switchover when it is healthy, a promotion when it is lost, unless `isPlanned`. */
+  /**
+   * Move the master to the best replica: a switchover when it is healthy, a promotion when it is lost, unless
+   * `isPlanned`.
+   */
   | { readonly kind: 'failover'; readonly acceptLossBytes: number; readonly isPlanned?: true | undefined }
-  /** Promote this server in the place of a lost master, whatever data it has. */
+  /** Promote this server in place of a lost master, whatever data it has. */
   | { readonly kind: 'force'; readonly server: ServerId }
-  /** Go on without the absent voters, although they are the majority. The operator says that they are lost for good. */
+  /** Continue without an absent majority, which the operator declares permanently lost. */
   | { readonly kind: 'reset' }
   /** Switch automatic failovers off for a time, or on again (null). */
   | { readonly kind: 'pause'; readonly pause: Pause | null }

@@ -1,6 +1,5 @@
-/**
- * The rules of voting, leasing and promoting that a simulation can switch off, to prove that the checkers notice it.
- */
+// Safety rules that a simulation can disable, to prove that its checkers detect the resulting violations.
+
 export type Rule =
   /** A vote needs an epoch above the promised one, and only one candidate gets it in that epoch. */
   | 'one-vote-an-epoch'
@@ -11,7 +10,7 @@ export type Rule =
   | 'margin'
   | 'fence-before-lease-ends'
   | 'fence-before-promote'
-  /** The kernel stops the traffic of a master when its lease has ended. */
+  /** The kernel stops the traffic of a master when its lease has expired. */
   | 'watchdog'
   | 'power-fence'
   /** The virtual addresses leave a host before its master can be replaced. */

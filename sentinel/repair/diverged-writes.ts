@@ -1,3 +1,5 @@
+// Saves a server's diverged writes before it is made to follow the master.
+
 import { forkOf } from '../model/position.js';
 import { hasFreshReport } from '../detection/successor.js';
 import type { ServerId } from '../model/ids.js';
@@ -7,14 +9,13 @@ import type { ServerReport } from '../model/report.js';
 import { emit, emitEvent, type Divergence, type State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 
-/** Time between two attempts to keep a lineage, in ms. */
 export const SAVE_RETRY_MS = 10_000;
 
-/** After a network failure the link to a monitor can come back this much later than its server, in ms. */
+/** After a network failure the link to a monitor can come back this much later than its server. */
 const LOCAL_MONITOR_WAIT_MS = 3000;
 
 /**
- * Whether the server may hold writes that the master lacks. A server that is a master may, until the opposite is
+ * Whether the server may hold writes that the master is missing. A server that is a master may, until the opposite is
  * proven. A replica has only copied from a master, so it counts only if `hasOwnWrites`.
  */
 export function mayHoldMore(state: State, server: ServerId, master: ServerId): boolean {
@@ -23,7 +24,7 @@ export function mayHoldMore(state: State, server: ServerId, master: ServerId): b
   return report !== null && (report.role === 'master' || hasOwnWrites(state, report, master));
 }
 
-/** Whether the server can follow without loss: extra writes are absent, kept or given up. Else begins to keep them. */
+/** Whether the server has no diverged writes, or they have been saved or discarded. Otherwise starts saving them. */
 export function mayFollow(state: State, server: ServerId, master: ServerId): boolean {
   const { report } = healthOf(state, server);
   if (report === null || !areDivergedWritesSaved(state, server)) return true;
@@ -38,22 +39,21 @@ export function mayFollow(state: State, server: ServerId, master: ServerId): boo
 }
 
 /**
- * Two monitors that do not hear each other would both keep the lineage. So the local monitor gets time to come back, unless the
- * server still takes writes.
+ * Two monitors that cannot reach each other would both save the writes. The local monitor is therefore given time to
+ * return, unless the server still accepts writes.
  */
 function isLocalMonitorAwaited(state: State, server: ServerId, { isFenced }: ServerReport): boolean {
   const sinceMs = state.corrections.get(server)?.sinceMs ?? state.now;
   return isFenced === true && !isLocalServer(state, server) && state.now - sinceMs < LOCAL_MONITOR_WAIT_MS;
 }
 
-/** Whether the writes that only this server has are kept, or given up. */
+/** Whether the server's diverged writes have been saved, or discarded by an operator. */
 export function mayDiscard(state: State, server: ServerId): boolean {
   const { report } = healthOf(state, server);
   const known = report === null ? null : divergenceOf(state, server, report);
   return known?.state === 'kept' || known?.state === 'givenUp';
 }
 
-/** How the attempt to keep a lineage ended. */
 export function onSaveResult(state: State, server: ServerId, result: ActionResult): void {
   const known = state.divergences.get(server);
   if (known?.state !== 'underway') return;
@@ -69,7 +69,6 @@ export function onSaveResult(state: State, server: ServerId, result: ActionResul
   if (isNews) emitEvent(state, { kind: 'divergedWritesNotSaved', server, text: reason });
 }
 
-/** Notes how far the attempt is, in percent. */
 export function onSaveProgress(state: State, server: ServerId, percent: number | null): void {
   const known = state.divergences.get(server);
   if (known?.state !== 'underway' || known.percent === percent) return;
@@ -77,7 +76,7 @@ export function onSaveProgress(state: State, server: ServerId, percent: number |
   state.isHeartbeatDue = true;
 }
 
-/** The operator says that a lineage which could not be kept may be destroyed. */
+/** The operator accepts the loss of diverged writes that could not be saved. */
 export function onDivergedWritesDiscarded(state: State, server: ServerId): void {
   const known = state.divergences.get(server);
   if (known?.state !== 'failed') return;
@@ -85,13 +84,13 @@ export function onDivergedWritesDiscarded(state: State, server: ServerId): void 
   emitEvent(state, { kind: 'divergedWritesDiscarded', server, text: known.reason });
 }
 
-/** The server is as the group state says: forgets what was known of its lost history. */
+/** Called once the server matches the group state. */
 export function forgetDivergence(state: State, server: ServerId): void {
   if (state.divergences.get(server)?.state === 'underway') return;
   if (state.divergences.delete(server)) state.isHeartbeatDue = true;
 }
 
-/** Whether extra writes are kept at all. Without a local monitor or without leases an old master follows at once. */
+/** Saving requires leases and a local monitor. Without them, an old master follows immediately. */
 export function areDivergedWritesSaved(state: State, server: ServerId): boolean {
   return state.config.lease !== null && localMonitorOf(state, server) !== null;
 }
@@ -103,7 +102,7 @@ function divergenceOf(state: State, server: ServerId, { instance }: ServerReport
 
 /**
  * Whether the new master reports its role, and an old master on this host was fenced before its last report. A fenced
- * server also waits until the new master answers: that one may have lost its data since it was last heard.
+ * server also waits until the new master responds: that one may have lost its data since it was last heard.
  */
 function isComparable(state: State, server: ServerId, master: ServerId): boolean {
   const { report, reportedAtMs } = healthOf(state, server);
@@ -112,7 +111,9 @@ function isComparable(state: State, server: ServerId, master: ServerId): boolean
   return state.guard.state === 'fenced' && (reportedAtMs ?? 0) > state.guard.sinceMs && hasFreshReport(state, master);
 }
 
-/** Whether the server surely has no extra writes. An open master elsewhere may have taken one since its last report. */
+/**
+ * Whether the server surely has no extra writes. An unfenced master elsewhere may have taken one since its last report.
+ */
 function isProvenPrefix(state: State, server: ServerId, report: ServerReport, master: ServerId): boolean {
   if (report.role === 'replica') return !hasOwnWrites(state, report, master);
   const reference = healthOf(state, master).report?.position ?? null;

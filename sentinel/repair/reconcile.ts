@@ -1,3 +1,5 @@
+// Reconfigures servers that differ from the group state: a returning master, or a replica of the wrong master.
+
 import type { LeadershipState } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import {
@@ -22,10 +24,9 @@ import { isReachable } from '../detection/successor.js';
 import { healthOf } from '../state/server-health.js';
 import { failedServer } from '../state/pause.js';
 
-/** Time after which an order to follow is repeated, in ms. Until then it counts as a copy under way. */
+/** Retry interval for a `follow` command. Until then it counts as a sync in progress. */
 const ORDER_MS = 5000;
 
-/** Corrects servers that differ from the group state: an old master that has returned, or a replica of another master. */
 export function correctServers(state: State): void {
   const { groupState } = state.record;
   if (groupState?.phase !== 'stable' || !isAtRest(state) || !isAnythingOdd(state, groupState)) return;
@@ -40,12 +41,12 @@ export function correctServers(state: State): void {
   }
 }
 
-/** The waiting times of a correction begin anew when the server is back. */
+/** A correction's timers restart when the server returns. */
 function forgetUnordered({ corrections }: State, server: ServerId): void {
   if (corrections.get(server)?.orderedAtMs === null) corrections.delete(server);
 }
 
-/** States in which no change is under way, or the group state already shows its result. */
+/** States in which no change is in progress, or the group state already shows its result. */
 const AT_REST: ReadonlySet<LeadershipState> = new Set<LeadershipState>([
   'idle',
   'leading',
@@ -59,7 +60,9 @@ function isAtRest({ leadership }: State): boolean {
   return AT_REST.has(leadership.state) || ('task' in leadership && leadership.task.kind === 'members');
 }
 
-/** Whether any server differs from the group state. Nearly always none does, and then the voters need not be counted. */
+/**
+ * Whether any server differs from the group state. Nearly always none does, and then the voters need not be counted.
+ */
 function isAnythingOdd(state: State, groupState: GroupState): boolean {
   if (state.corrections.size > 0 || state.divergences.size > 0) return true;
   for (const server of serversOf(state))
@@ -68,9 +71,9 @@ function isAnythingOdd(state: State, groupState: GroupState): boolean {
 }
 
 /**
- * Whether a majority has this group state, and no monitor that is present has a newer one. With an old group state, a monitor that
- * was away would undo what the others did meanwhile. While the voters change, a majority of the old ones is enough: it
- * shares a voter with every majority of the new ones.
+ * Whether a majority has this group state, and no monitor that is present has a newer one. With an old group state, a
+ * monitor that was away would undo what the others did meanwhile. While the voters change, a majority of the old ones
+ * is enough: it shares a voter with every majority of the new ones.
  */
 function isConfirmed(state: State, groupState: GroupState, sinceMs = Number.NEGATIVE_INFINITY): boolean {
   const knowing = liveVoters(state).filter((voter) => knowsItsGroupState(state, voter));
@@ -124,9 +127,10 @@ function correct(state: State, server: ServerId, groupState: GroupState): void {
 }
 
 /**
- * The monitor that corrects the server. The leader corrects all servers without delay. Later each local monitor corrects its
- * own server, and the master's local monitor the rest. A server that may hold writes of its own is left to its local monitor if that
- * is present: it fences the server, compares the histories and saves the extra writes on its host.
+ * The monitor that corrects the server. The leader corrects all servers without delay. Later each local monitor
+ * corrects its own server, and the master's local monitor the rest. A server that may hold writes of its own is left to
+ * its local monitor if that is present: it fences the server, compares the lineages and saves the extra writes on its
+ * host.
  */
 function enforcerOf(state: State, server: ServerId, groupState: GroupState): MonitorId | null {
   const own = localMonitorOf(state, server);
@@ -144,7 +148,9 @@ function isLeader(state: State): boolean {
   return isAtRest(state) && 'epoch' in leadership && leadership.epoch === state.record.groupState?.epoch;
 }
 
-/** Whether the server may be the master of a later group state. Nobody is elected while this monitor holds the lease. */
+/**
+ * Whether the server may be the master of a later group state. Nobody is elected while this monitor holds the lease.
+ */
 function mayBeSuccessor(state: State, server: ServerId): boolean {
   const isLeadingNow = isLeader(state) && state.leadership.state !== 'leading';
   return healthOf(state, server).report?.role === 'master' && !isLeadingNow && !holdsLease(state);

@@ -1,3 +1,5 @@
+// Predicts who would be promoted, what losing each host would do, and how long a failover could take.
+
 import { successors, whyExcluded, isReachable } from '../detection/successor.js';
 import type { Exclusion } from '../detection/selection.js';
 import { troubleOf, type Trouble } from '../detection/past-failures.js';
@@ -27,16 +29,13 @@ import { pauseNotice, isDrained } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import { viewsOf } from '../detection/verdict.js';
 
-/**
- * What would happen in a group now, as far as this monitor can see. The functions that decide are asked, so this is
- * what they would decide. Plain data.
- */
+/** Computed from this monitor's view by the same functions that make the real decisions. */
 export interface Forecast {
   /** In the order of the group state; empty before the first group state. */
   readonly servers: readonly ServerProspect[];
   /** Every host with a server or a monitor. Empty while the master is down or is being changed. */
   readonly hosts: readonly ({ readonly host: string } & HostLoss)[];
-  /** Null when no server would take the master's place. */
+  /** Null if no server would replace the master. */
   readonly budget: FailoverBudget | null;
 }
 
@@ -48,7 +47,7 @@ export type ServerProspect = { readonly server: ServerId } & (
   | ({ readonly kind: 'excluded' } & Exclusion)
 );
 
-/** Looks ahead; changes nothing. */
+/** Has no side effects. */
 export function forecast(observed: State): Forecast {
   const state = atOneMoment(observed);
   const { groupState } = state.record;
@@ -64,8 +63,8 @@ export function forecast(observed: State): Forecast {
 }
 
 /**
- * The reports are of different ages, and each monitor has other ones. So a replica that keeps up is taken to be where the
- * master is, as it would be if all were probed in the same moment.
+ * Reports differ in age, and between monitors. A replica that keeps up is therefore assumed to be at the master's
+ * position, as if all servers were probed simultaneously.
  */
 function atOneMoment(state: State): State {
   const { groupState } = state.record;
@@ -87,23 +86,23 @@ function prospectOf(state: State, server: ServerId, ranked: readonly ServerId[])
 }
 
 /**
- * How long each part of a failover may take at present if the master's host is lost, in ms. All attempts are taken to
- * succeed the first time.
+ * How long each part of a failover may take now if the master's host is lost, in ms. All attempts are taken to succeed
+ * the first time.
  */
 export interface FailoverBudget {
-  /** Until the quorum finds the master down, and the positions of the replicas are known. */
+  /** Until the quorum considers the master down, and the positions of the replicas are known. */
   readonly noticeMs: number;
-  /** Until the lease of the old master has ended, and a monitor stands for election. Runs beside `noticeMs`. */
+  /** Until the lease of the old master has ended, and a monitor campaigns. Runs beside `noticeMs`. */
   readonly fenceMs: number;
   /** Until a leader is elected, and its plan is on the disks of a majority. */
   readonly voteMs: number;
-  /** Until the new master takes writes. */
+  /** Until the new master accepts writes. */
   readonly promoteMs: number;
-  /** Until the virtual addresses are on its host; null where there are none. */
+  /** Until the virtual addresses are on its host; null if there are none. */
   readonly addressMs: number | null;
 }
 
-/** The budget of a failover from this master; null when nobody could take its place. */
+/** The budget of a failover from this master; null if nobody could replace it. */
 function failoverBudget(state: State, master: ServerId): FailoverBudget | null {
   const after = withoutHost(state, hostOf(master));
   const successor = after === null ? undefined : successors(after)[0];
@@ -121,16 +120,16 @@ function failoverBudget(state: State, master: ServerId): FailoverBudget | null {
   };
 }
 
-/** What follows if a host is lost. `stop`: why the master would refuse writes then; null when it would take them. */
+/** What follows if a host is lost. `stop`: why the master would refuse writes then; null if it would take them. */
 export type HostLoss =
   | { readonly kind: 'masterStays' | 'masterReplaced'; readonly master: ServerId; readonly stop: WriteStop | null }
-  /** The master is lost, and nobody can take its place. */
+  /** The master is lost, and nobody can replace it. */
   | { readonly kind: 'noSuccessor'; readonly replicas: readonly ExcludedReplica[] }
-  /** The master is lost, and `successor` could take its place, but an operator has paused automatic failovers. */
+  /** The master is lost, and `successor` could replace it, but an operator has paused automatic failovers. */
   | ({ readonly kind: 'paused'; readonly successor: ServerId } & PauseNotice)
   /** The master is lost, and its successor has to wait. */
   | ({ readonly kind: 'backoff' } & Backoff)
-  /** `master`: it goes on without a quorum, because it has no lease; null when clients cannot write any more. */
+  /** `master`: it continues without a quorum, because it has no lease; null if clients cannot write any more. */
   | { readonly kind: 'quorumLost'; readonly counts: readonly VoterCount[]; readonly master: ServerId | null };
 
 /** A replica that cannot be promoted. */
@@ -154,7 +153,7 @@ function lossOf(state: State, master: ServerId, host: string): HostLoss {
   return { kind: 'masterReplaced', master: successor, stop: stopOf(after, successor) };
 }
 
-/** Whether the master is fenced when its lease ends. */
+/** Whether the master is fenced when its lease expires. */
 function isLeased(state: State, master: ServerId): boolean {
   const localMonitor = localMonitorOf(state, master);
   return state.config.lease !== null && localMonitor !== null && isPresent(state, localMonitor);
@@ -167,7 +166,7 @@ function excludedReplicas(state: State, master: ServerId): readonly ExcludedRepl
   });
 }
 
-/** Why `master` would refuse writes. The other replicas of the present master count as its replicas. */
+/** Why `master` would refuse writes. The other replicas of the current master count as its replicas. */
 function stopOf(state: State, master: ServerId): WriteStop | null {
   const { report } = healthOf(state, master);
   const refusal = report?.refusal ?? null;
@@ -181,8 +180,8 @@ function stopOf(state: State, master: ServerId): WriteStop | null {
 }
 
 /**
- * The group as a monitor on another host would find it if this host were lost now, with all that runs there. Null when
- * no other monitor could vote. The result is for questions only: it shares data with `state`, which stays as it is.
+ * The state that a surviving monitor would have if `host` were lost now; null if no other monitor could vote.
+ * Read-only, because it shares data with `state`.
  */
 function withoutHost(state: State, host: string): State | null {
   const { config, now } = state;
@@ -215,8 +214,8 @@ function failuresOf({ peers, now, tenure }: State, viewer: MonitorId): Pick<Stat
 }
 
 /**
- * What `viewer` knows of a server. It probes at other intervals than this monitor, so the age of an answer is judged
- * here. And it may have found a fault that only its own host can see.
+ * What `viewer` knows of a server. It probes at other intervals than this monitor, so the age of a response is
+ * evaluated here. And it may have found a fault that only its own host can see.
  */
 function asSeenBy(state: State, health: ServerHealth, viewer: MonitorId): ServerHealth {
   const view = viewsOf(state, health.server).find(({ monitor }) => monitor === viewer)?.view;

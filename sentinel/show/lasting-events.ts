@@ -1,16 +1,17 @@
+// Emits the events that no single input causes: writes remain refused, or a pause has expired.
+
 import { isMasterWritable } from '../fencing/master-writable.js';
 import { writeStop } from '../fencing/write-stop.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import { emitEvent, type State } from '../state/state.js';
 
-/** Time between two looks, in ms. They cost too much for every step. */
+/** The checks are too expensive to run on every step. */
 const CHECK_MS = 250;
 
-/** Writes are refused for a moment in every change of the master. It is an event when it lasts this long, in ms. */
+/** Every change of master refuses writes briefly. Only a refusal that lasts this long is an event. */
 const LASTING_MS = 1000;
 
-/** Reports what no single input brings about: that writes stay refused, and that a pause has run out. */
 export function reportLastingEvents(state: State): void {
   const { lasting, now } = state;
   if (now - lasting.checkedAtMs < CHECK_MS) return;

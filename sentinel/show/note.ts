@@ -1,3 +1,5 @@
+// The notes that can appear below the table, as data. src/texts/ renders them.
+
 import type { Backoff } from '../detection/confirmation.js';
 import type { WriteStop } from '../fencing/write-stop.js';
 import type { Removal } from '../model/event.js';
@@ -7,34 +9,33 @@ import type { JudgedReplica, MuteCause } from '../model/outcome.js';
 import type { VoterCount } from '../model/quorum.js';
 import type { Failure, PauseNotice } from '../model/group-state.js';
 
-/** One thing that the operator should know, as data: `src/texts/notes.ts` writes the sentence. */
 export type Note =
   | VirtualAddressNote
   /** The host of this monitor was removed from the group. */
   | ({ readonly kind: 'removed' } & Removal)
   /** This monitor does not belong to the group yet. */
   | { readonly kind: 'notMember'; readonly group: string; readonly monitor: MonitorId }
-  /** An operator has switched automatic failovers off. `isMasterDown`: nobody replaces it until the pause ends. */
+  /** An operator has paused automatic failovers. `isMasterDown`: nobody replaces it until the pause ends. */
   | ({ readonly kind: 'paused'; readonly isMasterDown: boolean } & PauseNotice)
   | { readonly kind: 'votersChange'; readonly voters: readonly MonitorId[] }
-  /** `firstStart`: what a first start needs besides a quorum; null where the group has a group state, or needs no more. */
+  /** `firstStart`: what a first start needs besides a quorum; null if the group has a group state, or needs no more. */
   | { readonly kind: 'noQuorum'; readonly counts: readonly VoterCount[]; readonly firstStart: FirstStart | null }
-  /** `successor`: the replica that will take the master's place; null when there is none. */
+  /** `successor`: the replica that will replace the master; null if there is none. */
   | {
       readonly kind: 'writesRefused';
       readonly master: ServerId;
       readonly stop: WriteStop;
       readonly successor: ServerId | null;
     }
-  /** The master acknowledges writes although it lacks replicas for synchronous replication. */
+  /** The master acknowledges writes although it is missing replicas for synchronous replication. */
   | { readonly kind: 'syncLost'; readonly master: ServerId; readonly linked: number; readonly needed: number }
-  /** Servers that are no members follow the master. */
+  /** Unmanaged replicas follow the master. */
   | { readonly kind: 'unmanagedReplicas'; readonly master: ServerId; readonly replicas: readonly ServerId[] }
   | { readonly kind: 'monitorAbsent'; readonly monitor: MonitorId }
   /** The monitor claims an impossible epoch, so its messages are ignored. */
   | { readonly kind: 'monitorIgnored'; readonly monitor: MonitorId; readonly epoch: Epoch }
   | { readonly kind: 'monitorMuted'; readonly monitor: MonitorId; readonly cause: MuteCause }
-  /** The monitor gets too little processor time. */
+  /** The monitor gets too little CPU time. */
   | { readonly kind: 'monitorLate'; readonly monitor: MonitorId; readonly lateMs: number }
   /** The monitor asks for a longer lease than this one promises. */
   | { readonly kind: 'leaseTooLong'; readonly monitor: MonitorId; readonly askedMs: number; readonly maxMs: number }
@@ -42,7 +43,7 @@ export type Note =
   | { readonly kind: 'groupStatesDiffer'; readonly monitors: readonly [MonitorId, MonitorId] }
   /** There is no group state yet, because several servers claim to be master. `servers`: all of the group, in order. */
   | { readonly kind: 'severalMasters'; readonly masters: readonly ServerId[]; readonly servers: readonly ServerId[] }
-  /** There is no group state yet, because these servers do not answer. */
+  /** There is no group state yet, because these servers do not respond. */
   | { readonly kind: 'serversAwaited'; readonly servers: readonly ServerId[] }
   /** There is no group state yet, because no server claims to be master. */
   | { readonly kind: 'noMaster'; readonly servers: readonly ServerId[] }
@@ -69,14 +70,14 @@ export type Note =
       readonly master: ServerId;
       readonly replicas: readonly JudgedReplica[];
       readonly isLossEnough: boolean;
-      /** The master answers, but as a replica or without its data. */
+      /** The master responds, but as a replica or without its data. */
       readonly isMasterRunning: boolean;
-      /** The best server for a forced promotion; null if no server answers. */
+      /** The best server for a forced promotion; null if no server responds. */
       readonly forcible: ServerId | null;
     }
   /** The server cannot be supervised. */
   | { readonly kind: 'serverFaulty'; readonly server: ServerId; readonly detail: string; readonly seenBy: MonitorId }
-  /** The server holds writes that the master lacks, and the monitor could not keep them. */
+  /** The monitor failed to save the server's diverged writes. */
   | {
       readonly kind: 'divergedWritesNotSaved';
       readonly server: ServerId;
@@ -88,7 +89,7 @@ export type Note =
   /** Processes of these names run as the same monitor. Only the shell notices that, and adds this note. */
   | { readonly kind: 'duplicateIdentity'; readonly monitor: MonitorId; readonly names: readonly string[] };
 
-/** What a monitor without any memory needs before it votes. */
+/** What a monitor without persistent state needs before it votes. */
 export interface FirstStart {
   readonly monitor: MonitorId;
   /** How many other monitors it must have heard. */

@@ -1,3 +1,5 @@
+// Derives the operator's notes from the current state.
+
 import { isImpossible } from '../consensus/epoch-check.js';
 import type { MonitorId } from '../model/ids.js';
 import { virtualAddressNotes } from '../fencing/virtual-address.js';
@@ -38,7 +40,7 @@ import type { FirstStart, Note } from './note.js';
 import type { View } from '../model/message.js';
 import type { Concern } from '../model/report.js';
 
-/** What the operator should know besides the table; empty when all is well. */
+/** Empty when the group is healthy. */
 export function notesOf(state: State): readonly Note[] {
   if (!isMember(state, state.config.self)) return memberNotes(state);
   return [
@@ -92,7 +94,7 @@ function quorumNotes(state: State): readonly Note[] {
   return hasQuorum(state) ? [] : [{ kind: 'noQuorum', counts: voterCounts(state), firstStart: firstStartOf(state) }];
 }
 
-/** Before the first group state no monitor has a memory, so more monitors must be present than later. */
+/** Before the first group state no monitor has persistent state, so more of them must be present than later. */
 function firstStartOf(state: State): FirstStart | null {
   if (state.record.groupState !== null) return null;
   return {
@@ -102,7 +104,7 @@ function firstStartOf(state: State): FirstStart | null {
   };
 }
 
-/** Why nobody can write to a master that answers; empty when only the quorum is missing. */
+/** Why nobody can write to a master that responds; empty if only the quorum is missing. */
 function writeNotes(state: State): readonly Note[] {
   const stop = writeStop(state);
   const master = state.record.groupState?.master;
@@ -225,7 +227,7 @@ function allAddressNotes(state: State): readonly Note[] {
   );
 }
 
-/** The concerns of a server, if the monitor still gets answers from it. */
+/** The concerns of a server, if the monitor still gets responses from it. */
 export function concernsIn({ concerns = [], isDown, evidence, fault }: View): readonly Concern[] {
   const isOnlyFenced = evidence === 'fenced' || evidence === 'unfence-failed';
   return (isDown && !isOnlyFenced) || fault !== null ? [] : concerns;

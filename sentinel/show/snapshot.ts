@@ -1,3 +1,5 @@
+// The snapshot: one monitor's view of a group at one moment, as read-only plain data.
+
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { View } from '../model/message.js';
 import type { MuteCause } from '../model/outcome.js';
@@ -25,7 +27,6 @@ import { lagBehind } from '../model/position.js';
 import type { State } from '../state/state.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 
-/** A read-only snapshot of a group as this monitor knows it: plain data, made anew at each call. */
 export interface GroupSnapshot {
   readonly group: string;
   readonly self: MonitorId;
@@ -34,7 +35,7 @@ export interface GroupSnapshot {
   /** `unsettled` until a first group state exists. */
   readonly phase: Phase | 'unsettled';
   readonly master: ServerId | null;
-  /** Where clients are sent: to the former master until its successor takes writes. */
+  /** Where clients are sent: to the former master until its successor accepts writes. */
   readonly clientMaster: ServerId | null;
   readonly target: ServerId | null;
   readonly order: readonly ServerId[];
@@ -49,29 +50,29 @@ export interface GroupSnapshot {
   readonly monitors: readonly MonitorSnapshot[];
   /** Hosts that were removed, the latest last. */
   readonly former: readonly Former[];
-  /** The voters after the change of members that is under way; null when there is none. */
+  /** The voters after the change of members that is in progress; null if there is none. */
   readonly nextVoters: readonly MonitorId[] | null;
   /** State of this monitor's own part in a failover (a state of sentinel/failover/transitions.ts). */
   readonly leadership: string;
-  /** The monitor that leads at this moment, as far as this one knows. */
+  /** The monitor that leads now, as far as this one knows. */
   readonly leader: MonitorId | null;
   readonly lease: LeaseSnapshot;
-  /** Why clients cannot write to the master that answers; null when nothing is known to hinder them. */
+  /** Why clients cannot write to the master that responds; null if nothing is known to hinder them. */
   readonly writeStop: WriteStop | null;
-  /** The state of the group's virtual addresses on this host; null where the group has none. */
+  /** The state of the group's virtual addresses on this host; null if the group has none. */
   readonly virtualAddress: 'unknown' | 'claiming' | 'held' | 'releasing' | 'free' | null;
   /** For a watched group that needs several of its servers. `isActiveActive`: all of them work as masters. */
   readonly workers?: { readonly working: number; readonly needed: number; readonly isActiveActive: boolean };
-  /** What the operator should know; empty when all is well. Monitors that see the same have the same notes. */
+  /** What the operator should know; empty if all is healthy. Monitors that see the same have the same notes. */
   readonly notes: readonly Note[];
 }
 
-/** Which monitor may let the master take writes, and which voters have promised not to vote the master away. */
+/** Which monitor may let the master accept writes, and which voters have promised not to vote the master away. */
 export interface LeaseSnapshot {
-  /** False when leases are switched off, or when the master has no local monitor. */
+  /** False when leases are disabled, or when the master has no local monitor. */
   readonly isOn: boolean;
   readonly localMonitor: MonitorId | null;
-  /** How long the local monitor may still let its server take writes, as it last said, in ms; null without a lease. */
+  /** How long the local monitor may still let its server accept writes, as it last said; null without a lease. */
   readonly heldMs: number | null;
   /** The voters that keep a promise, in the order of their ids; how much of it is left, in ms. */
   readonly promises: readonly {
@@ -88,20 +89,20 @@ export interface ServerSnapshot {
   readonly role: 'master' | 'replica' | null;
   /** Agreed among the monitors. */
   readonly status: Status;
-  /** The monitor that shares the host with it; null when there is none or it is not unique. */
+  /** The monitor that shares the host with it; null if there is none or it is not unique. */
   readonly localMonitor: MonitorId | null;
   readonly priority: number | null;
   readonly position: Position | null;
-  /** Bytes behind the master; null when unknown or on the master. */
+  /** Bytes behind the master; null if unknown or on the master. */
   readonly lagBytes: number | null;
   readonly isLinked: boolean;
-  /** Whether this monitor finds the server down, and whether the quorum does. */
+  /** Whether this monitor considers the server down, and whether the quorum does. */
   readonly isSdown: boolean;
   readonly isOdown: boolean;
   readonly sdownForMs: number | null;
   readonly answeredAgoMs: number | null;
   readonly instance: string | null;
-  /** What else its engine reports; absent where that is nothing. */
+  /** What else its engine reports; absent if that is nothing. */
   readonly details?: Details | undefined;
   /** In an active-active group: Unix time in ms at which this monitor saw it fail or come back. */
   readonly sinceUnixMs?: number | undefined;
@@ -122,7 +123,6 @@ export interface MonitorSnapshot {
   readonly muted: MuteCause | null;
 }
 
-/** The whole of what this monitor knows, as plain data. */
 export function snapshot(state: State): GroupSnapshot {
   const { groupState, promised } = state.record;
   return {

@@ -1,3 +1,5 @@
+// Derives each server's status from all monitors' views.
+
 import { hasQuorum, isPresent, localMonitorOf, needed, serversOf, usableVoters, votersOf } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
@@ -12,16 +14,16 @@ import { concernsIn } from './notes.js';
 
 /**
  * The status of one server, as data. Monitors that have heard the same show the same status. `src/texts/status-text.ts`
- * writes the words, and docs/reference/status.md explains them.
+ * renders it, and docs/reference/status.md explains them.
  */
 export type Status =
   /** `down`: the quorum finds it down. `suspect`: only some monitors see a problem, or only for a short time. */
   | { readonly kind: 'down' | 'suspect'; readonly evidence: Evidence }
-  /** It answers, but cannot be supervised. */
+  /** It responds, but cannot be supervised. */
   | { readonly kind: 'faulty'; readonly fault: Fault }
   /** Clients cannot write to the master. */
   | { readonly kind: 'writesRefused'; readonly stop: WriteStop }
-  /** The writes that only this server has are being kept; `percent` is null while the size is unknown. */
+  /** Its diverged writes are being saved; `percent` is null while the size is unknown. */
   | { readonly kind: 'savingDivergedWrites'; readonly percent: number | null }
   /** It gets the data of the master, and serves no client until then. */
   | ({ readonly kind: 'copying' } & CopyProgress)
@@ -38,7 +40,7 @@ export type PlainStatus =
   | 'claimsMaster'
   | 'beingPromoted'
   | 'notMaster'
-  /** The local monitor of the master is absent. */
+  /** The master's local monitor is absent. */
   | 'unfenceable'
   /** The master serves, but the group may not survive one more failure. */
   | 'degraded'
@@ -54,7 +56,6 @@ export type PlainStatus =
   | 'linkDown'
   | 'divergedWritesNotSaved';
 
-/** The status of a server, from what all monitors see. */
 export function statusOf(state: State, server: ServerId): Status {
   if (server === failedServer(state)) return { kind: 'failed' };
   const views = viewsOf(state, server);
@@ -79,14 +80,14 @@ export function statusOf(state: State, server: ServerId): Status {
   return copy === undefined ? { kind } : { kind: 'copying', ...copy };
 }
 
-/** The word of the engine for the worst problem that it has found; null if there is none. */
+/** The engine's label for the worst problem that it found, or null. */
 export function concernStatus(view: View): Status | null {
   const named = concernsIn(view).filter(({ word }) => word !== null);
   const { word = null, stopsWrites } = named.find((each) => each.stopsWrites === true) ?? named[0] ?? {};
   return word === null ? null : { kind: 'concern', word, ...(stopsWrites && { stopsWrites }) };
 }
 
-/** The status of a server that answers, compared with the group state. */
+/** The status of a server that responds, compared with the group state. */
 function statusInGroupState(state: State, server: ServerId, view: View): PlainStatus {
   const { groupState } = state.record;
   if (groupState === null) return view.role === 'master' ? 'claimsMaster' : 'waiting';
@@ -133,7 +134,7 @@ function isHealthy(state: State, server: ServerId): boolean {
   return !views.some((each) => each.view.isDown) && (view.isLinked || isTurning(state, view));
 }
 
-/** For a while after a change the replicas are still on their way to the new master. */
+/** Shortly after a change, replicas are still connecting to the new master. */
 function isTurning(state: State, { follows, isSyncing }: View): boolean {
   const { groupState } = state.record;
   if (groupState === null || isSyncing) return false;
@@ -144,7 +145,9 @@ function isTurning(state: State, { follows, isSyncing }: View): boolean {
 
 const TURNING_MS = 5000;
 
-/** The view of the server's local monitor; otherwise that of the first monitor that knows something about the server. */
+/**
+ * The view of the server's local monitor; otherwise that of the first monitor that knows something about the server.
+ */
 function bestView(
   state: State,
   server: ServerId,
@@ -154,7 +157,7 @@ function bestView(
   const sorted = views.toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
   const telling = sorted.filter(({ view }) => view.role !== null || view.fault !== null);
   const found = telling.find(({ monitor }) => monitor === localMonitor) ?? telling[0] ?? sorted[0];
-  if (found === undefined) throw new TypeError('there is always the own view');
+  if (found === undefined) throw new TypeError('the local view is missing');
   return found.view;
 }
 

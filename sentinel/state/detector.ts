@@ -1,3 +1,5 @@
+// The failure detector: turns one monitor's probe results into evidence and an sdown verdict.
+
 import type { CoreConfig, Moment } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
@@ -8,22 +10,22 @@ import { measured, type Recent } from './recent.js';
 /** What one monitor knows of one server from its own probes. Times are monotonic ms. */
 export interface ServerHealth {
   readonly server: ServerId;
-  /** The last report; kept when the server stops answering. */
+  /** The last report; kept when the server stops responding. */
   report: ServerReport | null;
   /** Its position in the report before that one; null if unknown. */
   earlierPosition: Position | null;
   /** Whether it kept up with the writes of the master when it last reported. */
   isKeepingUp: boolean;
   fault: { readonly kind: Fault; readonly detail: string } | null;
-  /** When the last answer of any kind came; null if none ever did. */
+  /** When the last response of any kind came; null if none ever did. */
   answeredAtMs: number | null;
   /** Whether the server has confirmed that it was made a replica, and no report has come since. */
   isMadeReplica: boolean;
-  /** Whether it was restarted as the master, and its data do not count as those of the group yet. */
+  /** Whether it was restarted as the master, and its data does not count as those of the group yet. */
   isRestarted: boolean;
   /** Its latest restarts, each within `STABLE_MS` of the one before; null if none was seen. */
   restarts: Streak | null;
-  /** How long its latest answers took. */
+  /** How long its latest responses took. */
   took: Recent;
   /** Since when the server, as a master, refuses writes without being fenced; null while it does not. */
   refusingSinceMs: number | null;
@@ -31,33 +33,33 @@ export interface ServerHealth {
   fullAtMs: number | null;
   /** When the last report came. */
   reportedAtMs: number | null;
-  /** When the probe under way was sent; null when there is none. At most one is under way. */
+  /** When the probe in progress was sent; null if there is none. At most one is in progress. */
   askedAtMs: number | null;
   nextProbeAtMs: number;
   /** Whether a full report is needed: then a pulse is not enough. */
   isReportWanted: boolean;
-  /** When the oldest unanswered probe was sent; null after an answer. */
+  /** When the oldest unanswered probe was sent; null after a response. */
   unansweredSinceMs: number | null;
   /** When the first of the latest refusals in a row came, and how many there were. */
   refusedSinceMs: number | null;
   refusals: number;
   loadingSinceMs: number | null;
-  /** Since when the server refuses writes because it is fenced, although it is the master of the group state. */
+  /** Since when the server refuses writes because it is fenced, although it is the recorded master. */
   fencedSinceMs: number | null;
-  /** Since when the server reports that it is a replica, although it is the master of the group state. */
+  /** Since when the server reports that it is a replica, although it is the recorded master. */
   mismatchSinceMs: number | null;
   /** Whether peers were already asked to probe the server since it stopped answering. */
   hasCalled: boolean;
   evidence: Evidence | null;
   isDown: boolean;
   downSinceMs: number | null;
-  /** Whether this monitor was paused, and has had no answer since. If the server is not down, that means nothing then. */
+  /** Whether there has been no response since this monitor was suspended. If so, a false `isDown` is meaningless. */
   isForgotten: boolean;
   /** When it was reported as down; null if it has been up since. A pause of this monitor does not change that. */
   downReportedAtMs: number | null;
 }
 
-/** A server that was never probed; the first probe is due at once. */
+/** A server that was never probed; the first probe is due immediately. */
 export function newHealth(server: ServerId, now: number): ServerHealth {
   return {
     server,
@@ -91,36 +93,35 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
   };
 }
 
-/** What else the monitor knows when it judges a server. */
+/** What else the monitor knows when it evaluates a server. */
 export interface HealthContext {
   /** The monitor shares the host with the server: a refusal is proof. */
   readonly isLocalMonitor: boolean;
-  /** When the server's local monitor said that its process is gone; null when it does not say so. */
+  /** When the server's local monitor said that its process is gone; null if it does not say so. */
   readonly provenGoneAtMs: number | null;
-  /** The group state says that it is the master and nothing is being changed. */
+  /** The group state reports that it is the master and nothing is being changed. */
   readonly isMaster: boolean;
   /**
-   * Whether promises let the local monitor open the server. `fresh`: it is about to do so. `old`: it has had enough time for
-   * that.
+   * Whether promises let the local monitor unfence the server. `fresh`: it is about to do so. `old`: it has had enough
+   * time for that.
    */
   readonly lease: 'none' | 'fresh' | 'old';
   /**
-   * How long its answers usually take, so that a slow network does not make it look silent. Needed only while an answer
-   * is missing.
+   * How long its responses usually take, so that a slow network does not make it look silent. Needed only while a
+   * response is missing.
    */
   readonly usualMs: number;
   /**
-   * How long the disks of the voters may delay the first lease: the local monitor opens nothing before that.
-   * Needed only while the server is fenced.
+   * How long the disks of the voters may delay the first lease: the local monitor unfences nothing before that. Needed
+   * only while the server is fenced.
    */
   readonly firstLeaseMs: number;
   /** The server claims to be the master that this monitor knew, but it does not hold that master's data. */
   readonly hasLostData: boolean;
-  /** Why the local monitor has given up this master; absent or null if it has not. */
+  /** Why the local monitor has abandoned this master; absent or null if it has not. */
   readonly givenUp?: Evidence | null;
 }
 
-/** Takes in the answer to a probe. */
 export function onProbed(health: ServerHealth, result: ProbeResult, now: number): void {
   const askedAtMs = health.askedAtMs ?? now;
   health.askedAtMs = null;
@@ -151,7 +152,7 @@ export function onProbed(health: ServerHealth, result: ProbeResult, now: number)
   if (isRefusing && result.refusal === 'memory-full') health.fullAtMs = now;
 }
 
-/** Brings `evidence` and `isDown` up to date; true when one of them changed. */
+/** Updates `evidence` and `isDown`, and returns whether either changed. */
 export function evaluateHealth(health: ServerHealth, from: HealthContext, at: Moment): boolean {
   const isMismatched = from.isMaster && health.report?.role === 'replica';
   health.mismatchSinceMs = isMismatched ? (health.mismatchSinceMs ?? at.now) : null;
@@ -188,7 +189,7 @@ function verdictOf(health: ServerHealth, from: HealthContext, at: Moment): Verdi
   const unansweredMs = missingMs(health, at.now);
   if (unansweredMs > at.config.downAfterMs + from.usualMs) return { evidence: 'silent', isDown: true };
   if (unansweredMs > suspicionMs(at.config) + from.usualMs) {
-    // A master that was down only for lack of a lease is not lost because an answer is late.
+    // A master that was down only for lack of a lease is not lost because a response is late.
     return { evidence: 'silent', isDown: health.isDown && health.evidence !== 'fenced' };
   }
   const { givenUp = null } = from;
@@ -198,7 +199,8 @@ function verdictOf(health: ServerHealth, from: HealthContext, at: Moment): Verdi
   }
   if (from.hasLostData) return { evidence: 'refused', isDown: true };
   if (health.fencedSinceMs !== null) {
-    // Its local monitor has had the promises that it needs, and still does not open it: more than a lease is missing.
+    // Its local monitor has had the promises that it needs, and still does not unfence it: more than a lease is
+    // missing.
     const evidence = from.lease === 'old' ? 'unfence-failed' : 'fenced';
     return { evidence, isDown: at.now - health.fencedSinceMs > at.config.downAfterMs + from.firstLeaseMs };
   }
@@ -208,7 +210,7 @@ function verdictOf(health: ServerHealth, from: HealthContext, at: Moment): Verdi
   return { evidence: null, isDown: false };
 }
 
-/** The local monitor's report counts only until the server answers this monitor again. */
+/** The local monitor's report counts only until the server responds this monitor again. */
 function isProvenGone(health: ServerHealth, from: HealthContext): boolean {
   return from.provenGoneAtMs !== null && (health.answeredAtMs === null || health.answeredAtMs < from.provenGoneAtMs);
 }
@@ -225,7 +227,7 @@ export function missingMs(health: ServerHealth, now: number): number {
   return since === null ? 0 : now - since;
 }
 
-/** After how many ms a missing answer is shown, and the other monitors are asked to probe the server. */
+/** After how many ms a missing response is shown, and the other monitors are asked to probe the server. */
 export function suspicionMs(config: CoreConfig): number {
   return Math.min(100, config.downAfterMs / 4);
 }

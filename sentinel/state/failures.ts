@@ -1,14 +1,16 @@
+// Counts repeated failures of a master, and decides when they expire.
+
 import type { ServerId } from '../model/ids.js';
 import type { Streak } from './tenure.js';
 import type { State } from './state.js';
 
-/** A server that is well for this long has recovered, in ms. */
+/** A server that stays healthy for this long has recovered. */
 export const STABLE_MS = 30_000;
 
-/** So many failures in a row are no accident. */
+/** This many consecutive failures count as a pattern. */
 const REPEATED = 3;
 
-/** How long a server that could not be opened is chosen last, in ms. */
+/** How long a server that could not be unfenced is chosen last. */
 const UNOPENED_MS = 600_000;
 
 /** The streak with one more failure. */
@@ -16,7 +18,7 @@ export function extended(streak: Streak | null, now: number): Streak {
   return { count: (streak?.count ?? 0) + 1, firstAtMs: streak?.firstAtMs ?? now, lastAtMs: now };
 }
 
-/** Whether the failure repeats itself, and began no later than `sinceMs`. */
+/** Whether the failure repeats itself, and started no later than `sinceMs`. */
 export function isRepeated(streak: Streak | null, sinceMs = Number.POSITIVE_INFINITY): boolean {
   return streak !== null && streak.count >= REPEATED && streak.firstAtMs <= sinceMs;
 }
@@ -34,7 +36,7 @@ export function recentLosses({ tenure, record }: State): readonly ServerId[] {
   return tenure.hasProvenStable ? [] : (record.groupState?.shortLived ?? []);
 }
 
-/** Why the server on this host cannot be opened now, or could not for a long time lately; null if it could. */
+/** Why unfencing the local server is failing, or recently failed for a long time; otherwise null. */
 export function openFailureHere({ unopened, now, tenure, guard }: State): string | null {
   if (isRepeated(tenure.openings) && guard.obstacle !== null) return guard.obstacle.reason;
   return unopened !== null && now - unopened.atMs < UNOPENED_MS ? unopened.reason : null;

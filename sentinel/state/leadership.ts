@@ -1,18 +1,16 @@
+// The states and tasks of the leadership state machine. Its transitions are in failover/transitions.ts.
+
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { Vote } from '../model/message.js';
 import type { Setback } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
 import type { Membership, Pause, GroupState } from '../model/group-state.js';
 
-/**
- * Whether a monitor leads its group, and which step it is at. The transitions between the states are the group state in
- * failover/transitions.ts. Times are monotonic ms; `sinceMs` is when the state was entered.
- */
+/** Times are monotonic ms; `sinceMs` is when the state was entered. */
 export type Leadership = Idle | Looking | Campaigning | Leading | Underway;
 
 export type LeadershipState = Leadership['state'];
 
-/** Does not lead, and does not stand for election. */
 export interface Idle {
   readonly state: 'idle';
 }
@@ -24,11 +22,9 @@ export interface Looking {
   readonly sinceMs: number;
   /** When its turn comes; null while positions are missing. */
   campaignAtMs: number | null;
-  /** Whether the operator was already told that no server can be promoted. */
   hasReportedNoSuccessor: boolean;
 }
 
-/** Has asked for votes. */
 export interface Campaigning {
   readonly state: 'campaigning';
   readonly epoch: Epoch;
@@ -66,7 +62,7 @@ export interface Underway {
   readonly epoch: Epoch;
   readonly task: Task;
   readonly sinceMs: number;
-  /** The group state on its way to a majority; null where the state does not write. */
+  /** The group state on its way to a majority; null if the state does not write. */
   readonly write: Write | null;
   /** The states gone through so far, for the report at the end. */
   readonly trail: readonly { readonly phase: string; readonly durationMs: number }[];
@@ -106,7 +102,7 @@ export type Task =
       readonly former: ServerId;
       readonly target: ServerId;
       readonly order: readonly ServerId[];
-      /** The master's position when the move began. The successor must reach it. Null until it is known. */
+      /** The master's position when the switchover started. The successor must reach it. Null until it is known. */
       readonly mark: Position | null;
       /** Where the master's lineage ends; null until its writes are held. */
       readonly held: Position | null;

@@ -1,9 +1,10 @@
+// The lease promises that a monitor has given and received. The rules are in lease/lease.ts.
+
 import type { CoreConfig } from '../model/config.js';
 import type { MonitorId } from '../model/ids.js';
 import type { DurableRecord } from '../model/record.js';
 import type { GroupState } from '../model/group-state.js';
 
-/** A monitor's part in leases: what it promised as a voter, and what it was promised as a local monitor. Times in ms. */
 export interface LeaseState {
   /** Until then this voter may be bound by promises of its last run, which are not on disk. */
   owedUntilMs: number;
@@ -13,11 +14,13 @@ export interface LeaseState {
    */
   recent: { readonly sinceMs: number; readonly maxMs: number };
   /**
-   * The promise not to replace the local monitor's master. Null when this voter gave none in this run, or when the local monitor
-   * released it.
+   * The promise not to replace the local monitor's master. Null if this voter gave none in this run, or when the local
+   * monitor released it.
    */
   given: Given | null;
-  /** Promises that were given under earlier group states and still run. They count for the voters of those group states. */
+  /**
+   * Promises that were given under earlier group states and still run. They count for the voters of those group states.
+   */
   earlier: readonly Given[];
   /** When the recent requests were sent, and for how long each asked, by heartbeat number. */
   readonly asked: Map<number, { readonly atMs: number; readonly lengthMs: number }>;
@@ -37,7 +40,7 @@ export interface Given {
 }
 
 /**
- * Begins without promises, except those that the last run may have given. They are taken to be as long as the longest
+ * Starts without promises, except those that the last run may have given. They are taken to be as long as the longest
  * lease on record or, without a record, as the configured one.
  */
 export function newLeaseState(config: CoreConfig, start: { now: number; record: DurableRecord | null }): LeaseState {

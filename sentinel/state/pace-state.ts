@@ -1,20 +1,18 @@
+// Latency measurements and backoff state. members/pace.ts derives timeouts from them, so that a slow disk or network
+// extends a timeout instead of exceeding it.
+
 import type { Recent } from './recent.js';
 import type { DurableRecord } from '../model/record.js';
 
-/**
- * How fast disks and the network are at present, and how often an attempt has failed. Every limit of an election or a
- * write is calculated from this, so that a slow disk or network makes the limit longer instead of exceeding it. Times
- * in ms.
- */
 export interface Pace {
   /**
-   * Number of the last heartbeat. It begins with the Unix time in ms, so that a late answer to an earlier run matches
+   * Number of the last heartbeat. It starts with the Unix time in ms, so that a late response to an earlier run matches
    * no heartbeat of this run: no run sends more than one per ms.
    */
   seq: number;
-  /** When the recent heartbeats were sent, by number: the answer to one tells the round-trip time. */
+  /** When the recent heartbeats were sent, by number: the response to one tells the round-trip time. */
   readonly sentAtMs: Map<number, number>;
-  /** The latest record that is being written, and since when the disk has not answered; null when there is none. */
+  /** The latest record that is being written, and since when the disk has not answered; null if there is none. */
   writing: { readonly record: DurableRecord; readonly sinceMs: number } | null;
   /** How long the disk needed for the latest record, and when that was written. */
   diskMs: number;
@@ -32,7 +30,7 @@ export interface Pace {
   backoffUntilMs: number;
 }
 
-/** Nothing was measured yet: disks and network are taken to be fast. */
+/** Disks and network are assumed to be fast until measured. */
 export function newPace(nowUnixMs: number): Pace {
   return {
     seq: Math.round(nowUnixMs),

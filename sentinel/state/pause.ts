@@ -1,13 +1,14 @@
+// Operator controls that restrict failover: pauses, manual rejoin and drained hosts.
+
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Failure, Pause, PauseNotice, GroupState } from '../model/group-state.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { save, type State } from './state.js';
 
 /**
- * The pause of automatic failovers that is in force; null if there is none, or if it has ended.
- *
- * No time of day decides that. A monitor counts from the moment when it learns of the pause, and goes on from its disk
- * after a restart. So no count is too high, and each monitor takes the highest that it hears.
+ * The active pause, if any. Wall clocks play no part: each monitor counts from when it learned of the pause, and
+ * resumes from its persisted count after a restart. No count can be too high, so each adopts the highest that it
+ * receives.
  */
 export function currentPause(state: State): Pause | null {
   return pauseLeftMs(state) > 0 ? (state.record.groupState?.pause ?? null) : null;
@@ -22,17 +23,17 @@ export function pauseLeftMs(state: State): number {
     : pause.untilUnixMs - state.now - state.unixOffsetMs;
 }
 
-/** How much of the pause in the group state is over; 0 without one. */
+/** The elapsed part of the pause; 0 without one. */
 export function pausedMs({ record: { groupState }, now, pauseBeganMs }: State): number {
   return Math.min(groupState?.pause?.forMs ?? 0, Math.floor(now - pauseBeganMs));
 }
 
-/** A peer with the same group state says how much of the pause is over. */
+/** Adopts the elapsed time from a peer with the same group state, if it is higher. */
 export function onPeerPaused(state: State, overMs: number): void {
   if (overMs > pausedMs(state)) state.pauseBeganMs = state.now - overMs;
 }
 
-/** Begins to count if the group state that is about to be stored has a new pause. */
+/** Starts to count if the group state that is about to be stored has a new pause. */
 export function noteNewPause(state: State, { pause }: GroupState): void {
   const before = state.record.groupState?.pause;
   if (pause?.untilUnixMs === before?.untilUnixMs && pause?.forMs === before?.forMs) return;
@@ -40,20 +41,20 @@ export function noteNewPause(state: State, { pause }: GroupState): void {
   state.record = { ...state.record, pausedMs: 0 };
 }
 
-/** A restart of all monitors lengthens a pause by this at most, besides the time for which they are stopped. In ms. */
+/** A restart of all monitors lengthens a pause by this at most, besides the time for which they are stopped. */
 const SAVE_MS = 10_000;
 
-/** Saves the count from time to time, and at the end: a pause that is over must not begin again after a restart. */
+/** Saves the count from time to time, and at the end: a pause that is over must not start again after a restart. */
 export function maybeSavePause(state: State): void {
   const overMs = pausedMs(state);
   const unsavedMs = overMs - (state.record.pausedMs ?? 0);
   if (unsavedMs >= SAVE_MS || (unsavedMs > 0 && pauseLeftMs(state) === 0)) save(state, { pausedMs: overMs });
 }
 
-/** Up to this difference all monitors show the planned end of a pause, and so the same text. In ms. */
+/** Up to this difference all monitors show the planned end of a pause, and so the same text. */
 const SHOWN_EXACT_MS = 60_000;
 
-/** The pause that is in force, with its end by the clock of this host. */
+/** The pause that is in force, with its end by this host's clock. */
 export function pauseNotice(state: State): PauseNotice | null {
   const pause = currentPause(state);
   if (pause === null) return null;
@@ -69,12 +70,11 @@ export function currentFailure({ config, record: { groupState } }: State): Failu
   return [groupState.master, groupState.target].includes(groupState.failed.server) ? null : groupState.failed;
 }
 
-/** The server of that record. */
 export function failedServer(state: State): ServerId | null {
   return currentFailure(state)?.server ?? null;
 }
 
-/** Whether an operator is about to restart the host of the monitor, as far as it has said. */
+/** Whether an operator is about to restart the host of the monitor, as far as it has reported. */
 export function isDrained(state: State, monitor: MonitorId): boolean {
   return monitor === state.config.self ? state.isDrained : state.peers.get(monitor)?.heartbeat?.isDrained === true;
 }

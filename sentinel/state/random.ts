@@ -1,6 +1,5 @@
-/**
- * The core's only random numbers: a seeded generator whose whole state is one 32-bit word (mulberry32, public domain).
- */
+// The core's only source of randomness: a seeded generator with 32 bits of state (mulberry32, public domain).
+
 export interface Random {
   word: number;
 }

@@ -1,4 +1,6 @@
-/** The latest measurements of one thing, newest first, in ms. */
+// A sliding window of latency samples.
+
+/** In ms, newest first. */
 export type Recent = readonly number[];
 
 /** How many measurements are remembered, and how many are needed for a result. */

@@ -1,10 +1,12 @@
+// Looks up a server's health, and converts it to the view that is sent to peers.
+
 import { newHealth, type ServerHealth } from './detector.js';
 import type { ServerId } from '../model/ids.js';
 import type { SaveProgress, View } from '../model/message.js';
 import type { ServerReport } from '../model/report.js';
 import type { State } from './state.js';
 
-/** What this monitor knows of the server; a new entry for a server that was never probed. */
+/** Creates the entry on first use. */
 export function healthOf(state: State, server: ServerId): ServerHealth {
   const known = state.serverHealth.get(server);
   if (known !== undefined) return known;
@@ -13,7 +15,6 @@ export function healthOf(state: State, server: ServerId): ServerHealth {
   return health;
 }
 
-/** What this monitor sees of one server, in the form that peers are told. */
 export function viewOf(state: Pick<State, 'now' | 'divergences'>, health: ServerHealth): View {
   const { report } = health;
   return {
@@ -35,13 +36,12 @@ export function viewOf(state: Pick<State, 'now' | 'divergences'>, health: Server
   };
 }
 
-/** A replica that never had a link to its master counts as copying, even before the copy begins. */
+/** A replica that never had a link to its master counts as copying, even before the copy starts. */
 function isCopying(report: ServerReport | null): boolean {
   const upstream = report?.upstream ?? null;
   return upstream !== null && (upstream.isSyncing || (!upstream.isLinked && upstream.downMs === null));
 }
 
-/** What peers and people are told of a lineage that is kept; null when there is nothing to tell. */
 function saveProgressOf(state: Pick<State, 'divergences'>, server: ServerId): SaveProgress | null {
   const known = state.divergences.get(server);
   if (known?.state === 'underway') return { kind: 'underway', percent: known.percent };

@@ -1,3 +1,5 @@
+// A monitor's complete state for one group, and the primitives that emit effects and persist changes.
+
 import type { VirtualAddressHold } from './virtual-address-state.js';
 import type { RemoteActions } from './remote-action-state.js';
 import type { EventData } from '../model/event.js';
@@ -19,14 +21,17 @@ import type { DurableRecord } from '../model/record.js';
 import type { Change } from '../model/request.js';
 import type { Version } from '../model/group-state.js';
 
-/** Everything that one monitor knows about one group. Plain data: it can be copied and compared. */
+/** Plain data, so it can be copied and compared. */
 export interface State {
   readonly config: CoreConfig;
   readonly periods: Periods;
-  /** Monotonic ms of the step under way. */
+  /** Monotonic ms of the step in progress. */
   now: number;
   readonly startedAtMs: number;
-  /** Since when this monitor has a group state in this run: since its start, or since it learned of its first group state. */
+  /**
+   * Since when this monitor has a group state in this run: since its start, or since it learned of its first group
+   * state.
+   */
   groupStateSinceMs: number;
   /** Turns `now` into Unix time in ms, to show. Changes when somebody sets the clock of the host. */
   unixOffsetMs: number;
@@ -35,19 +40,22 @@ export interface State {
   durable: DurableRecord;
   readonly pace: Pace;
   readonly lease: LeaseState;
-  /** The fence of the server on this host. */
+  /** The fence of the local server. */
   guard: Guard;
-  /** Fencing tokens. `spent`: the latest group state that may be older than this run; null until known. `last`: 0 at first. */
+  /**
+   * Fencing tokens. `spent`: the latest group state that may be older than this run; null until known. `last`: 0 at
+   * first.
+   */
   readonly tokens: { spent: Version | null; last: number };
   /** The virtual addresses on this host. */
   virtualAddress: VirtualAddressHold;
-  /** Started without memory: takes no part in votes until it has learned what it may have promised. */
+  /** Started without persistent state: takes no part in votes until it has learned what it may have promised. */
   isBlank: boolean;
-  /** Why this monitor cannot keep its promises (its disk); null when it can. */
+  /** Why this monitor cannot keep its promises (its disk); null if it can. */
   muted: MuteCause | null;
   /**
-   * The monitor that last showed a different group state of the same version, and when; null when there was none. One of the
-   * two group states was never agreed.
+   * The monitor that last showed a different group state of the same version, and when; null if there was none. One of
+   * the two group states was never agreed.
    */
   disputed: { readonly by: MonitorId; readonly atMs: number } | null;
   /** When to try the disk again while muted; null otherwise. */
@@ -59,9 +67,9 @@ export interface State {
   standDownUntilMs: number;
   /** Since when the master has served without a local monitor that could fence it; null while it has one. */
   unfenceableSinceMs: number | null;
-  /** A new master that clients were not told of yet, because it does not take writes yet; null when there is none. */
+  /** A new master that is not announced to clients until it accepts writes, or null. */
   unreportedSwitch: UnreportedSwitch | null;
-  /** Whether the quorum finds the master down. */
+  /** Whether the quorum considers the master down. */
   isOdown: boolean;
   /** Whether the last event said so. */
   isOdownReported: boolean;
@@ -69,7 +77,7 @@ export interface State {
   odownReportedAtMs: number;
   /** Whether an operator is about to restart this host. */
   isDrained: boolean;
-  /** When the pause in the group state began at the latest. */
+  /** When the pause in the group state started at the latest. */
   pauseBeganMs: number;
   readonly lasting: Lasting;
   nextHeartbeatAtMs: number;
@@ -79,35 +87,38 @@ export interface State {
   /** Whether the high-water mark has risen since then. */
   isHighWaterMarkUnsaved: boolean;
   /**
-   * The high-water mark that this monitor and its voters know together, from its election until a successor is promoted;
-   * null if there was none.
+   * The high-water mark that this monitor and its voters know together, from its election until a successor is
+   * promoted; null if there was none.
    */
   votedHighWaterMark: { readonly highWaterMark: Position | null } | null;
-  /** When this monitor learned of the present master; the start of this run if that master was in its group state already. */
+  /**
+   * When this monitor learned of the current master; the start of this run if that master was in its group state
+   * already.
+   */
   tenureSinceMs: number;
   tenure: Tenure;
-  /** Why the server on this host could not be opened for a long time, and when that was last tried; null if it could. */
+  /** Why the local server could not be unfenced for a long time, and when that was last tried; null if it could. */
   unopened: { readonly reason: string; readonly atMs: number } | null;
-  /** The local monitor of each server, remembered because it is asked for many times in each step. */
+  /** Cached, because each step looks them up many times. */
   readonly localMonitors: LocalMonitorCache;
-  /** Monitors that an operator wants to add, and until when this monitor keeps a link to them for that. */
+  /** Monitors that an operator requests to add, and until when this monitor keeps a link to them for that. */
   readonly joining: Map<MonitorId, number>;
-  /** Candidates that get their answer when a promise of this monitor has ended. */
+  /** Candidates that get their response when a promise of this monitor has ended. */
   readonly waitingCandidates: Map<MonitorId, VoteRequest>;
   readonly connections: Connections;
   readonly requests: Map<string, PendingRequest>;
-  /** The reset that an operator has confirmed here, and that waits for the end of all leases; null when there is none. */
+  /** The reset that an operator has confirmed here, and that waits for the end of all leases; null if there is none. */
   reset: { readonly lost: readonly MonitorId[]; readonly sinceMs: number } | null;
   readonly corrections: Map<ServerId, Correction>;
   /** What the local monitors of other servers were asked to do. */
   readonly asked: RemoteActions;
-  /** Histories that this monitor keeps, or could not keep, before their servers follow the master. */
+  /** Diverged writes that this monitor is saving, or failed to save. */
   readonly divergences: Map<ServerId, Divergence>;
   readonly random: Random;
   effects: Effect[];
 }
 
-/** The remembered answers of `localMonitorOf`. They are valid for this group state. */
+/** Results of `localMonitorOf`, valid for `groupState`. */
 export interface LocalMonitorCache {
   groupState: DurableRecord['groupState'];
   readonly byServer: Map<ServerId, MonitorId | null>;
@@ -121,21 +132,24 @@ export interface Connections {
   isStale: boolean;
   /** Whether each of these monitors is a former member. */
   readonly wanted: Map<MonitorId, boolean>;
-  /** When it last looked for voters without a link, to knock. */
+  /** When it last tried to contact disconnected voters. */
   knockedAtMs: number;
 }
 
 /** What this monitor knows of another one. */
 export interface Peer {
   isLinked: boolean;
-  /** Whether the last link ended because the peer's process ended. */
+  /** Whether the last link ended because the peer's process exited. */
   hasClosed: boolean;
-  /** When the present link began or came back after a silence, or the last one ended; null if there was none in this run. */
+  /**
+   * When the current link started or came back after a silence, or the last one ended; null if there was none in this
+   * run.
+   */
   linkTurnedAtMs: number | null;
   /** When its last heartbeat came; null if never in this run. */
   heardAtMs: number | null;
   heartbeat: Heartbeat | null;
-  /** The latest round-trip times, without the time that the peer needed to answer. */
+  /** The latest round-trip times, without the time that the peer needed to respond. */
   trips: Recent;
   /** The last long time without a heartbeat from it, and when that ended; null if there was none. */
   silence: { readonly endMs: number; readonly ms: number } | null;
@@ -143,7 +157,7 @@ export interface Peer {
   claimed: Epoch | null;
   /** The highest promised epoch that the peer ever reported to be on its disk. */
   kept: Epoch;
-  /** When it first said that the process of the server on its host is gone; null when it does not say so. */
+  /** When it first said that the process of the server on its host is gone; null if it does not say so. */
   goneAtMs: number | null;
   /** The version of the group state that was last sent to it unasked. */
   sentVersion: Version | null;
@@ -152,22 +166,23 @@ export interface Peer {
 /** An operator's request that was accepted here and is not answered yet. */
 export interface PendingRequest {
   readonly change: Change;
-  /** The monitor that handed the request over; null when the operator asked here. */
+  /** The monitor that forwarded the request; null if the operator asked here. */
   readonly from: MonitorId | null;
-  /** The monitor that the request was handed over to; null while it is carried out here. */
+  /** The monitor that the request was forwarded to; null while it is carried out here. */
   readonly to: MonitorId | null;
   readonly sinceMs: number;
   /** Moves on when the disks or the network turn out to be slow. */
   deadlineMs: number;
   /**
-   * The request is judged by probes after this moment, which may be in the future; null once it is being carried out.
+   * The request is evaluated by probes after this moment, which may be in the future; null once it is being carried
+   * out.
    */
   evaluateAfterMs: number | null;
   /** For a removal from a synchronous group: the master's position, which the other replicas must reach first. */
   mark?: Position | null;
 }
 
-/** What `show/lasting-events.ts` saw at its last look. */
+/** What `show/lasting-events.ts` saw at its last check. */
 interface Lasting {
   checkedAtMs: number;
   /** Since when the master refuses writes, and whether that was reported; null while it takes them. */
@@ -175,7 +190,6 @@ interface Lasting {
   isPaused: boolean;
 }
 
-/** A change of the master that clients were not told of yet. */
 interface UnreportedSwitch {
   /** The master that clients know. */
   readonly from: ServerId;
@@ -191,12 +205,11 @@ export interface Correction {
   orderedAtMs: number | null;
 }
 
-/** Adds an effect. Effects begin in the order in which they are emitted. */
+/** Adds an effect. Effects start in the order in which they are emitted. */
 export function emit(state: State, effect: Effect): void {
   state.effects.push(effect);
 }
 
-/** Sends a message to one peer. */
 export function send(state: State, to: MonitorId, message: Message): void {
   emit(state, { kind: 'send', to, message });
 }
@@ -206,7 +219,10 @@ export function sendAll(state: State, message: Message): void {
   for (const [to, peer] of state.peers) if (peer.isLinked) send(state, to, message);
 }
 
-/** Emits an event to people, clients and metrics. It belongs to the present group state, unless another version is given. */
+/**
+ * Emits an event to people, clients and metrics. It belongs to the current group state, unless another version is
+ * given.
+ */
 export function emitEvent(state: State, data: EventData, given: Version | null = state.record.groupState): void {
   const { groupState } = state.record;
   const version = given === null ? null : { epoch: given.epoch, version: given.version };
@@ -218,10 +234,11 @@ export function emitEvent(state: State, data: EventData, given: Version | null =
 }
 
 /**
- * Changes the durable record. A promise that is sent afterwards waits until the record is on disk. While the disk
- * fails, the change is known only here and promised to nobody; the next attempt writes it. The first record already has
- * the length of the leases that will be promised, so that no promise has to wait for that. A monitor without memory
- * writes nothing: after a restart it would take that record for all that it ever promised.
+ * Updates the durable record. Promises sent afterwards wait until it is on disk. While the disk is failing, the change
+ * stays in memory, is promised to nobody, and is written by the next retry.
+ *
+ * The first record already includes the lease length, so that no lease has to wait for it. A monitor that is recovering
+ * lost state writes nothing: after a restart it would mistake that record for everything it ever promised.
  */
 export function save(state: State, change: Partial<DurableRecord>): void {
   const longestLeaseMs = Math.max(state.record.longestLeaseMs, state.config.lease?.lengthMs ?? 0);
@@ -230,20 +247,19 @@ export function save(state: State, change: Partial<DurableRecord>): void {
   persistRecord(state);
 }
 
-/** Asks for the whole record to be written to the disk. */
 export function persistRecord({ pace, now, record, effects }: State): void {
   pace.writing = { record, sinceMs: pace.writing?.sinceMs ?? now };
   effects.push({ kind: 'persist', record });
 }
 
-/** What happened to writes that the master of the group state does not have. */
+/** Progress in saving a server's diverged writes. */
 export interface Divergence {
   /** The server process that holds them: another process may hold something else. */
   readonly instance: string;
   readonly state: 'underway' | 'kept' | 'failed' | 'givenUp';
   readonly sinceMs: number;
-  /** How much has been kept so far; null when that is unknown. */
+  /** Null if unknown. */
   readonly percent: number | null;
-  /** Why the lineage could not be kept; empty unless that failed. */
+  /** Why saving failed; empty otherwise. */
   readonly reason: string;
 }

@@ -1,3 +1,5 @@
+// The state of the virtual addresses on this host. The rules are in fencing/virtual-address.ts.
+
 /**
  * What the local monitor knows of the virtual addresses of the group on its host: `unknown` until they were claimed or
  * released in this run, `free` when none of them is here. Times in ms.
@@ -9,13 +11,13 @@ export interface VirtualAddressHold {
   readonly untilMs: number;
   /** No release is tried again before this moment. */
   readonly retryAtMs: number;
-  /** Why the last attempt failed; null when it did not. */
+  /** Why the last attempt failed; null if it did not. */
   readonly problem: string | null;
   /** Whether they will probably come to this host, and the shell was told so. */
   readonly isExpected: boolean;
-  /** What is wrong on this host, even while the addresses are elsewhere; null when nothing is. */
+  /** What is wrong on this host, even while the addresses are elsewhere; null if nothing is. */
   readonly doubt: string | null;
-  /** The latest change that somebody else made to them, and when it was seen; null when there was none in this run. */
+  /** The latest change that somebody else made to them, and when it was seen; null if there was none in this run. */
   readonly incident: { readonly text: string; readonly atMs: number } | null;
 }
 

@@ -1,3 +1,5 @@
+// Merges the monitors' observations of a watched group to determine its master and which servers are down.
+
 import type { ServerId } from '../model/ids.js';
 import type { ElectedMaster, Observation, View } from '../model/message.js';
 import { majorityOf } from '../model/quorum.js';
@@ -14,12 +16,12 @@ interface Agreement {
   readonly quorum: number;
 }
 
-/** Whether a majority finds the server down. */
+/** Whether a majority considers the server down. */
 export function isAgreedDown(observations: readonly Observation[], server: ServerId): boolean {
   return hasMajority(agreementOnDown(observations, server));
 }
 
-/** How many monitors find the server down. */
+/** How many monitors consider the server down. */
 export function agreementOnDown(observations: readonly Observation[], server: ServerId): Agreement {
   return agreementOn(observations, server, ({ isDown }) => isDown);
 }
@@ -38,7 +40,7 @@ export function electedMaster(
   const [latest = null] = known;
   const [server] = agreed;
   if (server === undefined) return latest;
-  // A monitor that was cut off may still report an earlier election of the same server.
+  // A monitor that was partitioned may still report an earlier election of the same server.
   const found = known.find((each) => agreed.includes(each.server) && each.version >= (last?.version ?? 0));
   return found ?? { server, version: (latest?.version ?? 0) + 1, sinceUnixMs: nowUnixMs };
 }
@@ -48,7 +50,7 @@ function hasMajority({ agreeing, quorum }: Agreement): boolean {
 }
 
 /**
- * How many monitors share a view. A monitor that reaches no server is cut off itself, so it counts only if all
+ * How many monitors share a view. A monitor that reaches no server is partitioned itself, so it counts only if all
  * others are, too.
  */
 function agreementOn(observations: readonly Observation[], server: ServerId, isSo: (view: View) => boolean): Agreement {
@@ -62,7 +64,7 @@ function isClaim(view: View): boolean {
   return isReached(view) && view.role === 'master';
 }
 
-/** Whether the monitor gets answers from the server, and understands them. */
+/** Whether the monitor gets responses from the server, and understands them. */
 export function isReached({ evidence, fault, role }: View): boolean {
   return evidence === null && fault === null && role !== null;
 }

@@ -1,3 +1,5 @@
+// Builds a watched group's snapshot, in the same form as a led group's.
+
 import type { WriteStop } from '../fencing/write-stop.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { View } from '../model/message.js';
@@ -10,7 +12,6 @@ import { claimants, isAgreedDown, isReached } from './merge.js';
 import { freshObservations, type HeardObservation, type Watch } from './watch-state.js';
 import { concernNotes } from '../show/notes.js';
 
-/** A watched group in the same form as every other group. */
 export function watchSnapshot(known: Watch): GroupSnapshot {
   const watch: SeenWatch = { ...known, observations: freshObservations(known) };
   const { config, master } = watch;
@@ -66,7 +67,7 @@ function workersOf(watch: SeenWatch): Pick<GroupSnapshot, 'workers'> {
   return { workers: { working: working.length, needed, isActiveActive } };
 }
 
-/** What this monitor knows, and what is seen at this moment. */
+/** What this monitor knows, and what is seen now. */
 interface SeenWatch extends Watch {
   readonly observations: readonly HeardObservation[];
 }
@@ -123,7 +124,7 @@ function statusOf(watch: SeenWatch, server: ServerId, views: readonly SeenView[]
   return concernStatus(view) ?? { kind: watch.config.isActiveActive === true ? 'ok' : roleStatus(watch, view) };
 }
 
-/** The status of a server that answers, by what it says of its role. */
+/** The status of a server that responds, by what it says of its role. */
 function roleStatus(
   { master, serverHealth }: SeenWatch,
   { server, role, follows, isSyncing, isLinked }: View,
@@ -136,7 +137,7 @@ function roleStatus(
   return isLinked ? 'ok' : 'linkDown';
 }
 
-/** The view of the first monitor that gets an answer; null when none does. */
+/** The view of the first monitor that gets a response; null if none does. */
 function bestView(views: readonly SeenView[]): View | null {
   const all = views.map(({ view }) => view);
   return all.find(isReached) ?? all.find(({ fault }) => fault !== null) ?? null;

@@ -1,3 +1,5 @@
+// A monitor's state for a watched group.
+
 import type { CoreConfig, Periods } from '../model/config.js';
 import type { Effect } from '../model/effect.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
@@ -5,7 +7,7 @@ import type { ElectedMaster, Observation } from '../model/message.js';
 import type { ServerHealth } from '../state/detector.js';
 import { viewOf } from '../state/server-health.js';
 
-/** What one monitor knows of a group that it only watches. Times are monotonic ms. */
+/** Times are monotonic ms. */
 export interface Watch {
   readonly config: WatchConfig;
   readonly periods: Periods;
@@ -15,14 +17,14 @@ export interface Watch {
   readonly serverHealth: ReadonlyMap<ServerId, ServerHealth>;
   readonly peers: ReadonlyMap<MonitorId, WatchingPeer>;
   master: ElectedMaster | null;
-  /** Whether a majority finds the master down. */
+  /** Whether a majority considers the master down. */
   isMasterDown: boolean;
   isDrained: boolean;
   /** When each server was last found down, or up again: Unix time in ms. */
   readonly changedUnixMs: Map<ServerId, number>;
   /** The problems of the group that have been reported. */
   problems: readonly string[];
-  /** What the peers were told last, and when. */
+  /** The last observation sent to the peers. */
   reported: Observation | null;
   reportedAtMs: number;
   effects: WatchEffect[];
@@ -31,7 +33,7 @@ export interface Watch {
 /** The effects that are possible in such a group. None of them changes a server. */
 export type WatchEffect = Extract<Effect, { kind: 'probe' | 'send' | 'link' | 'event' | 'answer' }>;
 
-/** Only the members and the times count. A group that is only watched has no leases. */
+/** Only the members and the times count. A watched group has no leases. */
 export type WatchConfig = CoreConfig & { readonly lease: null };
 
 /** Another monitor that watches the group. */
@@ -41,7 +43,7 @@ export interface WatchingPeer {
   observation: Observation | null;
 }
 
-/** Time between two observations that say the same, in ms. */
+/** Interval at which an unchanged observation is resent. */
 export const BROADCAST_PERIOD_MS = 1000;
 const FRESH_MS = 3 * BROADCAST_PERIOD_MS;
 
@@ -59,7 +61,6 @@ export function freshObservations(watch: Watch): readonly HeardObservation[] {
   return [own, ...heard].toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
 }
 
-/** What this monitor sees, as it tells the others. */
 export function ownObservation({ master, now, serverHealth, isDrained }: Watch): Observation {
   const views = [...serverHealth.values()].map((health) => viewOf({ now, divergences: new Map() }, health));
   return { kind: 'observation', views, master, ...(isDrained ? { isDrained } : {}) };

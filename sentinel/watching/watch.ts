@@ -1,3 +1,5 @@
+// The state machine for watched groups. It probes servers and reports what it sees, but never changes a server.
+
 import { periodsOf } from '../model/config.js';
 import type { EventData } from '../model/event.js';
 import { epoch, hostOf, type MonitorId, type ServerId } from '../model/ids.js';
@@ -16,7 +18,6 @@ import {
 } from './watch-state.js';
 import { concernsIn } from '../show/notes.js';
 
-/** Begins to watch a group whose servers elect their master themselves. */
 export function createWatch(config: WatchConfig, now: number): Watch {
   const others = config.voters.filter((voter) => voter !== config.self);
   return {
@@ -37,10 +38,7 @@ export function createWatch(config: WatchConfig, now: number): Watch {
   };
 }
 
-/**
- * Takes in one input, or null when only time has passed. Returns what the monitor does about it: it probes servers, and
- * tells other monitors, people and clients what it sees. It never changes a server.
- */
+/** Processes one input, or null if only time has passed, and returns the effects. */
 export function stepWatch(watch: Watch, input: Input | null, clock: WatchClock): readonly WatchEffect[] {
   passTime(watch, clock);
   if (input !== null) onInput(watch, input);
@@ -142,7 +140,7 @@ function evaluateServer(watch: Watch, health: ServerHealth): void {
   );
 }
 
-/** Such a group has no group state, lease or fence, so only the answer of the server counts. */
+/** Such a group has no group state, lease or fence, so only the response of the server counts. */
 const HEALTH_CONTEXT = {
   provenGoneAtMs: null,
   isMaster: false,

@@ -1,3 +1,5 @@
+// Runs the simulator against a mutant.
+
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
@@ -17,7 +19,7 @@ interface Seeds {
   readonly jobs: number;
 }
 
-/** Which checker of the simulator notices the mutant, and after how many seeds; null if none does. */
+/** Which checker of the simulator detects the mutant, and after how many seeds; null if none does. */
 export async function brokenSeed({ tree, from, seeds, jobs }: Seeds): Promise<string | null> {
   const program = await buildSimulator(tree);
   const runners = Array.from({ length: jobs }, () => startRunner(program));
@@ -28,7 +30,7 @@ export async function brokenSeed({ tree, from, seeds, jobs }: Seeds): Promise<st
   const [first] = broken;
   if (first === undefined) return null;
   if (replay(first.seed, MIXED, worlds.rules).violation !== null) {
-    throw new Error(`the core fails as it is: ts simulate --mixed --seed ${first.seed}`);
+    throw new Error(`the unmodified core fails: ts simulate --mixed --seed ${first.seed}`);
   }
   return `${first.rule} after ${first.seed - from + 1} seeds`;
 }

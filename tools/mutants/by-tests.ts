@@ -1,17 +1,19 @@
+// Runs the core's unit tests against a mutant.
+
 import { spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 
 /**
- * The title of the first unit test of the core that fails in a copy of the project; null if all pass. The tests near the
- * changed file run first. They have no timeouts, because a test that is only slow on a busy machine must not count.
+ * The title of the first unit test of the core that fails in a copy of the project; null if all pass. The tests near
+ * the changed file run first. They have no timeouts, because a test that is only slow on a busy machine must not count.
  */
 export function failedTest(tree: string, changedFile = ''): string | null {
   const files = [`${dirname(changedFile)}/*`, '*', '**/*'].map((pattern) =>
     join('test/unit/sentinel', `${pattern}.test.ts`),
   );
   const options = ['--bail', '--timeout', '0', '--reporter', 'json'];
-  const words = ['node_modules/mocha/bin/mocha.js', ...options, ...files];
-  const { status, stdout, stderr } = spawnSync(process.execPath, words, {
+  const args = ['node_modules/mocha/bin/mocha.js', ...options, ...files];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, {
     cwd: tree,
     encoding: 'utf8',
     maxBuffer: 1e9,

@@ -1,3 +1,5 @@
+// The mutations, one for each safety rule of the core.
+
 /** One essential line of the voting core, changed so that it no longer has its effect. */
 export interface Mutant {
   /** The rule that the line implements. */
@@ -25,7 +27,7 @@ export const MUTANTS: readonly Mutant[] = [
     'request.epoch === promised && votedFor !== from',
   ),
   mutant(
-    'no vote while the own server may take writes',
+    'no vote while the local server may accept writes',
     'consensus/election.ts',
     'groupState !== null && !isFencedHere(state, groupState.master)',
     'groupState !== null && false',
@@ -37,13 +39,13 @@ export const MUTANTS: readonly Mutant[] = [
     'return durable !== null && epoch > 0;',
   ),
   mutant(
-    'a voter finds the master down itself',
+    'a voter considers the master down itself',
     'consensus/election.ts',
     "healthOf(state, groupState.master).isDown || !isRuleOn(state.config, 'finds-master-down')",
     'true',
   ),
   mutant(
-    'no vote while a promise to another localMonitor runs',
+    'no vote while a promise to another local monitor runs',
     'lease/lease.ts',
     'given !== null && given.localMonitor !== candidate && state.now < given.untilMs',
     'given !== null && false',
@@ -55,7 +57,7 @@ export const MUTANTS: readonly Mutant[] = [
     '[...lease.earlier]',
   ),
   mutant(
-    'a restarted voter waits until its former promises have ended',
+    'a restarted voter waits until its former promises have expired',
     'lease/lease.ts',
     "return isRuleOn(config, 'wait-after-restart') ? lease.owedUntilMs : 0;",
     "return isRuleOn(config, 'wait-after-restart') ? 0 * lease.owedUntilMs : 0;",
@@ -103,15 +105,20 @@ export const MUTANTS: readonly Mutant[] = [
     'now + lengthMs',
   ),
   mutant(
-    'a localMonitor does not count itself after a vote',
+    'a local monitor does not count itself after a vote',
     'lease/lease.ts',
     'ownMs = hasVoted ?',
     'ownMs = false ?',
   ),
-  mutant('a monitor without memory writes no record', 'state/state.ts', ' || state.isBlank) return;', ') return;'),
+  mutant(
+    'a monitor without persistent state writes no record',
+    'state/state.ts',
+    ' || state.isBlank) return;',
+    ') return;',
+  ),
   mutant('a lease takes a majority', 'lease/lease.ts', 'sorted[neededOf(state, voters) - 1]', 'sorted[0]'),
   mutant(
-    'the fence begins before the lease ends',
+    'the fence starts before the lease expires',
     'lease/lease.ts',
     ' - state.periods.fenceLeadMs - maxLateMs(state)',
     '',
@@ -123,14 +130,14 @@ export const MUTANTS: readonly Mutant[] = [
     'if (isLetGo(state, server))',
   ),
   mutant(
-    'a localMonitor fences its own master before it stands for another one',
+    'a local monitor fences its own master before it campaigns to replace it',
     'fencing/guard.ts',
     'return guardedServer(state) !== master || isOutOfServiceHere(state);',
     'return guardedServer(state) !== master || master.length > 0;',
   ),
-  mutant('the guard notices that its server was restarted', 'fencing/guard.ts', '  noteProcess(state, server);\n', ''),
+  mutant('the guard detects that its server was restarted', 'fencing/guard.ts', '  noteProcess(state, server);\n', ''),
   mutant(
-    'a lease opens only a server that says that it is the master',
+    'a lease unfences only a server that reports that it is the master',
     'fencing/guard.ts',
     "isMine && health.report?.role === 'master' && !shouldAbandon",
     'isMine && health.report !== null && !shouldAbandon',
@@ -172,51 +179,51 @@ export const MUTANTS: readonly Mutant[] = [
     'true',
   ),
   mutant(
-    'a monitor without memory hears enough others before it votes',
+    'a monitor without persistent state hears enough others before it votes',
     'consensus/memory.ts',
     'peersNeededToRecover(voters.length))) return;',
     'Math.min(1, peersNeededToRecover(voters.length)))) return;',
   ),
   mutant(
-    'a monitor without memory promises what the others have promised',
+    'a monitor without persistent state promises what the others have promised',
     'consensus/memory.ts',
     'Math.max(beat.promised, reportedBefore(state, beat))',
     '0 * beat.promised',
   ),
   mutant(
-    'a monitor that hears of promises that it has forgotten begins without memory',
+    'a monitor that hears of promises that it has forgotten starts without persistent state',
     'consensus/memory.ts',
     'if (reported > record.promised && !state.isBlank)',
     'if (reported < 0 && !state.isBlank)',
   ),
   mutant(
-    'no groupState of a leader below the promised epoch is stored',
+    'no group state of a leader below the promised epoch is stored',
     'consensus/group-state-write.ts',
     'const isStored = epoch >= promised && ',
     'const isStored = promised >= 0 && ',
   ),
   mutant(
-    'the leader counts its own copy of the groupState only when that is on disk',
+    'the leader counts its own copy of the group state only when that is on disk',
     'consensus/group-state-write.ts',
     'compareGroupStates(state.durable.groupState, groupState) >= 0 && ',
     '',
   ),
   mutant(
-    'a later groupState raises the promise',
+    'a later group state raises the promise',
     'consensus/group-state-write.ts',
     'const isLater = groupState.epoch > state.record.promised;',
     'const isLater = groupState.epoch < 0;',
   ),
   mutant('promises for the former master are dropped', 'consensus/group-state-write.ts', '    dropLease(state);\n', ''),
   mutant(
-    'a majority has the groupState on disk before a server is promoted',
+    'a majority has the group state on disk before a server is promoted',
     'consensus/group-state-write.ts',
     "isEnough(state, isStored) || !isRuleOn(state.config, 'group-state-on-majority')",
     'write.stored.size >= 0 || isEnough(state, isStored)',
   ),
   mutant('a vote leaves when it is on disk', 'pipeline.ts', "(message.kind === 'vote' && message.isGranted) || ", ''),
   mutant(
-    'the confirmation that a groupState is stored leaves when the groupState is on disk',
+    'the confirmation that a group state is stored leaves when the group state is on disk',
     'pipeline.ts',
     "|| (message.kind === 'written' && message.isStored)",
     '',
@@ -240,7 +247,7 @@ export const MUTANTS: readonly Mutant[] = [
     '',
   ),
   mutant(
-    'servers are corrected only by a groupState that a majority has',
+    'servers are corrected only by a group state that a majority has',
     'repair/reconcile.ts',
     ' || !isConfirmed(state, groupState)',
     '',
@@ -258,7 +265,7 @@ export const MUTANTS: readonly Mutant[] = [
     'highWaterMark = furthest(highWaterMark, null);',
   ),
   mutant(
-    'a server that lacks too much is not promoted',
+    'a server that is missing too much is not promoted',
     'detection/selection.ts',
     'missingBytes(report, rules.highWaterMark) > rules.maxLagBytes',
     'missingBytes(report, rules.highWaterMark) < 0',
@@ -276,13 +283,13 @@ export const MUTANTS: readonly Mutant[] = [
     'groupState !== null',
   ),
   mutant(
-    'writes that only the old master has are kept before it follows another one',
+    'writes that only the old master has are saved before it follows another one',
     'repair/diverged-writes.ts',
     'if (isProvenPrefix(state, server, report, master)) return true;',
     'if (isProvenPrefix(state, server, report, master) || report !== null) return true;',
   ),
   mutant(
-    'a promoted server refuses writes until its localMonitor has a lease',
+    'a promoted server refuses writes until its local monitor has a lease',
     'failover/underway.ts',
     "state.config.lease === null || !isRuleOn(state.config, 'fence-before-promote')",
     'state.config !== null',

@@ -55,8 +55,8 @@ describe('a master that lost its lease because of an election that nobody won', 
   });
 });
 
-describe('a master that was fenced after its local monitor had opened it', () => {
-  it('is opened again', () => {
+describe('a master that was fenced after its local monitor had unfenced it', () => {
+  it('is unfenced again', () => {
     const lab = Lab.well({ self: 5, settings: { lease } }).passWell(300);
     lab.meet().hear(6, { kind: 'leased', seq: lab.state.pace.seq });
     ended(lab, 'unfence');
@@ -79,7 +79,7 @@ const VOTE = {
   highWaterMark: null,
 } as const;
 
-/** The local monitor of the master after its lease has ended. The server is fenced, and everything else is well. */
+/** The master's local monitor after its lease has expired. The server is fenced, and everything else is healthy. */
 function fenced(): Lab {
   const lab = Lab.well({ self: 5, settings: { lease } }).passWell(700);
   for (let n = 0; n < 4; n++) lab.pass(30).answerLooks();

@@ -75,7 +75,7 @@ describe('the core', () => {
     ]);
   });
 
-  it('reports that a peer is lost, and may stand for election at once if that peer led', () => {
+  it('reports that a peer is lost, and may campaign immediately if that peer led', () => {
     const lab = Lab.well();
     lab.state.standDownUntilMs = lab.now + 400;
     lab.feed({ kind: 'unlinked', peer: M(5), isClosed: true });

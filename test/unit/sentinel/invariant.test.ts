@@ -18,15 +18,15 @@ const promoting: Underway = {
 };
 
 const corruptions: readonly [string, Corruption][] = [
-  ['the promised epoch never goes back', () => recordOf({ promised: E(2) })],
+  ['the promised epoch never regresses', () => recordOf({ promised: E(2) })],
   ['one vote for one candidate in an epoch', () => recordOf({ votedFor: M(7) })],
-  ['the group state never goes back', () => recordOf({ groupState: groupStateOf({ version: 2 }) })],
+  ['the group state never regresses', () => recordOf({ groupState: groupStateOf({ version: 2 }) })],
   [
     'no group state of an epoch above the promised one',
     (state) => become(state, { groupState: groupStateOf({ epoch: E(2) }) }),
   ],
   [
-    'a target exactly while a change is under way',
+    'a target is set exactly while a change is in progress',
     (state) => become(state, { groupState: groupStateOf({ target: S(6) }) }),
   ],
   ['no server twice in the order', (state) => become(state, { groupState: groupStateOf({ order: [S(5), S(5)] }) })],
@@ -49,7 +49,7 @@ describe('invariants', () => {
   });
 
   it('an error names the rule', () => {
-    expect(() => invariant(false, 'two and two are four')).to.throw('invariant broken: two and two are four');
+    expect(() => invariant(false, 'two and two are four')).to.throw('invariant violated: two and two are four');
     expect(() => invariant(true, 'x')).not.to.throw();
   });
 });

@@ -76,7 +76,7 @@ describe('the pipeline of effects', () => {
     expect(done).to.deep.equal(['vote in 3']);
   });
 
-  it('sends a promise at once when no record is being written', () => {
+  it('sends a promise immediately when no record is being written', () => {
     const { done, push } = start();
     push(vote(2));
     expect(done).to.deep.equal(['vote in 2']);

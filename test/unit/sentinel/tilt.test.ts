@@ -54,7 +54,7 @@ describe('a pause of the monitor', () => {
     expect(lab.wanted('follow')).to.deep.equal([]);
   });
 
-  it('ends a switchover, although an answer from before the pause says that the successor has everything', () => {
+  it('ends a switchover, although a response from before the pause reports that the successor has everything', () => {
     const lab = inMove('equalising');
     lab.take();
     step(lab.state, { kind: 'probed', server: S(6), result: reportOf('replica') }, lab.now + 5000);
@@ -77,7 +77,7 @@ describe('a pause of the monitor', () => {
     expect(diskMs(lab.state)).to.equal(20);
   });
 
-  it('does not change how a server is judged when it does not answer later probes', () => {
+  it('does not change how a server is evaluated when it does not respond later probes', () => {
     const lab = Lab.well();
     tick(lab.state, lab.now + 5000);
     lab.pass(1050);

@@ -13,7 +13,7 @@ describe('the candidates for a failover', () => {
     [200, 0],
     [1000, 1200],
   ] as const) {
-    it(`do not compete if messages began to take ${delayMs} ms only ${onsetMs} ms before the master died`, () => {
+    it(`do not compete if messages started to take ${delayMs} ms only ${onsetMs} ms before the master died`, () => {
       const settings = { quorum: null, downAfterMs: 5000, maxLagBytes: 1_000_000, lease };
       const world = new World({ monitors: 5, seed: 1, settings });
       startClients(world, 40);
@@ -64,18 +64,18 @@ describe('an election that cannot succeed', () => {
     ['abstains after its restart', { abstainsMs: 5000 }],
     ['knows that every replica lacks too many writes', { highWaterMark: at(9000) }],
   ] as const) {
-    it(`is not begun while a voter that is needed ${why}`, () => {
+    it(`is not started while a voter that is needed ${why}`, () => {
       const lab = withVoter(alone(), said);
       expect(lab.sent('voteRequest')).to.have.length(0);
       expect(withVoter(lab, {}).sent('voteRequest')).not.to.have.length(0);
     });
   }
 
-  it('is not expected of a voter whose high-water mark is from a history that the group has left', () => {
+  it('is not expected of a voter whose high-water mark is from a lineage that the group has left', () => {
     expect(withVoter(alone(), { highWaterMark: at(9000, 'old') }).sent('voteRequest')).not.to.have.length(0);
   });
 
-  it('is not begun for an operator either: the request waits for the voters', () => {
+  it('is not started for an operator either: the request waits for the voters', () => {
     const lab = Lab.well({ self: 5 }).meet({ abstainsMs: 5000 }, { abstainsMs: 5000 });
     lab.ask({ kind: 'order', order: [S(5), S(7), S(6)] });
     expect(lab.sent('voteRequest')).to.have.length(0);

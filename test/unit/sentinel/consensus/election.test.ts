@@ -6,7 +6,7 @@ import { voteRefusalText } from '../../../../src/texts/voting-text.js';
 
 const REFUSED: ProbeResult = { kind: 'refused' };
 
-/** A voter that finds the master down. */
+/** A voter that considers the master down. */
 function mourning(): Lab {
   const lab = Lab.well();
   lab.see(5, REFUSED);
@@ -133,7 +133,7 @@ describe('an election', () => {
     expect(lab.leadership).to.equal('recording');
   });
 
-  it('counts no vote of another epoch or of a stranger', () => {
+  it('counts no vote of another epoch or of a non-member', () => {
     const lab = campaigning();
     const epoch = lab.state.record.promised;
     lab.hear(7, voteOf({ epoch: E(epoch - 1) }));
@@ -141,7 +141,7 @@ describe('an election', () => {
     expect(lab.leadership).to.equal('campaigning');
   });
 
-  it('is lost when a majority refuses, and is not repeated at once', () => {
+  it('is lost when a majority refuses, and is not repeated immediately', () => {
     const lab = campaigning();
     const epoch = lab.state.record.promised;
     for (const n of [5, 7]) lab.hear(n, voteOf({ epoch, isGranted: false, refusal: { kind: 'busy' } }));
@@ -186,7 +186,7 @@ describe('an election', () => {
     expect(lab.state.record.promised).to.equal(41);
   });
 
-  it('does not begin when too few monitors find the master down to win it', () => {
+  it('does not start when too few monitors consider the master down to win it', () => {
     const lab = Lab.well({ settings: { quorum: 1 } });
     for (let n = 0; n < 40; n++)
       lab.meet().see(5, REFUSED).see(6, reportOf('replica')).see(7, reportOf('replica')).pass(50);
@@ -236,7 +236,7 @@ function voteOf(change: object) {
   return { ...plain, ...change };
 }
 
-/** A monitor that has just asked for votes, because the quorum finds the master down. */
+/** A monitor that has just asked for votes, because the quorum considers the master down. */
 function campaigning(): Lab {
   const lab = mourning();
   lab.meet({ views: down() }, { views: down() }).seeReplicas().pass(10);

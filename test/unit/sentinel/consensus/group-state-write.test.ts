@@ -76,7 +76,7 @@ describe('a write of the group state', () => {
   });
 });
 
-describe('the answers to a write', () => {
+describe('the responses to a write', () => {
   const groupState = groupStateOf({ epoch: E(5), version: 3 });
   const rows: readonly [string, Partial<Written>, boolean, boolean][] = [
     ['stored', {}, true, false],
@@ -119,14 +119,14 @@ describe('a group state that a peer sends without a write', () => {
     expect(lab.state.record.groupState?.version).to.equal(5);
   });
 
-  it('with a change in progress keeps this monitor from standing for election at once', () => {
+  it('with a change in progress keeps this monitor from campaigning immediately', () => {
     const lab = Lab.well();
     lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 2, phase: 'switchover', target: S(6) }) });
     lab.pass(300);
     expect(lab.leadership).to.equal('idle');
   });
 
-  it('with another master is reported, and that master is probed at once', () => {
+  it('with another master is reported, and that master is probed immediately', () => {
     const lab = Lab.well();
     lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 3, master: S(7) }) });
     expect(lab.emitted()).to.include.members(['groupStateReceived', 'masterChanged']);
@@ -181,7 +181,7 @@ describe('the highest known position of the master', () => {
     ['is forgotten when the monitor has missed a version', {}, { version: 3 }, false],
     ['is kept when the monitor has missed only versions of the same leader', {}, { epoch: E(1), version: 3 }, true],
   ];
-  it('is read again at once when a switchover went back', () => {
+  it('is read again immediately when a switchover went back', () => {
     const lab = Lab.well({
       record: recordOf({ groupState: groupStateOf({ phase: 'switchover', target: S(6) }), highWaterMark }),
     });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { E, Lab, M, S, beatOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
-describe('a monitor without memory', () => {
+describe('a monitor without persistent state', () => {
   const blankBeat = { promised: E(0), version: null, muted: { kind: 'noState' } } as const;
 
   it('votes again after it has heard enough monitors and earlier elections have ended, and promises their highest epoch', () => {
@@ -33,7 +33,7 @@ describe('a monitor without memory', () => {
     expect(lab.state.record).to.include({ promised: 10, votedFor: null });
   });
 
-  it('begins a new group when the other monitors have no memory either', () => {
+  it('starts a new group when the other monitors have no persistent state either', () => {
     const lab = new Lab({ record: null });
     lab.meet(blankBeat, blankBeat);
     expect(lab.state.isBlank).to.equal(false);
@@ -56,7 +56,7 @@ describe('a monitor without memory', () => {
     expect(lab.sent('written')).to.have.length(0);
   });
 
-  it('votes at once when it is the only voter', () => {
+  it('votes immediately when it is the only voter', () => {
     const lab = new Lab({ record: null, settings: { voters: [M(6)], quorum: 1 } });
     lab.pass(10);
     expect(lab.state.isBlank).to.equal(false);
@@ -67,13 +67,13 @@ describe('a monitor whose disk fails', () => {
   const FULL = { kind: 'diskFailed', reason: 'ENOSPC' };
   const muted = (): Lab => Lab.well().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
 
-  it('reports this once, and tells the others that it cannot vote', () => {
+  it('reports this once, and notifies the others that it cannot vote', () => {
     const lab = muted().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
     expect(lab.emitted().filter((name) => name === 'monitorMuted')).to.have.length(1);
     expect(lab.sent('heartbeat').at(-1)).to.deep.include({ promised: 1, muted: FULL });
   });
 
-  it('tells the others the epoch that it has promised, even if that promise is not on its disk', () => {
+  it('notifies the others the epoch that it has promised, even if that promise is not on its disk', () => {
     const lab = muted().hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 2 }) });
     expect(lab.sent('heartbeat').at(-1)).to.deep.include({ promised: 2, kept: 1, muted: FULL });
   });

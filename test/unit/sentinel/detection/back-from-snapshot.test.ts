@@ -9,7 +9,7 @@ const SAVED = 5000;
 /** Less than `maxLagBytes`. */
 const UNSAVED = 100;
 
-describe('a master that crashes and is back from its snapshot at once', () => {
+describe('a master that crashes and is back from its snapshot immediately', () => {
   let losses: (number | null)[] = [];
 
   function started(settings: { lease?: typeof lease }): World {
@@ -62,7 +62,7 @@ describe('a master that crashes and is back from its snapshot at once', () => {
     }
   });
 
-  it('has the loss reported if its successor lacks writes that the monitors have seen', () => {
+  it('has the loss reported if its successor is missing writes that the monitors have seen', () => {
     const world = started({ lease });
     for (const n of [6, 7]) holdBackCopy(world.server(n));
     world.write(world.server(5), UNSAVED);
@@ -72,7 +72,7 @@ describe('a master that crashes and is back from its snapshot at once', () => {
     expect(losses).to.deep.equal([UNSAVED]);
   });
 
-  it('stays the master if it lacks nothing', () => {
+  it('stays the master if it is missing nothing', () => {
     const world = started({ lease });
     crash(world, world.server(5));
     expect(writableServers(world)).to.deep.equal([world.server(5).id]);
@@ -84,7 +84,7 @@ describe('a master that crashes and is back from its snapshot at once', () => {
     ['failovers are paused', pauseFailovers],
     ['no replica has had a link for long', (world: World) => world.run(12_000)],
   ] as const) {
-    it(`is opened only after reboot_after, and the loss is reported, if ${what}`, () => {
+    it(`is unfenced only after reboot_after, and the loss is reported, if ${what}`, () => {
       const world = started({ lease });
       const master = world.server(5);
       world.write(master, UNSAVED);
@@ -104,7 +104,7 @@ describe('a master that crashes and is back from its snapshot at once', () => {
     ['failovers are paused, and nothing can fence it', {}, pauseFailovers],
     ['it has taken more writes before most monitors see it', {}, (world: World) => [6, 7].map((n) => world.pause(n))],
   ] as const) {
-    it(`goes on taking writes if ${what}`, () => {
+    it(`continues accepting writes if ${what}`, () => {
       const world = started(settings);
       const master = world.server(5);
       world.write(master, UNSAVED);
@@ -144,7 +144,7 @@ describe('a master that crashes and is back from its snapshot at once', () => {
     expect(writableServers(world)).to.deep.equal([world.server(5).id]);
   });
 
-  it('takes writes at once after two restarts without a loss, while its replicas are away', () => {
+  it('accepts writes immediately after two restarts without a loss, while its replicas are away', () => {
     const world = started({ lease });
     const master = world.server(5);
     for (const n of [6, 7]) world.killServer(n);
@@ -173,7 +173,7 @@ describe('a master that crashes and is back from its snapshot at once', () => {
     expect(writableServers(world)).to.deep.equal([world.server(6).id]);
   });
 
-  it('can still be replaced by replicas that were away, if it then ends for good', () => {
+  it('can still be replaced by replicas that were away, if it then ends permanently', () => {
     const world = started({ lease });
     world.write(world.server(5), UNSAVED);
     world.run(2000);

@@ -14,7 +14,7 @@ describe('the server that is suggested for a forced promotion', () => {
     return lab.see(7, reportOf('replica', { instance: 'new', position: on('z', 0), hasData: true }));
   }
 
-  it('is the last master if no history can be compared, whatever the offsets are', () => {
+  it('is the last master if no lineage can be compared, whatever the offsets are', () => {
     expect(bestForcible(afterRestart(true).state)).to.equal(S(5));
   });
 
@@ -39,7 +39,7 @@ describe('a forced promotion', () => {
     expect(previewOf(afterLoss().state, { kind: 'force', server: S(6) })).to.include({ missingBytes: 176 });
   });
 
-  it('is suggested for a barred server last, and says that it is barred', () => {
+  it('is suggested for a barred server last, and reports that it is barred', () => {
     const { state } = afterLoss({ neverPromoted: [S(7)] });
     expect(bestForcible(state)).to.equal(S(6));
     expect(previewOf(state, { kind: 'force', server: S(7) })).to.include({ isBarred: true });

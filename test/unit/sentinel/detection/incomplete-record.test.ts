@@ -30,7 +30,7 @@ describe('a successor whose stream ends in an incomplete record', () => {
   }
 });
 
-/** As PostgreSQL: a promoted standby stays in the old lineage until it is opened. */
+/** As PostgreSQL: a promoted standby stays in the old lineage until it is unfenced. */
 function forkWhenOpened(server: ModelServer): void {
   const [promote, fence] = [server.promote.bind(server), server.fence.bind(server)];
   server.promote = () => {

@@ -5,7 +5,7 @@ import { E, Lab, M, S, at, beatOf, recordOf, reportOf, groupStateOf, viewOf } fr
 const REFUSED = { kind: 'refused' } as const;
 
 describe('probing the servers', () => {
-  it('happens four times in down_after, ten times for the own server, and never while a probe is unanswered', () => {
+  it('happens four times in down_after, ten times for the local server, and never while a probe is unanswered', () => {
     const lab = Lab.well().passWell(1000);
     const count = (n: number): number => lab.wanted('probe').filter(({ server }) => server === S(n)).length;
     expect(count(5)).to.be.within(4, 6);
@@ -23,7 +23,7 @@ describe('probing the servers', () => {
     expect(asked(6, 'report')).to.be.within(2, 4);
   });
 
-  it('accepts a sign of life as an answer, but not as a new report', () => {
+  it('accepts a sign of life as a response, but not as a new report', () => {
     const lab = Lab.well().pass(150);
     const before = lab.state.serverHealth.get(S(6))?.reportedAtMs;
     lab.see(6, { kind: 'silent' });
@@ -57,7 +57,7 @@ describe('probing the servers', () => {
     });
   }
 
-  it('happens at once when a connection is lost or a peer asks for it', () => {
+  it('happens immediately when a connection is lost or a peer asks for it', () => {
     const lab = Lab.well()
       .feed({ kind: 'connectionLost', server: S(5) })
       .hear(7, { kind: 'probeRequest', server: S(7) });
@@ -66,7 +66,7 @@ describe('probing the servers', () => {
     expect(() => probeSoon(lab.state, S(9))).not.to.throw();
   });
 
-  it('tells the peers at once when the master begins or stops refusing writes', () => {
+  it('notifies the peers immediately when the master starts or stops refusing writes', () => {
     const lab = Lab.well({ self: 5 }).see(5, reportOf('master'));
     for (const refusal of ['few-replicas', null] as const) {
       lab.take();
@@ -75,7 +75,7 @@ describe('probing the servers', () => {
     }
   });
 
-  it('the local monitor asks the other monitors to probe when its server does not answer', () => {
+  it('the local monitor asks the other monitors to probe when its server does not respond', () => {
     const lab = Lab.well({ self: 5 })
       .pass(100)
       .feed({ kind: 'connectionLost', server: S(5) });
@@ -85,7 +85,7 @@ describe('probing the servers', () => {
     expect(lab.sent('probeRequest').length, 'once in a row of missing answers').to.equal(2);
   });
 
-  it('an answer about a server outside the group is ignored', () => {
+  it('a response about a server outside the group is ignored', () => {
     const lab = Lab.well().see(9, reportOf('master'));
     expect(lab.state.serverHealth.has(S(9))).to.equal(false);
   });
@@ -116,7 +116,7 @@ describe('the highest known position of the master', () => {
     expect(lab.wanted('persist').length).to.be.within(0, 2);
   });
 
-  it('never goes back, and ignores replicas, reports without a position, and a master that is being replaced', () => {
+  it('never regresses, and ignores replicas, reports without a position, and a master that is being replaced', () => {
     const lab = Lab.well();
     lab.see(5, reportOf('master', { position: at(900) })).see(5, reportOf('master', { position: null }));
     lab.see(6, reportOf('replica', { position: at(99_000) }));
@@ -154,7 +154,7 @@ describe('the highest known position of the master', () => {
     expect(lab.state.serverHealth.get(S(5))).to.include({ isDown: true, evidence: 'refused' });
   });
 
-  it('is given up after the time for a reboot when no server can replace a master that has lost its data', () => {
+  it('is abandoned after the time for a reboot when no server can replace a master that has lost its data', () => {
     const lab = Lab.well({ self: 5, settings: { servers: [S(5)], voters: [M(5)], quorum: 1 }, record: null });
     const alone = recordOf({ groupState: groupStateOf({ order: [S(5)], voters: [M(5)] }), highWaterMark: at(90_000) });
     lab.state.record = alone;
@@ -186,7 +186,7 @@ describe('the verdict of the quorum', () => {
     expect(lab.state.isOdown).to.equal(false);
   });
 
-  it('only the local monitor is believed at once when it reports that the process has ended', () => {
+  it('only the local monitor is believed immediately when it reports that the process has exited', () => {
     const gone = [viewOf(S(5), { isDown: true, evidence: 'refused' })];
     const localMonitor = Lab.well()
       .pass(5)

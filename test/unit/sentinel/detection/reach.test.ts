@@ -12,7 +12,7 @@ function lonely(): Lab {
 }
 
 describe('a master that a majority cannot reach', () => {
-  it('is given up, and its local monitor is the only one that still finds it well', () => {
+  it('is abandoned, and its local monitor is the only one that still finds it healthy', () => {
     const { state } = lonely();
     expect([isAbandoned(state, S(5)), soleObserver(state, S(5))]).to.deep.equal([true, M(5)]);
   });
@@ -34,7 +34,7 @@ describe('a master that a majority cannot reach', () => {
     expect(isAbandoned(lab.meet({ views: only(6) }, { views: only(7) }).state, S(5))).to.equal(false);
   });
 
-  it('stays if no replica could be promoted: its own local monitor may have blocked it, and must open it again', () => {
+  it('stays if no replica could be promoted: its own local monitor may have blocked it, and must unfence it again', () => {
     const lab = lonely();
     for (const n of [6, 7]) lab.see(n, reportOf('replica', { isUnpromotable: true }));
     expect(isAbandoned(lab.state, S(5))).to.equal(false);

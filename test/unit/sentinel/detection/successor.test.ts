@@ -16,7 +16,7 @@ describe('the successor of a lost master', () => {
     expect(successors(lab.state)).to.deep.equal([S(7), S(6)]);
   });
 
-  it('is the server with more data while a voter that was cut off has not probed the servers again', () => {
+  it('is the server with more data while a voter that was partitioned has not probed the servers again', () => {
     const lab = withoutMaster().feed({ kind: 'unlinked', peer: M(7), isClosed: false });
     lab.feed({ kind: 'linked', peer: M(7) }).hear(7, beatOf({ views }));
     expect(successors(lab.state)).to.deep.equal([S(6), S(7)]);

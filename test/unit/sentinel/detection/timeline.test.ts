@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { Lab, at, beatOf, reportOf } from '../../../kit/worlds/lab.js';
 
 describe('the highest timeline', () => {
-  it('is saved, told to the peers, and kept when a server reports a lower one', () => {
+  it('is saved, sent to the peers, and kept when a server reports a lower one', () => {
     const lab = Lab.well().see(5, reportOf('master', { timeline: 4 }));
     lab.see(5, reportOf('master', { timeline: 2 }));
     expect([lab.state.durable.highestTimeline, lab.sent('heartbeat').at(-1)?.highestTimeline]).to.deep.equal([4, 4]);

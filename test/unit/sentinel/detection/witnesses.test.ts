@@ -8,7 +8,7 @@ import { failed, inMove, vote } from '../../../kit/worlds/leadership-lab.js';
 const settings = { acknowledgements: 1 };
 const REFUSED = { kind: 'refused' } as const;
 
-/** Monitor 6 after the end of master 5. It has begun an election if it finds a successor. */
+/** Monitor 6 after the end of master 5. It has started an election if it finds a successor. */
 function withoutMaster(seventh: ProbeResult, acknowledgements = 1): Lab {
   const lab = Lab.well({ self: 6, settings: { acknowledgements } });
   const down = { isDown: true, evidence: 'refused' } as const;
@@ -91,13 +91,13 @@ describe('the detachment of witnesses', () => {
     expect(labs.map(({ state }) => detachmentHere(state))).to.deep.equal(expected);
   });
 
-  it('begins only when the plan is on the disk of the local monitor', () => {
+  it('starts only when the plan is on the disk of the local monitor', () => {
     const { state } = during(7);
     state.durable = recordOf();
     expect(detachmentHere(state)).to.equal(null);
   });
 
-  it('is not needed when the local monitor of the master has confirmed its fence under the same plan', () => {
+  it('is not needed when the master’s local monitor has confirmed its fence under the same plan', () => {
     const lab = during(6).meet();
     const isConfirmed = (epoch: number, more: object) =>
       isFenceConfirmed(lab.hear(5, beatOf({ version: { epoch: E(epoch), version: 2 }, ...more })).state, E(2));
@@ -135,7 +135,7 @@ describe('replicas that lack more than max_lag of a lost master', () => {
     return whyUnfit(lab.state, S(6));
   }
 
-  it('can take its place if its commits waited for them', () => {
+  it('can replace it if its commits waited for them', () => {
     expect(whyNot({ isSyncAssured: true })).to.equal(null);
   });
 
@@ -162,10 +162,10 @@ describe('no witness is needed', () => {
   });
 });
 
-describe('a master that lacks synchronous replicas', () => {
+describe('a master that is missing synchronous replicas', () => {
   const shortage = { linked: 0, needed: 1, isSync: true } as const;
 
-  it('has the status and the note "sync lost" while it takes writes', () => {
+  it('has the status and the note "sync lost" while it accepts writes', () => {
     const lab = Lab.well({ settings }).see(5, reportOf('master', { shortage }));
     expect(lab.status(5)).to.include('sync lost');
     expect(lab.notes().join()).to.include('A failover could lose these writes');

@@ -34,7 +34,7 @@ describe('the removal of a host from a synchronous group', () => {
     loseMaster(world);
   });
 
-  it('is withdrawn if the master goes on counting the leaving replica', () => {
+  it('is withdrawn if the master continues counting the leaving replica', () => {
     const world = syncWorld();
     const { acknowledgers } = world.server(5);
     Object.defineProperty(world.server(5), 'acknowledgers', { get: () => acknowledgers, set: () => {} });
@@ -71,7 +71,7 @@ function syncWorld(without: readonly BreakableRule[] = []): World {
   return world;
 }
 
-/** The answer to the request. */
+/** The response to the request. */
 function remove(world: World, n: number, meanwhile = (): void => undefined): string {
   const id = `request ${world.answers.size}`;
   world.request(5, id, { kind: 'remove', monitor: world.monitor(n), server: world.server(n).id });
@@ -82,7 +82,7 @@ function remove(world: World, n: number, meanwhile = (): void => undefined): str
   return world.answers.get(id)?.text ?? '';
 }
 
-/** The checker throws when the new master takes a write and lacks a commit. */
+/** The checker throws when the new master takes a write and is missing a commit. */
 function loseMaster(world: World): void {
   world.killServer(5);
   world.runUntil('there is a new master', () => ![null, world.server(5).id].includes(agreedMaster(world)));

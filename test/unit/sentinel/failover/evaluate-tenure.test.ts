@@ -28,7 +28,7 @@ describe('a master in a crash loop', () => {
     expect(writableServers(world)).to.deep.equal([S(6)]);
   });
 
-  it('gets the whole delay again when it has been well for a while', () => {
+  it('gets the whole delay again when it has been healthy for a while', () => {
     const world = begin({ confirmDelayMs: 3000 });
     for (const upMs of [1000, 31_000, 1000, 1000]) crash(world, 5, { downMs: 1000, upMs });
     expect(writableServers(world)).to.deep.equal([S(5)]);
@@ -49,7 +49,7 @@ describe('a master in a crash loop', () => {
     ['failovers are paused', (world) => pause(world)],
   ];
   for (const [what, befall] of stays) {
-    it(`goes on serving if ${what}`, () => {
+    it(`continues serving if ${what}`, () => {
       const world = begin({}, 2);
       for (let n = 0; n < 4; n++) {
         befall(world);
@@ -85,13 +85,13 @@ describe('failovers that do not help', () => {
     world.runUntil('the move', () => writableServers(world).includes(S(6)), 500);
   });
 
-  it('lead at once to a server that has not failed', () => {
+  it('lead immediately to a server that has not failed', () => {
     const world = begin();
     for (let n = 0; n < 5; n++) expect(killMaster(world)).to.be.below(500);
     expect(writableServers(world)).to.deep.equal([S(7)]);
   });
 
-  it('are forgotten when a master has served well', () => {
+  it('are forgotten when a master has proven stable', () => {
     const world = begin({}, 2);
     for (let n = 0; n < 4; n++) killMaster(world);
     for (let n = 0; n < 8; n++) {
@@ -101,8 +101,8 @@ describe('failovers that do not help', () => {
   });
 });
 
-describe('a successor that cannot be opened', () => {
-  it('says why, gives up its lease, and is chosen last', () => {
+describe('a successor that cannot be unfenced', () => {
+  it('says why, releases its lease, and is chosen last', () => {
     const world = begin();
     spoil(world, 6);
     crash(world, 5, { downMs: 100, upMs: 600 });
@@ -119,7 +119,7 @@ describe('a successor that cannot be opened', () => {
     expect(writableServers(world)).to.have.length(1).and.not.include(S(6));
   });
 
-  it('is opened when the cause is gone, if no server could do better', () => {
+  it('is unfenced when the cause is gone, if no server could do better', () => {
     const world = begin({}, 2);
     const repair = spoil(world, 6);
     world.killServer(5);
@@ -170,7 +170,7 @@ function pause(world: World): void {
   world.run(100);
 }
 
-/** Makes every attempt to open the server fail, and returns the cure. */
+/** Makes every attempt to unfence the server fail, and returns the cure. */
 function spoil(world: World, n: number): () => void {
   const server = world.server(n);
   const fence = server.fence.bind(server);

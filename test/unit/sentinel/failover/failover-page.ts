@@ -5,22 +5,22 @@ export function failoverPage(): string {
   return [HEAD, diagram(), TABLE_HEAD, ...TRANSITIONS.map(tableRow), ''].join('\n');
 }
 
-const HEAD = `# A failover, state by state
+const HEAD = `# Failover state machine
 
 Every monitor is in one of these states. At rest all monitors are \`idle\`, but one may be \`leading\`: it was elected, and
-may write the group state until another monitor is elected in a higher epoch. A test makes this page from the transition table
+may write the group state until another monitor is elected in a higher epoch. This page is generated from the transition table
 in \`sentinel/failover/transitions.ts\`. If a state has no row for an event, the monitor ignores that event.
 
-- A failover goes \`idle\`, \`looking\`, \`campaigning\`, \`recording\`, \`promoting\`, \`settling\`, \`opening\`, \`leading\`.
-- A switchover goes \`recording\`, \`nearing\`, \`holding\`, \`equalising\`, \`demoting\`, \`promoting\`, \`settling\`,
-  \`opening\`, \`leading\`. Until the successor is master, the move can be undone: \`returning\`.
+- A failover passes through \`idle\`, \`looking\`, \`campaigning\`, \`recording\`, \`promoting\`, \`settling\`, \`opening\`, \`leading\`.
+- A switchover passes through \`recording\`, \`nearing\`, \`holding\`, \`equalising\`, \`demoting\`, \`promoting\`, \`settling\`,
+  \`opening\`, \`leading\`. Until the successor is master, it can be rolled back: \`returning\`.
 - \`recording\` and \`settling\` wait until a majority of the monitors has the group state on disk. So if the leader dies at any
   point, the next one finds a record and continues from there.
-- \`deposed\` means that this monitor has promised a higher epoch, or cannot vote any more, or was removed from the group.
-  It leads from every state with an epoch to \`idle\`. The diagram leaves these arrows out; the table below has them.
+- \`deposed\` means that this monitor has promised a higher epoch, or can no longer vote, or was removed from the group.
+  It leads from every state with an epoch to \`idle\`. The diagram omits these transitions; the table lists them.
 `;
 
-const TABLE_HEAD = '\n| from | on | to | why |\n| --- | --- | --- | --- |';
+const TABLE_HEAD = '\n| state | event | next state | reason |\n| --- | --- | --- | --- |';
 
 function diagram(): string {
   const arrows = TRANSITIONS.filter(({ on }) => on !== 'deposed').flatMap(arrowsOf);

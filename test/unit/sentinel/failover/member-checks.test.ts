@@ -5,10 +5,10 @@ import { Lab, M, S, beatOf, reportOf } from '../../../kit/worlds/lab.js';
 
 const add = (n: number): Change => ({ kind: 'add', monitor: M(n), server: S(n), before: null });
 const remove = (n: number): Change => ({ kind: 'remove', monitor: M(n), server: S(n) });
-/** The local monitor of the master, which carries out requests. */
+/** The master's local monitor, which carries out requests. */
 const localMonitor = (settings = {}): Lab => Lab.well({ self: 5, settings: { quorum: null, ...settings } });
 
-/** Monitor 8 has linked, knows the group state, and could vote; its server answers. */
+/** Monitor 8 has linked, knows the group state, and could vote; its server responds. */
 function newcomer(lab: Lab, { muted = null as MuteCause | null, version = 1, replicas = [S(9)].slice(1) } = {}): Lab {
   lab.feed({ kind: 'linked', peer: M(8) });
   lab.hear(8, beatOf({ views: [], muted, version: { epoch: beatOf().promised, version } }));
@@ -49,7 +49,7 @@ describe('a request to change members', () => {
     expect(lab.wanted('link').map(({ peer }) => peer)).to.include(M(8));
   });
 
-  it('begins when the newcomer could vote and its server answers', () => {
+  it('starts when the newcomer could vote and its server responds', () => {
     const lab = newcomer(localMonitor().ask(add(8)).passWell(100)).passWell(100);
     expect(lab.sent('voteRequest')).not.to.deep.equal([]);
   });

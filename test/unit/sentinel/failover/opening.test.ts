@@ -22,14 +22,14 @@ describe('a new master that hangs when its local monitor ends', () => {
     lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
   });
 
-  it('is opened by the leader only when it answers again', () => {
+  it('is unfenced by the leader only when it responds again', () => {
     hang(lab, 300);
     expect(openings()).to.have.length(0);
     lab.see(6, FENCED);
     expect(openings()).to.have.length(1);
   });
 
-  it('is given up when it is down, and has got no command that would open it later', () => {
+  it('is abandoned when it is down, and has got no command that would unfence it later', () => {
     expect(hang(lab, 2000).leadership).not.to.equal('opening');
     expect(openings()).to.have.length(0);
   });

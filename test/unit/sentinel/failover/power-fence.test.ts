@@ -13,7 +13,7 @@ describe('a failover with power fencing', () => {
     expect(lab.wanted('promote').map(({ server }) => server)).to.deep.equal([S(6)]);
   });
 
-  it('promotes nothing if the host cannot be switched off', () => {
+  it('promotes nothing if the host cannot be powered off', () => {
     const lab = inFencing();
     failed(lab, 'powerOff', 5);
     expect(lab.wanted('promote')).to.deep.equal([]);

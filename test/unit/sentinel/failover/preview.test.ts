@@ -7,7 +7,7 @@ import { S } from '../../../kit/worlds/lab.js';
 const order = (...list: readonly number[]): PreviewedChange => ({ kind: 'order', order: list.map(S) });
 const move = (acceptLossBytes = 0): PreviewedChange => ({ kind: 'failover', acceptLossBytes });
 
-/** The master is lost, and every replica lacks 3000 bytes. */
+/** The master is lost, and every replica is missing 3000 bytes. */
 function stuck(world: World): void {
   for (const n of [6, 7]) world.server(n).lagBytes = 3000;
   world.write(world.server(5), 9000);

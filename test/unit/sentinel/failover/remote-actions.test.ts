@@ -7,7 +7,7 @@ import { inMove, vote } from '../../../kit/worlds/leadership-lab.js';
 
 const OWN_HOST = { actsFrom: 'own-host' } as const;
 const PROMOTE: AskedAction = { kind: 'promote', server: S(6), opens: true, isReturn: false };
-/** Server 6 is to take the place of 5, and the leader of that move is lost. */
+/** Server 6 is to take the place of 5, and the leader of that switchover is lost. */
 const MOVING = groupStateOf({ phase: 'switchover', target: S(6) });
 const DONE: ActionResult = { isDone: true, position: at(1000) };
 
@@ -24,7 +24,7 @@ describe('a leader where servers can be changed only on their own hosts', () => 
     expect(answer(lab, DONE).leadership).to.equal('settling');
   });
 
-  it('undoes the move when the local monitor has failed', () => {
+  it('rolls back the switchover when the local monitor has failed', () => {
     const lab = inMove('promoting', OWN_HOST);
     expect(answer(lab, { isDone: false, reason: 'no' }).leadership).to.equal('returning');
   });
@@ -38,7 +38,7 @@ describe('a leader where servers can be changed only on their own hosts', () => 
     expect(lab.leadership).to.equal('promoting');
   });
 
-  it('gives up after twice the time in which the local monitor may begin', () => {
+  it('gives up after twice the time in which the local monitor may start', () => {
     const lab = inMove('promoting', OWN_HOST);
     const { withinMs } = question(lab);
     lab.passWell(2 * withinMs - 10);
@@ -46,7 +46,7 @@ describe('a leader where servers can be changed only on their own hosts', () => 
     expect(lab.passWell(20).leadership).to.not.equal('promoting');
   });
 
-  it('repeats its question while the local monitor may still begin, with the time that is left', () => {
+  it('repeats its request while the local monitor may still start, with the time that is left', () => {
     const lab = inMove('promoting', { ...OWN_HOST, actionTimeoutMs: 5000 });
     const { seq, withinMs } = question(lab);
     lab.take();
@@ -58,12 +58,12 @@ describe('a leader where servers can be changed only on their own hosts', () => 
     expect(lab.passWell(withinMs - 10).sent('act')).to.deep.equal([]);
   });
 
-  it('gives up at once when the local monitor has ended', () => {
+  it('gives up immediately when the local monitor has exited', () => {
     const lab = inMove('promoting', OWN_HOST).feed({ kind: 'unlinked', peer: M(6), isClosed: true });
     expect(lab.leadership).to.not.equal('promoting');
   });
 
-  it('asks the local monitor of a replica that follows a stranger to point it at the master', () => {
+  it('asks the local monitor of a replica that follows a non-member to point it at the master', () => {
     const lab = inMove('leading', OWN_HOST);
     lab.take();
     const upstream = { master: S(9), isLinked: true, downMs: 0, isSyncing: false };
@@ -145,7 +145,7 @@ describe('a local monitor that a leader asks for an action', () => {
     });
   }
 
-  it('allows for the time between its heartbeat and the question of the leader', () => {
+  it('allows for the time between its heartbeat and the request of the leader', () => {
     const lab = localMonitor();
     const { heard } = tooLate(lab);
     expect(ask(lab, { heard: { ...heard, agoMs: 100 } }).wanted('performFor')).to.have.length(1);
@@ -165,7 +165,7 @@ function sameAs({ state: { record } }: Lab): Heartbeat {
   return beatOf({ version: groupState, master: groupState?.master ?? null, promised });
 }
 
-/** The leader's only question. */
+/** The leader's only request. */
 function question(lab: Lab): Act {
   const [act] = lab.sent('act');
   if (act === undefined) throw new Error('nobody was asked');

@@ -10,7 +10,7 @@ const CANNOT_SAVE = reportOf('replica', { refusal: 'cannot-save' });
 const well = (): Lab => Lab.well({ self: 5 });
 const down = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
 
-/** The quorum finds the master down, and no server can take its place. */
+/** The quorum considers the master down, and no server can replace it. */
 function stuck(): Lab {
   const lab = Lab.well({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
   lab.see(5, REFUSED).meet({ views: down }, { views: down }).pass(80).seeReplicas().pass(10);
@@ -107,7 +107,7 @@ describe('an operator’s request', () => {
     });
   }
 
-  it('succeeds at once when nothing has to change', () => {
+  it('succeeds immediately when nothing has to change', () => {
     const lab = well().ask(order(5, 6, 7));
     expect(lab.answer()).to.deep.include({ isDone: true });
     expect(lab.leadership).to.equal('idle');
@@ -124,14 +124,14 @@ describe('an operator’s request', () => {
     expect(lab.leadership).to.equal('campaigning');
   });
 
-  it('is passed to the local monitor of the master, and the answer is passed back', () => {
+  it('is passed to the master’s local monitor, and the response is passed back', () => {
     const lab = Lab.well({ self: 6 }).ask(order(6, 5, 7));
     expect(lab.sent('ask')).to.deep.equal([{ kind: 'ask', id: 'r', change: order(6, 5, 7) }]);
     lab.hear(5, { kind: 'asked', id: 'r', outcome: { kind: 'onlyServer', server: S(5) } });
     expect(lab.answer()).to.include({ code: 'E_NO_REPLICA', text: '10.0.0.5:6379 is the only server of the group' });
   });
 
-  it('that was passed to the local monitor of the master is answered when that local monitor is lost', () => {
+  it('that was passed to the master’s local monitor is answered when that local monitor is lost', () => {
     const lab = Lab.well({ self: 6 })
       .ask(order(6, 5, 7))
       .feed({ kind: 'unlinked', peer: M(5), isClosed: true });
@@ -147,7 +147,7 @@ describe('an operator’s request', () => {
     expect(lab.answer()).to.include({ code: 'E_TIMEOUT' });
   });
 
-  it('that fails because the local monitor of the master is silent gets an answer that names it and says what to do', () => {
+  it('that fails because the master’s local monitor is silent gets a response that names it and says what to do', () => {
     const lab = Lab.well({ self: 6 }).feed({ kind: 'unlinked', peer: M(5), isClosed: false });
     lab.ask(move);
     for (let passedMs = 0; passedMs < 10_100; passedMs += 50) {
@@ -161,7 +161,7 @@ describe('an operator’s request', () => {
     expect(lab.answer()?.text).to.include('repair the network between the two, or use another monitor');
   });
 
-  it('that still waits is refused as soon as the local monitor of a new master has the lease', () => {
+  it('that still waits is refused as soon as a new master’s local monitor has the lease', () => {
     const lab = Lab.well({ self: 5, settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } } });
     lab
       .passWell(1200)
@@ -175,7 +175,7 @@ describe('an operator’s request', () => {
     expect(lab.answer()).to.include({ code: 'E_BUSY' });
   });
 
-  it('an answer to an unknown request is ignored', () => {
+  it('a response to an unknown request is ignored', () => {
     const lab = well().hear(6, { kind: 'asked', id: 'x', outcome: { kind: 'late' } });
     expect(lab.wanted('answer')).to.have.length(0);
   });
@@ -189,7 +189,7 @@ describe('an operator’s request', () => {
     for (const id of ['a', 'b']) expect(lab.answer(id)).to.include({ code: 'E_NO_QUORUM' });
   });
 
-  it('that accepts a loss of writes is carried out, although no monitor would begin such a failover by itself', () => {
+  it('that accepts a loss of writes is carried out, although no monitor would start such a failover by itself', () => {
     const lab = stuck().ask({ kind: 'failover', acceptLossBytes: 20_000 });
     expect(lab.leadership).to.equal('campaigning');
   });

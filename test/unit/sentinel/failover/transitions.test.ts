@@ -98,7 +98,7 @@ describe('the end of an action', () => {
     expect(lab.leadership).to.equal('promoting');
   });
 
-  it('ends the leadership and answers the operator when a move back fails and no server can be promoted', () => {
+  it('ends the leadership and answers the operator when a rollback fails and no server can be promoted', () => {
     const lab = inReturn();
     for (const n of [6, 7]) lab.see(n, reportOf('replica', { priority: 0 }));
     failed(lab, 'promote', 5);

@@ -59,7 +59,7 @@ describe('a local monitor that reaches one voter, and no majority', () => {
 });
 
 describe('a monitor that has lost its disk', () => {
-  it('still has no memory after a restart, if it has heard only the local monitor of a former master', () => {
+  it('still has no persistent state after a restart, if it has heard only the local monitor of a former master', () => {
     const world = wellWorld();
     world.network.cut(5);
     world.runUntil('another master', () => world.server(6).isWritable);
@@ -78,8 +78,8 @@ describe('a monitor that has lost its disk', () => {
   });
 });
 
-describe('a switchover whose leader ends while it undoes the move, and whose successor is promoted late', () => {
-  it('is not finished when the old master has taken writes again', () => {
+describe('a switchover whose leader ends while it rolls back the switchover, and whose successor is promoted late', () => {
+  it('is not finished when the old master has accepted writes again', () => {
     const world = afterUndoneMove();
     world.server(5).slowMs = 300;
     world.run(9000);
@@ -148,7 +148,7 @@ describe('an emptied successor beside a replica that cannot be promoted', () => 
 });
 
 describe('a switchover whose final group state reached no disk', () => {
-  it('is finished if the successor has taken writes, although the old master restarts as a master', () => {
+  it('is finished if the successor has accepted writes, although the old master restarts as a master', () => {
     const world = wellWorld();
     world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map(S) });
     world.runUntil('the promotion', () => world.state(5).leadership.state === 'promoting');
@@ -165,7 +165,7 @@ describe('a switchover whose final group state reached no disk', () => {
 });
 
 describe('broken links between monitors', () => {
-  it('do not let a new local monitor take over the promises to an old one that has not heard of the move', () => {
+  it('do not let a new local monitor take over the promises to an old one that has not heard of the switchover', () => {
     const world = wellWorld();
     world.request(5, 'first', { kind: 'order', order: [6, 5, 7].map(S) });
     world.run(8000);
@@ -189,7 +189,7 @@ describe('broken links between monitors', () => {
   });
 });
 
-describe('the local monitor of a master that was replaced while it was cut off', () => {
+describe('the local monitor of a master that was replaced while it was partitioned', () => {
   it('spends no epoch when it returns', () => {
     const world = wellWorld();
     world.network.cut(5);
@@ -201,7 +201,7 @@ describe('the local monitor of a master that was replaced while it was cut off',
 });
 
 describe('a master that was fenced for long, and has no successor', () => {
-  it('is confirmed and opened again, although the voters have promised a later epoch', () => {
+  it('is confirmed and unfenced again, although the voters have promised a later epoch', () => {
     const world = wellWorld();
     for (const n of [6, 7]) {
       world.server(n).priority = 0;
@@ -230,7 +230,7 @@ describe('a master that is busy while all monitors restart', () => {
 });
 
 describe('a switchover on disks that need six seconds', () => {
-  it('is answered when it is done, and not given up before', () => {
+  it('is answered when it is done, and not abandoned before', () => {
     const world = wellWorld();
     for (const n of [5, 6, 7]) world.host(n).diskMs = 6000;
     world.request(7, 'move', { kind: 'order', order: [6, 5, 7].map(S) });
@@ -239,7 +239,7 @@ describe('a switchover on disks that need six seconds', () => {
   });
 });
 
-/** Healthy hosts with the default times. The world throws as soon as a server takes writes without a lease. */
+/** Healthy hosts with the default times. The world throws as soon as a server accepts writes without a lease. */
 function wellWorld(hosts = 3): World {
   const settings = {
     quorum: null,

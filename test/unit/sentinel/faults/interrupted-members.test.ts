@@ -13,7 +13,10 @@ import {
 import { World } from '../../../../src/simulator/world/world.js';
 import { WATCH } from '../../../kit/worlds/random-faults.js';
 
-/** Limit from the interruption until the remaining monitors have one writable master and a stable group state, virtual ms. */
+/**
+ * Timeout from the interruption until the remaining monitors have one writable master and a stable group state, virtual
+ * ms.
+ */
 const BOUND_MS = 9000;
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 

@@ -5,9 +5,12 @@ import { WATCH } from '../../../kit/worlds/random-faults.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { hasNoChangeUnderway, hasOneMaster, isWell } from '../../../../src/simulator/model/group-health.js';
 
-/** Limit from the interruption until the remaining monitors have one writable master and a stable group state, virtual ms. */
+/**
+ * Timeout from the interruption until the remaining monitors have one writable master and a stable group state, virtual
+ * ms.
+ */
 const BOUND_MS = 4000;
-/** Limit from the repair of all faults until the group is well, virtual ms. */
+/** Timeout from the repair of all faults until the group is healthy, virtual ms. */
 const HEALED_MS = 4000;
 
 type Fault = 'monitor 5' | 'monitor 6' | 'monitor 7' | 'host 5';

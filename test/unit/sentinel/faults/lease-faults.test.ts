@@ -7,22 +7,22 @@ import { World } from '../../../../src/simulator/world/world.js';
 import { keepBusy } from '../../../../src/simulator/model/host.js';
 import { hasOneMaster, isWell, snapshotsOf, summaryOf } from '../../../../src/simulator/model/group-health.js';
 
-/** Limit from the end of all faults until the group is well, or notes say what is wrong, virtual ms. */
+/** Timeout from the end of all faults until the group is healthy, or notes say what is wrong, virtual ms. */
 const BOUND_MS = 8000;
 
-/** A master without replicas stops taking writes after this time. `unfenceableMs` is a little longer. */
+/** A master without replicas stops accepting writes after this time. `unfenceableMs` is a little longer. */
 const REPLICA_TIMEOUT_MS = 1000;
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: REPLICA_TIMEOUT_MS + 500 };
 
 describe('under random faults, with leases', () => {
-  it('three monitors never let two servers take writes, and end with one master', () => {
+  it('three monitors never let two servers accept writes, and end with one master', () => {
     fc.assert(
       fc.property(plans(3, 14), (leadership) => endsWell(live(leadership, options()))),
       runs(1),
     );
   });
 
-  it('five monitors never let two servers take writes, and end with one master', () => {
+  it('five monitors never let two servers accept writes, and end with one master', () => {
     const property = fc.property(plans(5, 14), (leadership) =>
       endsWell(live(leadership, { ...options(), monitors: 5, servers: 5 })),
     );
@@ -31,7 +31,7 @@ describe('under random faults, with leases', () => {
 });
 
 describe('a local monitor that gets CPU time only at intervals', () => {
-  it('fences a slow server before the promises end, although its own steps seem to be in time', () => {
+  it('fences a slow server before the promises expire, although its own steps seem to be in time', () => {
     const clockOf = (n: number) => ({ rate: n === 5 ? 0.95 : 1.05, offsetMs: 0 });
     const world = new World({ settings: { lease }, watch: [watchLeases], clockOf });
     world.run(3000);

@@ -13,7 +13,7 @@ import {
 import type { World } from '../../../../src/simulator/world/world.js';
 import { WATCH, plans, live, runs, type FaultPlan } from '../../../kit/worlds/random-faults.js';
 
-/** Limit from the end of all faults until the group is well, or notes say what is wrong, virtual ms. */
+/** Timeout from the end of all faults until the group is healthy, or notes say what is wrong, virtual ms. */
 const BOUND_MS = 8000;
 
 const HOSTS = 5;
@@ -21,14 +21,14 @@ const REPLICA_TIMEOUT_MS = 1000;
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: REPLICA_TIMEOUT_MS + 500 };
 
 describe('under random faults, while the members change', () => {
-  it('two servers never take writes at the same time, and the group ends with one master', () => {
+  it('two servers never accept writes at the same time, and the group ends with one master', () => {
     fc.assert(
       fc.property(changing(), (leadership) => endsWell(live(leadership, options()))),
       runs(1),
     );
   });
 
-  it('without leases the monitors agree in the end, although a removed server may still take writes', () => {
+  it('without leases the monitors agree in the end, although a removed server may still accept writes', () => {
     const property = fc.property(changing(), (leadership) =>
       endsWell(live(leadership, { monitors: HOSTS, servers: HOSTS, members: 3, settings: { quorum: null } }), agrees),
     );

@@ -14,7 +14,7 @@ describe('a monitor whose state file was replaced by an old copy', () => {
     expect(first?.echoes).to.deep.include({ monitor: M(7), seq: 0, heldMs: 0, kept: 9 });
   });
 
-  it('begins without memory before it can vote, and votes again when it has heard the others', () => {
+  it('starts without persistent state before it can vote, and votes again when it has heard the others', () => {
     const world = new World({ watch: WATCH });
     world.runUntil('rest', () => isWell(world));
     const old = world.host(7).disk;

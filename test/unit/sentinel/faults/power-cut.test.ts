@@ -3,7 +3,7 @@ import type { Effect } from '../../../../sentinel/model/effect.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
 const lease = { lengthMs: 2000, marginMs: 200, unfenceableMs: 2500 };
-/** Limit from the return of the power until clients can write, virtual ms. */
+/** Timeout from the return of the power until clients can write, virtual ms. */
 const BOUND_MS = 10_000;
 
 describe('a power cut of the whole site in the middle of a change', () => {
@@ -14,7 +14,7 @@ describe('a power cut of the whole site in the middle of a change', () => {
       (world: World) => world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) }),
     ],
   ] as const) {
-    it(`ends with a master again, although no server knows its history: ${what}`, () => {
+    it(`ends with a master again, although no server knows its lineage: ${what}`, () => {
       let step = 0;
       while (returnsAfter(step, begin)) step += 1;
       expect(step, 'effects of the whole change').to.be.greaterThan(3);

@@ -10,7 +10,7 @@ import {
   summaryOf,
 } from '../../../../src/simulator/model/group-health.js';
 
-/** Limit from the end of all faults until the group is well, or notes say what is wrong, virtual ms. */
+/** Timeout from the end of all faults until the group is healthy, or notes say what is wrong, virtual ms. */
 const BOUND_MS = 5000;
 
 /** The checkers of the world and the invariants of the core throw as soon as a fault leads to a contradiction. */

@@ -9,7 +9,7 @@ import { failed, inMove, inReturn } from '../../../kit/worlds/leadership-lab.js'
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 2500 };
 
-/** Longer than the timeout of an action: the server does what it is told, but its answer comes too late. */
+/** Longer than the timeout of an action: the server does what it is told, but its response comes too late. */
 const TOO_SLOW_MS = 350;
 
 describe('the leader of an epoch in which leases were given', () => {
@@ -73,14 +73,14 @@ describe('the leader of an epoch in which leases were given', () => {
     expect(lab.leadership).to.equal('idle');
   });
 
-  it('replaces such a master at once when leases are off', () => {
+  it('replaces such a master immediately when leases are disabled', () => {
     const lab = inReturn();
     failed(lab, 'promote', 5);
     expect(lab.leadership).to.equal('recording');
   });
 });
 
-/** Three healthy hosts. The world throws as soon as two servers take writes. */
+/** Three healthy hosts. The world throws as soon as two servers accept writes. */
 function wellWorld(quorum: number): World {
   const world = new World({ settings: { lease, quorum }, watch: [...WATCH, watchWriters, watchLeases] });
   for (const server of world.servers.values())

@@ -5,7 +5,7 @@ import { inFailover } from '../../../kit/worlds/leadership-lab.js';
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
 describe('a monitor whose peers were restored from a backup, copied or misconfigured', () => {
-  it('does not take over the group state of another group, and tells the operator', () => {
+  it('does not take over the group state of another group, and notifies the operator', () => {
     const lab = Lab.well({ self: 6 });
     const [order, voters] = [[101, 102, 103].map(S), [101, 102, 103].map(M)];
     lab.hear(7, {
@@ -16,7 +16,7 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     expect(lab.notes().join()).to.include('have different group states');
   });
 
-  it('tells the operator that a peer has another master in the same version of the group state', () => {
+  it('notifies the operator that a peer has another master in the same version of the group state', () => {
     const lab = Lab.well({ self: 6 }).hear(7, beatOf({ master: S(7) }));
     expect(lab.notes().join()).to.include(`Monitors ${M(6)} and ${M(7)} have different group states`);
   });
@@ -28,7 +28,7 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     expect(lab.state.record.groupState?.version).to.equal(2);
   });
 
-  it('keeps its vote when it begins again without memory', () => {
+  it('keeps its vote when it starts again without persistent state', () => {
     const version = { epoch: E(4), version: 4 };
     const groupState = groupStateOf(version);
     const lab = new Lab({ self: 6, record: recordOf({ promised: E(5), votedFor: M(6), groupState }) });
@@ -43,7 +43,7 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     expect(lab.state.record).to.include({ promised: E(5), votedFor: M(6) });
   });
 
-  it('goes on leading when a voter refuses its group state because of an impossible epoch', () => {
+  it('continues leading when a voter refuses its group state because of an impossible epoch', () => {
     const lab = inFailover();
     const { epoch, version } = lab.state.record.groupState ?? groupStateOf();
     lab.hear(5, { kind: 'written', epoch, version, isStored: false, promised: E(6_000_000_000) });

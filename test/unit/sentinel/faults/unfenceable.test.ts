@@ -6,7 +6,7 @@ import { World, type WorldOptions } from '../../../../src/simulator/world/world.
 import { WATCH } from '../../../kit/worlds/random-faults.js';
 import { Lab, S } from '../../../kit/worlds/lab.js';
 
-/** A master without replicas stops taking writes after this time. `UNFENCEABLE_MS` is a little longer. */
+/** A master without replicas stops accepting writes after this time. `UNFENCEABLE_MS` is a little longer. */
 const REPLICA_TIMEOUT_MS = 1000;
 const UNFENCEABLE_MS = 1500;
 const lease = { lengthMs: 500, marginMs: 100, unfenceableMs: UNFENCEABLE_MS };
@@ -35,7 +35,7 @@ describe('a master whose local monitor is dead', () => {
     expect(tookMs).to.be.at.least(UNFENCEABLE_MS);
   });
 
-  it('is replaced no earlier when its local monitor restarts without memory and is cut off', () => {
+  it('is replaced no earlier when its local monitor restarts without persistent state and is partitioned', () => {
     const world = wellWorld();
     world.processes.loseDisk(world.host(5));
     world.network.cut(5);
@@ -46,7 +46,7 @@ describe('a master whose local monitor is dead', () => {
     world.run(2000);
   });
 
-  it('stops taking writes by itself, even when it is cut off together with a replica', () => {
+  it('stops accepting writes by itself, even when it is partitioned together with a replica', () => {
     const world = wellWorld(() => true, 5);
     const replicaRule = { least: minReplicas(world.state(5)), withinMs: REPLICA_TIMEOUT_MS };
     for (const server of world.servers.values()) server.replicaRule = replicaRule;
@@ -71,7 +71,7 @@ describe('a master whose local monitor is dead', () => {
 });
 
 describe('a successor whose local monitor is dead', () => {
-  it('is promoted fenced, and opened by the leader when a majority has the new group state on disk', () => {
+  it('is promoted fenced, and unfenced by the leader when a majority has the new group state on disk', () => {
     const opened: string[] = [];
     const world = wellWorld((_, effect) => {
       if (effect.kind === 'promote') opened.push(`promote, opens: ${effect.opens}`);
@@ -122,7 +122,7 @@ describe('a request that was accepted before the disk failed', () => {
   });
 });
 
-/** A healthy group. The world throws as soon as two servers take writes. */
+/** A healthy group. The world throws as soon as two servers accept writes. */
 function wellWorld(onEffect: NonNullable<WorldOptions['onEffect']> = () => true, hosts = 3): World {
   const world: World = new World({
     monitors: hosts,

@@ -6,7 +6,7 @@ import { E, Lab, M, S, at, reportOf, groupStateOf } from '../../../kit/worlds/la
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
-/** The local monitor of the master. It has a lease, and its server is open. */
+/** The master's local monitor. It has a lease, and its server is unfenced. */
 function open(): Lab {
   const lab = Lab.well({ self: 5, settings: { lease, minHealthyReplicas: null } }).passWell(300);
   grant(lab);
@@ -24,20 +24,20 @@ function done(lab: Lab, action: 'fence' | 'unfence', isDone = true): void {
   lab.feed({ kind: 'performed', action, server: S(5), result });
 }
 
-/** Time passes and the server answers, but no voter does. */
+/** Time passes and the server responds, but no voter does. */
 function lonely(lab: Lab, ms: number): void {
   for (let left = ms; left > 0; left -= 50) lab.pass(50).answerLooks();
 }
 
-describe('the guard of the own server', () => {
-  it('opens the master under a lease, and not before', () => {
+describe('the guard of the local server', () => {
+  it('unfences the master under a lease, and not before', () => {
     const lab = Lab.well({ self: 5, settings: { lease } });
     expect(lab.wanted('unfence')).to.have.length(0);
     grant(lab);
     expect(lab.wanted('unfence')).to.deep.equal([{ kind: 'unfence', server: S(5) }]);
   });
 
-  it('fences before the lease ends, and opens again when it comes back', () => {
+  it('fences before the lease expires, and opens again when it comes back', () => {
     const lab = open();
     lonely(lab, 500);
     expect(lab.wanted('fence')).to.have.length(0);
@@ -51,7 +51,7 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('unfence')).to.have.length(1);
   });
 
-  it('gives a master that started fenced as long to answer as any server, but not one that it has opened', () => {
+  it('gives a master that started fenced as long to respond as any server, but not one that it has unfenced', () => {
     const lab = open();
     lonely(lab, 800);
     expect(lab.wanted('fence')[0]?.askMs).to.equal(90);
@@ -87,7 +87,7 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('fence')).to.have.length(1);
   });
 
-  it('keeps the lease of a server that is down until a command to open it has failed', () => {
+  it('keeps the lease of a server that is down until a command to unfence it has failed', () => {
     for (const isOpened of [false, true]) {
       const lab = Lab.well({ self: 5, settings: { lease } });
       grant(lab);
@@ -100,7 +100,7 @@ describe('the guard of the own server', () => {
     }
   });
 
-  it('does not open a server that reports itself as a replica', () => {
+  it('does not unfence a server that reports itself as a replica', () => {
     const lab = Lab.well({ self: 5, settings: { lease } }).see(5, reportOf('replica'));
     grant(lab);
     expect(lab.wanted('unfence')).to.have.length(0);
@@ -108,7 +108,7 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('unfence')).to.have.length(1);
   });
 
-  it('keeps an open server open after a pause that was shorter than the lease', () => {
+  it('keeps an unfenced server unfenced after a pause that was shorter than the lease', () => {
     const lab = open();
     grant(lab);
     tick(lab.state, lab.now + 600);
@@ -116,7 +116,7 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('fence')).to.have.length(0);
   });
 
-  it('assumes that a restarted server takes writes, and fences it', () => {
+  it('assumes that a restarted server accepts writes, and fences it', () => {
     const lab = open();
     lonely(lab, 800);
     done(lab, 'fence');
@@ -147,7 +147,7 @@ describe('the guard of the own server', () => {
     });
   });
 
-  it('fences at once when another server is master', () => {
+  it('fences immediately when another server is master', () => {
     const lab = open().hear(6, {
       kind: 'groupState',
       groupState: groupStateOf({ epoch: E(2), version: 2, master: S(6) }),
@@ -155,7 +155,7 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('fence')).to.have.length(1);
   });
 
-  it('fences at once after a pause', () => {
+  it('fences immediately after a pause', () => {
     const lab = open();
     lab.feed({ kind: 'linked', peer: M(6) }, 5000);
     expect(lab.wanted('fence')).to.have.length(1);
@@ -177,7 +177,7 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
-  it('does not stop a server that answers, although it came back without its data', () => {
+  it('does not stop a server that responds, although it came back without its data', () => {
     const lab = open();
     for (let n = 0; n < 10; n++)
       lab.pass(20).see(5, reportOf('master', { instance: 'new', position: at(1000, 'new') }));
@@ -185,7 +185,7 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('fence')[0]).to.include({ askMs: 90, timeoutMs: 200 });
   });
 
-  it('leaves the only master open until there is a first group state, however long the other monitors take', () => {
+  it('leaves the only master unfenced until there is a first group state, however long the other monitors take', () => {
     const lab = new Lab({ self: 5, record: null, settings: { lease } });
     for (let n = 0; n < 100; n++) lab.pass(50).seeAll();
     expect(lab.wanted('fence')).to.deep.equal([]);
@@ -193,7 +193,7 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('fence')[0]).to.include({ askMs: 1000, timeoutMs: 2000 });
   });
 
-  it('fences the only master without a group state when no other server answers, because its host may be cut off', () => {
+  it('fences the only master without a group state when no other server responds, because its host may be partitioned', () => {
     const lab = new Lab({ self: 5, record: null, settings: { lease } });
     for (let n = 0; n < 9; n++) lab.pass(50).see(5, reportOf('master'));
     expect(lab.wanted('fence')).to.deep.equal([]);
@@ -201,7 +201,7 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('fence')).to.have.length(1);
   });
 
-  it('leaves the only master open after the first group state while its local monitor asks for the first lease', () => {
+  it('leaves the only master unfenced after the first group state while its local monitor asks for the first lease', () => {
     const lab = new Lab({ self: 5, record: null, settings: { lease } });
     for (let n = 0; n < 100; n++) lab.pass(50).seeAll();
     lab.hear(6, { kind: 'groupState', groupState: groupStateOf() });
@@ -221,7 +221,7 @@ describe('the guard of the own server', () => {
 
   describe('when the members change', () => {
     const copying = { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: true } };
-    /** Time passes under a lease, and the server stays open. */
+    /** Time passes under a lease, and the server stays unfenced. */
     const serve = (lab: Lab): void => {
       for (let n = 0; n < 30; n++) grant(lab.pass(50).answerLooks());
       expect(lab.state.guard.state).to.equal('open');
@@ -229,7 +229,7 @@ describe('the guard of the own server', () => {
     const change = (lab: Lab, version: number, ...servers: number[]): void =>
       void lab.hear(6, { kind: 'groupState', groupState: groupStateOf({ version, order: servers.map(S) }) });
 
-    it('sets the number of replicas that an open master needs, once for each new number', () => {
+    it('sets the number of replicas that an unfenced master needs, once for each new number', () => {
       const lab = open();
       serve(lab);
       expect(lab.wanted('unfence')).to.deep.equal([]);
@@ -271,7 +271,7 @@ describe('the guard of the own server', () => {
     });
   });
 
-  it('ignores the result of an attempt to open another server', () => {
+  it('ignores the result of an attempt to unfence another server', () => {
     const lab = Lab.well({ self: 5, settings: { lease } });
     grant(lab);
     expect(lab.state.guard.state).to.equal('opening');
@@ -281,7 +281,7 @@ describe('the guard of the own server', () => {
     expect(lab.state.guard.state).to.equal('open');
   });
 
-  it('fences its server again when another program has opened it', () => {
+  it('fences its server again when another program has unfenced it', () => {
     const lab = open();
     lonely(lab, 800);
     done(lab, 'fence');
@@ -291,10 +291,10 @@ describe('the guard of the own server', () => {
   });
 });
 
-describe('the watchdog of the own server', () => {
+describe('the watchdog of the local server', () => {
   const server = S(5);
 
-  it('is armed in the step that opens the server, and expires before the promises of the voters', () => {
+  it('is armed in the step that unfences the server, and expires before the promises of the voters', () => {
     const lab = Lab.well({ self: 5, settings: { lease } });
     grant(lab);
     expect(lab.wanted('unfence')).to.have.length(1);

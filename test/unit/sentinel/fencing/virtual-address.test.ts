@@ -7,14 +7,14 @@ const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 const settings = { lease, hasVirtualAddress: true };
 type AddressAction = 'claimVirtualAddress' | 'releaseVirtualAddress';
 
-/** The local monitor of the master, whose server is about to be opened. */
+/** The master's local monitor, whose server is about to be unfenced. */
 function localMonitor(): Lab {
   const lab = Lab.well({ self: 5, settings }).passWell(300);
   grant(lab);
   return lab;
 }
 
-/** The same local monitor with an open server and the addresses on its host. */
+/** The same local monitor with an unfenced server and the addresses on its host. */
 function holder(): Lab {
   const lab = opened(localMonitor());
   addressed(lab, 'claimVirtualAddress');
@@ -34,13 +34,13 @@ function addressed(lab: Lab, action: AddressAction, isDone = true): void {
   lab.feed({ kind: 'virtualAddressMoved', action, result: isDone ? { isDone } : { isDone, reason: 'no permission' } });
 }
 
-/** Time passes and the server answers, but no voter does. */
+/** Time passes and the server responds, but no voter does. */
 function lonely(lab: Lab, ms: number): void {
   for (let left = ms; left > 0; left -= 50) lab.pass(50).answerLooks();
 }
 
 describe('the virtual addresses of a group', () => {
-  it('are claimed when the server of the local monitor is open, and not before', () => {
+  it('are claimed when the server of the local monitor is unfenced, and not before', () => {
     const lab = localMonitor();
     expect(lab.wanted('claimVirtualAddress')).to.deep.equal([]);
     opened(lab);
@@ -57,7 +57,7 @@ describe('the virtual addresses of a group', () => {
     expect(other.wanted('prepareVirtualAddress')).to.deep.equal([]);
   });
 
-  it('are prepared again when a fenced server is opened', () => {
+  it('are prepared again when a fenced server is unfenced', () => {
     expect(localMonitor().wanted('prepareVirtualAddress')).to.have.length(1);
     const lab = holder();
     lonely(lab, 800);
@@ -86,7 +86,7 @@ describe('the virtual addresses of a group', () => {
     expect(lab.wanted('claimVirtualAddress').at(-1)?.untilMs).to.equal(lab.state.lease.heldUntilMs - 200);
   });
 
-  it('are released together with the fence, before the lease ends', () => {
+  it('are released together with the fence, before the lease expires', () => {
     const lab = holder();
     lonely(lab, 500);
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
@@ -98,12 +98,12 @@ describe('the virtual addresses of a group', () => {
     expect(inspect(lab.state).virtualAddress).to.equal('free');
   });
 
-  it('are released at once after a pause', () => {
+  it('are released immediately after a pause', () => {
     const lab = holder().feed({ kind: 'linked', peer: M(6) }, 5000);
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
   });
 
-  it('are released at once when another server is master', () => {
+  it('are released immediately when another server is master', () => {
     const lab = holder().hear(6, {
       kind: 'groupState',
       groupState: groupStateOf({ epoch: E(2), version: 2, master: S(6) }),
@@ -132,7 +132,7 @@ describe('the virtual addresses of a group', () => {
     expect(lab.sent('release')).to.deep.equal([]);
   });
 
-  it('that could not be claimed are claimed again with the next lease, and the master stays open', () => {
+  it('that could not be claimed are claimed again with the next lease, and the master stays unfenced', () => {
     const lab = opened(localMonitor());
     addressed(lab, 'claimVirtualAddress', false);
     expect(lab.notes().join()).to.include('no permission');
@@ -153,7 +153,7 @@ describe('the virtual addresses of a group', () => {
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
   });
 
-  it('are released at the start by every monitor that is not the local monitor of the master', () => {
+  it('are released at the start by every monitor that is not the master’s local monitor', () => {
     const lab = Lab.well({ self: 6, settings }).passWell(600);
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
     addressed(lab, 'releaseVirtualAddress');

@@ -5,7 +5,7 @@ import { Lab, M, beatOf, recordOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
-/** A voter that has just started. With `ask` the local monitor of the master asks it for a lease several times. */
+/** A voter that has just started. With `ask` the master's local monitor asks it for a lease several times. */
 function voter(longestLeaseMs = 1000): { lab: Lab; ask: (lengthMs: number, forMs: number) => void } {
   const lab = Lab.well({ self: 6, record: recordOf({ longestLeaseMs }), settings: { lease } });
   const ask = (lengthMs: number, forMs: number): void => {

@@ -8,11 +8,11 @@ const candidacy = { kind: 'voteRequest', epoch: E(2), purpose: 'failover', group
 
 /** A voter that is not the local monitor, long after its start. */
 const voter = (): Lab => Lab.well({ self: 6, settings: { lease } }).passWell(1100);
-/** The local monitor of the master, long after its start. */
+/** The master's local monitor, long after its start. */
 const localMonitor = (): Lab => Lab.well({ self: 5, settings: { lease } }).passWell(1100);
 
 describe('a voter and the lease', () => {
-  it('promises a lease to the local monitor of the master if both have the same group state', () => {
+  it('promises a lease to the master’s local monitor if both have the same group state', () => {
     const lab = voter().hear(5, asks());
     expect(lab.sent('leased').at(-1)).to.deep.equal({ kind: 'leased', seq: 7 });
     expect(lab.state.lease.given).to.include({ localMonitor: M(5), untilMs: lab.now + 1000 });
@@ -29,7 +29,7 @@ describe('a voter and the lease', () => {
     });
   }
 
-  it('votes for no other monitor until the promise has ended, and tells the candidate how long that takes', () => {
+  it('votes for no other monitor until the promise has expired, and tells the candidate how long that takes', () => {
     const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' });
     lab.hear(7, candidacy);
     const refused = lab.sent('vote').at(-1);
@@ -39,7 +39,7 @@ describe('a voter and the lease', () => {
     expect(lab.sent('vote').at(-1)?.isGranted).to.equal(true);
   });
 
-  it('lets a candidate wait for its answer when the promise ends soon', () => {
+  it('lets a candidate wait for its response when the promise ends soon', () => {
     const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).pass(850);
     lab.hear(7, candidacy);
     expect(lab.sent('vote')).to.deep.equal([]);
@@ -56,7 +56,7 @@ describe('a voter and the lease', () => {
     expect(lab.state.record.votedFor).to.not.equal(M(7));
   });
 
-  it('votes at once when the local monitor has released its lease', () => {
+  it('votes immediately when the local monitor has released its lease', () => {
     const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' });
     lab.hear(5, { kind: 'release' }).hear(7, candidacy);
     expect(lab.sent('vote').at(-1)?.isGranted).to.equal(true);
@@ -113,7 +113,7 @@ describe('a voter and the lease', () => {
 });
 
 describe('a local monitor and the lease', () => {
-  it('does not count an answer to a request from before its restart', () => {
+  it('does not count a response to a request from before its restart', () => {
     const [former = localMonitor(), present = localMonitor()] = [0, 60_000].map((unixOffsetMs) =>
       Lab.well({ self: 5, settings: { lease, unixOffsetMs } }),
     );
@@ -203,7 +203,7 @@ describe('a local monitor that is not heard', () => {
     });
   }
 
-  it('makes voters wait for a fenced master as long as for an open one, because the leader may be opening it', () => {
+  it('makes voters wait for a fenced master as long as for an unfenced one, because the leader may be opening it', () => {
     const lab = Lab.well({ self: 6, settings: { lease, downAfterMs: 500 } }).feed({
       kind: 'unlinked',
       peer: M(5),

@@ -37,7 +37,7 @@ describe('fencing tokens', () => {
     expect(given).to.deep.equal([...new Set(given)].toSorted((a, b) => a - b));
   });
 
-  it('rise with each opening on the same host, without an election', () => {
+  it('rise with each unfence on the same host, without an election', () => {
     const before = epoch();
     expect([reopen(), reopen()]).to.deep.equal([M(5), M(5)]);
     expect(epoch()).to.equal(before);

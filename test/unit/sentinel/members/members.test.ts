@@ -14,7 +14,7 @@ import { monitorId, serverId } from '../../../../sentinel/model/ids.js';
 import { Lab, M, S, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 describe('members', () => {
-  it('the local monitor of a server is the voter on its host', () => {
+  it('a server’s local monitor is the voter on its host', () => {
     const lab = new Lab();
     expect(localMonitorOf(lab.state, S(5))).to.equal(M(5));
     expect(localMonitorOf(lab.state, S(8))).to.equal(null);
@@ -73,7 +73,7 @@ describe('members', () => {
     expect(hasQuorum(lab.state)).to.equal(false);
   });
 
-  it('a voter that cannot write to its disk, or has no memory, is not usable', () => {
+  it('a voter that cannot write to its disk, or has no persistent state, is not usable', () => {
     const lab = Lab.well();
     lab.meet({ muted: { kind: 'diskFailed', reason: 'ENOSPC' } }, {});
     expect(usableVoters(lab.state)).to.deep.equal([M(6), M(7)]);

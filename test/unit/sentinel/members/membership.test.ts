@@ -126,7 +126,7 @@ describe('a newcomer that is the only monitor with the change that adds it', () 
   const ask = (groupState: GroupState): Lab =>
     Lab.well().hear(8, { kind: 'voteRequest', epoch: E(2), purpose: 'change', groupState });
 
-  it('tells the voters about the change when it asks for votes', () => {
+  it('notifies the voters about the change when it asks for votes', () => {
     const lab = ask(joint());
     expect(lab.state.record.groupState).to.deep.equal(joint());
     expect(lab.sent('vote')).to.have.length(1);
@@ -177,7 +177,7 @@ describe('a voter that promised a lease', () => {
     expect(lab.sent('written').at(-1)?.isStored).to.equal(true);
   });
 
-  it('stores a change of other voters only when the promise has ended', () => {
+  it('stores a change of other voters only when the promise has expired', () => {
     const later = joint({
       version: 4,
       voters: [M(5), M(6), M(7), M(8)],

@@ -38,7 +38,7 @@ describe('the pace of a monitor', () => {
     expect(lab.state.peers.get(M(5))?.trips).to.deep.equal([]);
   });
 
-  it('gives an action more time where the answers of the server take longer', () => {
+  it('gives an action more time where the responses of the server take longer', () => {
     const { state } = Lab.well();
     const usualMs = actionTimeoutMs(state, S(5));
     healthOf(state, S(5)).took = [500, 500, 500];

@@ -5,7 +5,7 @@ import type { Position } from '../../../../sentinel/model/report.js';
 import { at } from '../../../kit/worlds/lab.js';
 
 /**
- * Related histories. Each one forks from an older one (`from` is its index), `bytes` after the beginning of that one.
+ * Related lineages. Each one forks from an older one (`from` is its index), `bytes` after the beginning of that one.
  */
 const aFamily = fc
   .array(fc.record({ from: fc.nat({ max: 7 }), bytes: fc.nat({ max: 4 }) }), { minLength: 1, maxLength: 7 })
@@ -21,7 +21,7 @@ const aPair = fc
   .tuple(aFamily, fc.nat(), fc.nat(), fc.nat({ max: 6 }), fc.nat({ max: 6 }))
   .map(([family, a, b, more, most]) => [further(family, a, more), further(family, b, most)] as const);
 
-/** A position in one of the histories, `bytes` after its beginning. */
+/** A position in one of the lineages, `bytes` after its beginning. */
 function further(family: readonly Position[], place: number, bytes: number): Position {
   const begin = family[place % family.length] ?? at(0);
   return { ...begin, offset: begin.offset + bytes };
@@ -39,7 +39,7 @@ function firstForeign(reference: Position, position: Position): number {
   return offset;
 }
 
-describe('two positions in a family of histories', () => {
+describe('two positions in a family of lineages', () => {
   it('fork at the first byte that differs', () => {
     fc.assert(
       fc.property(aPair, ([reference, position]) => {
@@ -49,7 +49,7 @@ describe('two positions in a family of histories', () => {
     );
   });
 
-  it('are compared up to that byte, unless the position continues a history that the reference has left', () => {
+  it('are compared up to that byte, unless the position continues a lineage that the reference has left', () => {
     fc.assert(
       fc.property(aPair, ([reference, position]) => {
         const offset = firstForeign(reference, position);

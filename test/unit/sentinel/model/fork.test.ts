@@ -6,7 +6,7 @@ import { at } from '../../../kit/worlds/lab.js';
 const fork = (lineage: string, offset: number, bytes: number): Fork => ({ lineage, offset, bytes });
 const behind = (lineage: string, forkOffset: number): Ancestor => ({ lineage, forkOffset });
 
-describe('the fork between the history of a server and that of the master', () => {
+describe('the fork between the lineage of a server and that of the master', () => {
   const promoted = at(1500, 'new', behind('old', 1000));
   const twice = at(2500, 'newest', behind('new', 2000), behind('old', 1000));
   const rows: readonly (readonly [what: string, master: Position, server: Position, expected: Fork | null])[] = [

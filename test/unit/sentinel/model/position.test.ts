@@ -45,7 +45,7 @@ describe('position', () => {
     [at(100), at(5, 'x'), null],
   ] as const;
   for (const [reference, position, lag] of lags) {
-    it(`${position.lineage}@${position.offset} lacks ${String(lag)} of ${reference.lineage}@${reference.offset}`, () => {
+    it(`${position.lineage}@${position.offset} is missing ${String(lag)} of ${reference.lineage}@${reference.offset}`, () => {
       expect(lagBehind(reference, position)).to.equal(lag);
     });
   }
@@ -62,7 +62,7 @@ describe('position', () => {
     expect(furthest(at(7), at(9, 'x'))).to.deep.equal(at(7));
   });
 
-  it('is completed with the ancestors of the oldest history that it names', () => {
+  it('is completed with the ancestors of the oldest lineage that it names', () => {
     expect(completed(at(250, 'h2', { lineage: 'h1', forkOffset: 200 }), forked)).to.deep.equal(twice);
     expect(completed(at(260, 'h2'), twice)).to.deep.equal({ ...twice, offset: 260 });
     for (const known of [at(100), at(100, 'x'), forked, twice]) expect(completed(twice, known)).to.equal(twice);

@@ -29,7 +29,7 @@ const ended = (result: Extract<Input, { kind: 'performed' }>['result']): Input =
 const DONE = { isDone: true, position: null, text: '17 bytes' } as const;
 const FULL = { isDone: false, reason: 'the disk is full' } as const;
 
-describe('keeping the history of a returning server', () => {
+describe('saving the diverged writes of a returning server', () => {
   it('the local monitor keeps the writes that only this server has, and then makes it follow the master', () => {
     const lab = comeback(returned(at(1017)));
     const [wanted] = lab.wanted('saveDivergedWrites');
@@ -59,15 +59,15 @@ describe('keeping the history of a returning server', () => {
     ['that follows a stranger, and is ahead', strayed(at(1001)), true],
     ['that follows a stranger and has its history', strayed(at(5000, 'other')), false],
   ];
-  for (const [what, report, isGuarded] of positions) {
-    it(`a server ${what} ${isGuarded ? 'follows only when its history is kept' : 'follows at once'}`, () => {
+  for (const [what, report, isSaved] of positions) {
+    it(`a server ${what} ${isSaved ? 'follows only when its diverged writes are saved' : 'follows immediately'}`, () => {
       const lab = comeback(report);
-      expect(lab.wanted('saveDivergedWrites')).to.have.length(isGuarded ? 1 : 0);
-      expect(lab.wanted('follow')).to.have.length(isGuarded ? 0 : 1);
+      expect(lab.wanted('saveDivergedWrites')).to.have.length(isSaved ? 1 : 0);
+      expect(lab.wanted('follow')).to.have.length(isSaved ? 0 : 1);
     });
   }
 
-  for (const [what, offset, isGuarded] of [
+  for (const [what, offset, isSaved] of [
     ['has no more writes', 900, false],
     ['has more writes', 1001, true],
   ] as const) {
@@ -84,12 +84,12 @@ describe('keeping the history of a returning server', () => {
         .passWell(10)
         .see(6, returned(at(offset)))
         .passWell(1200);
-      expect(lab.wanted('saveDivergedWrites')).to.have.length(isGuarded ? 1 : 0);
-      expect(lab.wanted('follow')).to.have.length(isGuarded ? 0 : 1);
+      expect(lab.wanted('saveDivergedWrites')).to.have.length(isSaved ? 1 : 0);
+      expect(lab.wanted('follow')).to.have.length(isSaved ? 0 : 1);
     });
   }
 
-  it('histories are compared only when the server is fenced', () => {
+  it('lineages are compared only when the server is fenced', () => {
     const lab = Lab.well({ self: 6, settings: LEASE }).see(5, MASTER).passWell(100);
     lab.see(6, returned(at(900), { isFenced: false }));
     lab.passWell(1000);
@@ -104,7 +104,7 @@ describe('keeping the history of a returning server', () => {
     expect([...lab.wanted('saveDivergedWrites'), ...lab.wanted('follow')]).to.deep.equal([]);
   });
 
-  it('the local monitor of the master keeps the history of a fenced server only when its local monitor stays absent', () => {
+  it('the master’s local monitor saves the diverged writes of a fenced server only when its local monitor stays absent', () => {
     const lab = comeback(returned(at(1017)), 5);
     lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
     const passWithoutLocalMonitor = (ms: number, seen: Parameters<Lab['see']>[1] = returned(at(1017))): void => {
@@ -126,7 +126,7 @@ describe('keeping the history of a returning server', () => {
   });
 
   for (const isFenced of [true, false]) {
-    it(`without its local monitor ${isFenced ? 'a fenced server follows' : 'an open server has its history kept'}, if it seems to have no writes of its own`, () => {
+    it(`without its local monitor ${isFenced ? 'a fenced server follows' : 'an unfenced server has its diverged writes saved'}, if it seems to have no writes of its own`, () => {
       const lab = comeback(returned(at(900)), 5);
       lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
       for (let n = 0; n < 20; n++) {
@@ -141,7 +141,7 @@ describe('keeping the history of a returning server', () => {
     });
   }
 
-  it('the server follows at once when leases are off', () => {
+  it('the server follows immediately when leases are disabled', () => {
     const lab = Lab.well({ self: 6, settings: { lease: null } }).see(5, MASTER);
     lab.see(6, returned(at(1017))).passWell(1200);
     expect(lab.wanted('follow')).to.have.length(1);
@@ -163,7 +163,7 @@ describe('keeping the history of a returning server', () => {
     expect(lab.wanted('follow')).to.have.length(1);
   });
 
-  it('the server follows when its history is given up, which is possible only after a failure', () => {
+  it('the server follows when its diverged writes are discarded, which is possible only after a failure', () => {
     const lab = comeback(returned(at(1017)))
       .feed({ kind: 'divergedWritesDiscarded', server: S(6) })
       .passWell(500);
@@ -176,7 +176,7 @@ describe('keeping the history of a returning server', () => {
     expect(lab.wanted('follow')).to.have.length(1);
   });
 
-  it('the history is kept again when the server has been restarted', () => {
+  it('the diverged writes are saved again when the server has been restarted', () => {
     const lab = comeback(returned(at(1017)))
       .feed(ended(FULL))
       .feed({ kind: 'divergedWritesDiscarded', server: S(6) });

@@ -4,7 +4,7 @@ import type { ServerReport } from '../../../../sentinel/model/report.js';
 
 const astray: Partial<ServerReport> = { upstream: { master: S(9), isLinked: true, downMs: 0, isSyncing: false } };
 
-/** Replica 6 follows a stranger. */
+/** Replica 6 follows a non-member. */
 function stray(self: number, change: Partial<ServerReport> = astray): Lab {
   const lab = Lab.well({ self });
   lab.see(6, reportOf('replica', change));
@@ -13,7 +13,7 @@ function stray(self: number, change: Partial<ServerReport> = astray): Lab {
 }
 
 describe('correcting servers', () => {
-  it('the local monitor makes a replica of a stranger follow the master after a delay, and disconnects its clients', () => {
+  it('the local monitor makes a replica of a non-member follow the master after a delay, and disconnects its clients', () => {
     const lab = stray(6).passWell(490);
     expect(lab.wanted('follow')).to.have.length(0);
     lab.passWell(20);
@@ -27,12 +27,12 @@ describe('correcting servers', () => {
     expect(lab.emitted()).to.include('serverDemoted');
   });
 
-  it('the other monitors leave this to the local monitor of the server while it is present', () => {
+  it('the other monitors leave this to the server’s local monitor while it is present', () => {
     const lab = stray(5).passWell(2000);
     expect(lab.wanted('follow')).to.have.length(0);
   });
 
-  it('the local monitor of the master does it when the local monitor of the server is absent', () => {
+  it('the master’s local monitor does it when the server’s local monitor is absent', () => {
     const lab = stray(5);
     lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
     for (let n = 0; n < 20; n++) {
@@ -79,7 +79,7 @@ describe('correcting servers', () => {
     expect(new Set(told).size).to.equal(1);
   });
 
-  it('waits while a change is under way, and without a quorum', () => {
+  it('waits while a change is in progress, and without a quorum', () => {
     const changing = new Lab({ record: recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(7) }) }) });
     changing.meet().see(6, reportOf('replica', astray));
     const alone = stray(6)
@@ -89,7 +89,7 @@ describe('correcting servers', () => {
     for (const lab of [changing, alone]) expect(lab.wanted('follow')).to.have.length(0);
   });
 
-  it('goes on when the disk of this monitor has failed, but not when it has lost its memory', () => {
+  it('continues when the disk of this monitor has failed, but not when it has lost its persistent state', () => {
     const mute = stray(6).feed({ kind: 'persistFailed', reason: 'EIO' }).passWell(900);
     expect(mute.wanted('follow')).to.have.length(1);
     const forgetful = stray(6).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
@@ -98,7 +98,7 @@ describe('correcting servers', () => {
     expect(forgetful.wanted('follow')).to.have.length(0);
   });
 
-  it('leaves a server alone that does not answer', () => {
+  it('leaves a server alone that does not respond', () => {
     const lab = stray(6).see(6, { kind: 'silent' }).pass(600);
     expect(lab.wanted('follow')).to.have.length(0);
   });

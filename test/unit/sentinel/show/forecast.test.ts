@@ -92,7 +92,7 @@ function begin(options: WorldOptions, trouble: (world: World) => void): World {
   return world;
 }
 
-/** Loses a host, and compares what follows with what the monitor on `asked` has said. */
+/** Loses a host, and compares what follows with what the monitor on `asked` has reported. */
 function check(world: World, lost: number, asked: number): void {
   if (world.host(asked).state === null) return;
   const { hosts, budget } = forecast(world.state(asked));

@@ -37,7 +37,7 @@ function fewReplicas(): Lab {
   return lab.meet({ views }, { views });
 }
 
-/** Server 6 has taken the place of server 5, which still says that it is a master. */
+/** Server 6 has taken the place of server 5, which still reports that it is a master. */
 function replaced(): Lab {
   const failed = { server: S(5), by: M(6), atUnixMs: 0 };
   const lab = new Lab({
@@ -56,7 +56,7 @@ const TS_STARTS_MS = 150;
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
 describe('the status of a server', () => {
-  it('is the word of its engine in the place of ok, on every monitor that hears its local monitor', () => {
+  it('is the word of its engine in place of ok, on every monitor that hears its local monitor', () => {
     const concerns = [{ word: 'replay paused', text: 'Resume it.' }];
     const views = [viewOf(S(5), { role: 'master', follows: null }), viewOf(S(6)), viewOf(S(7), { concerns })];
     expect(Lab.well().meet({}, { views }).status(7)).to.equal('replay paused');

@@ -128,14 +128,14 @@ describe('detector', () => {
     expect(suspicionMs({ ...config, downAfterMs: 200 })).to.equal(50);
   });
 
-  it('keeps the last report of a server that stops answering', () => {
+  it('keeps the last report of a server that stops responding', () => {
     const health = watch(far, '0? 1:master 200? 300:silent');
     expect(health.report?.role).to.equal('master');
     expect(health.reportedAtMs).to.equal(1);
   });
 });
 
-/** `0?` is a probe sent at 0 ms, `1:refused` an answer at 1 ms, `900` a moment at which the server is judged. */
+/** `0?` is a probe sent at 0 ms, `1:refused` a response at 1 ms, `900` a moment at which the server is evaluated. */
 function watch(from: HealthContext, steps: string): ServerHealth {
   const health = newHealth(S(5), 0);
   for (const [, time, mark, answer] of steps.matchAll(/(\d+)([?:]?)(\w*)/g)) {

@@ -32,7 +32,7 @@ describe('a pause of automatic failovers', () => {
     expect(pausedOn(world)).to.deep.equal([]);
   });
 
-  it('goes on after a restart of all monitors', () => {
+  it('continues after a restart of all monitors', () => {
     const world = paused();
     world.run(21_000);
     restartAll(world);
@@ -40,14 +40,14 @@ describe('a pause of automatic failovers', () => {
     expect(untilFailover(world)).to.be.within(9000, 10_500);
   });
 
-  it('does not begin again at a restart of all monitors', () => {
+  it('does not start again at a restart of all monitors', () => {
     const world = paused();
     world.run(31_000);
     restartAll(world);
     expect(pausedOn(world)).to.deep.equal([]);
   });
 
-  it('is shown with its end by the clock of the host', () => {
+  it('is shown with its end by the host’s clock', () => {
     const lab = Lab.well({
       record: recordOf({ groupState: groupStateOf({ pause }) }),
       settings: { unixOffsetMs: HOUR_MS },

@@ -6,7 +6,9 @@ import { S } from '../../../kit/worlds/lab.js';
 
 const NOW = 1_800_000_000_000;
 
-/** `M`, `r`: it answers as master, or as replica. `x`: it does not answer. One letter for each of the servers 5, 6, 7. */
+/**
+ * `M`, `r`: it responds as master, or as replica. `x`: it does not respond. One letter for each of the servers 5, 6, 7.
+ */
 function sees(letters: string, master: ElectedMaster | null = null): Observation {
   const views = letters.split('').map((letter, place): View => {
     const gone = letter === 'x' ? ({ evidence: 'silent', isDown: true } as const) : {};
@@ -17,7 +19,7 @@ function sees(letters: string, master: ElectedMaster | null = null): Observation
 
 const known = (n: number, version: number): ElectedMaster => ({ server: S(n), version, sinceUnixMs: NOW - version });
 
-describe('the master of a group that is only watched', () => {
+describe('the master of a watched group', () => {
   const first = { server: S(5), version: 1, sinceUnixMs: NOW };
   const rows: readonly (readonly [string, readonly Observation[], ElectedMaster | null, ElectedMaster | null])[] = [
     ['is the server that a majority hears', [sees('Mrr'), sees('Mrr'), sees('xrr')], null, first],

@@ -4,7 +4,7 @@ import { noteText } from '../../../../src/texts/notes.js';
 import { M, S } from '../../../kit/worlds/lab.js';
 import { WatchingSite } from './watching-site.js';
 
-describe('a group that is only watched', () => {
+describe('a watched group', () => {
   let site: WatchingSite;
   beforeEach(() => {
     site = new WatchingSite();
@@ -15,7 +15,7 @@ describe('a group that is only watched', () => {
   const notes = (n: number) => site.snapshot(n).notes.map((note) => noteText(note));
   const states = () => [5, 6, 7].map((n) => groupStatus(site.snapshot(n)));
 
-  it('looks the same on every monitor, and causes no event while it is well', () => {
+  it('looks the same on every monitor, and causes no event while it is healthy', () => {
     for (const n of [5, 6, 7]) expect(site.rows(n)).to.deep.equal(well);
     expect(states()).to.deep.equal(['ok', 'ok', 'ok']);
     expect(site.events).to.deep.equal([]);

@@ -118,7 +118,9 @@ describe('Redis report', () => {
   for (const line of strange) {
     it(`reports a fault for a server that reports ${line.slice(0, 40)}`, () => {
       const { result } = failure([...REPLICA, line]);
-      expect(result.kind === 'faulty' && result.detail).to.match(/^returned an invalid INFO field: "(master|slave|second)_/);
+      expect(result.kind === 'faulty' && result.detail).to.match(
+        /^returned an invalid INFO field: "(master|slave|second)_/,
+      );
       expect(result.kind === 'faulty' && result.detail.length).to.be.below(310);
     });
   }
