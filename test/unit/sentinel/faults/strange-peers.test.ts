@@ -13,12 +13,12 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
       groupState: groupStateOf({ epoch: E(50), version: 80, master: S(101), order, voters }),
     });
     expect(lab.state.record.groupState?.voters).to.deep.equal([M(5), M(6), M(7)]);
-    expect(lab.notes().join()).to.include('have different group states');
+    expect(lab.notes().join()).to.include('have conflicting group states');
   });
 
   it('notifies the operator that a peer has another master in the same version of the group state', () => {
     const lab = Lab.well({ self: 6 }).hear(7, beatOf({ master: S(7) }));
-    expect(lab.notes().join()).to.include(`Monitors ${M(6)} and ${M(7)} have different group states`);
+    expect(lab.notes().join()).to.include(`Monitors ${M(6)} and ${M(7)} have conflicting group states`);
   });
 
   it('accepts a group state that shows its own removal', () => {
