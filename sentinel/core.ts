@@ -347,5 +347,5 @@ function onPerformed(state: State, input: Extract<Input, { kind: 'performed' }>)
   if (action === 'saveDivergedWrites') onSaveResult(state, server, result);
   if (action === 'follow' && result.isDone) healthOf(state, server).isMadeReplica = true;
   if (result.isDone) endAction(state, input, { kind: 'done', position: result.position });
-  else endAction(state, input, { kind: 'failed', setback: { kind: 'actionFailed', reason: result.reason } });
+  else endAction(state, input, { kind: 'failed', abortCause: { kind: 'actionFailed', reason: result.reason } });
 }

@@ -46,7 +46,7 @@ export type {
   MuteCause,
   Outcome,
   RefusedVote,
-  Setback,
+  AbortCause,
   VoteRefusal,
 } from './model/outcome.js';
 export { majorityOf } from './model/quorum.js';

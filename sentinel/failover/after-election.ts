@@ -118,7 +118,7 @@ function unfinishedTask(state: State, groupState: GroupState | null): Task | nul
   const isPromoted = isSeenPromoted(state, groupState.target);
   const isServing = canServe(state, groupState.master) || mayTakeWrites(state, groupState.master);
   if (groupState.phase === 'switchover' && (isUndone || !isPromoted) && isServing) {
-    return { kind: 'return', master: groupState.master, setback: { kind: 'leaderLost' }, request: null };
+    return { kind: 'return', master: groupState.master, abortCause: { kind: 'leaderLost' }, request: null };
   }
   const canFinish = !isUndone && (isPromoted || whyUnfit(state, groupState.target) === null);
   const target = canFinish ? groupState.target : chooseSuccessor(state, []);
@@ -128,7 +128,12 @@ function unfinishedTask(state: State, groupState: GroupState | null): Task | nul
     return { ...lostMasterTask(forced), cause: 'resumed', isForced: true };
   }
   if (former === null) return failoverTo(state, target, 'resumed');
-  return { kind: 'return', master: former, setback: { kind: 'notPromoted', server: groupState.target }, request: null };
+  return {
+    kind: 'return',
+    master: former,
+    abortCause: { kind: 'notPromoted', server: groupState.target },
+    request: null,
+  };
 }
 
 /**

@@ -111,7 +111,7 @@ function whileCatchingUp(state: State, leadership: Underway): LeadershipEvent | 
   if (leadership.state === 'nearing' && isNear(state, marked)) return { kind: 'near' };
   if (leadership.state === 'equalising' && isEqual(state, marked)) return { kind: 'equal' };
   // If the master has come back empty, the replicas keep their data only for a moment.
-  if (state.isOdown) return { kind: 'failed', setback: { kind: 'masterLost' } };
+  if (state.isOdown) return { kind: 'failed', abortCause: { kind: 'masterLost' } };
   if (marked.task.kind === 'switchover') hurry(state, [marked.task.former, marked.task.target]);
   return null;
 }
@@ -193,7 +193,7 @@ export function endAction(state: State, { action, server }: { action: Action; se
   const awaited = awaitedAction(state);
   if (awaited?.action !== action || awaited.server !== server) return;
   if (end.kind === 'done' && action === 'promote' && hasLostWrites(state, server, end.position)) {
-    fire(state, { kind: 'failed', setback: { kind: 'notPromoted', server } });
+    fire(state, { kind: 'failed', abortCause: { kind: 'notPromoted', server } });
     return probeSoon(state, server);
   }
   if (end.kind === 'done' && waitsForVirtualAddress(state, action)) return awaitVirtualAddress(state, end.position);

@@ -5,7 +5,7 @@ import { isFenceReported } from '../detection/witnesses.js';
 import { isPresent, localMonitorOf } from '../members/members.js';
 import { leaderTimeoutMs, backOffAfterFailure } from '../members/pace.js';
 import type { ServerId } from '../model/ids.js';
-import type { Setback } from '../model/outcome.js';
+import type { AbortCause } from '../model/outcome.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { Idle, Underway } from '../state/leadership.js';
 import { emit, emitEvent, type State } from '../state/state.js';
@@ -41,8 +41,12 @@ export function onPoweredOff(state: State, leadership: Underway): Underway {
 }
 
 /** The plan stays in the group state, so the next leader tries again. */
-export function onPowerFenceFailed(state: State, leadership: Underway, { setback }: { setback: Setback }): Idle {
-  const failure = { server: lostMaster(state, leadership), target: masterAfter(leadership.task), setback };
+export function onPowerFenceFailed(
+  state: State,
+  leadership: Underway,
+  { abortCause }: { abortCause: AbortCause },
+): Idle {
+  const failure = { server: lostMaster(state, leadership), target: masterAfter(leadership.task), abortCause };
   emitEvent(state, { kind: 'powerFenceFailed', ...failure });
   endRequests(state, { kind: 'powerFenceFailed', ...failure });
   backOffAfterFailure(state, state.periods.retryMs);

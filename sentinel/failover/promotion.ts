@@ -6,7 +6,7 @@ import { needsPowerFence } from './power-fence.js';
 import { begin } from './after-election.js';
 import { noteSuccess, backOffAfterFailure } from '../members/pace.js';
 import { nextGroupState } from '../consensus/group-state-write.js';
-import type { Setback } from '../model/outcome.js';
+import type { AbortCause } from '../model/outcome.js';
 import { sharedLineage } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { endRequests, finishRequests } from './request-replies.js';
@@ -67,7 +67,7 @@ export function onPromoted(state: State, leadership: Underway, event: { position
  * Tries the same server once more, then the next one; a switchover is rolled back instead. A server that was too slow
  * to respond, but is seen to be the master by now, has not failed: it may accept writes already.
  */
-export function onPromotionFailed(state: State, leadership: Underway, event: { setback: Setback }): Leadership {
+export function onPromotionFailed(state: State, leadership: Underway, event: { abortCause: AbortCause }): Leadership {
   const { task } = leadership;
   const seen = healthOf(state, masterAfter(task)).report;
   // A former master has that role without having asked any witness.
@@ -125,8 +125,8 @@ function promoteNext(state: State, leadership: Underway, task: Extract<Task, { k
   if (target !== null) return begin(state, epoch, { task: { ...task, target }, trail });
   const former = presentMaster(state);
   if (former !== null) {
-    const setback = { kind: 'notPromoted', server: task.target } as const;
-    return begin(state, epoch, { task: { kind: 'return', master: former, setback, request: task.request }, trail });
+    const abortCause = { kind: 'notPromoted', server: task.target } as const;
+    return begin(state, epoch, { task: { kind: 'return', master: former, abortCause, request: task.request }, trail });
   }
   emitEvent(state, { kind: 'promotionFailed', server: task.target });
   endRequests(state, { kind: 'promotionFailed', server: task.target });

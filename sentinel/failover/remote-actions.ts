@@ -10,7 +10,7 @@ import type { Effect } from '../model/effect.js';
 import type { MonitorId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
 import type { Act, Message } from '../model/message.js';
-import type { ActRefusal, Setback } from '../model/outcome.js';
+import type { ActRefusal, AbortCause } from '../model/outcome.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { PendingAction } from '../state/remote-action-state.js';
 import { endAction } from './drive.js';
@@ -102,9 +102,9 @@ export function expireActions(state: State): void {
     const hasEnded = localMonitor !== null && state.peers.get(localMonitor)?.hasClosed !== false;
     if (state.now < untilMs && !hasEnded) continue;
     state.asked.open.delete(seq);
-    const setback: Setback =
+    const abortCause: AbortCause =
       localMonitor === null ? { kind: 'localMonitorAbsent', server } : { kind: 'localMonitorLate', localMonitor };
-    endAction(state, { action, server }, { kind: 'failed', setback });
+    endAction(state, { action, server }, { kind: 'failed', abortCause });
   }
 }
 
@@ -120,8 +120,8 @@ export function onActed(
 
 export function onActRefused(state: State, from: MonitorId, message: Extract<Message, { kind: 'actRefused' }>): void {
   const asked = takePendingAction(state, from, message);
-  const setback = { kind: 'localMonitorRefused', refusal: message.refusal } as const;
-  if (asked !== null) endAction(state, asked, { kind: 'failed', setback });
+  const abortCause = { kind: 'localMonitorRefused', refusal: message.refusal } as const;
+  if (asked !== null) endAction(state, asked, { kind: 'failed', abortCause });
 }
 
 /** Removes and returns the request that a reply belongs to, if it is still pending. */

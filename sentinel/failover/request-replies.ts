@@ -46,7 +46,7 @@ export function finishRequests(state: State, task: Task): void {
 }
 
 function outcomeOf(state: State, task: Task): Outcome {
-  if (task.kind === 'return') return { kind: 'rolledBack', master: task.master, setback: task.setback };
+  if (task.kind === 'return') return { kind: 'rolledBack', master: task.master, abortCause: task.abortCause };
   if (task.request === null) return { kind: 'otherChangeFinished' };
   const { order: servers, voters } = membershipOf(state);
   if (task.kind === 'members') return { kind: 'membersSet', servers, voters };

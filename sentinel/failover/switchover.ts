@@ -13,7 +13,7 @@ import { canActOn } from '../members/members.js';
 import { actionTimeoutMs, catchUpMs, backOffAfterFailure } from '../members/pace.js';
 import { reachIn } from '../model/position.js';
 import { nextGroupState } from '../consensus/group-state-write.js';
-import type { Setback } from '../model/outcome.js';
+import type { AbortCause } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
 import { endRequests } from './request-replies.js';
 import { emit, emitEvent, type State } from '../state/state.js';
@@ -109,17 +109,17 @@ export function rollBackUnreleased(state: State, leadership: Underway): Leadersh
 }
 
 /** The master is down, or an action on a server failed: the switchover is rolled back. */
-export function rollBack(state: State, leadership: Underway, event: { setback: Setback }): Leadership {
-  return undo(state, leadership, event.setback);
+export function rollBack(state: State, leadership: Underway, event: { abortCause: AbortCause }): Leadership {
+  return undo(state, leadership, event.abortCause);
 }
 
 /** The old master stays the master; it may have been demoted already, so its role is confirmed first. */
-function undo(state: State, leadership: Underway, setback: Setback): Leadership {
+function undo(state: State, leadership: Underway, abortCause: AbortCause): Leadership {
   const { task } = leadership;
   if (task.kind !== 'switchover') return leadership;
-  emitEvent(state, { kind: 'switchoverRolledBack', server: task.target, setback });
+  emitEvent(state, { kind: 'switchoverRolledBack', server: task.target, abortCause });
   emitPromote(state, task.former);
-  const back: Task = { kind: 'return', master: task.former, setback, request: task.request };
+  const back: Task = { kind: 'return', master: task.former, abortCause, request: task.request };
   return proceed(state, leadership, 'returning', { task: back });
 }
 

@@ -41,7 +41,7 @@ import { backOffAfterFailure } from '../members/pace.js';
 import { promisesLeftMs, backoffAfterDefeatMs } from '../consensus/candidacy.js';
 import { whyNotLeave } from './data-quorum.js';
 import { isStoredByMajority, resendWrite } from '../consensus/group-state-write.js';
-import type { RefusedVote, Setback } from '../model/outcome.js';
+import type { RefusedVote, AbortCause } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
 import { endRequests, postponeRequests } from './request-replies.js';
 import { emitEvent, type State } from '../state/state.js';
@@ -57,7 +57,7 @@ export type LeadershipEvent =
   | { readonly kind: 'recorded' }
   | { readonly kind: 'unanswered' }
   | { readonly kind: 'done'; readonly position: Position | null }
-  | { readonly kind: 'failed'; readonly setback: Setback }
+  | { readonly kind: 'failed'; readonly abortCause: AbortCause }
   | { readonly kind: 'fenced' }
   | { readonly kind: 'near' }
   | { readonly kind: 'open' }

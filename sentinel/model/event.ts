@@ -2,7 +2,7 @@
 
 import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { Evidence } from './message.js';
-import type { MuteCause, PowerFenceFailed, RefusedVote, Setback } from './outcome.js';
+import type { MuteCause, PowerFenceFailed, RefusedVote, AbortCause } from './outcome.js';
 import type { Former, Version } from './group-state.js';
 import type { WriteRefusal, WriteStopCause } from './report.js';
 
@@ -90,7 +90,7 @@ export type EventData =
   | { readonly kind: 'promotionFailed'; readonly server: ServerId }
   | PowerFenceFailed
   | { readonly kind: 'autoSwitchoverStarted'; readonly server: ServerId; readonly cause: WriteRefusal | 'monitor-late' }
-  | { readonly kind: 'switchoverRolledBack'; readonly server: ServerId; readonly setback: Setback }
+  | { readonly kind: 'switchoverRolledBack'; readonly server: ServerId; readonly abortCause: AbortCause }
   | { readonly kind: 'rollbackFailed'; readonly epoch: Epoch; readonly former: ServerId }
   | { readonly kind: 'addressAcquired' | 'addressReleased' | 'addressWarningCleared' }
   | {

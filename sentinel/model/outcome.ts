@@ -231,18 +231,18 @@ export interface PowerFenceFailed {
   readonly kind: 'powerFenceFailed';
   readonly server: ServerId;
   readonly target: ServerId;
-  readonly setback: Setback;
+  readonly abortCause: AbortCause;
 }
 
 /** A switchover was rolled back: the old master serves as before. */
 export interface WentBack {
   readonly kind: 'rolledBack';
   readonly master: ServerId;
-  readonly setback: Setback;
+  readonly abortCause: AbortCause;
 }
 
 /** Why a switchover was rolled back. */
-export type Setback =
+export type AbortCause =
   | { readonly kind: 'successorLate'; readonly timeoutMs: number }
   | { readonly kind: 'masterLost' }
   /** `reason` comes from the program that moves the addresses; null if it gave none. */

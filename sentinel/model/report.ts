@@ -143,7 +143,7 @@ export interface Upstream {
 
 /** `cloning`: all data is copied. `rewinding`: only those that differ from the master's. */
 export interface CopyProgress {
-  readonly way: 'cloning' | 'rewinding';
+  readonly method: 'cloning' | 'rewinding';
   readonly percent: number;
 }
 

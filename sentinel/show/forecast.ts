@@ -42,8 +42,8 @@ export interface Forecast {
 /** Whether a server would be promoted if the master were lost. */
 export type ServerProspect = { readonly server: ServerId } & (
   | { readonly kind: 'isMaster' }
-  /** `place`: 1 for the server that is chosen first. `trouble`: why it comes after those that have none. */
-  | { readonly kind: 'successor'; readonly rank: number; readonly trouble?: Trouble }
+  /** `rank`: 1 for the server that is chosen first. `pastFailure`: why it comes after those that have none. */
+  | { readonly kind: 'successor'; readonly rank: number; readonly pastFailure?: Trouble }
   | ({ readonly kind: 'excluded' } & Exclusion)
 );
 
@@ -79,9 +79,9 @@ function atOneMoment(state: State): State {
 function prospectOf(state: State, server: ServerId, ranked: readonly ServerId[]): ServerProspect {
   if (server === state.record.groupState?.master) return { server, kind: 'isMaster' };
   const exclusion = whyExcluded(state, server);
-  const trouble = troubleOf(state, server);
+  const pastFailure = troubleOf(state, server);
   return exclusion === null
-    ? { server, kind: 'successor', rank: ranked.indexOf(server) + 1, ...(trouble === null ? {} : { trouble }) }
+    ? { server, kind: 'successor', rank: ranked.indexOf(server) + 1, ...(pastFailure === null ? {} : { pastFailure }) }
     : { server, kind: 'excluded', ...exclusion };
 }
 

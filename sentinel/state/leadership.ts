@@ -2,7 +2,7 @@
 
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { Vote } from '../model/message.js';
-import type { Setback } from '../model/outcome.js';
+import type { AbortCause } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
 import type { Membership, Pause, GroupState } from '../model/group-state.js';
 
@@ -130,7 +130,7 @@ export type Task =
   | {
       readonly kind: 'return';
       readonly master: ServerId;
-      readonly setback: Setback;
+      readonly abortCause: AbortCause;
       readonly request: string | null;
       /** How often the server has not confirmed its role in time; absent: never. */
       readonly failures?: number;

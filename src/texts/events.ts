@@ -5,7 +5,7 @@ import type { EventData, FailoverSummary, Forecast, GroupSnapshot, MonitorId, Se
 import { durationText, sizeText } from '../platform/values/measure-text.js';
 import { replicasText } from './exclusion-text.js';
 import { removalText } from './notes.js';
-import { powerFenceText, setbackText } from './refusals.js';
+import { powerFenceText, abortCauseText } from './refusals.js';
 import { muteText, refusedVotesText } from './voting-text.js';
 import { causeText } from './status-text.js';
 
@@ -300,7 +300,7 @@ const FAILOVERS = {
   switchoverRolledBack: {
     description: 'A switchover was rolled back. Writes continue on the original master.',
     text: (event) => `rolled back the switchover to ${event.server}: ${eventDetail(event)}`,
-    detail: ({ setback }) => setbackText(setback),
+    detail: ({ abortCause }) => abortCauseText(abortCause),
     channel: '+switchover-rolled-back',
     payload: withDetail,
     progress: 'step',

@@ -20,9 +20,10 @@ export function prospectText(prospect: ServerProspect): string {
   }
 }
 
-function lastResortText({ trouble }: Extract<ServerProspect, { readonly kind: 'successor' }>): string {
-  if (trouble === undefined) return '';
-  const what = trouble.cause === 'unfence-failed' ? `could not be unfenced (${trouble.reason})` : 'failed repeatedly';
+function lastResortText({ pastFailure }: Extract<ServerProspect, { readonly kind: 'successor' }>): string {
+  if (pastFailure === undefined) return '';
+  const what =
+    pastFailure.cause === 'unfence-failed' ? `could not be unfenced (${pastFailure.reason})` : 'failed repeatedly';
   return `, as a last resort: as master it ${what}`;
 }
 

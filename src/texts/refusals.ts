@@ -1,6 +1,6 @@
 // The message and error code for each outcome of an operator's request.
 
-import type { ActRefusal, Change, Outcome, ServerProspect, Setback } from '../../sentinel/index.js';
+import type { ActRefusal, Change, Outcome, ServerProspect, AbortCause } from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { ErrorCode } from '../platform/errors.js';
 import { durationText } from '../platform/values/measure-text.js';
@@ -246,7 +246,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
 
   rolledBack: [
     'E_ROLLED_BACK',
-    ({ master, setback }) => `${setbackText(setback)}; ${master} remains the master, and no writes were lost`,
+    ({ master, abortCause }) => `${abortCauseText(abortCause)}; ${master} remains the master, and no writes were lost`,
   ],
 };
 
@@ -300,32 +300,32 @@ function noReplicaText({ replicas, forcible }: OutcomeOf<'noReplica'>, prospects
   return advice === null ? reasons : `${reasons}; to promote one anyway, ${advice}`;
 }
 
-export function powerFenceText({ server, target, setback }: Extract<Outcome, { kind: 'powerFenceFailed' }>): string {
+export function powerFenceText({ server, target, abortCause }: Extract<Outcome, { kind: 'powerFenceFailed' }>): string {
   const way = `if you know that it is off: ts failover ${target} --force`;
-  return `the host of ${server} could not be powered off (${setbackText(setback)}); ${way}`;
+  return `the host of ${server} could not be powered off (${abortCauseText(abortCause)}); ${way}`;
 }
 
 /** Why a switchover was rolled back. */
-export function setbackText(setback: Setback): string {
-  switch (setback.kind) {
+export function abortCauseText(abortCause: AbortCause): string {
+  switch (abortCause.kind) {
     case 'successorLate':
-      return `the successor did not catch up within ${setback.timeoutMs} ms`;
+      return `the successor did not catch up within ${abortCause.timeoutMs} ms`;
     case 'masterLost':
       return 'the master went down during the switchover';
     case 'addressStays':
-      return setback.reason ?? 'a virtual address could not be released on this host';
+      return abortCause.reason ?? 'a virtual address could not be released on this host';
     case 'actionFailed':
-      return setback.reason;
+      return abortCause.reason;
     case 'localMonitorAbsent':
-      return `the local monitor of ${setback.server} is unavailable`;
+      return `the local monitor of ${abortCause.server} is unavailable`;
     case 'localMonitorLate':
-      return `${setback.localMonitor} did not respond in time`;
+      return `${abortCause.localMonitor} did not respond in time`;
     case 'localMonitorRefused':
-      return actRefusalText(setback.refusal);
+      return actRefusalText(abortCause.refusal);
     case 'leaderLost':
       return 'the leader failed during the switchover';
     case 'notPromoted':
-      return `${setback.server} could not be promoted`;
+      return `${abortCause.server} could not be promoted`;
   }
 }
 

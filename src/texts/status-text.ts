@@ -17,7 +17,7 @@ export function statusText(status: Status): string {
     case 'concern':
       return status.word;
     case 'copying':
-      return `${status.way} ${status.percent} %`;
+      return `${status.method} ${status.percent} %`;
     default:
       return TEXTS[status.kind];
   }

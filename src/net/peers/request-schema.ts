@@ -6,7 +6,7 @@ import {
   type MuteCause,
   type Outcome,
   type Pause,
-  type Setback,
+  type AbortCause,
   type VoteRefusal,
   type WriteRefusal,
 } from '../../../sentinel/index.js';
@@ -70,7 +70,7 @@ export const actRefusalSchema: z.ZodMiniType<ActRefusal> = z.discriminatedUnion(
   z.object({ kind: z.literal('tooLate') }),
 ]);
 
-const setback: z.ZodMiniType<Setback> = z.discriminatedUnion('kind', [
+const abortCause: z.ZodMiniType<AbortCause> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('successorLate'), timeoutMs: timeMs }),
   z.object({ kind: z.literal('masterLost') }),
   z.object({ kind: z.literal('addressStays'), reason: z.nullable(text) }),
@@ -151,7 +151,7 @@ const OUTCOMES: { readonly [K in Outcome['kind']]: z.ZodMiniType<Extract<Outcome
   }),
   noReplicaLeft: of('noReplicaLeft', {}),
   promotionFailed: of('promotionFailed', { server }),
-  powerFenceFailed: of('powerFenceFailed', { server, target: server, setback }),
+  powerFenceFailed: of('powerFenceFailed', { server, target: server, abortCause }),
   serverSilent: of('serverSilent', { server }),
   serverUnfit: of('serverUnfit', { server, unfit }),
   writesWouldEnd: of('writesWouldEnd', { servers: list(z.object({ server, cause: writeRefusalSchema })) }),
@@ -176,7 +176,7 @@ const OUTCOMES: { readonly [K in Outcome['kind']]: z.ZodMiniType<Extract<Outcome
   rollbackTimeout: of('rollbackTimeout', { master: server }),
   paused: of('paused', {}),
   unanswered: of('unanswered', {}),
-  rolledBack: of('rolledBack', { master: server, setback }),
+  rolledBack: of('rolledBack', { master: server, abortCause }),
 };
 
 /** How a request ended, on the wire. */

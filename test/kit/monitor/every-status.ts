@@ -65,8 +65,8 @@ export const EVERY_STATUS: readonly Status[] = [
   ...DOUBTS.flatMap((evidence) => [{ kind: 'down', evidence } as const, { kind: 'suspect', evidence } as const]),
   ...Object.values(STOPS).map((stop) => ({ kind: 'writesRefused', stop }) as const),
   { kind: 'savingDivergedWrites', percent: null },
-  { kind: 'copying', way: 'cloning', percent: 40 },
-  { kind: 'copying', way: 'rewinding', percent: 40 },
+  { kind: 'copying', method: 'cloning', percent: 40 },
+  { kind: 'copying', method: 'rewinding', percent: 40 },
 ];
 
 function namesOf<T extends string>(all: Readonly<Record<T, 1>>): readonly T[] {

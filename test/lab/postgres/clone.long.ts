@@ -103,7 +103,7 @@ describe('a clone of PostgreSQL', () => {
     const server = (await group.beginClone(group.hosts[1], await group.startMaster(TABLES))).attach();
     await waitFor('the progress', async () => {
       const copy = answered(await server.probe(1000)).upstream?.copy;
-      return copy?.way === 'cloning' && Number(copy.percent) > 10 && Number(copy.percent) < 90;
+      return copy?.method === 'cloning' && Number(copy.percent) > 10 && Number(copy.percent) < 90;
     }).finally(() => void server.close());
   });
 

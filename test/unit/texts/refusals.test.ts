@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import type { Outcome, Setback } from '../../../sentinel/index.js';
+import type { Outcome, AbortCause } from '../../../sentinel/index.js';
 import { answerOf } from '../../../src/texts/refusals.js';
 import { E, M, S } from '../../kit/worlds/lab.js';
 
 describe('the response to a request', () => {
-  const setbacks: readonly (readonly [Setback, string])[] = [
+  const abortCauses: readonly (readonly [AbortCause, string])[] = [
     [{ kind: 'successorLate', timeoutMs: 500 }, 'the successor did not catch up within 500 ms'],
     [{ kind: 'masterLost' }, 'the master went down during the switchover'],
     [{ kind: 'localMonitorAbsent', server: S(6) }, 'the local monitor of 10.0.0.6:6379 is unavailable'],
@@ -33,8 +33,8 @@ describe('the response to a request', () => {
       'E_BUSY',
       'another request is in progress: to add 10.0.0.8',
     ],
-    ...setbacks.map(([setback, text]): readonly [Outcome, string, string] => [
-      { kind: 'rolledBack', master: S(5), setback },
+    ...abortCauses.map(([abortCause, text]): readonly [Outcome, string, string] => [
+      { kind: 'rolledBack', master: S(5), abortCause },
       'E_ROLLED_BACK',
       `${text}; 10.0.0.5:6379 remains the master, and no writes were lost`,
     ]),

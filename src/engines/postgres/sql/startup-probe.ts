@@ -43,7 +43,7 @@ const NO_DATA = 'this server has no data yet';
 
 /** What the agent says at the port of a server that has no usable data: the error that clients know from a start. */
 export function noDataNotice(copy: Copy | null): Buffer {
-  const text = copy === null ? NO_DATA : `${NO_DATA}: ${copy.way} from ${copy.master}, ${copy.percent} %`;
+  const text = copy === null ? NO_DATA : `${NO_DATA}: ${copy.method} from ${copy.master}, ${copy.percent} %`;
   const fields = Buffer.from(`SFATAL\0VFATAL\0C57P03\0M${text}\0\0`);
   const head = Buffer.from('E\0\0\0\0');
   head.writeInt32BE(fields.length + 4, 1);
@@ -53,9 +53,15 @@ export function noDataNotice(copy: Copy | null): Buffer {
 /** The report of a server that has said this; null for other words. Before its copy begins it follows nobody else. */
 export function noDataReport(server: ServerId, said: string): ServerReport | null {
   if (!said.includes(NO_DATA)) return null;
-  const [, way, from = '', percent = '0'] = /: (cloning|rewinding) from (\S+), (\d{1,3}) %/.exec(said) ?? [];
+  const [, method, from = '', percent = '0'] = /: (cloning|rewinding) from (\S+), (\d{1,3}) %/.exec(said) ?? [];
   const master = readAddress(from) === null ? server : serverId(from);
-  const copy = { way: way === 'rewinding' ? way : 'cloning', percent: Number(percent) } as const;
-  const upstream = { master, isLinked: false, downMs: null, isSyncing: true, ...(way === undefined ? {} : { copy }) };
+  const copy = { method: method === 'rewinding' ? method : 'cloning', percent: Number(percent) } as const;
+  const upstream = {
+    master,
+    isLinked: false,
+    downMs: null,
+    isSyncing: true,
+    ...(method === undefined ? {} : { copy }),
+  };
   return { ...healthyReport('no data', master), hasData: false, upstream };
 }

@@ -82,9 +82,9 @@ describe('the report of a PostgreSQL', () => {
   });
 
   it('comes from the words at its port while it has no data', () => {
-    const said = noDataNotice({ master: P(2), way: 'rewinding', percent: 40 }).toString('latin1');
+    const said = noDataNotice({ master: P(2), method: 'rewinding', percent: 40 }).toString('latin1');
     expect(noDataReport(P(1), said)).to.deep.include({ role: 'replica', hasData: false, position: null });
-    expect(noDataReport(P(1), said)?.upstream).to.deep.include({ copy: { way: 'rewinding', percent: 40 } });
+    expect(noDataReport(P(1), said)?.upstream).to.deep.include({ copy: { method: 'rewinding', percent: 40 } });
     expect(noDataReport(P(1), 'HTTP/1.1 400')).to.equal(null);
   });
 });

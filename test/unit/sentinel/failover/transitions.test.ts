@@ -65,7 +65,7 @@ describe('an event without a row', () => {
     { kind: 'recorded' },
     { kind: 'unanswered' },
     { kind: 'done', position: null },
-    { kind: 'failed', setback: { kind: 'leaderLost' } },
+    { kind: 'failed', abortCause: { kind: 'leaderLost' } },
     { kind: 'near' },
     { kind: 'equal' },
     { kind: 'open' },

@@ -162,7 +162,7 @@ function faulty(fault: Fault): Lab {
   return Lab.well({ self: 7 }).see(7, { kind: 'faulty', fault, detail: 'because' });
 }
 
-function copying(way: 'cloning' | 'rewinding'): Lab {
-  const upstream = { ...syncing.upstream, copy: { way, percent: 40 } };
+function copying(method: 'cloning' | 'rewinding'): Lab {
+  const upstream = { ...syncing.upstream, copy: { method, percent: 40 } };
   return Lab.well({ self: 7 }).see(7, reportOf('replica', { upstream }));
 }

@@ -68,9 +68,9 @@ export class Rejoin {
   }
 
   /** `timeline`: the one that the server has replayed last, if it has WAL that the master lacks. */
-  begin(master: ServerId, way: CopyProgress['way'], timeline: number | null): void {
+  begin(master: ServerId, method: CopyProgress['method'], timeline: number | null): void {
     const { site, log, postmaster } = this.#options;
-    const job = { copy: { master, way, percent: 0 }, control: new AbortController() };
+    const job = { copy: { master, method, percent: 0 }, control: new AbortController() };
     this.#job?.control.abort();
     this.#job = job;
     void this.#inTurn(async () => {
@@ -113,7 +113,7 @@ export class Rejoin {
       await awaitCheckpoint(transfer);
       await giveUpData(site);
       const failure =
-        job.copy.way === 'rewinding'
+        job.copy.method === 'rewinding'
           ? await rewindIfSafe(transfer, timeline).then(() => null, errorMessage)
           : 'both have the same timeline';
       if (failure === null) return log.info({ master }, 'the server is rewound');
@@ -123,7 +123,7 @@ export class Rejoin {
     for (let retryMs = 250; ; retryMs = Math.min(MAX_RETRY_MS, 2 * retryMs)) {
       job.control.signal.throwIfAborted();
       demandReplaceable(site, hadData);
-      job.copy = { master, way: 'cloning', percent: 0 };
+      job.copy = { master, method: 'cloning', percent: 0 };
       const failure = await clone(cloning, hadData).then(() => null, errorMessage);
       if (failure === null) return log.info({ master }, 'the server is cloned');
       log.warn({ master, reason: failure }, 'the clone has failed');
