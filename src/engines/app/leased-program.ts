@@ -51,7 +51,7 @@ export class LeasedProgram implements LocalMember {
     unfence: (options) => Promise.resolve(this.#unfence(options)),
     fence: async ({ timeoutMs }) => {
       const result = await this.#fence(timeoutMs);
-      return result.isDone ? { ...result, doubt: null } : { ...result, server: 'silent' };
+      return result.isDone ? { ...result, warning: null } : { ...result, server: 'silent' };
     },
     stop: (timeoutMs) => this.#fence(timeoutMs),
     follow: (master, { timeoutMs }) => {

@@ -41,7 +41,7 @@ export class ScriptedServer implements LocalMember {
     follow: (master, { timeoutMs }) => (this.#forgetHold(), this.#run({ kind: 'follow', master }, timeoutMs)),
     fence: async ({ timeoutMs }) => {
       const result = await this.#fence(timeoutMs);
-      return result.isDone ? { ...result, doubt: null } : { ...result, server: 'silent' };
+      return result.isDone ? { ...result, warning: null } : { ...result, server: 'silent' };
     },
     stop: (timeoutMs) => this.#fence(timeoutMs),
     unfence: ({ timeoutMs, isWanted }) => {

@@ -177,7 +177,7 @@ export type FenceResult =
       readonly isDone: true;
       readonly position: Position | null;
       /** Why the fence could not be fully verified; null if it was. */
-      readonly doubt: string | null;
+      readonly warning: string | null;
     }
   /** `gone`: nothing is listening. `silent`: timed out, and may be hung. `answers`: responds but cannot be fenced. */
   | { readonly isDone: false; readonly reason: string; readonly server: 'gone' | 'silent' | 'answers' };

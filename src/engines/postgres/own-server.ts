@@ -94,7 +94,7 @@ export class OwnServer implements EngineServer {
     if (answer.kind === 'status') return { isDone: false, reason: `${this.server} does not run`, server: 'gone' };
     const result = this.#resultOf(answer);
     return result.isDone
-      ? { ...result, doubt: null }
+      ? { ...result, warning: null }
       : { ...result, server: answer.kind === 'late' ? 'silent' : 'answers' };
   }
 

@@ -106,7 +106,8 @@ function broken(error: unknown): FenceOutcome {
 }
 
 function refusalOutcome(result: FenceResult): FenceOutcome {
-  if (result.isDone) return done(result.doubt ?? 'writes are refused, as a write has proved or a replica does anyway');
+  if (result.isDone)
+    return done(result.warning ?? 'writes are refused, as a write has proved or a replica does anyway');
   return result.server === 'gone' ? done(`nothing to fence: ${result.reason}`) : failed(result.reason);
 }
 

@@ -28,7 +28,7 @@ export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
       const server = attach(master.id);
       await master.write('before');
       expect(answered(await server.probe(TIMEOUT_MS)).isFenced).to.equal(false);
-      expect(await server.fence({ timeoutMs: TIMEOUT_MS })).to.deep.include({ isDone: true, doubt: null });
+      expect(await server.fence({ timeoutMs: TIMEOUT_MS })).to.deep.include({ isDone: true, warning: null });
       expect(await master.write('meanwhile')).to.equal(false);
       expect(await master.has('before')).to.equal(true);
       expect(answered(await server.probe(TIMEOUT_MS)).isFenced).to.equal(true);

@@ -100,11 +100,11 @@ function verdict({ settings, report, attempt }: Findings): FenceResult {
     return notFenced('accepted CONFIG SET but reports different limits');
   if (report.kind === 'failure') return notFenced(report.why);
   const { position } = report;
-  if (attempt === null || report.role === 'replica') return { isDone: true, position, doubt: null };
+  if (attempt === null || report.role === 'replica') return { isDone: true, position, warning: null };
   if (attempt.kind === 'value') return notFenced('accepts writes although its limits forbid them');
   const isProven = REFUSALS.has(attempt.code);
-  const doubt = isProven ? null : `read back, but the test write returned "${attempt.text}"`;
-  return { isDone: true, position, doubt };
+  const warning = isProven ? null : `read back, but the test write returned "${attempt.text}"`;
+  return { isDone: true, position, warning };
 }
 
 function notFenced(reason: string): FenceResult {

@@ -8,7 +8,7 @@ import { listLog } from '../../../kit/list-log.js';
 
 const SERVER = serverId('10.0.0.5:6379');
 const OK: ActionResult = { isDone: true, position: null };
-const REFUSED: FenceResult = { isDone: true, position: { lineage: 'h', offset: 7, ancestors: [] }, doubt: null };
+const REFUSED: FenceResult = { isDone: true, position: { lineage: 'h', offset: 7, ancestors: [] }, warning: null };
 
 /** The result of each fencing method of this escalation. */
 interface Site {

@@ -10,7 +10,7 @@ import type { Timers } from '../../../../src/platform/timers.js';
 import { M, S, at, reportOf } from '../../../kit/worlds/lab.js';
 
 const NOW = Date.parse('2027-01-15T08:00:00.000Z');
-const FENCED: FenceResult = { isDone: true, position: null, doubt: null };
+const FENCED: FenceResult = { isDone: true, position: null, warning: null };
 const REFERENCE = at(2000, 'h1', { lineage: 'h0', forkOffset: 1000 });
 const SILENT: EngineServer['probe'] = async () => ({ kind: 'silent' });
 const LINKED = { isLinked: true, downMs: 0, isSyncing: false };

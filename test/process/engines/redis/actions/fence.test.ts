@@ -25,7 +25,7 @@ describe('the fence of Redis', () => {
     const server = await start();
     await server.cli('SET', 'key', 'before');
     const quorate = attach(server.id);
-    expect(await quorate.fence(LIMITS)).to.deep.include({ isDone: true, doubt: null });
+    expect(await quorate.fence(LIMITS)).to.deep.include({ isDone: true, warning: null });
     for (const command of ['SET key x', 'DEL key', 'INCR n', 'LPUSH l x', 'EXPIRE key 9', 'FLUSHALL', 'XADD s * a b']) {
       expect(await server.cli(...command.split(' ')), command).to.include('NOREPLICAS');
     }
@@ -75,14 +75,14 @@ describe('the fence of Redis', () => {
 
   it('can be tested on a server that has no memory left for a write', async () => {
     const server = await start('maxmemory 1', 'maxmemory-policy noeviction');
-    expect(await attach(server.id).fence(LIMITS)).to.deep.include({ isDone: true, doubt: null });
+    expect(await attach(server.id).fence(LIMITS)).to.deep.include({ isDone: true, warning: null });
   });
 
   it('works while writes are held back for a switchover', async () => {
     const server = await start();
     const quorate = attach(server.id);
     done(await quorate.hold(TIMEOUT_MS, TIMEOUT_MS));
-    expect(await quorate.fence(LIMITS)).to.deep.include({ isDone: true, doubt: null });
+    expect(await quorate.fence(LIMITS)).to.deep.include({ isDone: true, warning: null });
     await server.cli('CLIENT', 'UNPAUSE');
     expect(await server.cli('SET', 'key', 'x')).to.include('NOREPLICAS');
   });
@@ -99,7 +99,7 @@ describe('the fence of Redis', () => {
   it('is set on a replica without a test', async () => {
     const master = await start();
     const replica = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
-    expect(await attach(replica.id).fence(LIMITS)).to.deep.include({ isDone: true, doubt: null });
+    expect(await attach(replica.id).fence(LIMITS)).to.deep.include({ isDone: true, warning: null });
     await master.cli('SET', 'key', 'x');
     await waitFor('the replica gets what its master writes', async () => (await replica.cli('GET', 'key')) === 'x');
     expect(await replica.cli('CONFIG', 'GET', 'min-replicas-to-write')).to.include('1000000');
@@ -165,12 +165,12 @@ describe('the fence of Redis', () => {
   it('is reported as active, with a warning, when only the test write is forbidden', async () => {
     const result = await (await startStub({ PERSIST: '-NOPERM no\r\n' })).fence(LIMITS);
     expect(result).to.deep.include({ isDone: true });
-    expect('doubt' in result && result.doubt).to.include('NOPERM');
+    expect('warning' in result && result.warning).to.include('NOPERM');
   });
 
   it('is reported as active when the server refuses the write for another reason', async () => {
     for (const refusal of ['-MISCONF no\r\n', '-LOADING no\r\n', '-READONLY no\r\n']) {
-      expect(await (await startStub({ PERSIST: refusal })).fence(LIMITS)).to.deep.include({ doubt: null });
+      expect(await (await startStub({ PERSIST: refusal })).fence(LIMITS)).to.deep.include({ warning: null });
     }
   });
 

@@ -135,7 +135,7 @@ describe('access to Redis', () => {
         const quorate = attach((await startWithUser(rule)).id, { auth: ACL_USER });
         const result = await quorate.fence({ timeoutMs: TIMEOUT_MS });
         done(result);
-        expect('doubt' in result && result.doubt).to.include('NOPERM');
+        expect('warning' in result && result.warning).to.include('NOPERM');
       });
     }
 
