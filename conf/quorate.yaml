@@ -3,10 +3,10 @@
 # docs/reference/configuration.md
 
 monitor:
-  # Name of this monitor, for people.
+  # Display name of this monitor.
   #name: ts01                          # default: the host name
 
-  # Where peers and clients reach this monitor; it listens there. Numeric, like every address in this file.
+  # Address on which the monitor listens for peers and clients. Numeric, like every address in this file.
   #address: 10.0.0.5                   # default: the address in peers that this host has
   resp_port: 26379                     # peers, and clients of Redis Sentinel
   http_port: 8379
@@ -21,7 +21,7 @@ monitor:
   # File with the secret that all monitors share, at least 16 characters. To make one:
   # (umask 077; head -c 32 /dev/urandom | base64 > /etc/quorate/secret)
   secret_file: /etc/quorate/secret
-  # Without secret_file, everybody who reaches resp_port can replace all data of the servers. So a monitor with peers on
+  # Without secret_file, anyone who can reach resp_port can replace all data on the servers. So a monitor with peers on
   # other hosts does not start without it (refuse), unless you write anybody-may-command.
   without_secret: refuse
 
@@ -29,7 +29,7 @@ monitor:
   #tls:
     #cert_file: /etc/quorate/monitor.pem
     #key_file: /etc/quorate/monitor.key
-    #ca_file: /etc/quorate/ca.pem        # for ts; default: the certificates of the system
+    #ca_file: /etc/quorate/ca.pem        # for ts; default: the system trust store
     #plaintext: refuse                  # accept: only while you introduce TLS
 
   # Password for clients of the RESP port that act (SENTINEL FAILOVER, CLIENT KILL). Clients that only ask for the master
@@ -104,7 +104,7 @@ groups:
     # How many monitors must find the master down. A failover also needs the votes of a majority.
     #quorum: 2                         # default: a majority of the voters
 
-    # How long a server may be silent until a monitor finds it down. A process that is gone is noticed at once.
+    # How long a server may be unresponsive before it is considered down. A process exit is detected immediately.
     down_after: 5s
 
     # How long the monitors promise not to replace the master. Without these promises it refuses writes.
@@ -125,16 +125,16 @@ groups:
     # A replica counts as healthy if it has answered the master within this time; whole seconds.
     replica_timeout: 10s
 
-    # How long a server may load its data before it counts as down.
+    # How long a server may spend loading data before it is considered down.
     #reboot_after: 50s                 # default: 10 times down_after
 
     # How many bytes of the replication stream a new master may lack. KB is 1000 bytes, KiB 1024.
     max_lag: 1MB
 
-    # How long a switchover may hold back writes. If it takes longer, it is cancelled.
+    # How long a switchover may pause writes before it is cancelled.
     switchover_timeout: 2s
 
-    # How many replicas start to follow a new master at the same time.
+    # Number of replicas that are repointed to a new master concurrently.
     #parallel_syncs: 3                 # default: the number of servers
 
     # Addresses that always lead to the master. Use /32 or /128: other prefixes also add a route.
@@ -155,10 +155,10 @@ groups:
       #advert_interval: 1s
       #password: telem8ry              # at most 8 bytes, sent without encryption
 
-    # A server that comes back stays a replica until you make it master.
+    # A former master remains a replica until you switch back to it.
     failback: manual
 
-    # How long the master must stay down before it is replaced. If it comes back earlier, nothing happens.
+    # How long the master must remain down before a failover starts.
     confirm_delay: 0s
 
     # manual: after a failover the first server of the order stays failed, and becomes no replica, until ts rejoin.
@@ -178,7 +178,7 @@ groups:
 
     # TLS to the servers; leave it out if they do not use TLS.
     #tls:
-      #ca_file: /etc/quorate/ca.pem    # default: the certificates of the system
+      #ca_file: /etc/quorate/ca.pem    # default: the system trust store
       #cert_file: /etc/quorate/monitor.pem
       #key_file: /etc/quorate/monitor.key
       #verify: true

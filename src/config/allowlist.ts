@@ -1,12 +1,11 @@
+// The allowlist that confines the privileged helpers. Root writes it before the monitor starts
+// (conf/systemd/quorated.service), so a faulty or compromised monitor cannot affect anything else.
+
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { MonitorConfig } from './config.js';
 import { isOwnAddress, type Interfaces } from '../platform/endpoint/own-address.js';
 
-/**
- * What privileged programs may change on this host, one item per line: the configured servers on this host, the
- * virtual addresses that may come here, and the watchdog device. Root writes the list before the monitor starts (conf/systemd/quorated.service),
- * so a faulty or hijacked monitor can harm nothing else.
- */
+/** One item per line: the local servers, their virtual addresses, and the watchdog device. */
 export function allowlistOf({ address, groups }: MonitorConfig, interfaces: Interfaces | null): string {
   const isHere = (host: string): boolean => host === address || isOwnAddress(host, interfaces);
   const lines = groups.flatMap(({ servers, isWatched, addressMode, virtualAddresses, watchdogDevice }) => {

@@ -1,14 +1,13 @@
+// The resolved configuration: validated, with defaults applied and referenced files read.
+
 import type { CoreConfig, MonitorId } from '../../sentinel/index.js';
 import type { EngineSettings } from '../engines/contract/engine-kind.js';
 import type { EngineName } from '../engines/registry.js';
 import type { TlsSettings } from '../net/tls/monitor-tls.js';
 import type { Labels } from '../texts/status-text.js';
 
-/**
- * The whole configuration of a monitor. All values are checked, and all named files are read.
- */
 export interface MonitorConfig {
-  /** For people. */
+  /** Display name. */
   readonly name: string;
   /** Numeric; where peers and clients reach this monitor. */
   readonly address: string;
@@ -16,31 +15,30 @@ export interface MonitorConfig {
   readonly monitor: MonitorId;
   readonly respPort: number;
   readonly httpPort: number;
-  /** Names by which this monitor may be asked over HTTP, besides its own. */
+  /** Additional names accepted in the HTTP Host header. */
   readonly httpNames: readonly string[];
   readonly stateFile: string;
   readonly lockFile: string;
-  /** Where the history of events is kept. */
+  /** Stores the event history. */
   readonly eventFile: string;
-  /** Where the lost writes of a returning master are kept. */
   readonly lostAndFound: LostAndFoundConfig;
-  /** What the keepalived.conf of this host says besides its groups; null where keepalived moves no address. */
+  /** Null if no group uses keepalived. */
   readonly keepalived: KeepalivedFileConfig | null;
   readonly notifications: NotificationConfig;
   readonly peers: readonly MonitorId[];
-  /** Secrets that all monitors share, the preferred one first; empty where peers are not authenticated. */
+  /** Shared secrets, preferred first; empty if peers are not authenticated. */
   readonly secrets: readonly string[];
   /** For both ports and the links; null: none. */
   readonly tls: TlsSettings | null;
-  /** The password that lets a client of the RESP port act. */
+  /** Authorizes privileged RESP commands. */
   readonly password: string | null;
   readonly logLevel: LogLevel;
   readonly groups: readonly GroupConfig[];
-  /** Warnings for the operator, one sentence each; none of them keeps the monitor from starting. */
+  /** Non-fatal problems, one sentence each. */
   readonly warnings: readonly string[];
 }
 
-/** Where lost histories are kept, for how long in ms, and how much of them. */
+/** Location, retention and quota for diverged writes. */
 export interface LostAndFoundConfig {
   readonly directory: string;
   readonly keepMs: number;
@@ -49,42 +47,39 @@ export interface LostAndFoundConfig {
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
-/**
- * One supervised group, with every default filled in: the settings of the core, and those that only the shell needs.
- */
+/** The core's settings for one group, plus those that only the shell needs. */
 export interface GroupConfig extends Omit<CoreConfig, 'group' | 'self' | 'unixOffsetMs'>, EngineSettings {
   readonly name: string;
   readonly engine: EngineName;
   readonly servers: CoreConfig['servers'];
   readonly voters: CoreConfig['voters'];
-  /** The servers elect their master themselves, or something else does. Quorate only shows the group. */
+  /** The master is elected by the servers or by another supervisor, not by Quorate. */
   readonly isWatched: boolean;
   /** 1 to the number of voters; null: a majority. */
   readonly quorum: number | null;
   readonly downAfterMs: number;
   readonly lease: CoreConfig['lease'];
-  /** The kernel stops the traffic of a master whose monitor no longer renews its lease. Absent: it does not. */
+  /** The kernel blocks a master's traffic when its monitor stops renewing the lease. */
   readonly hasWatchdog?: true;
-  /** A device that resets the host in that case. Absent: there is none. */
+  /** A device that resets the host in that case. */
   readonly watchdogDevice?: string;
-  /** Absent: no host is switched off. */
   readonly powerFence?: PowerFenceConfig;
   /** The watched group through which the servers are reached. */
   readonly dependsOn?: string;
   readonly labels?: Labels;
-  /** Addresses that belong on the host where the master takes writes. */
+  /** Addresses that follow the writable master. */
   readonly virtualAddresses: readonly VirtualAddress[];
   /** What moves the addresses. */
   readonly addressMode: 'quorate' | 'hooks' | 'keepalived';
-  /** What to do when a machine outside the group has such an address; only in the mode `quorate`. */
+  /** Applies when a machine outside the group holds a virtual address; `quorate` mode only. */
   readonly virtualAddressConflict: 'refuse' | 'override';
-  /** The commands of the mode `hooks`, each a list of its arguments; null in other modes. */
+  /** Used in `hooks` mode. */
   readonly addressHooks: AddressHooks | null;
-  /** The settings of keepalived in the mode `keepalived`; null in other modes. */
+  /** Used in `keepalived` mode. */
   readonly keepalived: KeepalivedConfig | null;
 }
 
-/** Commands that switch a host off, and that verify that beforehand. `{host}` in an argument stands for its address. */
+/** `command` powers a host off; `check` verifies that it could. `{host}` is replaced with the address. */
 export interface PowerFenceConfig {
   readonly command: readonly string[];
   readonly check: readonly string[];
@@ -95,21 +90,20 @@ export interface PowerFenceConfig {
 export interface AddressHooks {
   readonly claim: readonly string[];
   readonly release: readonly string[];
-  /** Succeeds when the address is here. */
+  /** Succeeds if this host has the address. */
   readonly verify: readonly string[];
 }
 
-/** Settings in the keepalived.conf of a host that hold for all of its groups. */
+/** Host-wide settings in keepalived.conf. */
 export interface KeepalivedFileConfig {
   readonly configFile: string;
   readonly pidFile: string;
-  /** The program that keepalived runs at each change, and its user; null for none. */
+  /** The program that keepalived runs on each state change. */
   readonly notify: { readonly command: string; readonly user: string } | null;
   /** Null: keepalived sends no mail. */
   readonly mail: KeepalivedMail | null;
 }
 
-/** Who gets mail from keepalived, and how it is sent. */
 export interface KeepalivedMail {
   readonly to: readonly string[];
   readonly from: string;
@@ -118,7 +112,7 @@ export interface KeepalivedMail {
   readonly timeoutSeconds: number;
 }
 
-/** How keepalived moves the addresses of one group. */
+/** Per-group VRRP settings. */
 export interface KeepalivedConfig {
   /** 1 to 255. */
   readonly virtualRouterId: number;
@@ -127,7 +121,7 @@ export interface KeepalivedConfig {
   readonly password: string | null;
 }
 
-/** Where events are sent; null for a way that is not used. */
+/** Unused channels are null. */
 export interface NotificationConfig {
   readonly amqp: (Filtered & Login & { readonly exchange: string }) | null;
   readonly webhook: (Filtered & { readonly url: string; readonly secret: string | null }) | null;
@@ -137,7 +131,7 @@ export interface NotificationConfig {
 }
 
 interface Filtered {
-  /** Names of events; empty: all events but details. */
+  /** Event names; empty selects all but the detail events. */
   readonly events: readonly string[];
 }
 
@@ -146,15 +140,14 @@ interface Login {
   readonly password: string | null;
 }
 
-/** One address of the configuration, and where it belongs. */
 export interface VirtualAddress {
-  /** In the normal form that is used to compare addresses. */
+  /** In canonical form, for comparison. */
   readonly address: string;
   readonly prefix: number;
   readonly interfaceName: string;
 }
 
-/** As the operator wrote it. */
+/** CIDR notation. */
 export function virtualAddressText({ address, prefix }: VirtualAddress): string {
   return `${address}/${prefix}`;
 }

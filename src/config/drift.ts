@@ -1,3 +1,7 @@
+// Detects differences between the configured members and the agreed group state. Drift is normal after a membership
+// change, until the file is updated. The group state takes precedence: only a monitor without a state file starts from
+// the configuration.
+
 import { hostOf, type GroupState } from '../../sentinel/index.js';
 import { AppError } from '../platform/errors.js';
 import type { GroupConfig, MonitorConfig } from './config.js';
@@ -6,15 +10,10 @@ import { existsSync, readFileSync } from 'node:fs';
 import { journalOf, stateIn } from '../store/state-reader.js';
 import { parseSource } from './file/source.js';
 
-/** The members of each group of a monitor, as its record or its memory has them. */
+/** The members of each group, from the state file or the running monitor. */
 export type Records = ReadonlyMap<string, { readonly groupState: Members | null }>;
 type Members = Pick<GroupState, 'voters' | 'order'>;
 
-/**
- * Where a configuration names other members than the agreed group state. This is normal after a change of members, until
- * somebody edits the file. The monitors use the group state. Only a monitor without a state file begins with the
- * configuration.
- */
 export function driftIssues(config: MonitorConfig, records: Records): Issue[] {
   const known = config.groups.flatMap((group, index) => {
     const groupState = records.get(group.name)?.groupState ?? null;
@@ -34,8 +33,9 @@ export function driftIssues(config: MonitorConfig, records: Records): Issue[] {
 }
 
 /**
- * Refuses a changed RESP port, because the group state names each monitor with its port. With another port a monitor is a
- * stranger to its own group; if all monitors change it, none can vote. Throws AppError E_CONFIG.
+ * Rejects a changed RESP port. Monitor IDs include the port, so the monitor would no longer be a member; if all changed
+ * it, none could vote.
+ * @throws AppError E_CONFIG
  */
 export function requireKnownPort({ monitor, groups }: MonitorConfig, records: Records): void {
   for (const { name, isWatched } of groups) {
@@ -46,7 +46,7 @@ export function requireKnownPort({ monitor, groups }: MonitorConfig, records: Re
       'E_CONFIG',
       `monitor.resp_port: this monitor votes in group ${name} as ${known}, not as ${monitor}`,
       {
-        hint: `Keep the port. To change it, remove this host and add it with the new port (docs/guides/members.md), one host after the other.`,
+        hint: `Restore the previous port. To change it, remove this host and add it with the new port (docs/guides/members.md), one host at a time.`,
       },
     );
   }
@@ -55,13 +55,13 @@ export function requireKnownPort({ monitor, groups }: MonitorConfig, records: Re
 function absentSelf({ monitor }: MonitorConfig, { name }: GroupConfig, { voters }: Members): Issue[] {
   if (voters.includes(monitor)) return [];
   const hint = 'run ts add host on a member of the group, or remove the group from this file';
-  return [{ path: ['monitor', 'address'], problem: `is no voter of group ${name}`, hint }];
+  return [{ path: ['monitor', 'address'], problem: `is not a voter in group ${name}`, hint }];
 }
 
 function missingPeers({ monitor, peers }: MonitorConfig, { name }: GroupConfig, { voters }: Members): Issue[] {
   const unlisted = voters.filter((voter) => voter !== monitor && !peers.includes(voter));
   if (unlisted.length === 0) return [];
-  const problem = `lacks ${unlisted.join(', ')}, which ${unlisted.length === 1 ? 'votes' : 'vote'} in group ${name}`;
+  const problem = `is missing ${unlisted.join(', ')}, which ${unlisted.length === 1 ? 'votes' : 'vote'} in group ${name}`;
   return [
     { path: ['monitor', 'peers'], problem, hint: 'add the missing ones here, or remove them with ts remove host' },
   ];
@@ -73,7 +73,7 @@ function surplusPeers({ peers }: MonitorConfig, groupStates: readonly Members[])
   const hint = 'remove it here, or add it with ts add host';
   return surplus.map((peer) => ({
     path: ['monitor', 'peers'],
-    problem: `${peer} votes in no group of this monitor`,
+    problem: `${peer} is not a voter in any group`,
     hint,
   }));
 }
@@ -87,7 +87,7 @@ function serverIssues({ name, servers }: GroupConfig, index: number, { order }: 
       : [
           {
             path,
-            problem: `lacks ${unlisted.join(', ')} of group ${name}`,
+            problem: `is missing ${unlisted.join(', ')} from group ${name}`,
             hint: 'add the missing ones here, or remove them with ts remove host',
           },
         ];
@@ -106,9 +106,9 @@ function serverIssues({ name, servers }: GroupConfig, index: number, { order }: 
 }
 
 /**
- * The lines of a configuration file that name other members than the state of the monitor on this host, as
- * `FILE:LINE:COLUMN  key: what differs; what to do`. Empty when there is no state that this user may read. Throws
- * AppError E_CONFIG when the monitor would not start.
+ * Compares the file with the local state file, returning lines of the form `FILE:LINE:COLUMN key: problem; hint`. Empty
+ * if the state is unreadable.
+ * @throws AppError E_CONFIG if the monitor would not start
  */
 export function readDrift(config: MonitorConfig, file: string): readonly string[] {
   const records = readRecords(config.stateFile);

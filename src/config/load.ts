@@ -1,3 +1,5 @@
+// Parses, validates and resolves the text of quorate.yaml. The caller provides file access.
+
 import { AppError } from '../platform/errors.js';
 import type { MonitorConfig } from './config.js';
 import { certificateFindings } from './checks/certificate-checks.js';
@@ -10,21 +12,19 @@ import { resolveConfig } from './resolve.js';
 import { readReferencedFiles, type ReferencedFile } from './file/referenced-files.js';
 import { parseSource, type Problem, type Source } from './file/source.js';
 
-/** What a configuration needs to know of the host. */
 export interface HostContext {
   readonly hostName: string;
-  /** Default: the clock of the system. */
+  /** Default: the system clock. */
   readonly nowUnixMs?: () => number;
-  /** Default: no address is. */
+  /** Default: no address is local. */
   readonly isOwnAddress?: (host: string) => boolean;
-  /** Reads a file that the configuration names; throws when it cannot. It also resolves relative paths. */
+  /** Resolves relative paths; throws if the file is unreadable. */
   readReferencedFile(path: string): ReferencedFile;
 }
 
 /**
- * Reads the text of quorate.yaml.
- * @throws AppError E_CONFIG. Its message has one line for each problem: `FILE:LINE:COLUMN  key: what is wrong; what is
- * right`. Its cause says why a file that the configuration names cannot be read.
+ * @throws AppError E_CONFIG, with one line per problem: `FILE:LINE:COLUMN key: problem; hint`. Its cause is the first
+ * error from reading a referenced file.
  */
 export function loadConfig(text: string, file: string, context: HostContext): MonitorConfig {
   if (/^[ \t]*sentinel[ \t]+monitor[ \t]/im.test(text)) throw sentinelConfError(file);
@@ -54,16 +54,16 @@ function sentinelConfError(file: string): AppError {
   });
 }
 
-/** The file has no mistake: the network of this host may come up later, so the program should be started again. */
+/** Not E_CONFIG: the network may come up later, so the service manager should retry. */
 function localAddressError(file: string): AppError {
   const hint =
-    'Check that the network is up. If this host has several of these addresses, set monitor.address to the right one.';
-  return new AppError('E_LISTEN', `${file}: cannot tell which address in monitor.peers is the one of this host`, {
+    'Check that the network is up. If this host has several of these addresses, set monitor.address explicitly.';
+  return new AppError('E_LISTEN', `${file}: cannot determine which address in monitor.peers is local`, {
     hint,
   });
 }
 
-const EMPTY: Problem = { line: 1, column: 1, text: 'is empty; the keys monitor and groups are needed' };
+const EMPTY: Problem = { line: 1, column: 1, text: 'is empty; the keys monitor and groups are required' };
 
 function inOrder(issues: readonly Issue[], source: Source): Problem[] {
   const problems = issues.map((issue) => describeIssue(issue, source));
@@ -73,7 +73,7 @@ function inOrder(issues: readonly Issue[], source: Source): Problem[] {
 function configError(file: string, problems: readonly Problem[], cause: unknown = null): AppError {
   const lines = problems.map(({ line, column, text }) => `${file}:${line}:${column}  ${text}`);
   return new AppError('E_CONFIG', lines.join('\n'), {
-    hint: 'Nothing was started. Correct the file and start again.',
+    hint: 'Nothing was started. Fix the file and try again.',
     cause,
   });
 }

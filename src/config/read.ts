@@ -1,3 +1,5 @@
+// Reads the configuration from disk.
+
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { AppError, errorMessage } from '../platform/errors.js';
@@ -6,15 +8,15 @@ import type { MonitorConfig } from './config.js';
 import { loadConfig } from './load.js';
 import { restrictCommand, type ReferencedFile } from './file/referenced-files.js';
 
-/** Largest configuration, and largest file that it names, in bytes. */
+/** Also applies to referenced files. */
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
 /**
- * Reads quorate.yaml and every file that it names (relative to its own directory). Used once, before anything runs.
- * @throws AppError E_CONFIG_FILE when the file itself cannot be read, E_CONFIG when something is wrong in it.
+ * Referenced files are relative to the directory of `file`.
+ * @throws AppError E_CONFIG_FILE if the file is unreadable, E_CONFIG if it is invalid
  */
 export function readConfig(file: string, { hostName }: { hostName: string }): MonitorConfig {
-  const main = readConfigFile(file, 'Name a readable file with --config; conf/quorate.yaml shows every key.');
+  const main = readConfigFile(file, 'Specify a readable file with --config; conf/quorate.yaml shows every key.');
   const directory = dirname(resolve(file));
   const interfaces = ownInterfaces();
   const referencedTexts = new Set<string>();
@@ -31,7 +33,7 @@ export function readConfig(file: string, { hostName }: { hostName: string }): Mo
   const passwords = [config.password, ...config.groups.map(({ auth }) => auth?.password ?? null)];
   const holdsPassword = passwords.some((password) => password !== null && !referencedTexts.has(password));
   if (!holdsPassword || !main.isWorldAccessible) return config;
-  const warning = `${file} holds a password and every user of this host may read it; run: ${restrictCommand(file)}`;
+  const warning = `${file} contains a password and is world-readable; run: ${restrictCommand(file)}`;
   return { ...config, warnings: [...config.warnings, warning] };
 }
 
@@ -47,7 +49,7 @@ export function readConfigFile(file: string, hint: string): ReferencedFile {
 
 const NON_BLOCKING = constants.O_RDONLY | constants.O_NONBLOCK;
 
-/** Opens without blocking, so that a pipe in the place of a file cannot delay the start. */
+/** Opens without blocking, so that a FIFO cannot stall startup. */
 function readWhole(file: string): ReferencedFile {
   const handle = openSync(file, NON_BLOCKING);
   try {

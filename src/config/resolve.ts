@@ -1,3 +1,5 @@
+// Turns a validated file into a MonitorConfig: builds IDs, applies derived defaults and inlines referenced files.
+
 import { join } from 'node:path';
 import { monitorId, serverId, type LeaseLength, type MonitorId } from '../../sentinel/index.js';
 import { joinAddress, type GivenAddress } from '../platform/endpoint/host-port.js';
@@ -15,17 +17,13 @@ import type {
 import type { ConfigTree } from './file/schema.js';
 import { warningsAbout } from './warnings.js';
 
-/** What comes from outside the file itself. */
 export interface ExternalValues {
   readonly hostName: string;
-  /** Contents of the files that the configuration names, by key. */
+  /** Contents of the referenced files, by key. */
   readonly texts: ReadonlyMap<string, string>;
   readonly warnings: readonly string[];
 }
 
-/**
- * Turns a checked file into the monitor's configuration: ids, defaults that depend on other keys, contents of files.
- */
 export function resolveConfig(tree: ConfigTree, external: ExternalValues): MonitorConfig {
   const { monitor } = tree;
   const id = (peer: GivenAddress) => monitorId(joinAddress(peer.host, peer.port ?? monitor.resp_port));
@@ -105,7 +103,7 @@ function resolveGroup(
     ...(led?.localProbeFactor === undefined ? {} : { localProbeFactor: led.localProbeFactor }),
     ...optionalSettings(group, engineKeys),
     lease: isWatched ? null : resolveLease(group, kind.unfenceableMs(engineKeys)),
-    // A program without data stops by itself when its lease ends.
+    // A stateless application stops itself when its lease expires.
     ...(!isWatched && led?.hasData === true && group.watchdog ? { hasWatchdog: true } : {}),
     ...(!isWatched && group.watchdog && watchdogDevice !== undefined ? { watchdogDevice } : {}),
     hasVirtualAddress: group.virtual_addresses.length > 0,
@@ -128,7 +126,6 @@ function serverIdsOf(listed: GroupTree['servers'], defaultPort: number): GroupCo
   return listed.map(({ host, port }) => serverId(joinAddress(host, port ?? defaultPort)));
 }
 
-/** What most groups do not have. */
 function optionalSettings(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Partial<GroupConfig> {
   const kind = engineOf(group.engine);
   const neverPromoted = serverIdsOf(group.never_promote, kind.defaultPort);
@@ -150,7 +147,7 @@ function optionalSettings(group: GroupTree, engineKeys: GroupConfig['engineKeys'
   };
 }
 
-/** The margin covers clocks that run at different rates: a tenth, but at least the time that a message may take. */
+/** The margin covers clock drift: a tenth of the lease, but at least one message delay. */
 function resolveLease({ down_after, lease }: GroupTree, unfenceableMs: number): LeaseLength {
   const lengthMs = lease ?? Math.max(500, down_after);
   return { lengthMs, marginMs: Math.max(100, lengthMs / 10), unfenceableMs };
@@ -173,7 +170,7 @@ function resolveTls({ tls }: GroupTree, textOf: TextOf): Tls | null {
 
 type MailTree = NonNullable<ConfigTree['monitor']['keepalived']['mail']>;
 
-/** The keepalived settings for all groups; null when no group uses keepalived for its addresses. */
+/** Null if no group uses keepalived. */
 function resolveKeepalivedFile({ monitor, groups }: ConfigTree): KeepalivedFileConfig | null {
   if (!groups.some(usesKeepalived)) return null;
   const { config_file, pid_file, notify_command, notify_user, mail } = monitor.keepalived;
@@ -189,7 +186,6 @@ function resolveMail({ timeout, ...mail }: MailTree): KeepalivedMail {
   return { ...mail, timeoutSeconds: timeout / 1000 };
 }
 
-/** The keepalived settings of one group. */
 function resolveKeepalived({ name, keepalived }: GroupTree): KeepalivedConfig | null {
   if (keepalived === undefined) return null;
   return {
@@ -204,7 +200,6 @@ function usesKeepalived({ address_mode, virtual_addresses }: GroupTree): boolean
   return address_mode === 'keepalived' && virtual_addresses.length > 0;
 }
 
-/** `texts` has the contents of the files that the configuration names. */
 function resolveNotifications({ notifications }: ConfigTree, texts: ReadonlyMap<string, string>): NotificationConfig {
   const { amqp, webhook, mail, program, syslog } = notifications;
   const textOf = (key: string): string | null => texts.get(`notifications.${key}`) ?? null;

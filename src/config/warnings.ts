@@ -1,13 +1,14 @@
+// Warnings about settings that are valid but rarely intended.
+
 import { hostOf } from '../../sentinel/index.js';
 import { isLoopback, splitAddress } from '../platform/endpoint/host-port.js';
 import type { GroupConfig, MonitorConfig } from './config.js';
 
-/** Warns of settings that are allowed, but seldom intended. */
 export function warningsAbout(config: Omit<MonitorConfig, 'warnings'>): string[] {
   const warnings = [...voterWarnings(1 + config.peers.length)];
   const hasRemotePeers = config.peers.some((peer) => !isLoopback(splitAddress(peer).host));
   if (config.secrets.length === 0 && hasRemotePeers) {
-    warnings.push('monitor.without_secret: everybody who reaches resp_port can replace all data of the servers');
+    warnings.push('monitor.without_secret: anyone who can reach resp_port can replace all data on the servers');
   }
   if (isLoopback(config.address) && hasRemotePeers) {
     warnings.push(`monitor.address ${config.address} is a loopback address: peers on other hosts cannot reach it`);
@@ -23,7 +24,7 @@ export function warningsAbout(config: Omit<MonitorConfig, 'warnings'>): string[]
     if (servers.length > 2 && minHealthyReplicas !== null && minHealthyReplicas < Math.floor(servers.length / 2)) {
       warnings.push(
         `group ${name}: min_healthy_replicas is ${minHealthyReplicas}, fewer than half of the servers: a master whose monitor is dead can ` +
-          'go on beside a new one when its host is cut off together with a replica',
+          'keep accepting writes after a failover if it is partitioned together with a replica',
       );
     }
     if (servers.length === 1) warnings.push(`group ${name} has one server: there is nothing to fail over to`);
@@ -41,14 +42,14 @@ function unmonitoredServers({ name, servers, voters, actsFrom }: GroupConfig): s
   );
   return unmonitored.map(
     (server) =>
-      `group ${name}: ${server} cannot become master, and cannot follow a new master: that needs one monitor on its ` +
+      `group ${name}: ${server} cannot become master or follow a new master without exactly one monitor on its ` +
       'host; run one there, and list it in monitor.peers',
   );
 }
 
 function voterWarnings(voters: number): string[] {
   const text = `${voters} ${voters === 1 ? 'monitor votes' : 'monitors vote'}`;
-  if (voters < 3) return [`${text}: no monitor may fail; use at least three, so that one may fail`];
+  if (voters < 3) return [`${text}: no monitor failure is tolerated; use at least three`];
   if (voters % 2 === 1) return [];
-  return [`${text}: no more of them may fail than of ${voters - 1}; add an arbiter, or remove a monitor`];
+  return [`${text}: this tolerates no more failures than ${voters - 1}; add an arbiter, or remove a monitor`];
 }

@@ -1,4 +1,4 @@
-// The program quorate-allow. Root runs it before each start of the monitor.
+// The entry point of `quorate-allow`, which root runs before each start of the monitor.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, renameSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -8,8 +8,8 @@ import type { GroupConfig } from '../config/config.js';
 import { readConfig } from '../config/read.js';
 
 /**
- * Writes the list of what the privileged programs may change into `file`, and makes the directories of the member sockets
- * below `members`. Throws AppError E_CONFIG or E_CONFIG_FILE for a wrong configuration.
+ * Writes the privileged helpers' allowlist to `file`, and creates the member socket directories under `members`.
+ * @throws AppError E_CONFIG, E_CONFIG_FILE
  */
 export function allow(configFile: string, file: string, members?: string): void {
   const config = readConfig(configFile, { hostName: hostname() });

@@ -128,14 +128,14 @@ async function openDaemon(
   return { daemon, records: store.records };
 }
 
-const UNSAFE = '--allow-simulated-failures: a client that logs in can make this monitor end; it is for tests only';
+const UNSAFE = '--allow-simulated-failures: an authenticated client can crash this monitor; use it only in tests';
 
-/** After a change of members the file may differ from the table. The monitor uses the table, and warns the operator. */
+/** After a membership change the file may differ from the group state, which takes precedence. */
 function driftWarnings(config: MonitorConfig, records: Records): readonly string[] {
   return driftIssues(config, records).map(({ path, problem, hint }) => `${pathText(path)}: ${problem}; ${hint}`);
 }
 
-/** This code is loaded after the RESP port is open, because it is the larger part of the program. */
+/** Imported after the RESP port is open, because it is the bulk of the program. */
 async function loadGroupDependencies(
   config: MonitorConfig,
   daemon: Daemon,
@@ -154,13 +154,12 @@ async function loadGroupDependencies(
       daemon.reportVirtualAddress(group, { kind, text });
     },
     onVirtualAddressWarning: (group, text) => {
-      log.warn({ group, text }, text === null ? 'virtual addresses are as they should be again' : 'virtual address');
+      log.warn({ group, text }, text === null ? 'virtual addresses recovered' : 'virtual address');
       daemon.reportVirtualAddressWarning(group, text);
     },
   });
 }
 
-/** How long stopping may take, in ms. */
 const STOP_TIMEOUT_MS = 5000;
 
 function stopOnSignal(stop: (signal: string) => Promise<void>): void {
@@ -178,11 +177,11 @@ function stopOnSignal(stop: (signal: string) => Promise<void>): void {
   }
 }
 
-/** A defect ends the process. The service manager starts it again, and it continues from its state file. */
+/** The service manager restarts the process, which resumes from its state file. */
 function exitOnBug(log: Log, close: OwnedLog['close']): void {
   const end = (error: unknown): void => {
-    log.error({ err: error }, 'defect: please report this');
-    process.stderr.write(`quorate: a defect: ${withoutArguments(errorStack(error))}\n`);
+    log.error({ err: error }, 'internal error: please report this bug');
+    process.stderr.write(`quorate: internal error: ${withoutArguments(errorStack(error))}\n`);
     systemTimers.after(STOP_TIMEOUT_MS, () => process.exit(EXIT.bug));
     void close().then(() => process.exit(EXIT.bug));
   };
@@ -191,5 +190,5 @@ function exitOnBug(log: Log, close: OwnedLog['close']): void {
 }
 
 function reportLogFailure(error: Error): void {
-  process.stderr.write(`quorate: the log cannot be written: ${error.message}\n`);
+  process.stderr.write(`quorate: cannot write the log: ${error.message}\n`);
 }

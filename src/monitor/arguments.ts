@@ -1,3 +1,5 @@
+// The command line of `quorated`.
+
 import { parseArgs } from 'node:util';
 import { AppError, errorMessage } from '../platform/errors.js';
 
@@ -8,32 +10,29 @@ export type DaemonArguments =
 
 export const QUORATED_HELP = `Usage: quorated --config FILE
 
-Supervises the groups of FILE: watches the servers, votes with the other monitors, promotes a replica when the
-master is lost, and answers on the RESP and HTTP ports.
+Supervises the groups in FILE: probes the servers, votes with the other monitors, promotes a replica when the
+master fails, and serves the RESP and HTTP ports.
 
 Options:
-  --config FILE               the configuration, for example /etc/quorate/quorate.yaml
-  --allow-simulated-failures  for tests: SENTINEL SIMULATE-FAILURE makes this monitor end in the middle of a failover
-  --help                      this text
-  --version                   the version
+  --config FILE               configuration file, for example /etc/quorate/quorate.yaml
+  --allow-simulated-failures  let SENTINEL SIMULATE-FAILURE crash this monitor during a failover (for tests)
+  --help                      show this help
+  --version                   print the version
 
-Exit codes: 0 stopped by SIGTERM or SIGINT, 1 could not start or go on (port, disk, state file), 64 something is wrong
-in FILE or on the command line (nothing was started), 70 a defect of Quorate, which the log describes.
+Exit codes: 0 stopped by SIGTERM or SIGINT, 1 startup or runtime failure (port, disk, state file), 64 invalid
+configuration or arguments (nothing was started), 70 internal error (see the log).
 
 Example: quorated --config /etc/quorate/quorate.yaml
 Check a configuration without starting anything: ts check config FILE
 `;
 
-/**
- * What the command line of quorated asks for.
- * @throws AppError E_USAGE
- */
+/** @throws AppError E_USAGE */
 export function parseDaemonArguments(args: readonly string[]): DaemonArguments {
   const { help, version, config, 'allow-simulated-failures': allowsSimulatedFailures = false } = parse(args);
   if (help === true) return { kind: 'help' };
   if (version === true) return { kind: 'version' };
   if (config !== undefined && config !== '') return { kind: 'run', configFile: config, allowsSimulatedFailures };
-  throw new AppError('E_USAGE', 'no configuration is named', {
+  throw new AppError('E_USAGE', 'no configuration file specified', {
     hint: 'Run: quorated --config /etc/quorate/quorate.yaml',
   });
 }

@@ -1,3 +1,5 @@
+// Builds each group's engine, fences, virtual address mover and lost and found from the configuration.
+
 import { dirname } from 'node:path';
 import { isLoopback, splitAddress } from '../platform/endpoint/host-port.js';
 import { HooksMover } from '../host/virtual-address/hooks-mover.js';
@@ -21,20 +23,18 @@ import type { Caller, Identity, Relay } from '../engines/contract/engine-kind.js
 import type { ServerId } from '../../sentinel/index.js';
 import { withDependency } from './dependent-engine.js';
 
-/** The parts with which a group acts on its servers. */
 export interface GroupDependencies {
   readonly engine: Engine;
-  /** Null where leases are off. */
+  /** Null if leases are disabled. */
   readonly fencer: Fencer | null;
   readonly watchdogs: readonly Watchdog[];
   readonly powerFence: PowerFence | undefined;
-  /** Null where lost histories are not kept. */
+  /** Null if diverged writes are not saved. */
   readonly lostAndFound: LostAndFound | null;
-  /** Null where the group has no virtual addresses. */
+  /** Null if the group has no virtual addresses. */
   readonly mover: VirtualAddressMover | null;
 }
 
-/** What probes the servers of a group that Quorate only watches. */
 export interface WatchedDependencies {
   readonly watched: WatchedEngine;
 }
@@ -47,14 +47,14 @@ export interface BuildGroupOptions {
   readonly relayOf: (group: string) => Relay;
   readonly onFenceAttempt: (group: string, report: FenceAttempt) => void;
   readonly onVirtualAddress: (group: string, finding: VirtualAddressFinding) => void;
-  /** Called with a problem of a group's virtual addresses on this host; null when there is none any more. */
+  /** A null `text` clears the warning. */
   readonly onVirtualAddressWarning: (group: string, text: string | null) => void;
 }
 
-/** Timeout for finding the ports that an earlier run has left blocked, in ms. */
+/** Timeout for finding the ports that a previous run left blocked. */
 const RETAIN_TIMEOUT_MS = 1000;
 
-/** Makes everything with which the groups act on their servers; finds ports that an earlier run has left blocked. */
+/** Also adopts the port blocks of a previous run. */
 export async function buildGroupDependencies(
   options: BuildGroupOptions,
 ): Promise<ReadonlyMap<string, GroupDependencies | WatchedDependencies>> {
@@ -101,7 +101,7 @@ export async function buildGroupDependencies(
   return dependencies;
 }
 
-/** Null where this host can have no watchdog. A cluster on loopback addresses needs none: no host of it can be cut off. */
+/** Null if this host cannot run a watchdog. A loopback cluster needs none, because it cannot be partitioned. */
 async function watchdogOptionsOf(
   options: BuildGroupOptions,
   guarded: readonly GroupConfig[],
@@ -123,9 +123,7 @@ function watchedEngineOf({ groups }: MonitorConfig, group: GroupConfig, caller: 
     : withDependency(open(group), { ...dependency, engine: open(dependency) });
 }
 
-/**
- * Removes what an earlier run left unfinished. A directory that cannot be read is logged now, and again when needed.
- */
+/** Cleans up after a previous run. An unreadable directory is logged now, and again when it is needed. */
 async function openLostStore({ config, log, nowUnixMs, timers }: BuildGroupOptions): Promise<LostStore> {
   const store = createLostStore({ ...config.lostAndFound, nowUnixMs, nowMs: () => timers.nowMs(), log });
   await store
@@ -158,7 +156,7 @@ async function moverOf(options: BuildGroupOptions, group: GroupConfig): Promise<
     return new HooksMover({ addresses, hooks, run: createRunCommand({ timers }), timers, onFinding });
   }
   if (addressMode === 'keepalived') {
-    // Loaded where it is needed: most monitors have no keepalived beside them.
+    // Imported on demand: most monitors do not use keepalived.
     const { keepalivedMoverOf } = await import('../host/virtual-address/keepalived/build-keepalived-mover.js');
     return keepalivedMoverOf(options, group);
   }

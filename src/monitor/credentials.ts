@@ -1,22 +1,22 @@
+// The secrets, certificate and notification passwords, which SIGHUP reloads without a restart.
+
 import type { MonitorConfig, NotificationConfig } from '../config/config.js';
 import type { Log } from '../platform/log.js';
 import { MonitorTls } from '../net/tls/monitor-tls.js';
 
-/** The secrets and certificates of the monitors, and those for notifications. They can change while the monitor runs. */
 export interface Credentials {
-  /** The preferred secret first; empty where nobody is authenticated. */
+  /** Preferred first; empty if authentication is disabled. */
   readonly secrets: () => readonly string[];
   readonly tls: MonitorTls;
-  /** With the present passwords. */
+  /** With the current passwords. */
   readonly notifications: () => NotificationConfig;
-  /** Throws when the certificate cannot be used; then nothing has changed. */
+  /** Throws, changing nothing, if the certificate is unusable. */
   replace(config: CredentialConfig): void;
 }
 
 /** The part of a configuration that can change without a restart. */
 export type CredentialConfig = Pick<MonitorConfig, 'secrets' | 'tls' | 'notifications'>;
 
-/** Begins with the secrets and the certificate of the configuration. */
 export function createCredentials(config: CredentialConfig): Credentials {
   let { secrets, notifications } = config;
   const tls = new MonitorTls(config.tls);
@@ -33,20 +33,20 @@ export function createCredentials(config: CredentialConfig): Credentials {
 
 export interface ReloadOptions {
   readonly credentials: Credentials;
-  /** Throws AppError when the files are not as they must be. */
+  /** Throws AppError if the files are invalid. */
   readonly readAgain: () => CredentialConfig;
   readonly links: { renew(): void };
   readonly log: Pick<Log, 'info' | 'error'>;
 }
 
-/** Takes over the present content of the files. If they have a mistake, the monitor keeps its old credentials. */
+/** Keeps the previous credentials if the files are invalid. */
 export function reload({ credentials, readAgain, links, log }: ReloadOptions): void {
   try {
     const config = readAgain();
     credentials.replace(config);
     links.renew();
-    log.info({ secrets: config.secrets.length, tls: config.tls !== null }, 'secrets and certificate read again');
+    log.info({ secrets: config.secrets.length, tls: config.tls !== null }, 'credentials reloaded');
   } catch (error) {
-    log.error({ err: error }, 'secrets and certificate cannot be read again: the old ones stay in use');
+    log.error({ err: error }, 'cannot reload credentials: keeping the previous ones');
   }
 }

@@ -1,3 +1,5 @@
+// A running monitor: connects the groups to the store and the peer links, and exposes them to the ports.
+
 import { randomBytes } from 'node:crypto';
 import type { Change, DurableRecord, MonitorId } from '../../sentinel/index.js';
 import type { VirtualAddressFinding } from '../host/virtual-address/mover.js';
@@ -26,7 +28,6 @@ import type { Store } from '../store/store.js';
 import type { Timers } from '../platform/timers.js';
 import type { EventFile } from '../events/history/event-file.js';
 
-/** Everything that a monitor is made of. */
 export interface DaemonOptions {
   readonly config: MonitorConfig;
   readonly credentials: Credentials;
@@ -39,15 +40,14 @@ export interface DaemonOptions {
   readonly timers: Timers;
   readonly log: Log;
   readonly random: () => number;
-  /** Unix time in ms. */
   readonly nowUnixMs: () => number;
-  /** Ends the process at once, as a crash would. */
+  /** Exits immediately, to simulate a crash. */
   readonly crash: () => void;
 }
 
 type FenceListener = Parameters<Supervisor['listenToFenceAttempts']>[0];
 
-/** A running monitor: its groups, its links to the others, and what its ports may ask of it. */
+/** Runs no group and dials no peer before `start`. */
 export class Daemon {
   readonly supervisor: Supervisor;
   readonly links: PeerLinks;
@@ -57,7 +57,7 @@ export class Daemon {
   readonly #records: Map<string, DurableRecord>;
   readonly #runIds = new Map<MonitorId, string>();
   readonly #lostAndFound = new Map<string, LostAndFound | null>();
-  /** Problems may be found before the group runs. */
+  /** Warnings can arrive before the group has started. */
   readonly #addressWarnings = new Map<string, string | null>();
   readonly #fenceListeners = new Set<FenceListener>();
   readonly #duplicates: DuplicateIdentities;
@@ -95,7 +95,7 @@ export class Daemon {
     this.#wanted = createWantedPeers({ links: this.links });
   }
 
-  /** Begins to supervise; to be called when the ports are open. */
+  /** Call once the ports are open. */
   start(dependencies: ReadonlyMap<string, GroupDependencies | WatchedDependencies>): void {
     const { config } = this.#options;
     for (const group of config.groups) {
@@ -108,19 +108,17 @@ export class Daemon {
     this.#host.notifyGroups();
   }
 
-  /** Reports an attempt to keep writes from a server. */
   reportFenceAttempt(group: string, report: FenceAttempt): void {
     for (const listener of this.#fenceListeners) listener(group, report);
   }
 
-  /** Reports an observation or an action that concerns a virtual address of the group. */
   reportVirtualAddress(group: string, { kind, text }: VirtualAddressFinding): void {
     if (kind === 'problem') return;
     const incident = kind === 'conflict' ? 'addressConflict' : 'addressRepaired';
     this.#groups.get(group)?.feed({ kind: incident, text });
   }
 
-  /** Reports a problem of the group's virtual addresses on this host; null when there is none any more. */
+  /** A null `text` clears the warning. */
   reportVirtualAddressWarning(group: string, text: string | null): void {
     this.#addressWarnings.set(group, text);
     this.#groups.get(group)?.feed({ kind: 'virtualAddressWarning', text });

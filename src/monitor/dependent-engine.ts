@@ -1,20 +1,18 @@
+// Implements `depends_on`: an unresponsive server is unknown, not down, while the group it is reached through is down.
+
 import { hostOf, type ProbeResult, type ServerId } from '../../sentinel/index.js';
 import type { WatchedEngine } from '../engines/contract/engine.js';
 
-/** The group through which the servers of another one are reached. */
 export interface Dependency {
   readonly name: string;
   readonly servers: readonly ServerId[];
   readonly engine: WatchedEngine;
 }
 
-/** The probes end before a silence would count as `down`. */
+/** Probes must finish before the lack of a response counts as `down`. */
 const TIMEOUT_FRACTION = 0.8;
 
-/**
- * Probes each server together with its way: the server of that group on the same host, or else all of them. If the way is
- * down, a server that does not answer is unknown.
- */
+/** Probes each server together with the dependency's server on the same host, or else with all of its servers. */
 export function withDependency(engine: WatchedEngine, dependency: Dependency): WatchedEngine {
   return {
     ...engine,

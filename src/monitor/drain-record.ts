@@ -1,3 +1,5 @@
+// Persists who drained this host and what to undo afterwards. A change takes effect only once it is on disk.
+
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -23,12 +25,11 @@ const recordSchema = z.object({
   reorders: z.array(reorderSchema),
 });
 
-/** The operator's order of a group, and the one that takes its place for the time of the drain. */
+/** A group's server order before and during the drain. */
 export type Reorder = z.output<typeof reorderSchema>;
 
 type Stored = z.output<typeof recordSchema>;
 
-/** Who has drained this host, and what must be undone afterwards. It is on disk before it counts. */
 export class DrainRecord {
   readonly #file: string;
   readonly #inOrder = createMutex();
@@ -49,11 +50,11 @@ export class DrainRecord {
     const { drain } = this;
     if (drain === null || drain.owner === owner || isForced) return;
     throw new AppError('E_NOT_OWNER', `the host is ${drainText(drain)}`, {
-      hint: 'Only its owner ends a drain. If the work there has ended, run ts undrain with --force.',
+      hint: 'Only the owner can end a drain. If the maintenance is finished, run ts undrain with --force.',
     });
   }
 
-  /** Changes nothing if this owner has drained the host already. A new owner inherits what must be undone. */
+  /** Idempotent for the same owner. A new owner inherits the changes to undo. */
   begin(claim: DrainClaim): Promise<void> {
     return this.#inOrder(async () => {
       this.requireOwner(claim);
@@ -77,7 +78,7 @@ export class DrainRecord {
     return this.#stored?.reorders.find((each) => each.group === group) ?? null;
   }
 
-  /** Rejects with AppError E_UNSAFE without a drain: nobody would undo the change. */
+  /** Rejects with AppError E_UNSAFE outside a drain, because nothing would undo the change. */
   noteReorder(reorder: Reorder): Promise<void> {
     return this.#inOrder(async () => {
       if (this.#stored === null) throw new AppError('E_UNSAFE', 'mark the host as drained first');

@@ -1,21 +1,19 @@
+// Reports processes that share a monitor ID. They vote independently as one voter, so an epoch could have two leaders.
+
 import type { GroupSnapshot, MonitorId, Note } from '../../sentinel/index.js';
 import type { Log } from '../platform/log.js';
 import type { Timers } from '../platform/timers.js';
 
-/**
- * Notes about monitors that run twice under one identity. Their votes count as one: an epoch could have two leaders.
- */
 export interface DuplicateIdentities {
-  /** Processes of these names both speak as the monitor. */
+  /** `names` describes the processes that claim this ID. */
   found(monitor: MonitorId, names: readonly string[]): void;
   /** The snapshot, with a note for each such monitor of the group. */
   addTo(snapshot: GroupSnapshot): GroupSnapshot;
 }
 
-/** Two such monitors replace each other all the time. When that has stopped for this long, one of them was stopped. */
+/** Duplicates keep replacing each other's link. After this long without that, one of them has stopped. */
 const NOTE_MS = 30_000;
 
-/** Knows of none at first. */
 export function createDuplicateIdentities({
   log,
   timers,
@@ -27,7 +25,7 @@ export function createDuplicateIdentities({
   const isActive = (monitor: MonitorId): boolean => (notes.get(monitor)?.untilMs ?? 0) > timers.nowMs();
   return {
     found: (monitor, names) => {
-      if (!isActive(monitor)) log.warn({ peer: monitor, names }, 'two processes run under one identity');
+      if (!isActive(monitor)) log.warn({ peer: monitor, names }, 'duplicate monitor identity');
       notes.set(monitor, { note: { kind: 'duplicateIdentity', monitor, names }, untilMs: timers.nowMs() + NOTE_MS });
     },
     addTo: (snapshot) => {

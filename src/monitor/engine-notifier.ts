@@ -1,3 +1,5 @@
+// Keeps an engine informed of the lease and the group state.
+
 import {
   detachmentHere,
   holdsLease,
@@ -11,7 +13,7 @@ import {
 } from '../../sentinel/index.js';
 import type { Engine } from '../engines/contract/engine.js';
 
-/** The function to call after each step. It tells the engine of the group at first, and whenever the group state or the lease has changed. */
+/** Call the result after each step. It always reports the lease, and reports the group when it has changed. */
 export function engineNotifier(engine: Engine): (state: State) => void {
   let notified: GroupState | null | undefined;
   let wasWitness = false;

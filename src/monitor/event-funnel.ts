@@ -1,3 +1,6 @@
+// The single path for this monitor's events: assigns an ID, calls the listeners, and appends to the history, which
+// feeds the notifications.
+
 import type { GroupEvent, MonitorId } from '../../sentinel/index.js';
 import { eventDocument } from '../api/event.js';
 import type { EventRemark } from '../texts/events.js';
@@ -12,17 +15,13 @@ import type { TopicMessage } from '../net/peers/message-codec.js';
 import type { Log } from '../platform/log.js';
 import type { Timers } from '../platform/timers.js';
 
-/**
- * Every event of this monitor passes here. It gets its id, is passed to the listeners, and goes into the history, from
- * which the notifications are sent.
- */
 export interface EventFunnel extends Pick<Supervisor, 'listen' | 'simulateFailure'> {
   emitEvent(group: string, event: GroupEvent, remark: EventRemark | null): void;
   readonly history: EventHistory;
   readonly notifier: Notifier;
-  /** To be called when there is a new link to this monitor. */
+  /** Call when a link to `peer` is established. */
   greet(peer: MonitorId): void;
-  /** Takes a message of the funnel of another monitor. */
+  /** Handles a message from another monitor's funnel. */
   receive(from: MonitorId, message: TopicMessage): void;
   close(): Promise<void>;
 }
@@ -38,7 +37,7 @@ export interface EventFunnelOptions {
   readonly timers: Timers;
   readonly nowUnixMs: () => number;
   readonly log: Pick<Log, 'warn'>;
-  /** Ends the process at once, as a crash would. */
+  /** Exits immediately, to simulate a crash. */
   readonly crash: () => void;
 }
 
@@ -47,7 +46,6 @@ const CRASH_POINTS = new Map<GroupEvent['kind'], CrashPoint>([
   ['serverPromoted', 'crash-after-promotion'],
 ]);
 
-/** Nobody listens at first. */
 export function createEventFunnel(options: EventFunnelOptions): EventFunnel {
   const { monitor, eventFile, progressFile, send, crash } = options;
   const sendOn = (topic: string) => (to: MonitorId | 'all', group: string, body: unknown) =>

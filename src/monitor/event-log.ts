@@ -1,3 +1,5 @@
+// Writes one log line per event.
+
 import type { ReportedEvent } from '../api/event-id.js';
 import { RateLimitedLog } from '../platform/rate-limited-log.js';
 import type { Log } from '../platform/log.js';
@@ -12,8 +14,8 @@ export interface EventLogOptions {
 }
 
 /**
- * Logs every event, one line each. Only restarts of the same server are counted after the first: a service that starts
- * a process for each connection seems to restart all the time. Returns a function that ends the log.
+ * Repeated restarts of a server are aggregated, because a service that forks per connection appears to restart
+ * constantly. Returns a function that stops logging.
  */
 export function logEvents({ supervisor, log, timers }: EventLogOptions): () => void {
   const restarts = new RateLimitedLog({ log: { warn: (fields, text) => log.info(fields, text) }, timers });
@@ -28,7 +30,7 @@ export function logEvents({ supervisor, log, timers }: EventLogOptions): () => v
   };
 }
 
-/** The name of the event, its data, and its sentence. In every line `monitor` is the one that writes the log. */
+/** Renames the event's `monitor` field, which in a log line always identifies the writer. */
 function fieldsOf(event: ReportedEvent) {
   const { kind, id, monitor: aboutMonitor, ...data } = { monitor: undefined, ...event };
   return { event: eventName({ kind }), id, ...data, aboutMonitor, text: eventDetail(event) };

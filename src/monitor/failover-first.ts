@@ -1,17 +1,18 @@
+// Briefly defers page loads, scrapes and health checks during a failover.
+
 import type { Supervisor } from '../api/supervisor.js';
 import type { Scheduler, Work } from '../net/client-limits/scheduler.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 
-/** The longest wait, in ms. A failover that takes longer waits for disks or leases, not for this thread. */
+/** A failover that takes longer is waiting for disks or leases, not for this thread. */
 const MAX_DELAY_MS = 150;
 
-/** When the new master is known, its clients come first for this long, in ms. */
+/** How long clients that look up the new master have priority. */
 const CLIENTS_MS = 15;
 
-/** The least time from one wait to the next, in ms. Many failovers must not keep pages and probes waiting. */
+/** Keeps a series of failovers from starving HTTP requests. */
 const MIN_INTERVAL_MS = 1000;
 
-/** Turns for pages, scrapes and probes: they wait for a moment while a lost master is replaced. */
 export function putFailoverFirst(options: {
   scheduler: Scheduler;
   supervisor: Pick<Supervisor, 'listen'>;

@@ -1,29 +1,31 @@
+// With synchronous replication, catches a successor up with enough witnesses before it is promoted.
+
 import { forkOf, type Position, type ServerId, type ServerReport } from '../../sentinel/index.js';
 import type { EngineServer } from '../engines/contract/engine.js';
 import { createMutex } from '../platform/mutex.js';
 import { pause, type Timers } from '../platform/timers.js';
 
-/** A successor, and the servers that may have acknowledged writes which it lacks. */
+/** A successor, and the servers that may have acknowledged writes that it is missing. */
 export interface Gathering {
   readonly server: EngineServer;
   readonly others: () => readonly EngineServer[];
-  /** How many of them it must be compared with. */
+  /** The number of witnesses required. */
   readonly witnesses: number;
-  /** The lost master, and its highest known position. */
+  /** The failed master, and its highest known position. */
   readonly master: ServerId | null;
   readonly highWaterMark: Position | null;
   /** The epoch of the failover. */
   readonly epoch: number;
-  /** Whether the local monitor of the lost master has fenced it. */
+  /** Whether the failed master's local monitor has fenced it. */
   readonly isFenceConfirmed: () => boolean;
   readonly timeoutMs: number;
   readonly timers: Timers;
 }
 
 /**
- * Makes sure that a successor has all writes of enough other servers. If one of them is ahead, the successor follows it
- * for a moment. The lost master may still run, so only a server that acknowledges nothing more to it counts.
- * @returns why that is not sure; null when it is
+ * If a witness is ahead, the successor briefly replicates from it. The failed master may still be running, so only
+ * servers that no longer acknowledge its writes count.
+ * @returns null on success, otherwise the reason
  */
 export function gatherWrites(gathering: Gathering): Promise<string | null> {
   const { server, others, witnesses, timeoutMs, timers } = gathering;
@@ -40,14 +42,14 @@ export function gatherWrites(gathering: Gathering): Promise<string | null> {
       });
     });
     const shortfall = () =>
-      `${server.server} may shortfall acknowledged writes: it has those of ${covered} other servers, not of ${witnesses}. Only servers whose monitor and agent run can be compared`;
+      `${server.server} may be missing acknowledged writes: it has caught up with ${covered} of ${witnesses} required witnesses. A witness needs a running monitor and agent`;
     void Promise.all(asked).then(() => resolve(shortfall()));
   });
 }
 
 const POLL_MS = 5;
 
-/** Waits until the server cannot acknowledge a write beyond its position. Null if it has none, or time is up. */
+/** Waits until the server cannot acknowledge further writes. Null on timeout, or if it has no position. */
 async function finalPositionOf(
   { master, epoch, isFenceConfirmed, timers }: Gathering,
   other: EngineServer,
@@ -87,7 +89,10 @@ async function cover(gathering: Gathering, { other, position, untilMs }: Witness
   return false;
 }
 
-/** Writes of `other` after it left the line of the lost master do not count: that master has acknowledged none of them. */
+/**
+ * Ignores writes that `other` made after it forked from the failed master's lineage: that master acknowledged none of
+ * them.
+ */
 export function standingOf(
   own: Position,
   other: Position,
@@ -106,8 +111,8 @@ export function standingOf(
 }
 
 /**
- * A master can be lost before any monitor has seen the lineage that it began. Then only its replica shows that lineage.
- * Whether `other` is still in the lineage before, which the lost master left with all that the high-water mark knows of.
+ * Whether `other` is still on the previous lineage, which the failed master left at or after the high-water mark. A
+ * master can fail before any monitor has seen its new lineage, which is then visible only on its replica.
  */
 function isLeftBehind(other: Position, replica: Position, highWaterMark: Position | null): boolean {
   return (

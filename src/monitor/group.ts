@@ -1,3 +1,5 @@
+// Runs a led group: feeds inputs and time to the core, and executes its effects.
+
 import {
   actionTimeoutMs,
   create,
@@ -49,26 +51,23 @@ import { engineNotifier } from './engine-notifier.js';
 
 export interface GroupOptions {
   readonly config: Omit<CoreConfig, 'unixOffsetMs'>;
-  /** What the last run left on disk; null at the first start. */
+  /** The persisted state; null on first start. */
   readonly record: DurableRecord | null;
   readonly seed: number;
-  /** Unix time minus the time of the timers, at this moment. */
+  /** The current difference between Unix time and the monotonic clock. */
   readonly unixOffsetMs: () => number;
   readonly engine: Engine;
-  /** Null where leases are off. */
+  /** Null if leases are disabled. */
   readonly fencer: Fencer | null;
-  /** Absent where the kernel does not stop a master whose monitor is dead. */
   readonly watchdogs?: readonly Watchdog[];
-  /** Absent where no host is switched off. */
   readonly powerFence?: PowerFence | undefined;
-  /** Null where an old master may follow at once. */
+  /** Null if a former master may rejoin immediately. */
   readonly lostAndFound: LostAndFound | null;
-  /** Null where the group has no virtual addresses. */
+  /** Null if the group has no virtual addresses. */
   readonly mover: VirtualAddressMover | null;
   readonly timers: Timers;
   readonly persist: (record: DurableRecord) => Promise<void>;
   readonly send: (to: MonitorId, message: Message) => void;
-  /** A link is wanted, or is not any more. */
   readonly link: (peer: MonitorId, isFormer: boolean) => void;
   readonly unlink: (peer: MonitorId) => void;
   readonly knock: (peer: MonitorId) => void;
@@ -76,31 +75,31 @@ export interface GroupOptions {
   readonly answer: (id: string, outcome: Outcome) => void;
 }
 
-/** One group on this monitor: the core's loop, and the parts that carry out what the core wants. */
+/** A led or watched group on this monitor. */
 export interface Group {
   readonly steering?: Steering | undefined;
-  /** Hands the core one thing that happened; its effects begin before this returns, unless the core is at work. */
+  /** The effects start before this returns, unless the core is in the middle of a step. */
   feed(input: Input): void;
   snapshot(): GroupSnapshot;
-  /** What would happen now; null where the servers elect their master themselves. */
+  /** What a failure would lead to now; null for a watched group. */
   forecast(): Forecast | null;
-  /** What a request would do now; changes nothing. */
+  /** A dry run of a request. */
   preview(change: PreviewedChange): Preview;
-  /** Absent where the monitors do not lead. */
+  /** Absent for a watched group. */
   cautions?(change: MasterChange): Promise<readonly Caution[]>;
-  /** How long the last answered probe of each server took, in ms. */
+  /** The duration of each server's last successful probe. */
   probeMs(): ReadonlyMap<ServerId, number | null>;
-  /** State of the virtual addresses on this host; empty where there are none. */
+  /** The state of the virtual addresses on this host. */
   addresses(): Promise<readonly VirtualAddressReport[]>;
   close(): Promise<void>;
 }
 
-/** Starts to probe the servers at once; everything else begins with input. */
+/** Starts probing immediately; everything else is driven by input. */
 export function startGroup(options: GroupOptions): Group {
   return new RunningGroup(options);
 }
 
-/** Times are shown in seconds, so a smaller change of the clock does not matter. */
+/** Times are displayed in seconds, so smaller clock steps do not matter. */
 const CLOCK_STEP_MS = 1000;
 
 class RunningGroup implements Group {
@@ -114,7 +113,7 @@ class RunningGroup implements Group {
   #writing: Promise<void> = Promise.resolve();
   readonly #servers = new Map<ServerId, EngineServer>();
   readonly #probeMs = new Map<ServerId, number | null>();
-  /** The actions on servers that are under way. */
+  /** Server actions in progress. */
   readonly #actions = new Set<Promise<ActionResult>>();
   readonly #inputs: Input[] = [];
   #isStepping = false;
@@ -139,7 +138,7 @@ class RunningGroup implements Group {
     if (!this.#isStepping) this.#turn();
   }
 
-  /** Of this moment: after a pause of the process somebody may ask before the core has had its next step. */
+  /** Uses the current time: after the process was suspended, a query may arrive before the core's next step. */
   snapshot(): GroupSnapshot {
     return inspect({ ...this.#state, now: this.#options.timers.nowMs() });
   }
@@ -263,7 +262,7 @@ class RunningGroup implements Group {
     this.feed({ kind: 'probed', server, result: this.#withConcerns(server, seen ?? result) });
   }
 
-  /** Adds what is wrong with the fences that outlive this monitor. */
+  /** Adds any problems with the watchdogs and the power fence. */
   #withConcerns(server: ServerId, result: ProbeResult): ProbeResult {
     if (result.kind !== 'answered') return result;
     const { watchdogs = [], powerFence } = this.#options;
@@ -317,7 +316,7 @@ class RunningGroup implements Group {
     return acting.finally(() => this.#actions.delete(acting));
   }
 
-  /** Actions end first: a fence would take the end of its connection for a server that hangs, and kill it. */
+  /** Waits for running actions: a fence would mistake the closed connection for a hung server, and kill it. */
   #detach(server: ServerId): void {
     const attached = this.#servers.get(server);
     this.#servers.delete(server);

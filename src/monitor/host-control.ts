@@ -1,3 +1,6 @@
+// Executes operator requests, including drains: through the core for led groups, and through the cluster's native
+// commands for watched groups.
+
 import { dirname, join } from 'node:path';
 import type { Change, GroupSnapshot, Input, Preview, PreviewedChange, ServerId } from '../../sentinel/index.js';
 import { ledObstacle, localServers, serversObstacle, type HostDocument, type HostGroupDocument } from '../api/host.js';
@@ -10,9 +13,8 @@ import { answerOf, type Answer } from '../texts/refusals.js';
 import { isServing } from '../api/group-status.js';
 import { DrainRecord } from './drain-record.js';
 
-/** What is needed of a group that runs. */
 export interface ControlledGroup {
-  /** Absent where the monitors lead the group, or the cluster cannot be steered. */
+  /** Absent for led groups, and for engines without such commands. */
   readonly steering?: Steering | undefined;
   feed(input: Input): void;
   snapshot(): GroupSnapshot;
@@ -22,13 +24,11 @@ export interface ControlledGroup {
 export interface HostControllerOptions {
   readonly config: MonitorConfig;
   readonly groups: ReadonlyMap<string, ControlledGroup>;
-  /** Gives a request to the core. */
   readonly submitToCore: (group: string, change: Change) => Promise<Answer>;
 }
 
 const SWITCHOVER = { kind: 'failover', acceptLossBytes: 0 } as const;
 
-/** Carries out what operators ask for: by the core where the monitors lead, and by the cluster's own means elsewhere. */
 export class HostController implements HostControl {
   readonly #options: HostControllerOptions;
   readonly #record: DrainRecord;
@@ -39,7 +39,7 @@ export class HostController implements HostControl {
     this.#record = new DrainRecord(join(dirname(options.config.stateFile), 'drained'));
   }
 
-  /** For groups that have just been started. */
+  /** Reports the drain status to all groups. Call after starting them. */
   notifyGroups(): void {
     const isDrained = this.#record.drain !== null;
     for (const group of this.#options.groups.values()) group.feed({ kind: 'drained', isDrained });
@@ -88,7 +88,7 @@ export class HostController implements HostControl {
     if (reorder === null) return this.#steerLocal(name, 'undrain');
     const order = this.#options.groups.get(name)?.snapshot().order;
     if (order === undefined) return { isDone: false, code: 'E_BUSY', text: STARTING };
-    // An order that an operator has set since then stays.
+    // Preserve an order that an operator set during the drain.
     if (order.join() !== reorder.during.join()) return { isDone: true, text: NOTHING };
     return this.#options.submitToCore(name, { kind: 'order', order: reorder.before });
   }
@@ -99,7 +99,7 @@ export class HostController implements HostControl {
     return Promise.resolve({
       isDone: false,
       code: 'E_NOT_STEERED',
-      text: `${name} has no leaders that could be spread`,
+      text: `${name} has no leaders to rebalance`,
     });
   }
 
@@ -118,7 +118,9 @@ export class HostController implements HostControl {
     const { steering } = group;
     const [needed = null] = local.flatMap((server) => steering?.whyNeeded(server) ?? []);
     const unsteered =
-      isMaster && steering === undefined ? 'its master is on this host: move it with the tool of the cluster' : null;
+      isMaster && steering === undefined
+        ? 'its master is on this host: switch over with the native cluster tools'
+        : null;
     const obstacle = needed ?? unsteered ?? serversObstacle(snapshot, config.minWorking ?? 1);
     return { ...named, leads: local.some((server) => steering?.leads(server) === true), obstacle };
   }
@@ -132,7 +134,8 @@ export class HostController implements HostControl {
   }
 
   async #steer(name: string, work: () => Promise<string>): Promise<Answer> {
-    if (this.#busy.has(name)) return { isDone: false, code: 'E_BUSY', text: `${name} is being steered already` };
+    if (this.#busy.has(name))
+      return { isDone: false, code: 'E_BUSY', text: `${name} has another operation in progress` };
     this.#busy.add(name);
     try {
       return { isDone: true, text: await work() };
@@ -144,7 +147,7 @@ export class HostController implements HostControl {
       };
     } finally {
       this.#busy.delete(name);
-      // This makes the monitor probe all servers at once.
+      // Triggers an immediate probe of all servers.
       const group = this.#options.groups.get(name);
       for (const server of group?.snapshot().order ?? []) group?.feed({ kind: 'connectionLost', server });
     }
@@ -166,7 +169,7 @@ function minServers(
   );
 }
 
-/** As the first of the order it would count as failed after its restart. */
+/** Moves the local server from first to last in the order; otherwise it would be marked failed after its restart. */
 function localLast(snapshot: GroupSnapshot): ServerId[] | null {
   const { order, master, servers } = snapshot;
   const local = localServers(snapshot).find(({ server }) => server === order[0])?.server;

@@ -1,3 +1,5 @@
+// Sets up the RESP and HTTP servers, their shared client limits, and event logging.
+
 import { existsSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { createAudit } from '../net/client-limits/audit.js';
@@ -17,7 +19,7 @@ import { createRespServer } from '../ports/resp/server.js';
 import { processorMs, type Timers } from '../platform/timers.js';
 import { TlsAcceptor } from '../net/tls/acceptor.js';
 
-/** The file with the search domains of a host. */
+/** Lists the host's search domains. */
 const RESOLV_CONF = '/etc/resolv.conf';
 
 export interface MonitorPortsOptions {
@@ -25,25 +27,21 @@ export interface MonitorPortsOptions {
   readonly daemon: Daemon;
   readonly credentials: Credentials;
   readonly log: Log;
-  /** The end of the log. */
+  /** The tail of the log. */
   readonly lastLines: () => readonly string[];
   readonly timers: Timers;
-  /** For tests: a client with rights may make the process end itself. */
+  /** For tests: lets an authenticated client crash the process. */
   readonly allowsSimulatedFailures: boolean;
 }
 
-/** Every way into a monitor: RESP, HTTP with the metrics, and the log of its events. */
 export interface MonitorPorts {
-  /** All of them, or none. Rejects with AppError E_PORT_IN_USE or E_LISTEN. */
+  /** Rejects with AppError E_PORT_IN_USE or E_LISTEN if either port cannot be opened. */
   listen(): Promise<void>;
-  /**
-   * To be called when the groups run and the other monitors are known: handles their connections, also earlier ones.
-   */
+  /** Starts handling peer connections, including queued ones. Call once the groups are running. */
   admitPeers(): void;
   close(): Promise<void>;
 }
 
-/** Makes the ports; they open with `listen`. */
 export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
   const { config, credentials, daemon, log, timers } = options;
   const limitedLog = new RateLimitedLog({ log, timers });
@@ -98,14 +96,14 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
 
 interface HttpPorts {
   readonly servers: readonly HttpServer[];
-  /** What only these servers need. */
+  /** Resources to close with the servers. */
   readonly sources: readonly { close(): void }[];
 }
 
-/** What both ports have in common. */
+/** Shared by both ports. */
 type Shared = Pick<HttpServerOptions, 'tls' | 'supervisor' | 'scheduler' | 'limits' | 'audit' | 'log' | 'timers'>;
 
-/** Loaded after the RESP port is open: clients that look for their master do not wait for it. */
+/** Imported after the RESP port is open, so that master discovery does not wait for it. */
 async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Promise<HttpPorts> {
   const { config, credentials } = options;
   const { address: host, httpPort: port } = config;
@@ -132,7 +130,7 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
   return { servers: [server], sources: [metrics, lag, scheduler] };
 }
 
-/** The monitor looks at its host as `ts check config` does. */
+/** Runs the same host checks as `ts check config`. */
 async function openDiagnosis(options: MonitorPortsOptions, { supervisor }: Shared): Promise<Diagnosis> {
   const { credentials, daemon, timers } = options;
   const { createDiagnosis } = await import('../api/diagnosis.js');
@@ -143,7 +141,7 @@ async function openDiagnosis(options: MonitorPortsOptions, { supervisor }: Share
     ...options,
     supervisor,
     links: daemon.links,
-    // The monitor needs no rights of its own to ask the network: a small program does that.
+    // The monitor needs no capabilities: a privileged helper accesses the network for it.
     host: { ...host, capabilities: async () => null },
     secrets: credentials.secrets,
     certificate: () => credentials.tls.settings()?.cert ?? null,

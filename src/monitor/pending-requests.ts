@@ -1,20 +1,19 @@
+// Matches the core's outcomes to pending requests by ID.
+
 import { randomBytes } from 'node:crypto';
 import type { Outcome } from '../../sentinel/index.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 
-/** Longer than the core itself waits: only a defect or a stopped group can exceed this limit. */
+/** Longer than the core's own timeout, so it fires only after a bug or for a stopped group. */
 const TIMEOUT_MS = 55_000;
-/** Requests that may wait at the same time. */
 const MAX_WAITING = 64;
 
-/** Requests that were handed to the core and are not answered yet. */
 export interface Requests {
-  /** Hands a request over under a new id; never rejects. */
+  /** Submits a request under a new ID; never rejects. */
   ask(submit: (id: string) => void): Promise<Outcome>;
   settle(id: string, outcome: Outcome): void;
 }
 
-/** Gives each request an id and a timeout. */
 export function createRequests({ timers }: { readonly timers: Timers }): Requests {
   const waiting = new Map<string, { readonly resolve: (outcome: Outcome) => void; readonly cancel: Cancel }>();
 

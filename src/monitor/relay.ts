@@ -1,3 +1,5 @@
+// Lets a monitor probe a remote server through that server's local monitor.
+
 import * as z from 'zod/mini';
 import { hostOf, type MonitorId, type ServerId } from '../../sentinel/index.js';
 import type { Relay } from '../engines/contract/engine-kind.js';
@@ -6,12 +8,11 @@ import { within, type Timers } from '../platform/timers.js';
 
 export interface RelaysOptions {
   readonly timers: Timers;
-  /** The other monitors of the group with which this one has a link. */
+  /** The group's currently linked peers. */
   readonly linkedIn: (group: string) => readonly MonitorId[];
   readonly send: (to: MonitorId, message: TopicMessage) => void;
 }
 
-/** The relays of all groups. */
 export interface Relays {
   of(group: string): Relay;
   /** Ignores messages of other topics. */
@@ -20,7 +21,6 @@ export interface Relays {
 
 const bodySchema = z.object({ id: z.int(), answer: z.optional(z.unknown()) });
 
-/** Lets monitors probe a server through the monitor on its host. */
 export function createRelays({ timers, linkedIn, send }: RelaysOptions): Relays {
   const handlers = new Map<string, () => Promise<unknown>>();
   const waiting = new Map<number, { readonly localMonitor: MonitorId; readonly resolve: (answer: unknown) => void }>();

@@ -1,3 +1,5 @@
+// Executes the core's server actions through the engine, the fencer and lost and found.
+
 import type { Action, ActionResult, Effect } from '../../sentinel/index.js';
 import type { EngineServer } from '../engines/contract/engine.js';
 import type { Fencer } from '../host/fence/fencer.js';
@@ -5,23 +7,21 @@ import type { PowerFence } from '../host/fence/power-fence.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import { gatherWrites, type Gathering } from './gather-writes.js';
 
-/** With what a group acts on one of its servers. */
 export interface ActionDependencies extends Omit<Gathering, 'witnesses'> {
   readonly server: EngineServer;
-  /** How long the action may take, in ms. */
   readonly timeoutMs: number;
-  /** Null where leases are off. */
+  /** Null if leases are disabled. */
   readonly fencer: Fencer | null;
   readonly powerFence?: PowerFence | undefined;
-  /** Null where an old master may follow at once. */
+  /** Null if a former master may rejoin immediately. */
   readonly lostAndFound: LostAndFound | null;
-  /** How long a server may take to refuse writes before its history is kept, in ms. */
+  /** Timeout for fencing a server before its diverged writes are saved. */
   readonly fenceTimeoutMs: number;
-  /** Called while a history is being kept; null while its size is unknown. */
+  /** `percent` is null while the total size is unknown. */
   readonly onSaveProgress: (percent: number | null) => void;
 }
 
-/** Carries out what the core wants of a server; never rejects. */
+/** Never rejects. */
 export function actOnServer(
   effect: Extract<Effect, { kind: Action }>,
   dependencies: ActionDependencies,
@@ -72,8 +72,8 @@ function saveDivergedWrites(
   return lostAndFound.keep({ server, master, reference, isBlocked, fenceTimeoutMs, onProgress: onSaveProgress });
 }
 
-/** The core asks for no fence where leases are off. */
+/** The core never requests a fence if leases are disabled. */
 const NO_FENCER = Promise.resolve({ isDone: false, reason: 'leases are off' } as const);
 
-/** Nobody keeps histories where leases are off, and the core does not ask for it there. */
+/** Nor does it request that diverged writes be saved. */
 const NOTHING_SAVED = Promise.resolve({ isDone: true, position: null } as const);

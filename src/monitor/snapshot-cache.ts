@@ -1,14 +1,13 @@
+// Caches snapshots, so that their cost does not grow with the rate of client requests.
+
 import type { GroupSnapshot } from '../../sentinel/index.js';
 import type { Supervisor } from '../api/supervisor.js';
 import type { Timers } from '../platform/timers.js';
 
-/** How long a snapshot is valid, in ms. It grows with the number of groups, so that reading all of them costs little. */
+/** Grows with the number of groups, so that reading all of them stays cheap. */
 const TTL_MS = { min: 10, perGroup: 1 };
 
-/**
- * A supervisor for clients, with cached snapshots: one is made again only after a change or after some ms, however often
- * it is read. `close` stops listening to changes.
- */
+/** An event invalidates its group's snapshot. `close` unsubscribes from events. */
 export function cacheSnapshots(supervisor: Supervisor, timers: Timers): { supervisor: Supervisor; close: () => void } {
   const cache = new Map<string, { readonly snapshot: GroupSnapshot | undefined; readonly atMs: number }>();
   const ttlMs = Math.max(TTL_MS.min, TTL_MS.perGroup * supervisor.groupNames().length);

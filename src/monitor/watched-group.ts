@@ -1,3 +1,5 @@
+// Runs a watched group: probes its servers and exchanges observations, but never acts on its own initiative.
+
 import {
   createWatch,
   stepWatch,
@@ -13,7 +15,7 @@ import type { WatchedEngine, WatchedServer } from '../engines/contract/engine.js
 import type { Cancel } from '../platform/timers.js';
 import type { Group, GroupOptions } from './group.js';
 
-/** What every group needs, however its master is elected. */
+/** The options common to led and watched groups. */
 export type GroupContext = Pick<
   GroupOptions,
   'config' | 'unixOffsetMs' | 'timers' | 'send' | 'link' | 'emitEvent' | 'answer'
@@ -23,7 +25,6 @@ export interface WatchedGroupOptions extends GroupContext {
   readonly engine: WatchedEngine;
 }
 
-/** Starts to watch a group whose servers elect their master themselves. It never changes them by itself. */
 export function watchGroup(options: WatchedGroupOptions): Group {
   return new WatchedGroup(options);
 }

@@ -1,14 +1,16 @@
+// The journal of changes since the state file was last replaced. It has a fixed size and is overwritten in place, so an
+// entry costs one flush.
+
 import type { FileSystem, OpenFile } from '../platform/files/file-system.js';
 import { createHash } from 'node:crypto';
 import * as z from 'zod/mini';
 import type { DurableRecords } from './state-format.js';
 import { groupsSchema } from './state-schema.js';
 
-/** A file of fixed size that is written from its beginning to its end, again and again: an entry costs one flush. */
 export interface Journal {
-  /** Resolves when the entry is on disk. False: no room, or the file was removed; nothing was written. */
+  /** Resolves once the entry is durable. False, with nothing written, if the file is full or was removed. */
   append(entry: string): Promise<boolean>;
-  /** The next entry goes to the beginning of the file. The old entries there are in the state file by now. */
+  /** Restarts at offset 0. Call once the state file contains all entries. */
   rewind(): void;
   close(): Promise<void>;
 }
@@ -18,10 +20,10 @@ export interface JournalOptions {
   readonly file: string;
 }
 
-/** Large enough for some ten minutes of notes, in bytes. */
+/** Enough for roughly ten minutes of entries. */
 const SIZE_BYTES = 1024 * 1024;
 
-/** Opens no file before the first entry. The room is taken at once, so that a disk that fills up later does no harm. */
+/** Opens and preallocates the file on the first append, so that the disk filling up later does no harm. */
 export function createJournal({ fs, file }: JournalOptions): Journal {
   let open: OpenFile | null = null;
   let end = 0;
@@ -49,24 +51,22 @@ export function createJournal({ fs, file }: JournalOptions): Journal {
   };
 }
 
-/** One write since the state file was last replaced. It is one line of the journal. */
 export interface JournalEntry {
-  /** Grows with every write, across the state file and its journal. */
+  /** Increases with every write, across the state file and its journal. */
   readonly sequence: number;
   /** The groups that changed. */
   readonly records: DurableRecords;
 }
 
-/** One line: a checksum, then JSON. The run ID shows to which state file the journal belongs. */
+/** One line: a checksum, then JSON. The run ID ties the journal to its state file. */
 export function formatEntry(runId: string, { sequence, records }: JournalEntry): string {
   const text = JSON.stringify({ run_id: runId, sequence, groups: Object.fromEntries(records) });
   return `${checksumOf(text)} ${text}\n`;
 }
 
 /**
- * Reads the entries that continue the state file, which holds everything up to `since`. After the last one there may be
- * an incomplete write from a power cut, which was never confirmed, or older entries that are not overwritten yet. Null
- * if an entry is damaged and a later one proves that it was complete: then a promise may be missing.
+ * Returns the entries after sequence `since`. They may be followed by stale entries, or by a torn write that was never
+ * acknowledged. Null if a corrupt entry precedes a newer valid one, because a promise may then be missing.
  */
 export function parseJournal(
   text: string,

@@ -1,3 +1,5 @@
+// The lock file that gives one process exclusive use of the state file.
+
 import { randomUUID } from 'node:crypto';
 import { dirname } from 'node:path';
 import { errorCode } from '../platform/errors.js';
@@ -6,15 +8,14 @@ import { identify, isAlive, type ProcessIdentity } from '../platform/processes/p
 import { writeError } from '../platform/files/durable-file.js';
 import { lockedError } from './state-errors.js';
 
-/** The right to write a state file. */
 export interface Lock {
-  /** Releases the lock; does nothing if another process holds it by now. */
+  /** Does nothing if another process now holds the lock. */
   release(): Promise<void>;
 }
 
 /**
- * Takes the lock, also from a process that is gone. Null when it cannot be written, unless this is the last try.
- * @throws AppError E_STATE_LOCKED when a living process holds it; E_STATE_WRITE on the last try.
+ * Takes over a stale lock. Null if the lock cannot be written, unless `isLastTry`.
+ * @throws AppError E_STATE_LOCKED if a running process holds it; E_STATE_WRITE on the last try
  */
 export async function acquireLock(
   fs: FileSystem,
@@ -40,13 +41,13 @@ export async function acquireLock(
   return { release: () => release(fs, lockFile, own) };
 }
 
-/** A disk that cannot be written now, but perhaps later. */
+/** Errors that may be temporary. */
 const UNWRITABLE: ReadonlySet<string> = new Set(['ENOENT', 'EROFS', 'EACCES', 'EPERM', 'ENOSPC', 'EDQUOT']);
 
-/** How often the lock may change its holder during our attempts. */
+/** The lock may change hands between attempts. */
 const MAX_CLAIM_ATTEMPTS = 5;
 
-/** A hard link is made completely or not at all, so the lock file always names its holder. */
+/** Creating a hard link is atomic, so the lock file always names its holder. */
 async function claim(fs: FileSystem, lockFile: string, candidate: string): Promise<void> {
   for (let attempt = 0; attempt < MAX_CLAIM_ATTEMPTS; attempt += 1) {
     try {
@@ -61,7 +62,7 @@ async function claim(fs: FileSystem, lockFile: string, candidate: string): Promi
     if (holder !== null && (await isAlive(holder))) throw lockedError(lockFile, `process ${holder.pid}`);
     if (await takeOver(fs, { lockFile, candidate, seen: content })) return;
   }
-  throw lockedError(lockFile, 'processes that start at the same time');
+  throw lockedError(lockFile, 'processes starting concurrently');
 }
 
 /**
@@ -91,7 +92,7 @@ async function takeOver(
   }
 }
 
-/** A process that died while it took over has left its marker. */
+/** A process that dies during a takeover leaves its marker behind. */
 async function removeDeadMarker(fs: FileSystem, lockFile: string, marker: string): Promise<void> {
   const content = await readLock(fs, marker);
   if (content === null) return;
@@ -117,10 +118,7 @@ async function readLock(fs: FileSystem, file: string): Promise<string | null> {
   }
 }
 
-/**
- * The process that holds a lock, from the text of the lock file. Null for a text that no monitor wrote: then it is
- * unknown whether the holder still runs.
- */
+/** Null if no monitor wrote this content, in which case the holder is unknown. */
 export function parseHolder(content: string): ProcessIdentity | null {
   const parts = /^\{"pid":(\d{1,10}),"started":"([^"]*)"\}\n$/.exec(content);
   return parts?.[1] === undefined ? null : { pid: Number(parts[1]), started: parts[2] ?? '' };

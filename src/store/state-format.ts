@@ -1,3 +1,5 @@
+// The state file format: versioned, human-readable JSON with a checksum.
+
 import { createHash } from 'node:crypto';
 import * as z from 'zod/mini';
 import type { DurableRecord } from '../../sentinel/index.js';
@@ -5,13 +7,12 @@ import { parseJson } from '../platform/json.js';
 import { stateSchema } from './state-schema.js';
 import { foreignError, unreadableError, versionError } from './state-errors.js';
 
-/** The data that a monitor must not forget, by group. */
+/** Persistent state, by group name. */
 export type DurableRecords = ReadonlyMap<string, DurableRecord>;
 
-/** The content of a state file. */
 export interface StoredState {
   readonly runId: string;
-  /** Grows with every write, across this file and its journal. */
+  /** Increases with every write, across this file and its journal. */
   readonly sequence: number;
   readonly records: DurableRecords;
 }
@@ -19,7 +20,6 @@ export interface StoredState {
 const FORMAT = 'quorate-state';
 const VERSION = 7;
 
-/** JSON for people to read, with a checksum over everything else in it. */
 export function formatState({ runId, sequence, records }: StoredState): string {
   const groups = Object.fromEntries(records);
   const content = { format: FORMAT, version: VERSION, run_id: runId, sequence, groups };
@@ -33,7 +33,7 @@ export function formatState({ runId, sequence, records }: StoredState): string {
 export function parseState(text: string, file: string): StoredState {
   const { checksum, ...content } = parseEnvelope(text, file);
   if (checksum !== checksumOf(content))
-    throw unreadableError(file, 'its checksum does not match, so it was cut or changed');
+    throw unreadableError(file, 'its checksum does not match, so it was truncated or modified');
   const parsed = stateSchema.safeParse(content);
   if (!parsed.success) throw unreadableError(file, z.prettifyError(parsed.error).replaceAll('\n', ' '));
   const { run_id: runId, sequence, groups } = parsed.data;
@@ -43,10 +43,13 @@ export function parseState(text: string, file: string): StoredState {
 function parseEnvelope(text: string, file: string): Readonly<Record<string, unknown>> {
   const json = parseJson(text);
   if (json === undefined)
-    throw unreadableError(file, text.trim() === '' ? 'it is empty' : 'it is not whole JSON, so it was cut or changed');
+    throw unreadableError(
+      file,
+      text.trim() === '' ? 'it is empty' : 'it is not valid JSON, so it was truncated or modified',
+    );
   const envelope = envelopeSchema.safeParse(json);
   if (!envelope.success || envelope.data.format !== FORMAT) {
-    throw foreignError(file, `it does not say "format": "${FORMAT}"`);
+    throw foreignError(file, `it does not contain "format": "${FORMAT}"`);
   }
   const { version } = envelope.data;
   if (version === VERSION) return envelope.data;
@@ -61,7 +64,7 @@ function checksumOf(content: unknown): string {
     .digest('hex');
 }
 
-/** Sorts the keys, so that the same data always have the same text. */
+/** Sorts the keys, to make the serialization canonical. */
 function inKeyOrder(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(inKeyOrder);
   if (typeof value !== 'object' || value === null) return value;

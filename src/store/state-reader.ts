@@ -1,15 +1,15 @@
+// Reads the state file and replays its journal.
+
 import { errorCode, errorMessage } from '../platform/errors.js';
 import type { FileSystem } from '../platform/files/file-system.js';
 import { parseJournal } from './journal.js';
 import { unreadableError } from './state-errors.js';
 import { parseState, type StoredState } from './state-format.js';
 
-/** The name of the journal beside a state file. */
 export function journalOf(file: string): string {
   return `${file}.journal`;
 }
 
-/** Largest file that is read, in bytes. */
 const MAX_FILE_BYTES = 64 * 1024 * 1024;
 
 /**
@@ -21,13 +21,13 @@ export async function readState(fs: FileSystem, file: string): Promise<StoredSta
   return text === null ? null : stateIn({ text, journal: (await read(fs, journalOf(file))) ?? '' }, file);
 }
 
-/** The state in the texts of the state file and its journal. Throws as readState does. */
+/** Like `readState`, for contents that are already in memory. */
 export function stateIn({ text, journal }: { text: string; journal: string }, file: string): StoredState {
   const { runId, sequence, records } = parseState(text, file);
   const entries = parseJournal(journal, { runId, since: sequence });
-  if (entries === null) throw unreadableError(file, `its journal ${journalOf(file)} is damaged in the middle`);
+  if (entries === null) throw unreadableError(file, `its journal ${journalOf(file)} has a corrupt entry`);
   if (entries.length > 0 && entries[0]?.sequence !== sequence + 1) {
-    throw unreadableError(file, 'it is older than its journal: probably an old copy was put in its place');
+    throw unreadableError(file, 'it is older than its journal: an old copy was probably restored');
   }
   return {
     runId,

@@ -1,3 +1,5 @@
+// The schema of a monitor's persistent state.
+
 import * as z from 'zod/mini';
 import {
   ancestorsSchema as ANCESTORS,
@@ -45,7 +47,7 @@ const record = z.strictObject({
   pausedMs: z.optional(COUNT),
 });
 
-/** Records by group; as entries, because a record leaves out a group that is named `__proto__`. */
+/** Parsed as entries, because `z.record` would drop a group named `__proto__`. */
 export const groupsSchema = z.pipe(
   z.transform((input) => (typeof input === 'object' && input !== null ? Object.entries(input) : input)),
   z.array(z.tuple([z.string(), record])),

@@ -1,3 +1,5 @@
+// Appends changed records to the journal, and replaces the state file when the journal is full.
+
 import type { DurableRecord } from '../../sentinel/index.js';
 import { DurableFile } from '../platform/files/durable-file.js';
 import type { FileSystem } from '../platform/files/file-system.js';
@@ -9,23 +11,19 @@ export interface StateWriterOptions {
   readonly fs: FileSystem;
   readonly file: string;
   readonly runId: string;
-  /** What was found at the start; null where there was no state. */
+  /** The state found at startup, if any. */
   readonly read: StoredState | null;
 }
 
-/** Puts records on disk: changes go to the journal. When it is full, the whole state file is replaced. */
 export interface StateWriter {
-  /** Makes the directory if it is missing. */
+  /** Creates the directory if necessary. */
   prepare(): Promise<void>;
-  /** Resolves when the records are safely on disk. Must not be called again before that. */
+  /** Resolves once the records are durable. Calls must not overlap. */
   write(records: DurableRecords): Promise<void>;
   close(): Promise<void>;
 }
 
-/**
- * The first call replaces the state file, and nothing is written before it. So the file always includes
- * the journal of an earlier run.
- */
+/** The first write always replaces the state file, which thereby absorbs the previous run's journal. */
 export function createStateWriter({ fs, file, runId, read }: StateWriterOptions): StateWriter {
   const stateFile = new DurableFile({ fs, file });
   const journal = createJournal({ fs, file: journalOf(file) });

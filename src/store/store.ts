@@ -1,3 +1,5 @@
+// A monitor's persistent state: locked against other processes, with coalesced durable writes.
+
 import { nodeFileSystem, type FileSystem } from '../platform/files/file-system.js';
 import { CoalescingWriter } from '../platform/files/coalescing-writer.js';
 import { acquireLock } from './lock.js';
@@ -6,7 +8,6 @@ import type { DurableRecords } from './state-format.js';
 import { readState } from './state-reader.js';
 import { createStateWriter } from './state-writer.js';
 
-/** The state file of a monitor. Only one process uses it at a time. */
 export interface Store {
   /** 40 hex digits: the run ID in the Sentinel protocol. It never changes. */
   readonly runId: string;
@@ -15,11 +16,10 @@ export interface Store {
   /** As read when the store was opened. */
   readonly records: DurableRecords;
   /**
-   * Replaces all records on disk. Resolves when this or a later state is safely on disk, rejects with E_STATE_WRITE (or
-   * E_STATE_LOCKED) when it is not.
+   * Replaces all records. Resolves once this or a later state is durable; rejects with E_STATE_WRITE or E_STATE_LOCKED.
    */
   write(records: DurableRecords): Promise<void>;
-  /** Waits for the running write, and releases the file. */
+  /** Waits for any write in progress, and releases the lock. */
   close(): Promise<void>;
 }
 
@@ -31,8 +31,8 @@ export interface StoreOptions {
 }
 
 /**
- * Reads the state and takes the lock. Nothing but the lock is written. If the lock cannot be written yet (no directory,
- * a disk that is full or read-only), the first write takes it, and tells the reason if that fails again.
+ * Acquires the lock and reads the state. If the lock cannot be written yet (missing directory, full or read-only disk),
+ * the first write retries and reports any failure.
  * @throws AppError E_STATE_LOCKED, E_STATE_UNREADABLE, E_STATE_FOREIGN
  */
 export async function openStore({ file, lockFile, newRunId, fs = nodeFileSystem }: StoreOptions): Promise<Store> {
@@ -64,8 +64,8 @@ export async function openStore({ file, lockFile, newRunId, fs = nodeFileSystem 
   };
 }
 
-/** Between opening without a lock and the first write, another process may have begun a state here. */
+/** Another process may have created the state between an unlocked open and the first write. */
 async function refuseStateOfAnother(fs: FileSystem, file: string): Promise<void> {
   const other = await readState(fs, file);
-  if (other !== null) throw unreadableError(file, 'another process began it after this one had started');
+  if (other !== null) throw unreadableError(file, 'another process created it after this one started');
 }

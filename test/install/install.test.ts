@@ -178,7 +178,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     await gapAfter('kill -KILL $(pidof redis-server)');
     await waitFor('the address', async () => (await site.host('10.0.0.7').run(ping)) === 'master\n');
     for (const host of site.hosts) {
-      expect(await host.run('journalctl -u quorated -o cat')).to.not.include('defect: please report this');
+      expect(await host.run('journalctl -u quorated -o cat')).to.not.include('internal error: please report this bug');
     }
   });
 

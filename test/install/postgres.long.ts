@@ -218,7 +218,8 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   it('have logged no defect, and no start that has failed', async () => {
     for (const host of site.hosts) {
       const log = await host.run('journalctl -u quorated -u quorate-postgres -o cat');
-      const alarming = /^.*(?:defect: please report this|the server does not start|the stop command has failed).*$/gm;
+      const alarming =
+        /^.*(?:internal error: please report this bug|the server does not start|the stop command has failed).*$/gm;
       const lines = log.match(alarming) ?? [];
       expect(lines, lines.join('\n')).to.deep.equal([]);
     }

@@ -20,7 +20,7 @@ describe('docs/reference/log.md', () => {
     expect(messages).to.include.members([
       'fence',
       'peer cannot be reached',
-      'defect: please report this',
+      'internal error: please report this bug',
       'quorate-wire ended',
     ]);
     expect(messages.filter((text) => !page.has(text))).to.deep.equal([]);

@@ -1,3 +1,5 @@
+// Validation rules that involve more than one key.
+
 import { HTTP_PORT, RESP_PORT, isLoopback, joinAddress } from '../../platform/endpoint/host-port.js';
 import { ENGINE_KEYS, likelyEngine } from '../../engines/registry.js';
 import { endpoint, hostAddress } from '../../platform/values/address.js';
@@ -8,10 +10,7 @@ import { duration } from '../../platform/values/quantity.js';
 import { valueOf, type Kind } from '../../platform/values/reading.js';
 import { dependencyIssues, isWatched, watchedIssues } from './watched-checks.js';
 
-/**
- * Problems between several keys. Works on the plain data and skips what cannot be read, so that these problems are
- * reported together with those of single values.
- */
+/** Works on the raw data and skips invalid values, so that these issues are reported together with schema errors. */
 export function crossIssues(data: unknown): Issue[] {
   const peers = endpointValues(data, ['monitor', 'peers'], respPortIn(data));
   const monitors = [...selfValue(data), ...peers];
@@ -19,13 +18,13 @@ export function crossIssues(data: unknown): Issue[] {
   const groups = entries(data, ['groups']);
   const servers = groups.flatMap(({ path }) => serverValues(data, path));
   return [
-    ...duplicates(peers, 'is listed already', 'list each monitor once'),
+    ...duplicates(peers, 'is already listed', 'list each monitor once'),
     ...samePorts(data),
     ...missingSecret(data),
     ...watchdogDeviceIssues(data, groups),
     ...passwordConflict(data, ['monitor']),
-    ...duplicates(nameValues(data, groups), 'is the name of another group', 'give each group a name of its own'),
-    ...duplicates(servers, 'is listed already', 'list each server once, in one group'),
+    ...duplicates(nameValues(data, groups), 'is the name of another group', 'group names must be unique'),
+    ...duplicates(servers, 'is already listed', 'list each server once, in one group'),
     ...serversAtMonitors(servers, monitors),
     ...virtualAddressIssues(
       data,
@@ -42,7 +41,6 @@ export function crossIssues(data: unknown): Issue[] {
   ];
 }
 
-/** A value that must be unique, and its place in the file. */
 interface UniqueValue {
   readonly path: Path;
   readonly identity: string;
@@ -90,27 +88,34 @@ function duplicates(items: readonly UniqueValue[], problem: string, hint: string
 function serversAtMonitors(servers: readonly UniqueValue[], monitors: readonly UniqueValue[]): Issue[] {
   return servers
     .filter(({ identity }) => monitors.some((monitor) => monitor.identity === identity))
-    .map(({ path }) => ({ path, problem: 'is the address of a monitor', hint: 'write the port of the server itself' }));
+    .map(({ path }) => ({
+      path,
+      problem: 'is the address of a monitor',
+      hint: 'use the port that the server listens on',
+    }));
 }
 
 function samePorts(data: unknown): Issue[] {
   const path = ['monitor', 'http_port'];
   if (respPortIn(data) !== read(data, path, HTTP_PORT)) return [];
-  return [{ path, problem: 'is the same as resp_port', hint: 'give each a port of its own' }];
+  return [{ path, problem: 'is the same as resp_port', hint: 'use different ports' }];
 }
 
-/** Without a secret, one connection could put a foreign master into the table, and all servers would copy its data. */
+/**
+ * Without a secret, one connection could write a foreign master into the group state, and all servers would replicate
+ * from it.
+ */
 function missingSecret(data: unknown): Issue[] {
   const path = ['monitor', 'secret_file'];
   const isIntended = valueAt(data, ['monitor', 'without_secret']) === 'anybody-may-command';
   const peers = entries(data, ['monitor', 'peers']).flatMap(({ value }) => valueOf(endpoint, value)?.host ?? []);
   if (valueAt(data, path) !== undefined || isIntended || peers.every(isLoopback)) return [];
-  return [{ path, problem: 'is missing, though there are peers on other hosts', hint: HOW_TO_MAKE_A_SECRET }];
+  return [{ path, problem: 'is required when peers are on other hosts', hint: HOW_TO_MAKE_A_SECRET }];
 }
 
 const HOW_TO_MAKE_A_SECRET =
   'run (umask 077; head -c 32 /dev/urandom | base64 > /etc/quorate/secret) on one host, copy that file to the others, ' +
-  'and name it here on all';
+  'and set secret_file on every host';
 
 function groupIssues(data: unknown, group: Path, voters: number): Issue[] {
   const issues: Issue[] = [];
@@ -124,7 +129,11 @@ function groupIssues(data: unknown, group: Path, voters: number): Issue[] {
   const downAfter = valueOf(timeout, valueAt(data, [...group, 'down_after']) ?? '5s');
   if (rebootAfter !== null && downAfter !== null && rebootAfter < downAfter) {
     const path = [...group, 'reboot_after'];
-    issues.push({ path, problem: 'is shorter than down_after', hint: 'at least as long; 10 times is usual' });
+    issues.push({
+      path,
+      problem: 'is shorter than down_after',
+      hint: 'use at least down_after; the default is 10 times as long',
+    });
   }
   return [
     ...issues,
@@ -139,7 +148,7 @@ function groupIssues(data: unknown, group: Path, voters: number): Issue[] {
   ];
 }
 
-/** Keys that ask for more replicas than there are. */
+/** Keys that require more replicas than exist. */
 function replicaIssues(data: unknown, group: Path): Issue[] {
   const replicas = entries(data, [...group, 'servers']).length - 1;
   const problem = 'is larger than the number of replicas, so the master would refuse all writes';
@@ -151,7 +160,7 @@ function replicaIssues(data: unknown, group: Path): Issue[] {
   });
 }
 
-/** A misspelt address would leave its server free to become the master. */
+/** A mistyped address would leave the intended server eligible for promotion. */
 function neverPromoteIssues(data: unknown, group: Path): Issue[] {
   const path = [...group, 'never_promote'];
   const barred = endpointValues(data, path, likelyEngine(valueAt(data, [...group, 'engine'])).defaultPort);
@@ -172,7 +181,7 @@ function watchdogDeviceIssues(data: unknown, groups: readonly Entry[]): Issue[] 
   const device = valueAt(data, path);
   if (typeof device !== 'string') return [];
   if (!/^\/dev\/watchdog\d*$/.test(device)) {
-    return [{ path, problem: 'is no watchdog device', hint: '/dev/watchdog, or /dev/watchdog and a number' }];
+    return [{ path, problem: 'is not a watchdog device', hint: 'use /dev/watchdog or /dev/watchdogN' }];
   }
   return groups.flatMap(({ path: group }) => {
     if (isWatched(data, group) || valueAt(data, [...group, 'watchdog']) === false) return [];
@@ -183,7 +192,7 @@ function watchdogDeviceIssues(data: unknown, groups: readonly Entry[]): Issue[] 
   });
 }
 
-/** A command without the address would switch off the same host, whichever is lost. */
+/** Without the placeholder, the command would always power off the same host. */
 function powerFenceIssues(data: unknown, group: Path): Issue[] {
   const path = [...group, 'power_fence', 'command'];
   const args = entries(data, path);
@@ -191,24 +200,23 @@ function powerFenceIssues(data: unknown, group: Path): Issue[] {
   return [{ path, problem: 'does not name the host', hint: "add the argument '{host}'" }];
 }
 
-/** Keys that only another engine has. */
+/** Keys that belong to another engine. */
 function foreignKeys(data: unknown, group: Path): Issue[] {
   const { name, keys } = likelyEngine(valueAt(data, [...group, 'engine']));
   return Object.keys(ENGINE_KEYS)
     .filter((key) => !Object.hasOwn(keys, key) && valueAt(data, [...group, key]) !== undefined)
-    .map((key) => ({ path: [...group, key], problem: `has no meaning for the engine ${name}`, hint: 'remove it' }));
+    .map((key) => ({ path: [...group, key], problem: `does not apply to the engine ${name}`, hint: 'remove it' }));
 }
 
-/** Keys without which the engine cannot lead a group. */
+/** Keys that the engine requires in a led group. */
 function missingKeys(data: unknown, group: Path): Issue[] {
   const { name, neededKeys = [] } = likelyEngine(valueAt(data, [...group, 'engine']));
   if (valueAt(data, [...group, 'watch_only']) === true) return [];
   return neededKeys
     .filter((key) => valueAt(data, [...group, key]) === undefined)
-    .map((key) => ({ path: [...group, key], problem: 'is missing', hint: `the engine ${name} needs it` }));
+    .map((key) => ({ path: [...group, key], problem: 'is missing', hint: `the engine ${name} requires it` }));
 }
 
-/** A password and a file with it, below one key. */
 function passwordConflict(data: unknown, parent: Path): Issue[] {
   const paths = ['password', 'password_file'].map((key) => [...parent, key]);
   if (!paths.every((path) => valueAt(data, path) !== undefined)) return [];
@@ -229,7 +237,7 @@ function tlsIssues(data: unknown, tls: Path): Issue[] {
   const [hasCert, hasKey] = [valueAt(data, cert) !== undefined, valueAt(data, key) !== undefined];
   if (hasCert === hasKey) return [];
   const other = hasCert ? 'key_file' : 'cert_file';
-  return [{ path: hasCert ? cert : key, problem: `needs ${other}, too`, hint: `add ${other}, or leave both out` }];
+  return [{ path: hasCert ? cert : key, problem: `requires ${other}`, hint: `add ${other}, or omit both` }];
 }
 
 interface Entry {

@@ -1,15 +1,16 @@
+// Detects settings that keepalived would reject or misinterpret.
+
 import { endpoint, interfaceName, prefixedAddress } from '../../platform/values/address.js';
 import { advertInterval, keepalivedPath } from '../../platform/values/keepalived-words.js';
 import type { Issue } from '../file/problem.js';
 import { pathText, valueAt, type Path } from '../file/path.js';
 import { valueOf } from '../../platform/values/reading.js';
 
-/** Names of instances in keepalived.conf may be longer, but nobody could read them. */
+/** keepalived allows longer instance names, but they would be unreadable. */
 const MAX_NAME = 64;
-/** Limit of hosts that can share one VRRP router here. */
+/** Per VRRP router. */
 const MAX_HOSTS = 32;
 
-/** Settings that keepalived would refuse or misread, in the groups whose addresses it moves. */
 export function keepalivedIssues(data: unknown, groups: readonly Path[]): Issue[] {
   const moved = groups.filter((group) => valueAt(data, [...group, 'address_mode']) === 'keepalived');
   return [
@@ -22,7 +23,7 @@ export function keepalivedIssues(data: unknown, groups: readonly Path[]): Issue[
 function groupIssues(data: unknown, group: Path): Issue[] {
   if (valueAt(data, [...group, 'keepalived']) === undefined) {
     const hint = 'add keepalived: { virtual_router_id: 51 }';
-    return [{ path: [...group, 'address_mode'], problem: 'needs settings for keepalived', hint }];
+    return [{ path: [...group, 'address_mode'], problem: 'requires keepalived settings', hint }];
   }
   return [
     ...nameIssues(data, [...group, 'name']),
@@ -42,8 +43,8 @@ function hostIssues(data: unknown, path: Path): Issue[] {
   const hosts = hostsOf(data, path);
   if (hosts.length === 0) return [];
   if (new Set(hosts.map(isIpv6)).size > 1) {
-    const hint = 'keepalived uses one family in a group: write all servers with IPv4 or all with IPv6';
-    return [{ path, problem: 'has addresses of two families', hint }];
+    const hint = 'keepalived requires one address family per group';
+    return [{ path, problem: 'mixes IPv4 and IPv6 addresses', hint }];
   }
   if (hosts.length < 2) return [{ path, problem: 'are all on one host', hint: 'keepalived needs at least two hosts' }];
   if (hosts.length <= MAX_HOSTS) return [];
@@ -56,7 +57,7 @@ function addressIssues(data: unknown, group: Path): Issue[] {
   const list: readonly unknown[] = Array.isArray(given) ? given : [];
   const interfaces = list.flatMap((_, index) => valueOf(interfaceName, valueAt(given, [index, 'interface'])) ?? []);
   if (new Set(interfaces).size > 1) {
-    const hint = 'keepalived uses one interface for a group: make a group for each, or use address_mode: quorate';
+    const hint = 'keepalived uses one interface per group: define a group for each, or use address_mode: quorate';
     return [{ path, problem: 'are on several interfaces', hint }];
   }
   const families = list.flatMap((_, index) => {
@@ -79,8 +80,7 @@ function passwordIssues(data: unknown, group: Path): Issue[] {
   return [{ path, problem: 'needs an advert_interval in whole seconds', hint: PASSWORD_HINT }];
 }
 
-const PASSWORD_HINT =
-  'only VRRP 2 has passwords, and it has neither IPv6 nor parts of a second: leave the password out';
+const PASSWORD_HINT = 'remove the password: it requires VRRP 2, which supports neither IPv6 nor fractional intervals';
 
 function duplicates(
   data: unknown,
@@ -97,11 +97,11 @@ function duplicates(
     if (other === undefined) first.set(value, path);
     return other === undefined
       ? []
-      : [{ path, problem: `is used already, at ${pathText(other)}`, hint: 'give each group its own' }];
+      : [{ path, problem: `is already used, at ${pathText(other)}`, hint: 'use a different value for each group' }];
   });
 }
 
-/** Each host once, in the order of its first server. */
+/** Distinct hosts, in server order. */
 function hostsOf(data: unknown, path: Path): readonly string[] {
   const given = valueAt(data, path);
   const list: readonly unknown[] = Array.isArray(given) ? given : [];

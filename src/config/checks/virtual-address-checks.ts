@@ -1,10 +1,11 @@
+// Validates virtual addresses against each other and against the host addresses.
+
 import { endpoint, prefixedAddress } from '../../platform/values/address.js';
 import { keepalivedIssues } from './keepalived-checks.js';
 import type { Issue } from '../file/problem.js';
 import { pathText, valueAt, type Path } from '../file/path.js';
 import { valueOf } from '../../platform/values/reading.js';
 
-/** Problems of the virtual addresses of all groups, compared with each other and with the hosts. */
 export function virtualAddressIssues(data: unknown, groups: readonly Path[]): Issue[] {
   const hosts = hostsIn(data, groups);
   const first = new Map<string, Path>();
@@ -25,12 +26,12 @@ export function virtualAddressIssues(data: unknown, groups: readonly Path[]): Is
 
 function duplicates(path: Path, other: Path | undefined): Issue[] {
   if (other === undefined) return [];
-  const problem = `is listed already, at ${pathText(other)}`;
-  return [{ path, problem, hint: 'an address can be moved for one group only: give each its own' }];
+  const problem = `is already listed, at ${pathText(other)}`;
+  return [{ path, problem, hint: 'a virtual address can belong to only one group' }];
 }
 
 function atHost(path: Path): Issue {
-  return { path, problem: 'is the address of a server or a monitor', hint: 'write an address that no host has' };
+  return { path, problem: 'is the address of a server or a monitor', hint: 'use an unassigned address' };
 }
 
 function modeIssues(data: unknown, group: Path): Issue[] {

@@ -1,3 +1,5 @@
+// Derives the list of keys and the reference table from the schema.
+
 import { keyDocs, type KeyDoc } from '../../platform/values/key.js';
 import { configSchema } from './schema.js';
 
@@ -6,12 +8,12 @@ export interface ConfigKey extends KeyDoc {
   readonly key: string;
 }
 
-/** Every key that quorate.yaml may have, in the order of the schema. */
+/** In schema order. */
 export function configKeys(): readonly ConfigKey[] {
   return keysUnder(configSchema, '');
 }
 
-/** The keys that are known directly under a path such as `groups[].auth`; empty for a path that holds no mapping. */
+/** The keys directly under a path such as `groups[].auth`; empty if it is not a mapping. */
 export function keyNamesUnder(prefix: string): readonly string[] {
   const start = prefix === '' ? '' : `${prefix}.`;
   const inside = configKeys().filter(({ key }) => key.startsWith(start));

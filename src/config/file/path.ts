@@ -1,4 +1,6 @@
-/** Path to a value: keys of mappings and indexes of lists. */
+// Paths to values in a parsed YAML document.
+
+/** Mapping keys and list indexes. */
 export type Path = readonly (string | number)[];
 
 /** `groups[0].servers[1]` */
@@ -9,7 +11,7 @@ export function pathText(path: Path): string {
     .replace(/^\./, '');
 }
 
-/** The plain value at a path; undefined where there is none. */
+/** Undefined if the path does not exist. */
 export function valueAt(data: unknown, path: Path): unknown {
   let value = data;
   for (const step of path) {

@@ -1,18 +1,20 @@
+// Turns validation issues into messages with a source location and a hint.
+
 import { nearest } from 'keepalived-conf/nearest';
 import { keyNamesUnder } from './describe.js';
 import { pathText, valueAt, type Path } from './path.js';
 import type { Problem, Source } from './source.js';
 
-/** What zod, or a check across keys, found at a path. */
+/** A schema or cross-key violation. */
 export interface Issue {
   readonly path: Path;
   readonly problem: string;
   readonly hint: string;
-  /** Whether the key is the mistake, and not its value. */
+  /** The key itself is invalid, rather than its value. */
   readonly isAboutKey?: boolean;
 }
 
-/** The part of zod's issues that is used. */
+/** The fields used from a zod issue. */
 export interface SchemaIssue {
   readonly code: string;
   readonly path: readonly PropertyKey[];
@@ -23,7 +25,6 @@ export interface SchemaIssue {
   readonly maximum?: unknown;
 }
 
-/** Puts one of zod's findings into the words of this project. */
 export function fromSchema(found: SchemaIssue, source: Source): Issue[] {
   const path = found.path.map((step) => (typeof step === 'symbol' ? step.toString() : step));
   if (found.keys !== undefined) return found.keys.map((key) => unknownKey([...path, key]));
@@ -36,7 +37,7 @@ export function fromSchema(found: SchemaIssue, source: Source): Issue[] {
   return [{ path, problem: found.message, hint: '' }];
 }
 
-/** One line for the operator: key, what is wrong, the value, what would be right. */
+/** Formats one line: key, problem, value and hint. */
 export function describeIssue(issue: Issue, source: Source): Problem {
   const location = issue.isAboutKey === true ? source.locateKey(issue.path) : source.locate(issue.path);
   const found = issue.isAboutKey === true ? '' : foundText(issue.path, valueAt(source.data, issue.path));

@@ -1,26 +1,25 @@
+// Reads and validates the secrets, passwords and PEM files that the configuration refers to.
+
 import { errorMessage } from '../../platform/errors.js';
 import { parseSecrets, MIN_SECRET_LENGTH, whyNotSecrets } from '../../platform/secrets.js';
 import type { Issue } from './problem.js';
 import { pathText, valueAt, type Path } from './path.js';
 
-/** A file that the configuration names. */
 export interface ReferencedFile {
   readonly text: string;
-  /** Whether every user of the host may read it. */
   readonly isWorldAccessible: boolean;
 }
 
-/** What the files beside the configuration hold, and what is wrong with them. */
 export interface ReferencedFiles {
   /** Contents by the key that names the file, such as `groups[0].tls.ca_file`. */
   readonly texts: ReadonlyMap<string, string>;
   readonly issues: readonly Issue[];
   readonly warnings: readonly string[];
-  /** Why the first unreadable file cannot be read; null when all can. */
+  /** The first read error, or null. */
   readonly fault: unknown;
 }
 
-/** Reads every file that the configuration names, and reports all problems with them. */
+/** Collects all problems instead of stopping at the first. */
 export function readReferencedFiles(
   data: unknown,
   readReferencedFile: (path: string) => ReferencedFile,
@@ -42,7 +41,7 @@ export function readReferencedFiles(
       issues.push({
         path: wanted.path,
         problem: `cannot be read: ${reason}`,
-        hint: 'a file that the monitor may read',
+        hint: 'check the path and permissions',
       });
     }
   }
@@ -97,16 +96,16 @@ const SECRET_HINT = `one secret per line, with at least ${MIN_SECRET_LENGTH} cha
 
 function checkPassword(text: string) {
   if (text.trim() !== '') return null;
-  return { problem: 'names a file that is empty', hint: 'a file that holds the password and nothing else' };
+  return { problem: 'names an empty file', hint: 'the file must contain only the password' };
 }
 
 function checkPem(text: string) {
   if (text.includes('-----BEGIN ')) return null;
-  return { problem: 'names a file that is not PEM', hint: 'a file with a block that starts with -----BEGIN' };
+  return { problem: 'names a file that is not PEM', hint: 'the file must contain a -----BEGIN block' };
 }
 
 function permissionWarning({ path, file }: WantedFile): string {
-  return `${pathText(path)}: every user of this host may read ${file}; run: ${restrictCommand(file)}`;
+  return `${pathText(path)}: ${file} is world-readable; run: ${restrictCommand(file)}`;
 }
 
 /** The shell command for a hint. The monitor does not own the file, but must still be able to read it. */

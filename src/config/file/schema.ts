@@ -1,3 +1,6 @@
+// The schema of quorate.yaml, from which parsing, defaults and the reference page are derived. Rules that involve
+// several keys are in ../checks.
+
 import * as z from 'zod/mini';
 import { MAX_MEMBERS } from '../../../sentinel/index.js';
 import { HTTP_PORT, RESP_PORT } from '../../platform/endpoint/host-port.js';
@@ -15,53 +18,49 @@ const path = text('a path');
 const auth = z.strictObject({
   user: optional(
     text('a user name'),
-    'the default user of Redis; `quorate` for postgres',
-    'User with which monitors and replicas log in.',
+    'the Redis default user; `quorate` for postgres',
+    'User that monitors and replicas log in as.',
   ),
   password: optional(text('a password'), 'none', 'Password of that user.'),
-  password_file: optional(path, 'none', 'File with that password, instead of `password`.'),
+  password_file: optional(path, 'none', 'File containing the password; an alternative to `password`.'),
 });
 
 const tls = z.strictObject({
-  ca_file: optional(path, 'the certificates of the system', 'PEM file with the authorities that sign the servers.'),
-  cert_file: optional(path, 'none', 'PEM file with the certificate that monitors show; needs `key_file`.'),
-  key_file: optional(path, 'none', 'PEM file with the key of `cert_file`.'),
+  ca_file: optional(path, 'the system trust store', 'CA certificates (PEM) used to verify the servers.'),
+  cert_file: optional(path, 'none', 'Client certificate (PEM); requires `key_file`.'),
+  key_file: optional(path, 'none', 'Private key (PEM) for `cert_file`.'),
   verify: withDefault(flag, true, "Whether a server's certificate must be valid for its address."),
 });
 
 const monitorTls = z.strictObject({
-  cert_file: required(path, 'PEM file with the certificate of this monitor, for its `address`.'),
-  key_file: required(path, 'PEM file with the key of that certificate.'),
-  ca_file: optional(
-    path,
-    'the certificates of the system',
-    'PEM file with the authority that signs the certificates of the monitors. `ts` uses it to verify them.',
-  ),
+  cert_file: required(path, 'Certificate (PEM) for this monitor, valid for its `address`.'),
+  key_file: required(path, 'Private key (PEM) for `cert_file`.'),
+  ca_file: optional(path, 'the system trust store', 'CA certificate (PEM) that `ts` uses to verify the monitors.'),
   plaintext: withDefault(
     oneOf('refuse', 'accept'),
     'refuse',
-    'Whether this monitor also serves clients and peers without TLS. Use `accept` only while you introduce TLS.',
+    'Whether to accept clients and peers without TLS. Use `accept` only while rolling out TLS.',
   ),
 });
 
 const lostAndFound = z.strictObject({
-  retention: withDefault(duration('1h', '3650d'), '30d', 'How long a history is kept; then it is removed.'),
+  retention: withDefault(duration('1h', '3650d'), '30d', 'How long diverged writes are retained.'),
   max_bytes: withDefault(
     size('1MB', '1000000GB'),
     '10GB',
-    'Space for all kept histories. If it is full, copies that were only a precaution are removed first. If that is not enough, a returning server does not become a replica.',
+    'Maximum size of lost and found. When it is full, precautionary copies are removed first. If that is not enough, a former master does not rejoin.',
   ),
 });
 
 const keepalivedMail = z.strictObject({
-  to: requiredList(mailAddress, 'Who gets a mail from keepalived when an address comes or goes.'),
-  from: required(mailAddress, 'The sender of that mail.'),
-  server: required(hostAddress, 'The mail server.'),
-  port: withDefault(portNumber, 25, 'Its port.'),
-  timeout: withDefault(wholeSeconds('1s', '10m'), '30s', 'How long it may take to answer.'),
+  to: requiredList(mailAddress, 'Recipients that keepalived notifies when an address moves.'),
+  from: required(mailAddress, 'Sender address.'),
+  server: required(hostAddress, 'SMTP server.'),
+  port: withDefault(portNumber, 25, 'SMTP port.'),
+  timeout: withDefault(wholeSeconds('1s', '10m'), '30s', 'SMTP timeout.'),
 });
 
-/** Settings that occur once in the keepalived.conf of a host. */
+/** Host-wide settings in keepalived.conf. */
 const keepalivedFile = z.strictObject({
   config_file: withDefault(
     keepalivedPath,
@@ -72,29 +71,28 @@ const keepalivedFile = z.strictObject({
   notify_command: optional(
     keepalivedPath,
     'none',
-    'Program that keepalived runs at each change. Its arguments are `took-address`, `gave-up-address`, `may-not-hold-address` or `mover-stopped`, and the group.',
+    'Program that keepalived runs on each state change. Its arguments are `took-address`, `gave-up-address`, `may-not-hold-address` or `mover-stopped`, and the group.',
   ),
   notify_user: withDefault(plainName, 'root', 'The user that runs `notify_command`.'),
   mail: z.optional(keepalivedMail),
 });
 
-/** How keepalived moves the addresses of one group. */
 const keepalivedGroup = z.strictObject({
-  virtual_router_id: required(wholeNumber(1, 255), 'Number of the group in VRRP. It must be unique on the network.'),
+  virtual_router_id: required(wholeNumber(1, 255), 'VRRP router ID. Must be unique on the network.'),
   track_file: optional(
     keepalivedPath,
     '`/run/quorate/NAME.hold`',
-    'File that tells keepalived whether it may hold the addresses on this host: 1 or 0. Its directory must not disappear when the monitor ends.',
+    'File that controls whether keepalived may hold the addresses on this host: 1 or 0. Its directory must persist after the monitor exits.',
   ),
   advert_interval: withDefault(
     advertInterval,
     '1s',
-    'Interval of the VRRP messages. To take over an address takes 3.5 intervals, and so does noticing a dead keepalived.',
+    'VRRP advertisement interval. Taking over an address takes 3.5 intervals, as does detecting a dead keepalived.',
   ),
   password: optional(
     vrrpPassword,
     'none',
-    'VRRP password. It is sent without encryption, so it stops mistakes, not attackers. Only for IPv4, and for an interval in whole seconds.',
+    'VRRP password. Sent in clear text, so it only guards against misconfiguration. Requires IPv4 and an interval in whole seconds.',
   ),
 });
 
@@ -115,23 +113,22 @@ const eventName: Kind<string> = {
 
 const events = optionalList(
   eventName,
-  'Only these events. Without a list: all except the single steps of elections and promotions.',
+  'Events to send. By default, all except the individual steps of elections and promotions.',
 );
 
-/** Where events are sent. */
 const notifications = z.strictObject({
   amqp: z.optional(
     z.strictObject({
       url: required(url('amqp', 'amqps'), 'The broker, as in `amqp://user@10.0.0.30/vhost`.'),
-      password_file: optional(path, 'none', 'File with the password of that user.'),
+      password_file: optional(path, 'none', 'File containing the password for the user in `url`.'),
       exchange: withDefault(plainName, 'quorate', 'Durable topic exchange. The routing key is `GROUP.EVENT`.'),
       events,
     }),
   ),
   webhook: z.optional(
     z.strictObject({
-      url: required(url('http', 'https'), 'Gets each event in a POST request.'),
-      secret_file: optional(path, 'none: no signature', 'File with a secret that signs the requests.'),
+      url: required(url('http', 'https'), 'Endpoint that receives each event as a POST request.'),
+      secret_file: optional(path, 'none: no signature', 'File containing the secret used to sign requests.'),
       events,
     }),
   ),
@@ -141,9 +138,9 @@ const notifications = z.strictObject({
         url('smtp', 'smtps'),
         'The mail server, as in `smtp://10.0.0.25` or `smtps://user@mail.example.org`.',
       ),
-      password_file: optional(path, 'none', 'File with the password of that user.'),
-      from: required(mailAddress, 'The sender.'),
-      to: requiredList(mailAddress, 'Who gets the mail.'),
+      password_file: optional(path, 'none', 'File containing the password for the user in `url`.'),
+      from: required(mailAddress, 'Sender address.'),
+      to: requiredList(mailAddress, 'Recipients.'),
       events,
     }),
   ),
@@ -165,40 +162,40 @@ const notifications = z.strictObject({
 });
 
 const monitor = z.strictObject({
-  name: optional(plainName, 'the host name', 'Name of this monitor, for people.'),
+  name: optional(plainName, 'the host name', 'Display name of this monitor.'),
   address: required(
     hostAddress,
-    'Where peers and clients reach this monitor; it listens there.',
-    'the one of `peers` that this host has',
+    'Address on which the monitor listens for peers and clients.',
+    'the local address in `peers`',
   ),
-  resp_port: withDefault(portNumber, RESP_PORT, 'Port for peers and for clients of Redis Sentinel.'),
+  resp_port: withDefault(portNumber, RESP_PORT, 'Port for peers and Sentinel clients.'),
   http_port: withDefault(portNumber, HTTP_PORT, 'Port for HTTP.'),
   http_names: optionalList(
     text('a host name'),
-    'More names under which this monitor answers HTTP, besides its addresses and the names of its host.',
+    'Names accepted in the HTTP `Host` header, in addition to the local addresses and host names.',
   ),
-  data_dir: withDefault(path, '/var/lib/quorate', 'Directory of the state file; made at the first write.'),
+  data_dir: withDefault(path, '/var/lib/quorate', 'Directory for persistent state; created on the first write.'),
   peers: optionalList(
     endpoint,
-    'The other monitors. This one may be in the list, too, so that all hosts can have the same file. Together they are the voters. Default port: the `resp_port` of this monitor.',
+    'The other voters. The list may include this monitor, so that all hosts can share one file. Default port: `resp_port`.',
     MAX_MEMBERS,
   ),
   secret_file: optional(
     path,
-    'none; then `without_secret` decides',
-    'File with the secret that all monitors share, at least 16 characters. During a change it may have several secrets, one per line. The monitor uses the first one itself and accepts all of them.',
+    'none; see `without_secret`',
+    'File containing the shared secret, at least 16 characters. During rotation it may contain several, one per line: the monitor uses the first and accepts all.',
   ),
   without_secret: withDefault(
     oneOf('refuse', 'anybody-may-command'),
     'refuse',
-    'Without `secret_file`, everybody who reaches `resp_port` can replace all data of the servers. So a monitor with peers on other hosts does not start without it, unless you set `anybody-may-command`.',
+    'Without `secret_file`, anyone who can reach `resp_port` can replace all data on the servers. A monitor with remote peers then refuses to start, unless this is `anybody-may-command`.',
   ),
   password: optional(
     text('a password'),
-    'none: no client may act',
-    'Password for clients of the RESP port that act (`SENTINEL FAILOVER`, `CLIENT KILL`). Clients that only ask for the master need none.',
+    'none: privileged commands are disabled',
+    'Password for privileged RESP commands (`SENTINEL FAILOVER`, `CLIENT KILL`). Master discovery requires none.',
   ),
-  password_file: optional(path, 'none', 'File with that password, instead of `password`.'),
+  password_file: optional(path, 'none', 'File containing the password; an alternative to `password`.'),
   tls: z.optional(monitorTls),
   watchdog_device: optional(
     path,
@@ -207,71 +204,73 @@ const monitor = z.strictObject({
   ),
   lost_and_found: z.prefault(lostAndFound, {}),
   keepalived: z.prefault(keepalivedFile, {}),
-  log_level: withDefault(oneOf('debug', 'info', 'warn', 'error'), 'info', 'Least important lines to log.'),
+  log_level: withDefault(oneOf('debug', 'info', 'warn', 'error'), 'info', 'Minimum severity to log.'),
 });
 
 const virtualAddress = z.strictObject({
   address: required(
     prefixedAddress,
-    'Address that always leads to the master. Use /32 or /128: other prefixes also add a route.',
+    'Address that follows the master. Use /32 or /128: other prefixes also add a route.',
   ),
-  interface: required(interfaceName, 'The interface on which it appears; it has the same name on every host.'),
+  interface: required(interfaceName, 'Interface to assign it to. Must have the same name on every host.'),
 });
 
 const addressHooks = z.strictObject({
-  claim: requiredList(text('an argument'), 'Command and arguments that bring the address to this host.'),
-  release: requiredList(text('an argument'), 'Command and arguments that take it away.'),
-  verify: requiredList(text('an argument'), 'Command and arguments that succeed when it is here.'),
+  claim: requiredList(text('an argument'), 'Command that assigns the address to this host.'),
+  release: requiredList(text('an argument'), 'Command that removes the address from this host.'),
+  verify: requiredList(text('an argument'), 'Command that succeeds if this host has the address.'),
 });
 
 const powerFence = z.strictObject({
   command: requiredList(
     text('an argument'),
-    'Command and arguments that switch a host off, and succeed only when it is off. `{host}` stands for its address.',
+    'Command that powers a host off, and succeeds only once it is off. `{host}` is replaced with its address.',
   ),
   check: requiredList(
     text('an argument'),
-    'Command and arguments that change nothing, and succeed if `command` would work for `{host}`. Run every ten minutes.',
+    'Read-only command that succeeds if `command` would work for `{host}`. Runs every ten minutes.',
   ),
-  timeout: withDefault(duration('1s', '10m'), '30s', 'How long each of them may take.'),
+  timeout: withDefault(duration('1s', '10m'), '30s', 'Timeout for either command.'),
 });
 
-const label = (what: string, fallback: string) =>
-  optional(text('a word'), fallback, `The word in the table for ${what}.`);
+const label = (what: string, fallback: string) => optional(text('a word'), fallback, `Table label for ${what}.`);
 
 const labels = z.strictObject({
-  master: label('the role of the master', '`master`; `active` where all servers work'),
-  replica: label('the role of a replica', '`replica`'),
-  ok: label('a server that is well', '`ok`'),
-  inactive: label('a server that answers, but has no quorum or no place in the group yet', 'the status itself'),
+  master: label('the master role', '`master`; `active` in an active-active group'),
+  replica: label('the replica role', '`replica`'),
+  ok: label('a healthy server', '`ok`'),
+  inactive: label('a server that responds, but has no quorum or has not joined yet', 'the status itself'),
   failed: label('a former master that waits for `ts rejoin`', '`failed`'),
-  takeover: label('the server that works in its place', '`takeover`'),
+  takeover: label('the server that replaced it', '`takeover`'),
 });
 
 const defaultPorts = Object.values(ENGINES).map(({ name, defaultPort }) => `${defaultPort} for ${name}`);
 
 const group = z.strictObject({
-  name: required(plainName, 'Name of the group; the same on every monitor, and what Sentinel clients ask for.'),
-  engine: withDefault(oneOf(...ENGINE_NAMES), DEFAULT_ENGINE, 'What kind of servers they are.'),
+  name: required(
+    plainName,
+    'Group name, which Sentinel clients use as the master name. Must be the same on every monitor.',
+  ),
+  engine: withDefault(oneOf(...ENGINE_NAMES), DEFAULT_ENGINE, 'Type of service.'),
   watch_only: withDefault(
     flag,
     false,
-    'Whether Quorate only shows the group, because something else elects its master, such as redis-sentinel. Then only `servers`, `down_after`, `reboot_after`, `depends_on`, `labels`, `auth` and `tls` can be set.',
+    'Whether Quorate only watches the group, because something else elects its master, such as redis-sentinel. Then only `servers`, `down_after`, `reboot_after`, `depends_on`, `labels`, `auth` and `tls` can be set.',
   ),
   servers: requiredList(
     endpoint,
-    `The servers in order: the first is the preferred master. Without a port: ${defaultPorts.join(', ')}. The same on every monitor.`,
+    `The servers in order: the first is the preferred master. Default port: ${defaultPorts.join(', ')}. Must be the same on every monitor.`,
     MAX_MEMBERS,
   ),
   quorum: optional(
     wholeNumber(1, 1001),
     'a majority of the voters',
-    'How many monitors must find the master down, 1 to the number of voters. A failover also needs the votes of a majority.',
+    'Number of monitors that must agree that the master is down, from 1 to the number of voters. A failover also needs the votes of a majority.',
   ),
   down_after: withDefault(
     duration('100ms', '10m'),
     '5s',
-    'How long a server may be silent until a monitor finds it down. A process that is gone is noticed at once.',
+    'How long a server may be unresponsive before it is considered down. A process exit is detected immediately.',
   ),
   lease: optional(
     duration('500ms', '10m'),
@@ -281,92 +280,84 @@ const group = z.strictObject({
   watchdog: withDefault(
     flag,
     true,
-    'Whether the kernel stops the traffic of a Redis or PostgreSQL master whose monitor is dead or hangs for a whole lease. A failover follows. With `false` such a master goes on taking writes, even beside a new one.',
+    'Whether the kernel stops the traffic of a Redis or PostgreSQL master whose monitor is dead or hangs for a whole lease. A failover follows. With `false` such a master keeps accepting writes, even after it is replaced.',
   ),
   power_fence: z.optional(powerFence),
   min_healthy_replicas: optional(
     wholeNumber(0, 1000),
-    'half of the servers in the table, rounded down; 0 with two',
-    'If the master has fewer healthy replicas than this, it refuses writes, even if its monitor is dead. 0 switches this off.',
+    'half of the servers in the group, rounded down; 0 with two',
+    'The master refuses writes with fewer healthy replicas than this, even if its monitor is dead. 0 disables the check.',
   ),
   ...ENGINE_KEYS,
   reboot_after: optional(
     duration('100ms', '24h'),
     '10 times `down_after`',
-    'How long a server may load its data before it counts as down; at least `down_after`.',
+    'How long a server may spend loading data before it is considered down; at least `down_after`.',
   ),
   max_lag: withDefault(
     size('0B', '1000GB'),
     '1MB',
-    'How many bytes of the replication stream a new master may lack. If every replica lacks more, a failover needs your confirmation.',
+    'Maximum replication lag of a successor. If every replica exceeds it, a failover requires confirmation.',
   ),
   switchover_timeout: withDefault(
     duration('100ms', '60s'),
     '2s',
-    'How long a switchover may hold back writes. If it takes longer, it is cancelled.',
+    'How long a switchover may pause writes before it is cancelled.',
   ),
   action_timeout: optional(
     duration('100ms', '60s'),
     '`1s`; `5s` for postgres, app and command',
-    'How long one action on a server (promote, follow) may take until it counts as failed.',
+    'Timeout for one action on a server, such as promote or follow.',
   ),
   parallel_syncs: optional(
     wholeNumber(1, 1000),
     'the number of servers',
-    'How many replicas start to follow a new master at the same time.',
+    'Number of replicas that are repointed to a new master concurrently.',
   ),
   virtual_addresses: z.prefault(z.array(virtualAddress).check(z.maxLength(64)), []),
   address_mode: withDefault(
     oneOf('quorate', 'hooks', 'keepalived'),
     'quorate',
-    'Who moves the virtual addresses: the monitor itself, the commands of `address_hooks`, or keepalived.',
+    'What moves the virtual addresses: the monitor itself, the commands of `address_hooks`, or keepalived.',
   ),
   address_conflict: withDefault(
     oneOf('refuse', 'override'),
     'refuse',
-    'What to do if a machine outside the group has a virtual address. `refuse`: leave the address there, and report it. `override`: take the address in spite of that machine.',
+    'What to do if a machine outside the group has a virtual address. `refuse`: leave the address there, and report it. `override`: claim the address anyway.',
   ),
   address_hooks: z.optional(addressHooks),
   keepalived: z.optional(keepalivedGroup),
-  failback: withDefault(
-    oneOf('manual'),
-    'manual',
-    'A server that comes back stays a replica until you make it master.',
-  ),
+  failback: withDefault(oneOf('manual'), 'manual', 'A former master remains a replica until you switch back to it.'),
   confirm_delay: withDefault(
     duration('0ms', '24h'),
     '0s',
-    'How long the master must stay down before it is replaced. If it comes back earlier, nothing happens.',
+    'How long the master must remain down before a failover starts.',
   ),
   rejoin: withDefault(
     oneOf('automatic', 'manual'),
     'automatic',
-    '`manual`: after a failover the first server of the order stays `failed`, and becomes no replica, until `ts rejoin`.',
+    '`manual`: after a failover the first server in the order remains `failed`, and does not replicate, until `ts rejoin`.',
   ),
   never_promote: optionalList(
     endpoint,
-    'Servers that never become the master, written as in `servers`; for example a replica for reports, or at a remote site. The same on every monitor.',
+    'Servers that are never promoted, such as a reporting or remote replica. Same format as `servers`. Must be the same on every monitor.',
     MAX_MEMBERS,
   ),
   depends_on: optional(
     plainName,
     'none',
-    'For a watched group: the watched group through which its servers are reached. Where that one is down, they are `unknown`, not `down`.',
+    'For a watched group: the watched group through which its servers are reached. While that group is down, they are `unknown`, not `down`.',
   ),
   labels: z.optional(labels),
   auth: z.optional(auth),
   tls: z.optional(tls),
 });
 
-/**
- * The whole of quorate.yaml: parser, defaults and documentation come from here. Checks that need more than one key are
- * in cross-checks.ts.
- */
 export const configSchema = z.strictObject({
   monitor,
   notifications: z.prefault(notifications, {}),
   groups: z.array(group).check(z.minLength(1), z.maxLength(10_000)),
 });
 
-/** The file's content after reading, in the file's own words. */
+/** The validated file, with its original key names. */
 export type ConfigTree = z.output<typeof configSchema>;

@@ -1,28 +1,27 @@
+// Parses YAML and maps paths back to lines and columns.
+
 import { LineCounter, isMap, isNode, isScalar, parseDocument, type Document } from 'yaml';
 import { errorMessage } from '../../platform/errors.js';
 import type { Path } from './path.js';
 
-/** A problem at a place in the text. */
 export interface Problem {
   readonly line: number;
   readonly column: number;
-  /** Path and description, without the place. */
+  /** Path and description, without the location. */
   readonly text: string;
 }
 
-/** A parsed YAML text that knows the place of every value. */
 export interface Source {
   /** Plain data; undefined when the text is not YAML. */
   readonly data: unknown;
-  /** Errors of the YAML itself. */
+  /** Syntax errors. */
   readonly problems: readonly Problem[];
-  /** Where the value at `path` begins, or the nearest thing around it. */
+  /** The start of the value, or of its nearest existing ancestor. */
   locate(path: Path): { readonly line: number; readonly column: number };
-  /** Where the key itself stands, for a key that should not be there. */
   locateKey(path: Path): { readonly line: number; readonly column: number };
 }
 
-/** Reads YAML 1.2: one document, no doubled keys, no tags of its own. */
+/** Accepts one YAML 1.2 document without duplicate keys or custom tags. */
 export function parseSource(text: string): Source {
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: true });
@@ -41,11 +40,11 @@ export function parseSource(text: string): Source {
   };
 }
 
-/** Our own texts, where those of the library do not say what to do. */
+/** Replacements for library messages that offer no remedy. */
 const YAML_TEXTS: ReadonlyMap<string, string> = new Map([
   ['DUPLICATE_KEY', 'this key appears twice in the same mapping; keep one of them'],
-  ['TAB_AS_INDENT', 'a tab is used to indent; use spaces'],
-  ['MULTIPLE_DOCS', 'a second document begins; one file holds one configuration'],
+  ['TAB_AS_INDENT', 'tabs are not allowed in indentation; use spaces'],
+  ['MULTIPLE_DOCS', 'found a second YAML document; only one is allowed'],
 ]);
 
 function plainData(document: Document.Parsed, problems: readonly Problem[]): Pick<Source, 'data' | 'problems'> {

@@ -157,12 +157,12 @@ function isIrrelevant({ password }: SentinelConf, { name, args }: Setting): bool
 }
 
 const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
-  [/^sentinel notification-script$/, 'use notifications.program, which passes other arguments'],
+  [/^sentinel notification-script$/, 'use notifications.program, which passes different arguments'],
   [
     /^sentinel client-reconfig-script$/,
     'use notifications.program with the event master-changed, or groups[].virtual_addresses',
   ],
-  [/^sentinel failover-timeout$/, 'not needed; another monitor resumes an interrupted failover at once'],
+  [/^sentinel failover-timeout$/, 'not needed; another monitor resumes an interrupted failover immediately'],
   [/^sentinel sentinel-(user|pass)$/, 'monitors authenticate each other with monitor.secret_file'],
   [/^sentinel (resolve|announce)-hostnames$/, 'Quorate uses numeric addresses; names were resolved for this file'],
   [/^sentinel announce-port$/, 'a monitor must be reachable at its monitor.resp_port'],

@@ -57,7 +57,7 @@ const HEAD = [
 
 const DIFFERENCES = [
   'New: a master that loses the majority of the monitors, or too many replicas, refuses writes (lease, min_healthy_replicas).',
-  'New: a replica that lacks more than 1 MB is not promoted unless you allow it (max_lag).',
+  'New: a replica more than 1 MB behind is not promoted unless you allow it (max_lag).',
 ];
 
 interface GroupContext {
@@ -74,7 +74,7 @@ function groupTree(group: SentinelGroup, { voters, adjusted }: GroupContext): ob
   const rebootAfterMs = Math.min(Math.max(group.rebootAfterMs, downAfterMs), MAX_REBOOT_MS);
   const isQuorumPossible = quorum <= voters;
   if (downAfterMs !== group.downAfterMs) adjusted.push(`down_after of ${name} was ${group.downAfterMs} ms`);
-  if (!isQuorumPossible) adjusted.push(`the quorum of ${name} was ${quorum}, more than the monitors that are known`);
+  if (!isQuorumPossible) adjusted.push(`the quorum of ${name} was ${quorum}, more than the number of known monitors`);
   if (servers.length === 1) adjusted.push(`no replica of ${name} is known: add all of them to servers`);
   return {
     name,

@@ -1,30 +1,28 @@
+// Opens TCP and TLS connections to other monitors.
+
 import { connect, type Socket } from 'node:net';
 import type { Address } from '../../platform/endpoint/host-port.js';
 import type { MonitorTls } from '../tls/monitor-tls.js';
 
 export interface ConnectorOptions {
-  /** This monitor's address, from which peers expect it. */
+  /** The source address that peers expect. */
   readonly localAddress: string;
   /** Null: links are not encrypted. */
   readonly tls: Pick<MonitorTls, 'call' | 'settings'> | null;
 }
 
-/** Opens connections to other monitors. */
 export interface Connector {
-  /** Begins a connection. */
   open(address: Address): Socket;
-  /** Starts TLS. While TLS is being introduced, peers that do not speak it are called without it. */
+  /** Starts TLS, except with a plaintext peer during a TLS rollout. */
   secure(socket: Socket, isPlain: boolean): Socket;
   /** Whether the link is not encrypted, but should be. */
   needsTls(isEncrypted: boolean): boolean;
 }
 
-/** Opens no connection by itself. */
 export function createConnector({ localAddress, tls }: ConnectorOptions): Connector {
   return {
     open: ({ host, port }) => {
-      // Peers keep places for the address that they know. Without this the system could choose another address of this
-      // host.
+      // Peers reserve handshake slots by address, so the kernel must not choose another source address.
       const isSameFamily = localAddress.includes(':') === host.includes(':');
       return connect({ host, port, ...(isSameFamily ? { localAddress } : {}) });
     },

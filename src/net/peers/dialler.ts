@@ -1,29 +1,30 @@
+// Connects to one peer, retrying with exponential backoff. A connection that outlasts the maximum delay resets it.
+
 import type { Socket } from 'node:net';
 import type { Cancel, Timers } from '../../platform/timers.js';
 
 export interface DiallerOptions {
-  /** Begins a connection to the peer. */
   readonly open: () => Socket;
   readonly timers: Timers;
-  /** A number of [0, 1): keeps several monitors from dialling at the same time. */
+  /** In [0, 1), for jitter. */
   readonly random: () => number;
   /** `tookMs`: a measure of the network delay. */
   readonly onConnected: (socket: Socket, tookMs: number) => void;
   readonly onUnreachable: (reason: string) => void;
 }
 
-/** After this time without an answer another attempt starts, while the first goes on: a slow network answers late. */
+/** After this time a new attempt starts in parallel, since on a slow network the first may still succeed. */
 const ATTEMPT_DELAY_MS = 1000;
-/** Attempts to one peer at the same time; one more ends the oldest. */
+/** Concurrent attempts; beyond this the oldest is aborted. */
 const MAX_ATTEMPTS = 10;
 const MIN_DELAY_MS = 50;
 const MAX_DELAY_MS = 1000;
 const JITTER = 0.2;
 
-/** Keeps trying to reach one peer. Between `onConnected` and `again` it does nothing. */
+/** Idle between `onConnected` and `again`. */
 export class Dialler {
   readonly #options: DiallerOptions;
-  /** Attempts without an answer, the oldest first. */
+  /** Pending attempts, oldest first. */
   readonly #attempts = new Set<Socket>();
   #delayMs = MIN_DELAY_MS;
   #connectedAtMs = 0;
@@ -35,7 +36,7 @@ export class Dialler {
     this.#cancelTimer = options.timers.after(0, () => this.#dial());
   }
 
-  /** The last connection has ended, or must be replaced: connects again after a delay. */
+  /** Reconnects after a delay, because the connection was lost or must be replaced. */
   again(): void {
     if (this.#state !== 'connected') return;
     if (this.#options.timers.nowMs() - this.#connectedAtMs > MAX_DELAY_MS) this.#delayMs = MIN_DELAY_MS;
@@ -60,7 +61,7 @@ export class Dialler {
       socket.destroy();
       if (isLatest && this.#state === 'dialling') this.#miss(reason);
     };
-    // Stays when the caller has the socket: an error without a listener would end the process.
+    // Stays attached after the socket is handed over: an unhandled error would crash the process.
     socket.on('error', (error) => fail(error.message));
     socket.once('close', () => fail('closed'));
     socket.once('connect', () => {
@@ -71,7 +72,7 @@ export class Dialler {
       this.#connectedAtMs = timers.nowMs();
       onConnected(socket, this.#connectedAtMs - startedAtMs);
     });
-    this.#cancelTimer = timers.after(ATTEMPT_DELAY_MS, () => this.#miss('no answer'));
+    this.#cancelTimer = timers.after(ATTEMPT_DELAY_MS, () => this.#miss('no response'));
   }
 
   #miss(reason: string): void {

@@ -1,17 +1,18 @@
+// Frames and authenticates the messages on a link.
+
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { LinkKeys } from './handshake/proof.js';
 
 /** Turns bodies into frames and back: `FRAME body`, or with keys `FRAME body sequence mac`. */
 export interface FrameSeal {
   seal(body: Buffer): readonly (string | Buffer)[];
-  /** The body; null when the frame is not the next one of the other end. */
+  /** The body; null if the frame is forged, malformed or out of sequence. */
   open(args: readonly Buffer[]): Buffer | null;
 }
 
 /**
- * With keys, each frame carries its number and an HMAC-SHA256 over number and body. Each direction has its own key and
- * each link its own pair, so a frame is refused if it is repeated, out of order, or copied from another link or
- * direction.
+ * With keys, each frame carries a sequence number and an HMAC-SHA256 of that number and the body. Keys are unique per
+ * link and direction, so replayed, reordered and reflected frames are rejected.
  */
 export function createFrameSeal(keys: LinkKeys | null): FrameSeal {
   if (keys === null) return PLAIN;

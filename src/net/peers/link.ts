@@ -1,3 +1,5 @@
+// An established connection to a peer: batches messages into frames, and enforces size limits and an idle timeout.
+
 import type { DecoderLimits } from '../resp-codec/request-decoder.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
 import type { FrameSeal } from './frame-seal.js';
@@ -11,7 +13,7 @@ export interface PeerLinkOptions {
   /** A link is dropped after this time without input. */
   readonly idleTimeoutMs: number;
   readonly onMessage: (message: GroupMessage | TopicMessage) => void;
-  /** Called when a message, or a part of one, is invalid and left out; the rest is used. */
+  /** Called when an invalid message, or part of one, is skipped. */
   readonly onBadMessage: (reason: string) => void;
   /** Called when the link is dropped because one of its own limits is reached. */
   readonly onLimit: (limit: LinkLimit) => void;
@@ -19,27 +21,25 @@ export interface PeerLinkOptions {
   readonly onEnd: (reason: string, isClosed: boolean) => void;
 }
 
-/** What happened at a limit, and what the operator can do. */
 export interface LinkLimit {
   readonly reason: string;
   readonly hint: string;
 }
 
 const TOO_LARGE: LinkLimit = {
-  reason: 'a message is larger than a frame may be',
-  hint: 'report it: no message should be so large',
+  reason: 'a message exceeds the maximum frame size',
+  hint: 'please report this bug',
 };
 const UNREAD: LinkLimit = {
-  reason: 'the peer does not read',
-  hint: 'check the load of the host of the peer, and the network between the two hosts',
+  reason: 'the peer is not reading',
+  hint: 'check the network and the load on the peer',
 };
 
-/** Bytes of the largest frame. */
 export const MAX_FRAME_BYTES = 1_048_576;
-/** Bytes that may wait for a peer that does not read. */
+/** Maximum output buffered for a peer that is not reading. */
 const MAX_WAITING_BYTES = 4 * 1_048_576;
 
-/** After a pause of this process, input that waits is read before a link counts as idle. */
+/** Lets pending input be read before the idle timeout fires, in case this process was suspended. */
 const GRACE_MS = 50;
 
 const FRAME_LIMITS: DecoderLimits = {
@@ -49,7 +49,6 @@ const FRAME_LIMITS: DecoderLimits = {
   maxRequestBytes: MAX_FRAME_BYTES + 1024,
 };
 
-/** A connection to a peer whose handshake is done. */
 export class PeerLink {
   readonly #options: PeerLinkOptions;
   #waiting: string[] = [];
@@ -67,7 +66,7 @@ export class PeerLink {
     this.#watch(false);
   }
 
-  /** Sends an encoded message. Those of one turn of the event loop travel together, in their order. */
+  /** Messages sent in the same turn of the event loop are batched, in order. */
   send(encoded: string): void {
     if (this.#hasEnded) return;
     // Two bytes are for the brackets. UTF-8 needs at most three bytes a character, so only long messages are measured.
@@ -80,7 +79,7 @@ export class PeerLink {
     if (this.#waitingLength > MAX_FRAME_BYTES) this.#flush();
   }
 
-  /** Sends what waits, then closes; no callback follows. */
+  /** Flushes, then closes; no callback follows. */
   finish(): void {
     this.#flush();
     if (this.#hasEnded) return;
@@ -88,7 +87,7 @@ export class PeerLink {
     this.#options.wire.finish();
   }
 
-  /** Closes at once; `onEnd` follows. */
+  /** Closes immediately; `onEnd` follows. */
   drop(reason: string): void {
     this.#options.wire.destroy();
     this.#end(reason, false);
@@ -112,9 +111,9 @@ export class PeerLink {
 
   #receive(args: readonly Buffer[]): void {
     const body = this.#options.seal.open(args);
-    if (body === null) return this.drop('the peer sent a frame that is not genuine');
+    if (body === null) return this.drop('frame authentication failed');
     const batch = decodeBatch(body);
-    if (!batch.isValid) return this.drop(`the peer sent a broken frame: ${batch.reason}`);
+    if (!batch.isValid) return this.drop(`the peer sent a malformed frame: ${batch.reason}`);
     for (const entry of batch.entries) {
       if (this.#hasEnded) return;
       const problem = entry.isValid ? entry.omitted : entry.reason;
@@ -126,7 +125,7 @@ export class PeerLink {
   #watch(isGrace: boolean): void {
     const { wire, timers, idleTimeoutMs } = this.#options;
     const remainingMs = wire.lastReadAtMs() + idleTimeoutMs - timers.nowMs();
-    if (remainingMs <= 0 && isGrace) return this.drop(`nothing heard for ${idleTimeoutMs} ms`);
+    if (remainingMs <= 0 && isGrace) return this.drop(`no data received for ${idleTimeoutMs} ms`);
     const waitMs = remainingMs > 0 ? remainingMs : GRACE_MS;
     this.#cancelWatch = timers.after(waitMs, () => this.#watch(remainingMs <= 0));
   }
@@ -144,7 +143,7 @@ export class PeerLink {
   }
 }
 
-/** As few bodies as the limit of a frame allows, in order. */
+/** Packs the messages, in order, into as few frames as possible. */
 function batchesOf(encoded: readonly string[]): Buffer[] {
   const bodies: Buffer[] = [];
   let batch: string[] = [];

@@ -1,3 +1,5 @@
+// Maintains the links to all other monitors. Each pair shares one connection, dialled by the monitor with the lower ID.
+
 import type { Socket } from 'node:net';
 import { monitorId, type Message, type MonitorId } from '../../../sentinel/index.js';
 import { readAddress, splitAddress } from '../../platform/endpoint/host-port.js';
@@ -16,7 +18,7 @@ import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import { REFUSAL_HINTS, REFUSAL_TEXTS, logRefusal, type RefusedHandshake } from './handshake/refusal.js';
 import { createRenewal, type Renewal } from './renewal.js';
 
-/** What a peer said about itself when the link came up. */
+/** From the peer's greeting. */
 export type PeerInfo = Pick<Identity, 'runId' | 'name' | 'version'>;
 
 export interface PeerLinksOptions extends ConnectorOptions {
@@ -25,40 +27,38 @@ export interface PeerLinksOptions extends ConnectorOptions {
   readonly secrets: () => readonly string[];
   readonly timers: Timers;
   readonly log: Pick<Log, 'warn'>;
-  /** A number of [0, 1), for the jitter of the delays between attempts. */
+  /** In [0, 1), for reconnect jitter. */
   readonly random: () => number;
   /** A link is dropped after this time without input; 3 s by default, and longer on a slow network. */
   readonly idleTimeoutMs?: number;
-  /** Peers of the configuration and of the last run: places are kept for their hosts also before they are added. */
+  /** Configured and persisted peers. Handshake slots are reserved for their hosts even before they are added. */
   readonly expected: Iterable<MonitorId>;
-  /** The shape of the message is checked; its meaning is not. */
+  /** The message has passed schema validation only. */
   readonly onMessage: (from: MonitorId, group: string, message: Message) => void;
   readonly onTopicMessage: (from: MonitorId, message: TopicMessage) => void;
   /** Called again when a new connection to the same process replaces the old one. */
   readonly onLinked: (peer: MonitorId, info: PeerInfo) => void;
-  /** Called at once when the connection is gone; always after `onLinked` of the same link. */
+  /** Called as soon as the connection is lost; always after `onLinked` for the same link. */
   readonly onUnlinked: (peer: MonitorId, reason: string, isClosed: boolean) => void;
-  /** A monitor that was not added has called, and its greeting has the secret. It gets no link. */
+  /** An unknown monitor has sent a greeting with a valid secret. It gets no link. */
   readonly onKnocked?: (peer: MonitorId) => void;
-  /** Two processes with the same identity connect in turn. `names` describes both for people. */
+  /** Two processes with the same ID are connecting alternately. `names` describes both. */
   readonly onDuplicate: (peer: MonitorId, names: readonly string[]) => void;
 }
 
 const DEFAULT_IDLE_TIMEOUT_MS = 3000;
-/** Timeout of a handshake; each timeout doubles it for the next one. */
+/** Doubles after each timeout. */
 const HANDSHAKE_TIMEOUT_MS = { min: 2000, max: 60_000 };
-/** For the log, when a waiting connection was closed to make room for another. */
-const TOO_MANY_HANDSHAKES = 'too many connections wait for the handshake of a link';
+const TOO_MANY_HANDSHAKES = 'too many pending link handshakes';
 /** Number of processes that are remembered for one identity. */
 const MAX_PROCESSES = 8;
-/** A handshake takes two round trips. Its limit is at least this many times the time that it took to connect. */
+/** A handshake takes two round trips. Its timeout is at least this multiple of the connect time. */
 const TRIPS = 8;
 
-/** The connections of this monitor to all others, one per pair: the monitor with the smaller id dials. */
 export class PeerLinks {
   readonly #options: PeerLinksOptions;
   readonly #limitedLog: RateLimitedLog;
-  /** Apart, so that strangers cannot fill the log of the peers. */
+  /** Separate, so that unauthenticated clients cannot crowd out messages about peers. */
   readonly #unknownPeersLog: RateLimitedLog;
   readonly #connections: PeerConnections;
   readonly #admission: Admission;
@@ -85,13 +85,15 @@ export class PeerLinks {
     this.#admission = createAdmission({
       isPeerHost: (host) => this.isPeerHost(host),
       onAdmitted: (link) => this.#connections.receive(link),
-      onEvicted: (remote) => this.#unknownPeersLog.warnOnceAMinute(`places ${remote}`, { remote }, TOO_MANY_HANDSHAKES),
+      onEvicted: (remote) => this.#unknownPeersLog.warnOnceAMinute(`slots ${remote}`, { remote }, TOO_MANY_HANDSHAKES),
     });
   }
 
   /**
-   * Dials or accepts the peer from now on. `isFormer`: the peer was removed and only has to be told so, and is
-   * never logged. It is dialled as often as a member: it must hear of a reset before it opens its server. A repeated call, or one with this monitor's own id, changes nothing.
+   * Starts dialling or accepting the peer. Idempotent; ignores this monitor's own ID.
+   *
+   * A former peer only needs to learn of its removal, and its failures are not logged. It is dialled as often as a
+   * member, because it must learn of a reset before it unfences its server.
    */
   add(id: MonitorId, { isFormer } = { isFormer: false }): void {
     if (id === this.#options.self.monitor || this.#isClosed) return;
@@ -99,7 +101,7 @@ export class PeerLinks {
     peer.isFormer = isFormer;
   }
 
-  /** Ends the link, and neither calls nor accepts the peer any more. */
+  /** Closes the link, and stops dialling and accepting the peer. */
   remove(id: MonitorId): void {
     const peer = this.#peers.get(id);
     if (peer === undefined) return;
@@ -108,7 +110,7 @@ export class PeerLinks {
     peer.link?.drop('no longer a peer');
   }
 
-  /** Calls a peer once that would have to dial this monitor. That makes no link, but the peer hears of this monitor. */
+  /** Connects once to a peer that should be the dialler, to announce this monitor. No link results. */
   knock(id: MonitorId): void {
     const [peer, address] = [this.#peers.get(id), readAddress(id)];
     if (peer?.dialler !== null || peer.link !== null || address === null || this.#isClosed) return;
@@ -121,12 +123,12 @@ export class PeerLinks {
     });
   }
 
-  /** Takes over a connection that began with `QUORATE LINK <greeting>`: this command, and the bytes after it. */
+  /** Takes over a connection that started with `QUORATE LINK <greeting>`; `rest` holds the bytes after that. */
   accept(socket: Socket, args: readonly string[], rest: Buffer): void {
     this.#admission.accept({ socket, args, rest });
   }
 
-  /** To be called when the peers are known: handles the waiting connections now, and later ones at once. */
+  /** Starts handling inbound connections, including queued ones. Call once the peers are known. */
   admit(): void {
     this.#admission.open();
   }
@@ -137,12 +139,12 @@ export class PeerLinks {
     this.#renewal.renew(this.#peers.values());
   }
 
-  /** Without a link the message is lost: the core sends everything that matters again. */
+  /** Drops the message if there is no link; the core retransmits whatever matters. */
   send(to: MonitorId, group: string, message: Message): void {
     this.#peers.get(to)?.link?.send(encodeMessage(group, message));
   }
 
-  /** To one monitor, or to all. Without a link the message is lost. */
+  /** Drops the message if there is no link. */
   sendOnTopic(to: MonitorId | 'all', message: TopicMessage): void {
     const peers = to === 'all' ? this.#peers.values() : [this.#peers.get(to)];
     for (const peer of peers) peer?.link?.send(encodeTopicMessage(message));
@@ -152,17 +154,15 @@ export class PeerLinks {
     return (this.#peers.get(peer)?.link ?? null) !== null;
   }
 
-  /** Whether a known peer has this address. */
   isPeerHost(host: string): boolean {
     return this.#expectedHosts.has(host) || [...this.#peers.keys()].some((id) => splitAddress(id).host === host);
   }
 
-  /** Since when the peer is linked, or why it is not. */
   stateOf(peer: MonitorId): LinkState {
     return linkStateOf(this.#peers.get(peer), this.#options.timers.nowMs());
   }
 
-  /** Sends what waits and ends all connections; no callback follows. */
+  /** Flushes and closes all connections; no callback follows. */
   close(): Promise<void> {
     this.#isClosed = true;
     this.#renewal.close();
@@ -209,7 +209,7 @@ export class PeerLinks {
         else this.#options.onMessage(id, entry.group, entry.message);
       },
       onBadMessage: (reason) =>
-        this.#limitedLog.warnOnceAMinute(`message ${id}`, { peer: id, reason }, 'message of a peer not understood'),
+        this.#limitedLog.warnOnceAMinute(`message ${id}`, { peer: id, reason }, 'invalid message from a peer'),
       onLimit: (limit) => this.#limitedLog.warnOnceAMinute(`limit ${id}`, { peer: id, ...limit }, 'link limit reached'),
       onEnd: (reason, isClosed) => this.#lose(peer, link, { reason, isClosed }),
     });
@@ -226,7 +226,7 @@ export class PeerLinks {
     const isSameProcess = latest?.instance === next.instance;
     if (!isSameProcess) former?.drop('replaced by a newer connection of the same peer');
     peer.link = link;
-    // Only the dialler closes the old connection. If the acceptor did, its process would seem to have ended.
+    // Only the dialler closes the old connection. If the acceptor did, it would appear to have exited.
     if (isSameProcess && peer.dialler !== null) former?.finish();
     if (latest === undefined || isSameProcess) return void (peer.processes = [next, ...earlier]);
     peer.processes = [next, latest, ...earlier].slice(0, MAX_PROCESSES);
@@ -255,7 +255,7 @@ export class PeerLinks {
     const { reason, claimed } = refused.refusal;
     const caller = refused.dialled === null && claimed !== null ? monitorId(claimed) : null;
     if (caller !== null && reason === 'unknown-here') this.#options.onKnocked?.(caller);
-    // A knock is always refused.
+    // An announcement is always refused.
     if (peer?.dialler === null || (caller !== null && reason === 'wrong-direction' && this.#peers.has(caller))) return;
     if (peer === undefined) logRefusal(this.#unknownPeersLog, refused);
     else if (!peer.isFormer) logRefusal(this.#limitedLog, refused);

@@ -1,26 +1,27 @@
+// Encodes, decodes and validates batches of peer messages.
+
 import type * as z from 'zod/mini';
 import { MAX_MEMBERS, type Message } from '../../../sentinel/index.js';
 import { parseJson } from '../../platform/json.js';
 import { groupSchema, isValidNote, isValidView, MESSAGE_SCHEMAS } from './message-schema.js';
 
-/** A message of one group, as it was read from a peer. */
+/** A message for a group's core. */
 export interface GroupMessage {
   readonly group: string;
   readonly message: Message;
 }
 
-/** What one part of a monitor tells the same part of another one, besides the messages of the core. */
+/** A message between subsystems outside the core, such as the event histories of two monitors. */
 export interface TopicMessage {
   readonly group: string;
-  /** Names the part. */
+  /** Identifies the subsystem. */
   readonly topic: string;
-  /** JSON. Only the part itself knows its shape, and checks it. */
+  /** JSON, validated by the subsystem. */
   readonly body: unknown;
 }
 
-/** One entry of a batch: a message whose whole shape was checked, or what is wrong with it. */
 export type DecodedMessage =
-  /** `leftOut`: what was wrong in optional parts, which were removed; null when nothing was wrong. */
+  /** `omitted`: why optional parts were removed; null if none were. */
   | ({ readonly isValid: true; readonly omitted: string | null } & GroupMessage)
   | ({ readonly isValid: true; readonly omitted: null } & TopicMessage)
   | { readonly isValid: false; readonly reason: string };
@@ -45,7 +46,7 @@ export function encodeBatch(encoded: readonly string[]): string {
   return `[${encoded.join(',')}]`;
 }
 
-/** Never throws, whatever the bytes are. */
+/** Never throws. */
 export function decodeBatch(body: Buffer): DecodedBatch {
   const parsed = parseJson(body.toString('utf8'));
   if (!Array.isArray(parsed)) return { isValid: false, reason: 'not a JSON list' };
@@ -74,8 +75,8 @@ function decodeEntry(entry: unknown): DecodedMessage {
 }
 
 /**
- * Removes invalid views and notes from a heartbeat or an observation. The rest is not refused, because it also shows
- * that its sender lives, and a heartbeat carries the lease.
+ * Removes invalid views and notes from a heartbeat or observation. The rest is accepted, because it proves that the
+ * sender is alive, and a heartbeat carries the lease.
  */
 function withoutBadEntries(body: unknown): unknown {
   if (!isRecord(body)) return body;
@@ -97,5 +98,5 @@ const isKind = (kind: unknown): kind is Message['kind'] =>
 
 function firstProblem(error: z.core.$ZodError): string {
   const issue = error.issues[0];
-  return issue === undefined ? 'wrong shape' : `${issue.path.map(String).join('.')}: ${issue.message}`;
+  return issue === undefined ? 'schema mismatch' : `${issue.path.map(String).join('.')}: ${issue.message}`;
 }

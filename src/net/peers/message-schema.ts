@@ -1,3 +1,5 @@
+// Wire schemas for the core's messages.
+
 import * as z from 'zod/mini';
 import {
   MAX_CONCERNS,
@@ -35,7 +37,7 @@ import {
   writeRefusalSchema as refusal,
 } from './request-schema.js';
 
-/** Longer than any lease that can be configured. Longer ones are refused, because a voter would keep such a promise. */
+/** Above any configurable lease. Longer ones are rejected, because a voter would honour the promise. */
 const MAX_LEASE_MS = 3_600_000;
 
 const leaseMs = z.number().check(z.gte(0), z.lte(MAX_LEASE_MS));
@@ -111,7 +113,6 @@ const view: z.ZodMiniType<View> = z.object({
   ),
 });
 
-/** Whether the value is a valid view in a heartbeat. */
 export const isValidView = (value: unknown): boolean => view.safeParse(value).success;
 const addressNote: z.ZodMiniType<VirtualAddressNote> = z.object({
   kind: z.enum(['virtualAddressProblem', 'virtualAddressWarning', 'virtualAddressIncident']),
@@ -119,7 +120,6 @@ const addressNote: z.ZodMiniType<VirtualAddressNote> = z.object({
   reason: text,
 });
 
-/** Whether the value is a valid note in a heartbeat. */
 export const isValidNote = (value: unknown): boolean => addressNote.safeParse(value).success;
 
 const action: z.ZodMiniType<AskedAction> = z.discriminatedUnion('kind', [
@@ -139,10 +139,9 @@ const actionResult: z.ZodMiniType<ActionResult> = z.union([
   z.object({ isDone: z.literal(false), reason: text }),
 ]);
 
-/** The shape of a group's name on the wire. */
 export const groupSchema: z.ZodMiniType<string> = name;
 
-/** The shape of every kind of message. The code does not compile while a kind of the core is missing here. */
+/** The type makes a missing message kind a compile error. */
 export const MESSAGE_SCHEMAS: { readonly [K in Message['kind']]: z.ZodMiniType<Extract<Message, { kind: K }>> } = {
   heartbeat: z.object({
     kind: z.literal('heartbeat'),

@@ -1,26 +1,26 @@
+// Per-peer connection state, and its summary for diagnostics.
+
 import type { MonitorId } from '../../../sentinel/index.js';
 import type { Dialler } from './dialler.js';
 import type { Greeting } from './handshake/greeting.js';
 import type { PeerLink } from './link.js';
 import type { Renewable } from './renewal.js';
 
-/** What a monitor knows of another one to which it should have a link. */
 export interface Peer extends Renewable {
   readonly id: MonitorId;
   readonly dialler: Dialler | null;
   isFormer: boolean;
   link: PeerLink | null;
-  /** When the present or the latest link came up. */
+  /** When the latest link was established. */
   linkedAtMs: number;
   /** Why there is no link at present. */
   failure: LinkFailure;
   /** The processes that have linked under this identity, the latest first. */
   processes: readonly Greeting[];
-  /** How long the next handshake may take. */
   handshakeTimeoutMs: number;
   secret: string | null;
   isEncrypted: boolean;
-  /** While TLS is being introduced: whether the next call is made without TLS. */
+  /** During a TLS rollout: whether the next attempt uses plaintext. */
   isPlain: boolean;
 }
 
@@ -30,9 +30,8 @@ export interface LinkFailure {
   readonly hint: string;
 }
 
-/** The link to another monitor as it is now. */
 export interface LinkState {
-  /** Of two monitors only one opens the connection. It knows best why that fails. */
+  /** Whether this monitor is the dialler, which knows best why a connection fails. */
   readonly isCaller: boolean;
   /** Null: not linked. */
   readonly linkedForMs: number | null;
@@ -40,7 +39,6 @@ export interface LinkState {
   readonly failure: LinkFailure | null;
 }
 
-/** A peer without a link. */
 export function createPeer(known: Pick<Peer, 'id' | 'dialler' | 'isFormer' | 'handshakeTimeoutMs'>): Peer {
   return {
     ...known,
@@ -54,7 +52,7 @@ export function createPeer(known: Pick<Peer, 'id' | 'dialler' | 'isFormer' | 'ha
   };
 }
 
-/** For people who look for the reason of a missing link; the peer may be one that was never added. */
+/** `peer` is undefined if it was never added. */
 export function linkStateOf(peer: Peer | undefined, nowMs: number): LinkState {
   if (peer === undefined) return { isCaller: false, linkedForMs: null, failure: NOT_YET };
   const isCaller = peer.dialler !== null;
@@ -62,6 +60,5 @@ export function linkStateOf(peer: Peer | undefined, nowMs: number): LinkState {
   return { isCaller, linkedForMs: nowMs - peer.linkedAtMs, failure: null };
 }
 
-/** What to do when the other monitor cannot be reached. */
-export const UNREACHABLE_HINT = 'start quorated there, and let its port through every firewall';
+export const UNREACHABLE_HINT = 'start quorated on that host, and open its port in the firewall';
 const NOT_YET: LinkFailure = { problem: 'has not connected yet', hint: UNREACHABLE_HINT };

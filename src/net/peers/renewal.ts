@@ -1,31 +1,30 @@
+// Replaces links after the secrets or TLS settings are reloaded.
+
 import type { Cancel, Timers } from '../../platform/timers.js';
 import type { Dialler } from './dialler.js';
 import type { PeerLink } from './link.js';
 
-/** What is known of a peer to which there may be a link. */
 export interface Renewable {
   readonly dialler: Dialler | null;
   readonly link: PeerLink | null;
   /** The secret of the latest link; null if it has none. */
   readonly secret: string | null;
-  /** Whether the latest link was made inside TLS. */
+  /** Whether the latest link uses TLS. */
   readonly isEncrypted: boolean;
 }
 
-/** Renews links after a change of the secrets or of TLS. */
 export interface Renewal {
   /**
-   * To be called after a change of the secrets or of TLS. Links without TLS, or with another secret than the first, are
-   * replaced without a gap. Only the end that dials can do that. If it does not, a link whose secret is no longer valid
-   * ends after a while.
+   * Replaces, without interruption, links that need TLS or do not use the preferred secret. Only the dialler can do so.
+   * A link that still uses a removed secret is dropped after a grace period.
    */
   renew(peers: Iterable<Renewable>): void;
   close(): void;
 }
 
-/** How long a link with a removed secret may go on: within this time the other hosts need the change, too. */
+/** How long a link may use a removed secret. The other hosts must be updated within this time. */
 const GRACE_MS = 60_000;
-/** Pause between the ends of two links, so that no monitor loses its majority. */
+/** Links are dropped one at a time, so that no monitor loses its majority. */
 const STAGGER_MS = 2000;
 
 export interface RenewalOptions {
@@ -34,7 +33,6 @@ export interface RenewalOptions {
   readonly timers: Timers;
 }
 
-/** Ends nothing by itself. */
 export function createRenewal(options: RenewalOptions): Renewal {
   const cancels = new Set<Cancel>();
   const dropLater = (peer: Renewable, ms: number): void => {

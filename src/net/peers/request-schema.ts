@@ -1,3 +1,5 @@
+// Wire schemas for operator requests, their outcomes, and refusals.
+
 import * as z from 'zod/mini';
 import {
   MAX_MEMBERS,
@@ -21,7 +23,6 @@ import {
   timeMsSchema as timeMs,
 } from '../../platform/values/schemas.js';
 
-/** Why a server refuses writes, on the wire. */
 export const writeRefusalSchema: z.ZodMiniType<WriteRefusal> = z.enum([
   'cannot-save',
   'memory-full',
@@ -32,12 +33,11 @@ export const writeRefusalSchema: z.ZodMiniType<WriteRefusal> = z.enum([
   'misconfigured',
 ]);
 
-/** For how long automatic failovers are off, on the wire. */
 export const pauseSchema: z.ZodMiniType<Pause> = z.object({ forMs: count, untilUnixMs: timeMs, reason: text });
 
 const host = { monitor: z.nullable(monitor), server: z.nullable(server) };
 
-/** What an operator asks for, on the wire. A reset is never handed to another monitor. */
+/** Excludes resets, which are never forwarded to another monitor. */
 export const changeSchema: z.ZodMiniType<Change> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('order'), order: list(server) }),
   z.object({ kind: z.literal('failover'), acceptLossBytes: count, isPlanned: z.optional(z.literal(true)) }),
@@ -62,7 +62,6 @@ const unfit = z.enum([
 ]);
 const voterCount = z.object({ voters: count, needed: count, usable: count, missing: list(monitor) });
 
-/** Why a monitor does not act for a leader, on the wire. */
 export const actRefusalSchema: z.ZodMiniType<ActRefusal> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('notLocalMonitor'), monitor }),
   z.object({ kind: z.literal('epochImpossible'), epoch }),
@@ -82,7 +81,6 @@ const abortCause: z.ZodMiniType<AbortCause> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('notPromoted'), server }),
 ]);
 
-/** Why a monitor cannot vote, on the wire. */
 export const muteCauseSchema: z.ZodMiniType<MuteCause> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('diskFailed'), reason: text }),
   z.object({ kind: z.literal('diskStuck') }),
@@ -90,7 +88,6 @@ export const muteCauseSchema: z.ZodMiniType<MuteCause> = z.discriminatedUnion('k
   z.object({ kind: z.literal('notMember') }),
 ]);
 
-/** Why a voter does not vote for a candidate, on the wire. */
 export const voteRefusalSchema: z.ZodMiniType<VoteRefusal> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('muted'), cause: muteCauseSchema }),
   z.object({ kind: z.literal('notVoter'), candidate: monitor }),
@@ -108,7 +105,7 @@ export const voteRefusalSchema: z.ZodMiniType<VoteRefusal> = z.discriminatedUnio
 const of = <K extends Outcome['kind'], F extends z.core.$ZodLooseShape>(kind: K, fields: F) =>
   z.object({ kind: z.literal(kind), ...fields });
 
-/** The shape of every kind of outcome. The code does not compile while a kind of the core is missing here. */
+/** The type makes a missing outcome kind a compile error. */
 const OUTCOMES: { readonly [K in Outcome['kind']]: z.ZodMiniType<Extract<Outcome, { readonly kind: K }>> } = {
   masterSwitched: of('masterSwitched', { master: server, former: z.nullable(server), followers: list(server) }),
   orderSet: of('orderSet', { order: list(server), master: server, isNew: z.boolean() }),
@@ -179,5 +176,4 @@ const OUTCOMES: { readonly [K in Outcome['kind']]: z.ZodMiniType<Extract<Outcome
   rolledBack: of('rolledBack', { master: server, abortCause }),
 };
 
-/** How a request ended, on the wire. */
 export const outcomeSchema: z.ZodMiniType<Outcome> = z.union(Object.values(OUTCOMES));

@@ -1,14 +1,14 @@
+// Tracks which groups need each peer. The groups share one link, which is closed when none needs it.
+
 import type { MonitorId } from '../../../sentinel/index.js';
 import type { PeerLinks } from './links.js';
 
-/** Records which groups need a link to which monitor. All groups share one link, which ends when none needs it. */
 export interface WantedPeers {
-  /** `isFormer`: the group only has to tell the peer that it was removed. */
+  /** `isFormer`: the group only needs to notify the peer of its removal. */
   want(group: string, peer: MonitorId, isFormer: boolean): void;
   release(group: string, peer: MonitorId): void;
 }
 
-/** Adds no link by itself. */
 export function createWantedPeers({ links }: { readonly links: Pick<PeerLinks, 'add' | 'remove'> }): WantedPeers {
   const wantedBy = new Map<MonitorId, Map<string, boolean>>();
   const follow = (peer: MonitorId): void => {

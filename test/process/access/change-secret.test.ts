@@ -40,9 +40,7 @@ describe('the secret', () => {
     const change = async () => {
       for (const [place, step] of [both, alone].entries()) {
         runOn(site, 1, step);
-        await waitFor('all have read it', () =>
-          ALL.every((n) => countIn(n, 'secrets and certificate read again') === place + 1),
-        );
+        await waitFor('all have read it', () => ALL.every((n) => countIn(n, 'credentials reloaded') === place + 1));
         await pause(timers, 1000);
       }
       state.isOver = true;
@@ -64,10 +62,7 @@ describe('the secret', () => {
   it('does not change if the new file is invalid', async () => {
     writeFileSync(join(hostDir(site, 1), 'secret'), 'too short\n');
     site.monitor(1).kill('SIGHUP');
-    await waitFor(
-      'the complaint',
-      () => countIn(1, 'secrets and certificate cannot be read again: the old ones stay in use') === 1,
-    );
+    await waitFor('the complaint', () => countIn(1, 'cannot reload credentials: keeping the previous ones') === 1);
     await site.settle();
     expect(countIn(1, 'link lost')).to.equal(0);
   });

@@ -64,7 +64,7 @@ describe('servers and monitors with secrets', () => {
     for (const n of [1, 2]) await site.startMonitor(n, well());
     await site.startMonitor(3, { ...well(), monitor: { secret_file: secretFile('wrong-secret-here') } });
     await waitFor('the refusal in both logs', () =>
-      [1, 3].every((n) => /link refused: the secrets of the two monitors differ/.test(site.log(n))),
+      [1, 3].every((n) => /link refused: the secrets do not match/.test(site.log(n))),
     );
     await site.waitFor('no quorum', 1, (group) => !group.has_quorum);
     await site.monitor(3).stop(3000);

@@ -72,7 +72,7 @@ describe('the self-diagnosis', () => {
     const diagnosis = diagnose({ adviseOn: async () => [{ problem: 'is slow', hint: 'add a line' }] }, { snapshot });
     const { findings } = await diagnosis.check(snapshot);
     expect(findings?.map(({ text }) => text)).to.deep.equal([
-      'groups[0].servers: lacks 10.0.0.8:6379 of group telemetry',
+      'groups[0].servers: is missing 10.0.0.8:6379 from group telemetry',
       'groups[0].servers[0]: is slow',
     ]);
   });

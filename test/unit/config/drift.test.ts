@@ -36,15 +36,15 @@ describe('a configuration compared with the group state of the group', () => {
   it('causes a warning for each line that differs, with the correction', () => {
     const file = join(directory, 'quorate.yaml');
     expect(drift([5, 6, 8], [5, 6])).to.deep.equal([
-      `${file}:5:5  monitor.peers: lacks 10.0.0.8:26379, which votes in group telemetry (found a list); add the missing ones here, or remove them with ts remove host`,
-      `${file}:5:5  monitor.peers: 10.0.0.7:26379 votes in no group of this monitor (found a list); remove it here, or add it with ts add host`,
-      `${file}:12:7  groups[0].servers: lacks 10.0.0.6:6379 of group telemetry (found a list); add the missing ones here, or remove them with ts remove host`,
+      `${file}:5:5  monitor.peers: is missing 10.0.0.8:26379, which votes in group telemetry (found a list); add the missing ones here, or remove them with ts remove host`,
+      `${file}:5:5  monitor.peers: 10.0.0.7:26379 is not a voter in any group (found a list); remove it here, or add it with ts add host`,
+      `${file}:12:7  groups[0].servers: is missing 10.0.0.6:6379 from group telemetry (found a list); add the missing ones here, or remove them with ts remove host`,
       `${file}:13:9  groups[0].servers[1]: 10.0.0.7:6379 is not in group telemetry (found "10.0.0.7"); remove the line, or add the server with ts add host`,
     ]);
   });
 
   it('says that a removed host does not vote', () => {
-    expect(drift([6, 7], [7])[0]).to.match(/quorate\.yaml:2:12 {2}monitor\.address: is no voter of group telemetry/);
+    expect(drift([6, 7], [7])[0]).to.match(/quorate\.yaml:2:12 {2}monitor\.address: is not a voter in group telemetry/);
   });
 
   it('is refused if its port differs from the port of this monitor in the group state', () => {

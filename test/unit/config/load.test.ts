@@ -82,7 +82,7 @@ describe('loadConfig', () => {
           tls: null,
         },
       ],
-      warnings: ['1 monitor votes: no monitor may fail; use at least three, so that one may fail'],
+      warnings: ['1 monitor votes: no monitor failure is tolerated; use at least three'],
     });
   });
 
@@ -108,8 +108,8 @@ describe('loadConfig', () => {
   const monitorWith = (line: string) => MINIMAL.replace('address: 10.0.0.5\n', `address: 10.0.0.5\n  ${line}\n`);
   const groupWith = (line: string) => `${MINIMAL}    ${line}\n`;
   const cases: readonly [string, string, string][] = [
-    ['an empty file', '', '1:1  is empty; the keys monitor and groups are needed'],
-    ['a file with only a comment', '# x\n', '1:1  is empty; the keys monitor and groups are needed'],
+    ['an empty file', '', '1:1  is empty; the keys monitor and groups are required'],
+    ['a file with only a comment', '# x\n', '1:1  is empty; the keys monitor and groups are required'],
     ['a text', 'x', '1:1  is not a mapping (found "x"); write "key: value" lines below it'],
     ['a list', '- x', '1:1  is not a mapping (found a list); write "key: value" lines below it'],
     [
@@ -117,7 +117,7 @@ describe('loadConfig', () => {
       'monitor:\n  name: a\n  name: b\n',
       '3:3  this key appears twice in the same mapping; keep one of them',
     ],
-    ['a second document', `${MINIMAL}---\na: 1\n`, '7:1  a second document begins; one file holds one configuration'],
+    ['a second document', `${MINIMAL}---\na: 1\n`, '7:1  found a second YAML document; only one is allowed'],
     [
       'a renamed key',
       groupWith('handover_limit: 5s'),
@@ -171,7 +171,7 @@ describe('loadConfig', () => {
     [
       'a reboot_after below down_after',
       groupWith('reboot_after: 1s'),
-      '7:19  groups[0].reboot_after: is shorter than down_after (found "1s"); at least as long; 10 times is usual',
+      '7:19  groups[0].reboot_after: is shorter than down_after (found "1s"); use at least down_after; the default is 10 times as long',
     ],
     [
       'a never_promote that names no server',
@@ -191,22 +191,22 @@ describe('loadConfig', () => {
     [
       'a repeated server',
       MINIMAL.replace('6:6380', '5:6379'),
-      '6:25  groups[0].servers[1]: is listed already, at groups[0].servers[0] (found "10.0.0.5:6379"); list each server once, in one group',
+      '6:25  groups[0].servers[1]: is already listed, at groups[0].servers[0] (found "10.0.0.5:6379"); list each server once, in one group',
     ],
     [
       'a server with the address of a monitor',
       MINIMAL.replace('6:6380', '5:26379'),
-      '6:25  groups[0].servers[1]: is the address of a monitor (found "10.0.0.5:26379"); write the port of the server itself',
+      '6:25  groups[0].servers[1]: is the address of a monitor (found "10.0.0.5:26379"); use the port that the server listens on',
     ],
     [
       'a peer that is listed twice',
       monitorWith('without_secret: anybody-may-command\n  peers: [10.0.0.6, 10.0.0.6]'),
-      '4:21  monitor.peers[1]: is listed already, at monitor.peers[0] (found "10.0.0.6"); list each monitor once',
+      '4:21  monitor.peers[1]: is already listed, at monitor.peers[0] (found "10.0.0.6"); list each monitor once',
     ],
     [
       'equal ports',
       monitorWith('http_port: 26379'),
-      '3:14  monitor.http_port: is the same as resp_port (found 26379); give each a port of its own',
+      '3:14  monitor.http_port: is the same as resp_port (found 26379); use different ports',
     ],
     [
       'a port above 65535',
@@ -242,7 +242,7 @@ describe('loadConfig', () => {
     [
       'a file that cannot be read',
       monitorWith('secret_file: no'),
-      '3:16  monitor.secret_file: cannot be read: ENOENT no (found "no"); a file that the monitor may read',
+      '3:16  monitor.secret_file: cannot be read: ENOENT no (found "no"); check the path and permissions',
     ],
   ];
   for (const [title, text, expected] of cases) {

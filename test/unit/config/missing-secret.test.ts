@@ -23,8 +23,8 @@ groups:
 describe('a configuration without a secret', () => {
   it('is refused if a peer is on another host, with the command that creates a secret', () => {
     expect(problemsWith('peers: [127.0.0.6, 10.0.0.6]')).to.equal(
-      'q.yaml:2:3  monitor.secret_file: is missing, though there are peers on other hosts; run (umask 077; head -c 32 ' +
-        '/dev/urandom | base64 > /etc/quorate/secret) on one host, copy that file to the others, and name it here on all',
+      'q.yaml:2:3  monitor.secret_file: is required when peers are on other hosts; run (umask 077; head -c 32 ' +
+        '/dev/urandom | base64 > /etc/quorate/secret) on one host, copy that file to the others, and set secret_file on every host',
     );
   });
 

@@ -65,8 +65,8 @@ describe('readConfig', () => {
     chmodSync(join(directory, 'secret'), 0o644);
     put('quorate.yaml', BASE.replace('  secret_file', '  password: "p"\n  secret_file'), 0o644);
     const [first, second] = read().warnings;
-    expect(first).to.match(/^monitor\.secret_file: every user of this host may read secret; run: /);
-    expect(second).to.match(/quorate\.yaml holds a password and every user of this host may read it; run: /);
+    expect(first).to.match(/^monitor\.secret_file: secret is world-readable; run: /);
+    expect(second).to.match(/quorate\.yaml contains a password and is world-readable; run: /);
   });
 
   it('suggests a command after which only the user of the monitor can read the file', function () {
@@ -87,8 +87,8 @@ describe('readConfig', () => {
     put('ca.pem', 'x', 0o644);
     expect(errorOf(read).message.replaceAll(`${directory}/`, '').split('\n')).to.deep.equal([
       'quorate.yaml:4:16  monitor.secret_file: names a file that contains a secret shorter than 16 characters (number 1) (found "secret"); one secret per line, with at least 16 characters, the same on every monitor',
-      'quorate.yaml:6:83  groups[0].auth.password_file: names a file that is empty (found "pw"); a file that holds the password and nothing else',
-      'quorate.yaml:6:103  groups[0].tls.ca_file: names a file that is not PEM (found "ca.pem"); a file with a block that starts with -----BEGIN',
+      'quorate.yaml:6:83  groups[0].auth.password_file: names an empty file (found "pw"); the file must contain only the password',
+      'quorate.yaml:6:103  groups[0].tls.ca_file: names a file that is not PEM (found "ca.pem"); the file must contain a -----BEGIN block',
     ]);
   });
 

@@ -27,8 +27,8 @@ describe('the warnings about a configuration', () => {
     const peers = 'without_secret: anybody-may-command\n  peers: [10.0.0.6, 10.0.0.7, 10.0.0.8]';
     const text = TEXT.replace('5\n', `5\n  ${peers}\n`).replace(', 10.0.0.9', '');
     expect(load(text).warnings).to.deep.equal([
-      '4 monitors vote: no more of them may fail than of 3; add an arbiter, or remove a monitor',
-      'monitor.without_secret: everybody who reaches resp_port can replace all data of the servers',
+      '4 monitors vote: this tolerates no more failures than 3; add an arbiter, or remove a monitor',
+      'monitor.without_secret: anyone who can reach resp_port can replace all data on the servers',
       'group telemetry has one server: there is nothing to fail over to',
     ]);
   });

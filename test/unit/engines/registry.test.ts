@@ -40,7 +40,7 @@ describe('the engines', () => {
   });
 
   it('refuse the keys of other engines', () => {
-    const text = 'groups[0].replica_timeout: has no meaning for the engine app (found "5s"); remove it';
+    const text = 'groups[0].replica_timeout: does not apply to the engine app (found "5s"); remove it';
     expect(() => load('app', '    replica_timeout: 5s\n')).to.throw(text);
   });
 });

@@ -15,11 +15,11 @@ describe('a successor beside a witness', () => {
     ['has gone on to the next history', forked(300), at(200), null, 'covers'],
     ['has not reached the next history', at(150), forked(300), forked(250), 'behind'],
     ['has not reached the place where the next history has just begun', at(150), forked(200), null, 'behind'],
-    ['lacks only what a master before the lost one kept to itself', forked(300), at(900), forked(250), 'covers'],
-    ['lacks the same, but the lost master is not known', forked(300), at(900), null, 'apart'],
+    ['is missing only what a master before the lost one kept to itself', forked(300), at(900), forked(250), 'covers'],
+    ['is missing the same, but the lost master is not known', forked(300), at(900), null, 'apart'],
     ['is that former master itself', at(900), forked(300), forked(250), 'apart'],
     ['is that former master, and the high-water mark is from before the fork', at(900), forked(300), at(200), 'apart'],
-    ['lacks what the witness had before it left the line', at(150), forked(300, 'h2'), at(400), 'apart'],
+    ['is missing what the witness had before it left the line', at(150), forked(300, 'h2'), at(400), 'apart'],
     ['has other data altogether', at(900, 'other'), at(100), at(100), 'apart'],
   ] as const) {
     it(`is "${standing}" if it ${what}`, () => {
@@ -150,11 +150,13 @@ describe('gathering writes', () => {
 
   it('counts neither a server that is silent nor one without data', async () => {
     const { lack } = await gather(['silent', 'empty', 90], 2);
-    expect(lack).to.include(`${S(1)} may lack acknowledged writes: it has those of 1 other servers, not of 2`);
+    expect(lack).to.include(
+      `${S(1)} may be missing acknowledged writes: it has caught up with 1 of 2 required witnesses`,
+    );
   });
 
   it('fails at its limit if the writes do not arrive', async () => {
     const { lack, tookMs } = await gather([130], 1, false);
-    expect([lack?.includes('may lack'), tookMs]).to.deep.equal([true, 100]);
+    expect([lack?.includes('may be missing'), tookMs]).to.deep.equal([true, 100]);
   });
 });

@@ -83,14 +83,14 @@ describe('the journal of the store', () => {
     expect(records.get('telemetry')?.promised).to.equal(5);
   });
 
-  it('refuses a journal that is damaged in the middle', async () => {
+  it('refuses a journal that has a corrupt entry', async () => {
     await writeAll(1, 2, 3);
     const bytes = readFileSync(journal());
     bytes.write('X', 40);
     writeFileSync(journal(), bytes);
     const error = await refusal(open({ lockFile: file('other') }));
     expect(error).to.include({ code: 'E_STATE_UNREADABLE' });
-    expect(error.message).to.contain(`journal ${journal()} is damaged in the middle`);
+    expect(error.message).to.contain(`journal ${journal()} has a corrupt entry`);
   });
 
   it('starts again from the beginning when it is full, after everything is in the state file', async () => {

@@ -94,7 +94,7 @@ describe('openStore', () => {
     await fast.write(recordsOf(5));
     expect((await refusal(slow.write(recordsOf(1)))).code).to.equal('E_STATE_LOCKED');
     await fast.close();
-    expect((await refusal(slow.write(recordsOf(1)))).message).to.contain('another process began it');
+    expect((await refusal(slow.write(recordsOf(1)))).message).to.contain('another process created it');
     expect(readFileSync(options.file, 'utf8')).to.equal(
       formatState({ runId: RUN_ID, sequence: 1, records: recordsOf(5) }),
     );
@@ -109,7 +109,7 @@ describe('openStore', () => {
     };
     const cases: readonly [string, string, string, RegExp][] = [
       ['an empty file', '', 'E_STATE_UNREADABLE', /it is empty/],
-      ['zeroes after a power failure', '\0'.repeat(4096), 'E_STATE_UNREADABLE', /not whole JSON/],
+      ['zeroes after a power failure', '\0'.repeat(4096), 'E_STATE_UNREADABLE', /not valid JSON/],
       [
         'a changed number',
         good.replace('"promised": 7', '"promised": 8'),
@@ -122,15 +122,20 @@ describe('openStore', () => {
         'E_STATE_UNREADABLE',
         /checksum does not match/,
       ],
-      ['JSON of another program', '{"name":"quorate"}', 'E_STATE_FOREIGN', /does not say "format": "quorate-state"/],
-      ['a list', '[]', 'E_STATE_FOREIGN', /does not say "format"/],
+      [
+        'JSON of another program',
+        '{"name":"quorate"}',
+        'E_STATE_FOREIGN',
+        /does not contain "format": "quorate-state"/,
+      ],
+      ['a list', '[]', 'E_STATE_FOREIGN', /does not contain "format"/],
       [
         'a newer version',
         changed((state) => (state['version'] = 8)),
         'E_STATE_FOREIGN',
-        /has format version 8, and this program knows only version 7/,
+        /has format version 8, but this build supports only version 7/,
       ],
-      ['an older version', changed((state) => (state['version'] = 6)), 'E_STATE_FOREIGN', /has format version 6, and/],
+      ['an older version', changed((state) => (state['version'] = 6)), 'E_STATE_FOREIGN', /has format version 6, but/],
     ];
     for (const [title, content, code, text] of cases) {
       it(`refuses ${title} and does not change it`, async () => {
@@ -139,7 +144,7 @@ describe('openStore', () => {
         expect(error).to.include({ code });
         expect(error.message).to.match(text).and.contain(file());
         expect(error.hint).to.match(
-          /^Nothing was changed\. (Move it away while the other monitors run|Start a Quorate that knows)/,
+          /^Nothing was changed\. (Move it away while the other monitors are running|Run a build that supports)/,
         );
         expect(readFileSync(file(), 'utf8')).to.equal(content);
         expect(readdirSync(directory)).to.deep.equal(['state.json']);

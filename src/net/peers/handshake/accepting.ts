@@ -1,3 +1,5 @@
+// The acceptor's side of the handshake.
+
 import type { MonitorId } from '../../../../sentinel/index.js';
 import { encodeGreeting, readOpening, type Opening } from './greeting.js';
 import {
@@ -12,7 +14,6 @@ import {
 import { findCommonSecret, isProofOf, keysOf, proofOf, type Greetings } from './proof.js';
 import type { RefusalReason } from './refusal.js';
 
-/** What both ends have said, and the secret that both know. */
 interface Session {
   readonly greetings: Greetings;
   readonly secret: string | null;
@@ -20,11 +21,11 @@ interface Session {
 
 export interface AcceptingOptions extends HandshakeOptions {
   readonly isKnownPeer: (monitor: MonitorId) => boolean;
-  /** The greeting was right; a proof is still to come. */
+  /** The greeting was valid; the proof is still pending. */
   readonly onGreeted: () => void;
 }
 
-/** The end that accepts the connection. It refuses a dialler without a common secret at the first command. */
+/** Rejects a dialler without a common secret on its first command. */
 export function createAcceptingHandshake(options: AcceptingOptions): Handshake {
   let session: Session | null = null;
 
@@ -48,8 +49,8 @@ export function createAcceptingHandshake(options: AcceptingOptions): Handshake {
     const [knowsSecret, offersSecret] = [options.secrets.length > 0, peer.proofs.length > 0];
     if (peer.peer !== options.self.monitor) return 'meant-for-another';
     if (peer.monitor === options.self.monitor) return 'wrong-direction';
-    if (offersSecret && !knowsSecret) return 'secret-lacking-here';
-    if (knowsSecret && !offersSecret) return 'secret-lacking-there';
+    if (offersSecret && !knowsSecret) return 'secret-missing-here';
+    if (knowsSecret && !offersSecret) return 'secret-missing-there';
     if (knowsSecret && !hasCommonSecret) return 'wrong-secret';
     if (!options.isKnownPeer(peer.monitor)) return 'unknown-here';
     return peer.monitor > options.self.monitor ? 'wrong-direction' : null;

@@ -1,7 +1,11 @@
+// Limits the number of unauthenticated connections. When all slots are taken the oldest is evicted, so idle clients
+// cannot block the port. Connections with a valid greeting have separate slots; otherwise, on a slow network, a flood
+// could evict a monitor before its proof arrives.
+
 import type { Socket } from 'node:net';
 import { plainAddress } from '../../client-limits/sender.js';
 
-/** A connection that began with `QUORATE LINK <greeting>`: this command, and the bytes after it. */
+/** A connection that started with `QUORATE LINK <greeting>`; `rest` holds the bytes after that command. */
 export interface IncomingLink {
   readonly socket: Socket;
   readonly args: readonly string[];
@@ -9,34 +13,28 @@ export interface IncomingLink {
 }
 
 export interface AdmissionOptions {
-  /** Whether a known peer has this address: connections from there do not compete with strangers for places. */
+  /** Connections from a peer's address do not compete for slots with those from unknown hosts. */
   readonly isPeerHost: (host: string) => boolean;
-  /** A connection from this host had to give way, because too many wait. */
   readonly onEvicted: (host: string) => void;
   /** Starts the handshake. */
   readonly onAdmitted: (link: IncomingLink) => void;
 }
 
-/**
- * Places for connections that are not authenticated yet. When all are taken, the oldest connection is closed, never the
- * newest, so that idle strangers cannot block the port. Connections with a valid greeting have places of their own.
- * Otherwise, on a slow network, strangers could fill all places before the proof of a monitor arrives.
- */
 export interface Admission {
   /** Before `open` the link waits and its bytes stay unread, because the peers are not known yet. */
   accept(link: IncomingLink): void;
-  /** Admits the waiting links, and later ones at once. */
+  /** Admits the queued connections, and later ones immediately. */
   open(): void;
-  /** The link's greeting is valid. If there is a secret, only monitors that know it can make such a greeting. */
+  /** Marks the greeting as valid. If a secret is configured, producing one requires it. */
   confirm(socket: Socket): void;
-  /** The connection is authenticated, and needs no place any more. */
+  /** Frees the slot of an authenticated connection. */
   leave(socket: Socket): void;
   close(): void;
 }
 
-/** Limit for connections from all addresses without a peer. Those with a valid greeting are counted separately. */
+/** Total for all non-peer addresses. Confirmed connections are counted separately. */
 const MAX_UNKNOWN = 64;
-/** Limit for connections from one address, a peer's or not. Those with a valid greeting are counted separately. */
+/** Also applies to peers. Confirmed connections are counted separately. */
 const MAX_PER_HOST = 8;
 
 interface Slot {
@@ -46,7 +44,6 @@ interface Slot {
   isConfirmed: boolean;
 }
 
-/** Admits no connection before `open`. */
 export function createAdmission({ isPeerHost, onAdmitted, onEvicted }: AdmissionOptions): Admission {
   /** The oldest first. */
   const slots = new Map<Socket, Slot>();

@@ -1,3 +1,5 @@
+// Tracks all inbound and outbound peer connections, and runs their handshakes with a timeout.
+
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { MonitorId } from '../../../../sentinel/index.js';
@@ -26,27 +28,25 @@ export interface ConnectionsOptions {
   readonly secrets: () => readonly string[];
   readonly timers: Timers;
   readonly isKnownPeer: (monitor: MonitorId) => boolean;
-  /** The other end has opened the connection, and its greeting is valid. */
+  /** An inbound connection has sent a valid greeting. */
   readonly onGreeted: (socket: Socket) => void;
   readonly onAgreed: (established: Established) => void;
   readonly onRefused: (refused: RefusedHandshake) => void;
 }
 
-/** All open connections to other monitors, in both directions, also during the handshake. */
 export interface PeerConnections {
-  /** Starts the handshake on a connection that this monitor has opened. */
+  /** Starts the handshake on an outbound connection. */
   greet(expected: MonitorId, socket: Socket, timeoutMs: number): void;
-  /** Starts the handshake on a connection that the other end has opened. */
+  /** Starts the handshake on an inbound connection. */
   receive(link: IncomingLink): void;
-  /** Ends all connections, during a handshake at once. Resolves when all are closed. */
+  /** Aborts pending handshakes and closes the other connections gracefully. */
   close(): Promise<void>;
 }
 
-/** A long limit does no harm, because each accepted handshake has its own place until it ends. */
+/** A long timeout is harmless, because admission limits the number of pending handshakes. */
 const RECEIVING_TIMEOUT_MS = 60_000;
 const NONCE_BYTES = 32;
 
-/** Opens no connection by itself. */
 export function createConnections(options: ConnectionsOptions): PeerConnections {
   /** The value cancels the handshake; null after the handshake. */
   const wires = new Map<Wire, { cancel(): void } | null>();
@@ -124,14 +124,14 @@ interface HandshakeStart {
   readonly dialled: MonitorId | null;
 }
 
-/** After a pause of this process, input that waits is read before the other end counts as too slow. */
+/** Lets pending input be read before a timeout fires, in case this process was suspended. */
 const GRACE_MS = 50;
 
 interface NegotiationOptions {
   readonly wire: Wire;
   readonly handshake: Handshake;
   readonly timers: Timers;
-  /** How long both ends together may take to agree. */
+  /** For the whole handshake. */
   readonly timeoutMs: number;
   /** From here on the wire belongs to the caller. `tookMs`: a measure of the network delay. */
   readonly onAgreed: (agreed: Agreed, tookMs: number) => void;
@@ -139,7 +139,7 @@ interface NegotiationOptions {
   readonly onRefused: (refusal: LinkRefusal) => void;
 }
 
-/** Carries one handshake out over a wire; calls back exactly once, unless the caller destroys the wire before. */
+/** Runs one handshake. Calls back exactly once, unless the caller destroys the wire first. */
 function negotiate(options: NegotiationOptions): { cancel(): void } {
   const { wire, handshake, timers } = options;
   const startedAtMs = timers.nowMs();

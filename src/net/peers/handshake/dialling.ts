@@ -1,3 +1,5 @@
+// The dialler's side of the handshake.
+
 import type { MonitorId } from '../../../../sentinel/index.js';
 import { encodeGreeting, LINK_COMMAND, readChallenge, type Challenge } from './greeting.js';
 import {
@@ -12,7 +14,6 @@ import {
 import { isProofOf, keysOf, proofOf, proofOfOpening, type Greetings } from './proof.js';
 import type { RefusalReason } from './refusal.js';
 
-/** The handshake of the end that opened the connection. */
 export interface DiallingHandshake extends Handshake {
   /** The first command. */
   readonly opening: readonly string[];
@@ -40,7 +41,7 @@ export function createDiallingHandshake(
   };
   const refusalReason = ({ monitor, peer, chosen }: Challenge): RefusalReason | null => {
     if (monitor !== options.expected || peer !== own.monitor) return 'other-monitor';
-    if (chosen === null) return secrets.length === 0 ? null : 'secret-lacking-there';
+    if (chosen === null) return secrets.length === 0 ? null : 'secret-missing-there';
     return chosen < secrets.length ? null : 'malformed';
   };
   const onReady = (proof: string, agreed: NonNullable<typeof session>): HandshakeStep => {

@@ -1,3 +1,5 @@
+// The greetings with which two monitors identify themselves, and their encoding.
+
 import * as z from 'zod/mini';
 import type { MonitorId } from '../../../../sentinel/index.js';
 import { parseJson } from '../../../platform/json.js';
@@ -7,10 +9,9 @@ import { MAX_SECRETS } from '../../../platform/secrets.js';
 /** Version of the protocol between monitors. Both ends must have the same. */
 export const LINK_PROTOCOL = 14;
 
-/** First words of every command of a handshake. */
+/** The command that starts a handshake. */
 export const LINK_COMMAND = ['QUORATE', 'LINK'] as const;
 
-/** How a monitor identifies itself to the other end. */
 export interface Identity {
   /** `host:resp_port`. */
   readonly monitor: MonitorId;
@@ -18,13 +19,12 @@ export interface Identity {
   readonly runId: string;
   /** 32 random hex digits, new at each start. They distinguish processes with the same configuration. */
   readonly instance: string;
-  /** For people. */
+  /** Display name. */
   readonly name: string;
   /** The version of Quorate. */
   readonly version: string;
 }
 
-/** The greeting of either end. */
 export interface Greeting extends Identity {
   /** 64 random hex digits, new for each connection. */
   readonly nonce: string;
@@ -38,13 +38,13 @@ export interface Opening extends Greeting {
   readonly proofs: readonly string[];
 }
 
-/** The answer of the acceptor. */
+/** The acceptor's reply. */
 export interface Challenge extends Greeting {
   /** Index of the proof in the opening whose secret both ends know; null without a secret. */
   readonly chosen: number | null;
 }
 
-/** A greeting of the other end that was read. */
+/** The result of parsing a greeting. */
 export type Read<T extends Greeting> =
   | { readonly kind: 'greeting'; readonly greeting: T }
   | { readonly kind: 'otherProtocol'; readonly protocol: number }
@@ -68,17 +68,14 @@ const openingSchema: z.ZodMiniType<Opening> = z.object({
 const challengeSchema: z.ZodMiniType<Challenge> = z.object({ ...greeting, chosen: z.nullable(count) });
 const headSchema = z.object({ protocol: z.int() });
 
-/** As JSON, which the other end reads with `readOpening` or `readChallenge`. */
 export function encodeGreeting(fields: Opening | Challenge): string {
   return JSON.stringify({ protocol: LINK_PROTOCOL, ...fields });
 }
 
-/** Reads the first message of the dialler. */
 export function readOpening(text: string): Read<Opening> {
   return read(text, openingSchema);
 }
 
-/** Reads the answer of the acceptor. */
 export function readChallenge(text: string): Read<Challenge> {
   return read(text, challengeSchema);
 }

@@ -1,21 +1,20 @@
+// The handshake that turns a connection into a link:
+//
+//   dialler   QUORATE LINK <greeting>
+//   acceptor  QUORATE CHALLENGE <greeting>
+//   dialler   QUORATE PROOF <hex, empty without a secret>
+//   acceptor  QUORATE READY <hex, empty without a secret>
+//
+// Either end may instead send QUORATE REFUSED <reason> and disconnect. The dialler must prove knowledge of a secret in
+// its first command, so an unauthenticated client learns nothing from which to guess a weak secret.
+
 import type { MonitorId } from '../../../../sentinel/index.js';
 import type { Greeting, Identity } from './greeting.js';
 import { decodeRefusal, encodeRefusal, type LinkRefusal, type RefusalReason } from './refusal.js';
 import type { LinkKeys } from './proof.js';
 
-/**
- * The conversation that turns a connection into a link:
- *
- *     dialler   QUORATE LINK <greeting>
- *     acceptor  QUORATE CHALLENGE <greeting>
- *     dialler   QUORATE PROOF <hex, empty without a secret>
- *     acceptor  QUORATE READY <hex, empty without a secret>
- *
- * Either end may send QUORATE REFUSED <reason> instead, and close the connection. The dialler must prove first that it
- * knows a secret, already with its first command. So a stranger gets no data from which it could guess a weak secret.
- */
 export interface Handshake {
-  /** Takes the next command of the other end; not called again after `done` or `refused`. */
+  /** Handles the peer's next command; not called after `done` or `refused`. */
   receive(args: readonly Buffer[]): HandshakeStep;
 }
 
@@ -34,26 +33,21 @@ export interface Agreed {
   readonly keys: LinkKeys | null;
 }
 
-/** What either end knows before it starts. */
 export interface HandshakeOptions {
   readonly self: Identity;
-  /** The preferred secret first; empty where monitors are not authenticated. */
+  /** Preferred first; empty if monitors are not authenticated. */
   readonly secrets: readonly string[];
-  /** 64 hex digits from a good random source, never used twice. */
+  /** 64 cryptographically random hex digits, never reused. */
   readonly nonce: string;
-  /**
-   * A value that only the two ends of this connection know; empty without TLS. Called only after the first command of
-   * the other end.
-   */
+  /** The TLS channel binding; empty without TLS. Called only after the peer's first command. */
   readonly binding: () => string;
 }
 
-/** The greeting of this end. */
 export function ownGreeting(options: HandshakeOptions, peer: MonitorId): Greeting {
   return { ...options.self, nonce: options.nonce, peer };
 }
 
-/** A refusal by this end. The other end is told the reason, too. */
+/** Refuses the link and sends the reason to the peer. */
 export function refuse(reason: RefusalReason, about: Partial<LinkRefusal> = {}): HandshakeStep {
   const refusal = { claimed: null, theirProtocol: null, ...about, reason };
   return { kind: 'refused', args: ['QUORATE', 'REFUSED', encodeRefusal(reason)], refusal };
@@ -66,7 +60,7 @@ export function parseCommand(args: readonly Buffer[]): { word: string; text: str
   return name.toString('latin1') === 'QUORATE' ? { word: word.toString('latin1'), text: text.toString('utf8') } : null;
 }
 
-/** The step that follows when the other end did not go on with the handshake. */
+/** Handles a refusal or an unexpected command from the peer. */
 export function broken(command: { word: string; text: string } | null, claimed: string | null): HandshakeStep {
   if (command?.word !== 'REFUSED') return refuse('malformed', { claimed });
   const theirs = decodeRefusal(command.text);

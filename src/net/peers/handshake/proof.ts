@@ -1,8 +1,10 @@
+// Proofs of the shared secret, and derivation of the link keys.
+
 import { createHmac, hkdfSync } from 'node:crypto';
 import { constantTimeEqual } from '../../../platform/secrets.js';
 import type { Greeting, Opening } from './greeting.js';
 
-/** The end of a link that a proof or key belongs to. Each end needs its own proof, so none can be sent back. */
+/** Proofs and keys are specific to one end, which prevents reflection attacks. */
 export type LinkEnd = 'dialler' | 'acceptor';
 
 /** Both greetings of one handshake, and the connection over which they came. */
@@ -22,8 +24,7 @@ export interface LinkKeys {
 const KEY_BYTES = 32;
 
 /**
- * HMAC-SHA256 over the dialler's greeting: 64 hex digits. Only a monitor with the secret can make it. An eavesdropper
- * can repeat it, so it gives no access.
+ * HMAC-SHA256 of the dialler's greeting, in hex. It requires the secret, but can be replayed, so it grants no access.
  */
 export function proofOfOpening(secret: string, greeting: Greeting): string {
   return hmac(secret, ['opening', ...fieldsOf(greeting)]);
@@ -52,7 +53,7 @@ export function isProofOf(end: LinkEnd, secret: string, claim: { greetings: Gree
   return constantTimeEqual(claim.proof, proofOf(end, secret, claim.greetings));
 }
 
-/** HKDF-SHA256 (RFC 5869) of the secret, bound to both greetings; one key a direction. */
+/** HKDF-SHA256 (RFC 5869) of the secret, bound to both greetings; one key per direction. */
 export function keysOf(end: LinkEnd, secret: string, greetings: Greetings): LinkKeys {
   // HKDF takes at most 1024 bytes of context; the greetings may be longer.
   const derive = (sender: LinkEnd): Buffer => {
@@ -71,7 +72,7 @@ function fieldsOf({ monitor, peer, runId, instance, nonce, name, version }: Gree
   return [monitor, peer, runId, instance, nonce, name, version];
 }
 
-/** JSON keeps the fields apart: no two different lists give the same text. */
+/** JSON makes the encoding of the fields unambiguous. */
 function hmac(key: string, fields: readonly string[]): string {
   return createHmac('sha256', key)
     .update(JSON.stringify(['quorate link', ...fields]))

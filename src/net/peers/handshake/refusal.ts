@@ -1,14 +1,16 @@
+// The reasons for refusing a link, with their wire format, log messages and hints.
+
 import * as z from 'zod/mini';
 import { parseJson } from '../../../platform/json.js';
 import { LINK_PROTOCOL } from './greeting.js';
 import type { MonitorId } from '../../../../sentinel/index.js';
 import type { RateLimitedLog } from '../../../platform/rate-limited-log.js';
 
-/** Why a connection does not become a link, as the monitor that reports it sees it. */
+/** From the point of view of the reporting monitor. */
 export type RefusalReason =
   | 'other-protocol'
-  | 'secret-lacking-here'
-  | 'secret-lacking-there'
+  | 'secret-missing-here'
+  | 'secret-missing-there'
   | 'wrong-secret'
   | 'other-monitor'
   | 'meant-for-another'
@@ -21,30 +23,28 @@ export type RefusalReason =
   | 'timeout'
   | 'closed';
 
-/** Why two monitors do not talk, and what the log needs to name them. */
 export interface LinkRefusal {
   readonly reason: RefusalReason;
-  /** The monitor at the other end as it calls itself; null when it did not say. */
+  /** The ID that the peer claimed, if any. */
   readonly claimed: string | null;
   /** The protocol version of the other end; null when unknown. */
   readonly theirProtocol: number | null;
 }
 
-/** One sentence for the log, for each reason. */
 export const REFUSAL_TEXTS: Readonly<Record<RefusalReason, string>> = {
-  'other-protocol': 'link refused: the two monitors speak different protocol versions',
-  'secret-lacking-here': 'link refused: the peer has a secret_file, this monitor has none',
-  'secret-lacking-there': 'link refused: this monitor has a secret_file, the peer has none',
-  'wrong-secret': 'link refused: the secrets of the two monitors differ',
-  'other-monitor': 'link refused: another monitor answers at this address than the one expected',
+  'other-protocol': 'link refused: protocol version mismatch',
+  'secret-missing-here': 'link refused: the peer has a secret_file, this monitor has none',
+  'secret-missing-there': 'link refused: this monitor has a secret_file, the peer has none',
+  'wrong-secret': 'link refused: the secrets do not match',
+  'other-monitor': 'link refused: unexpected monitor at this address',
   'unknown-here': 'link refused: this monitor does not know the peer',
   'unknown-there': 'link refused: the peer does not know this monitor',
-  'meant-for-another': 'link refused: the peer looks for another monitor at this address',
-  'wrong-direction': 'link refused: of two monitors the one with the smaller id must dial, not the other',
-  malformed: 'link refused: the peer sent something that is no handshake',
+  'meant-for-another': 'link refused: the peer expects a different monitor at this address',
+  'wrong-direction': 'link refused: the monitor with the lower ID must initiate the connection',
+  malformed: 'link refused: malformed handshake',
   'not-quorate': 'link refused: the program at this address is not a Quorate monitor',
-  'no-tls': 'link refused: the two monitors cannot agree on TLS',
-  timeout: 'link refused: the handshake took too long',
+  'no-tls': 'link refused: TLS negotiation failed',
+  timeout: 'link refused: the handshake timed out',
   closed: 'link refused: the peer closed the connection during the handshake',
 };
 
@@ -52,22 +52,21 @@ const COMPARE_ADDRESSES = 'compare monitor.address and monitor.peers on both hos
 const COMPARE_SECRETS = 'give both hosts the same secret_file, and reload their monitors';
 const SAME_PEERS = 'use the same peers on all hosts, or add the host to the group with ts add host';
 
-/** What to do, for each reason. */
 export const REFUSAL_HINTS: Readonly<Record<RefusalReason, string>> = {
-  'other-protocol': 'upgrade the older one',
-  'secret-lacking-here': COMPARE_SECRETS,
-  'secret-lacking-there': COMPARE_SECRETS,
+  'other-protocol': 'upgrade the older monitor',
+  'secret-missing-here': COMPARE_SECRETS,
+  'secret-missing-there': COMPARE_SECRETS,
   'wrong-secret': COMPARE_SECRETS,
   'other-monitor': COMPARE_ADDRESSES,
   'meant-for-another': COMPARE_ADDRESSES,
   'wrong-direction': COMPARE_ADDRESSES,
   'unknown-here': SAME_PEERS,
   'unknown-there': SAME_PEERS,
-  malformed: 'see what listens there',
-  'not-quorate': 'correct peers, or stop that program',
+  malformed: 'check which program listens on that port',
+  'not-quorate': 'fix monitor.peers, or stop that program',
   'no-tls': 'set monitor.tls on both hosts',
-  timeout: 'look at the load of both hosts, and at the network',
-  closed: 'see whether that monitor starts or stops now, or needs TLS',
+  timeout: 'check the network and the load on both hosts',
+  closed: 'check whether that monitor is starting, is stopping or requires TLS',
 };
 
 const REASONS = Object.keys(REFUSAL_TEXTS) as RefusalReason[];
@@ -78,17 +77,17 @@ export function encodeRefusal(reason: RefusalReason): string {
   return JSON.stringify({ protocol: LINK_PROTOCOL, reason: mirrored(reason) });
 }
 
-/** Null when the text is no refusal. */
+/** Null if the text is malformed. */
 export function decodeRefusal(text: string): { reason: RefusalReason; protocol: number } | null {
   return schema.safeParse(parseJson(text)).data ?? null;
 }
 
 function mirrored(reason: RefusalReason): RefusalReason {
   switch (reason) {
-    case 'secret-lacking-here':
-      return 'secret-lacking-there';
-    case 'secret-lacking-there':
-      return 'secret-lacking-here';
+    case 'secret-missing-here':
+      return 'secret-missing-there';
+    case 'secret-missing-there':
+      return 'secret-missing-here';
     case 'other-monitor':
       return 'meant-for-another';
     case 'meant-for-another':
@@ -102,16 +101,15 @@ function mirrored(reason: RefusalReason): RefusalReason {
   }
 }
 
-/** A handshake that came to nothing. */
 export interface RefusedHandshake {
   readonly refusal: LinkRefusal;
-  /** Where the other end is. */
+  /** The remote address. */
   readonly remote: string;
   /** The monitor that was dialled; null when the other end dialled. */
   readonly dialled: MonitorId | null;
 }
 
-/** Tells the operator why two monitors do not link, once a minute for each reason and address. */
+/** Logs at most once a minute per reason and address. */
 export function logRefusal(limitedLog: RateLimitedLog, { refusal, remote, dialled }: RefusedHandshake): void {
   const { reason, theirProtocol, claimed } = refusal;
   if (reason === 'closed' && dialled === null) return;

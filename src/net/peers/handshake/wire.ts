@@ -1,3 +1,5 @@
+// Exchanges RESP commands over one socket.
+
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { encodeCommand } from '../../resp-codec/request-encoder.js';
@@ -5,43 +7,38 @@ import { RequestDecoder, type Decoded, type DecoderLimits } from '../../resp-cod
 import { isTlsError } from '../../tls/tls-error.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 
-/** Commands in both directions over one socket; belongs to a handshake first, then to a link. */
+/** Owned first by a handshake, then by a link. */
 export interface Wire {
   /** Replaces the listener, also for commands that have already arrived. */
   listen(listener: WireListener): void;
-  /** Takes in bytes that other code has read from the socket. */
+  /** Injects bytes that were already read from the socket. */
   feed(chunk: Buffer): void;
   send(args: readonly (string | Buffer)[]): void;
   setLimits(limits: DecoderLimits): void;
-  /** Bytes that the operating system has not taken yet. */
+  /** Bytes not yet handed to the kernel. */
   waitingBytes(): number;
-  /** When the last bytes came, or when the wire was made; in the time of the timers. */
+  /** Monotonic time of the last input, or of creation. */
   lastReadAtMs(): number;
-  /** Sends what waits, then closes; the listener is not called any more. */
+  /** Flushes, then closes; the listener is no longer called. */
   finish(): void;
-  /** Closes at once; the listener is not called any more. */
+  /** Closes immediately; the listener is no longer called. */
   destroy(): void;
   readonly remoteHost: string;
   readonly socket: Socket;
-  /**
-   * A value that only the two ends of this TLS connection know, in hex (RFC 5705); empty without TLS. Call it only
-   * after the first input.
-   */
+  /** The TLS channel binding in hex (RFC 5705); empty without TLS. Call only after the first input. */
   binding(): string;
 }
 
-/** Receives the commands of the other side, and the end of the connection. */
 export interface WireListener {
   onCommand(args: readonly Buffer[]): void;
   /** At most once. */
   onEnd(end: WireEnd): void;
 }
 
-/** How a connection ended. */
 export interface WireEnd {
   /**
-   * `garbage`: the bytes of the other side are no commands; `closed`: its host says that the connection is gone;
-   * `lost`: nobody answers there any more; `tls`: the two could not agree on TLS.
+   * `garbage`: protocol error; `closed`: closed or reset by the remote host; `lost`: that host is unreachable; `tls`:
+   * TLS negotiation failed.
    */
   readonly kind: 'closed' | 'garbage' | 'lost' | 'tls';
   readonly text: string;
@@ -58,7 +55,7 @@ export interface WireOptions {
   readonly socket: Socket;
   readonly timers: Timers;
   readonly limits: DecoderLimits;
-  /** When the socket is gone, whatever the reason. */
+  /** Called when the socket closes, for any reason. */
   readonly onClosed: () => void;
 }
 
@@ -114,7 +111,7 @@ class SocketWire implements Wire {
     }
   }
 
-  /** A command may end the wire or change the limits, so each is decoded only when the one before is dealt with. */
+  /** Decodes one command at a time, because handling it may close the wire or change the limits. */
   #next(): Decoded | null {
     return this.#hasEnded ? null : this.#decoder.next();
   }

@@ -23,7 +23,7 @@ describe("the monitor's own certificate", () => {
   };
 
   it('is accepted for each of its addresses, with a warning that it expires soon', () => {
-    const near = 'monitor.tls.cert_file: the certificate expires in 0 days; make a new one and reload';
+    const near = 'monitor.tls.cert_file: the certificate expires in 0 days; renew it and reload';
     expect(look()).to.deep.equal([near]);
     expect(look({ address: 'fd00::5' })).to.deep.equal([near]);
     expect(look({ inDays: -30 })).to.deep.equal([]);
@@ -31,13 +31,17 @@ describe("the monitor's own certificate", () => {
 
   it('causes only a warning when it has expired, because peers do not check it', () => {
     expect(look({ inDays: 2 })).to.deep.equal([
-      'monitor.tls.cert_file: the certificate has expired, so clients refuse this monitor; make a new one and reload',
+      'monitor.tls.cert_file: the certificate has expired, so clients reject this monitor; renew it and reload',
     ]);
   });
 
   it('is refused for another address, with another key, and if it cannot be read', () => {
-    expect(look({ address: '10.0.0.6' })[0]).to.equal('is not for 10.0.0.6; make one with subjectAltName=IP:10.0.0.6');
-    expect(look({ key: other?.key ?? '' })[0]).to.equal('does not belong to key_file; name a certificate and its key');
+    expect(look({ address: '10.0.0.6' })[0]).to.equal(
+      'is not valid for 10.0.0.6; issue one with subjectAltName=IP:10.0.0.6',
+    );
+    expect(look({ key: other?.key ?? '' })[0]).to.equal(
+      'does not match key_file; use the key that the certificate was issued for',
+    );
     expect(look({ cert: '-----BEGIN nothing' })[0]).to.match(/^or its key cannot be read: /);
   });
 });

@@ -88,14 +88,14 @@ describe('keepalived in the configuration', () => {
   const second = (id: string, file: string) => SECOND.replace('ID', id).replace('FILE', file);
 
   const REFUSED: readonly (readonly [what: string, given: Given, says: string])[] = [
-    ['no settings for keepalived', { keepalived: null }, 'groups[0].address_mode: needs settings for keepalived'],
+    ['no settings for keepalived', { keepalived: null }, 'groups[0].address_mode: requires keepalived settings'],
     ['a router ID above 255', { more: second('256', '/o') }, 'virtual_router_id: is not a number in range'],
     ['a name that is too long', { name: 'x'.repeat(65) }, 'groups[0].name: is too long for keepalived'],
     ['servers on one host', { servers: '10.0.0.5:1, 10.0.0.5:2' }, 'groups[0].servers: are all on one host'],
     [
       'servers with IPv4 and IPv6 addresses',
       { servers: '10.0.0.5, "fd00::6"' },
-      'servers: has addresses of two families',
+      'servers: mixes IPv4 and IPv6 addresses',
     ],
     [
       'two interfaces',
@@ -139,12 +139,12 @@ describe('keepalived in the configuration', () => {
     [
       'the same router ID twice',
       { more: second('51', '/o') },
-      'groups[1].keepalived.virtual_router_id: is used already, at groups[0].keepalived.virtual_router_id',
+      'groups[1].keepalived.virtual_router_id: is already used, at groups[0].keepalived.virtual_router_id',
     ],
     [
       'the same track file twice',
       { keepalived: ', track_file: /o', more: second('52', '/o') },
-      'groups[1].keepalived.track_file: is used already, at groups[0].keepalived.track_file',
+      'groups[1].keepalived.track_file: is already used, at groups[0].keepalived.track_file',
     ],
   ];
   for (const [what, given, says] of REFUSED) {

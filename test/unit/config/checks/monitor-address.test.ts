@@ -47,7 +47,7 @@ describe('one configuration for all hosts', () => {
   ] as const) {
     it(`is accepted on a host that has ${what}, because its network may start later`, () => {
       expect(() => loadOn(own))
-        .to.throw('q.yaml: cannot tell which address in monitor.peers is the one of this host')
+        .to.throw('q.yaml: cannot determine which address in monitor.peers is local')
         .with.property('code', 'E_LISTEN');
     });
   }

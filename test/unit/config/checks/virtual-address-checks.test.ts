@@ -91,7 +91,7 @@ describe('virtual addresses in the configuration', () => {
   it('are allowed only once in all groups, whatever their prefix', () => {
     const more = `  - name: other\n    engine: redis\n    servers: [10.0.0.5:7000]\n${oneOf('10.0.0.100/24')}`;
     expect(problemOf(oneOf('10.0.0.100/32'), more)).to.include(
-      'groups[1].virtual_addresses[0].address: is listed already, at groups[0].virtual_addresses[0].address',
+      'groups[1].virtual_addresses[0].address: is already listed, at groups[0].virtual_addresses[0].address',
     );
   });
 

@@ -28,7 +28,7 @@ describe('the configuration of a group that is only watched', () => {
       const [key] = line.split(':');
       const only = 'name, engine, watch_only, servers, down_after, reboot_after, depends_on, labels, auth, tls';
       expect(() => load(`    ${line}\n`)).to.throw(
-        new RegExp(`groups\\[0\\]\\.${key}: has no meaning, because Quorate only watches this group .*only ${only}$`),
+        new RegExp(`groups\\[0\\]\\.${key}: does not apply to a watched group .*only ${only}$`),
       );
     });
   }

@@ -91,7 +91,7 @@ describe('peers/dialler', () => {
     const { timers, seen, dialler, sockets } = setUpSilent();
     timers.advance(0);
     timers.advance(1000);
-    expect(seen.reasons).to.deep.equal(['no answer']);
+    expect(seen.reasons).to.deep.equal(['no response']);
     timers.advance(1200);
     expect(sockets).to.have.length(3);
     sockets[0]?.emit('connect');

@@ -84,7 +84,7 @@ describe('peers/links under attack', () => {
       isMeddling = true;
       dialler.links.send(acceptor.id, 'g', PROBE_REQUEST);
       await waitFor('dropped', () => acceptor.events.length >= 2);
-      expect(acceptor.events[1]).to.contain('a frame that is not genuine');
+      expect(acceptor.events[1]).to.contain('frame authentication failed');
       expect(acceptor.received).to.have.length(what === 'repeated' ? 1 : 0);
     });
   }

@@ -84,13 +84,13 @@ describe('peers/links, tested by a program at the other end', () => {
       for (let number = 0; number < 200; number += 1) acceptor.links.send(STRANGER, 'g', message);
       return acceptor.events.length === 2;
     });
-    expect(acceptor.events[1]).to.equal('-127.0.66.1:1 the peer does not read');
+    expect(acceptor.events[1]).to.equal('-127.0.66.1:1 the peer is not reading');
     stranger.socket.destroy();
   });
 
   const DAMAGED: readonly [string, string, RegExp][] = [
-    ['a frame that is no list', '*2\r\n$5\r\nFRAME\r\n$2\r\n{}\r\n', /broken frame/],
-    ['another command', '*1\r\n$4\r\nPING\r\n', /not genuine/],
+    ['a frame that is no list', '*2\r\n$5\r\nFRAME\r\n$2\r\n{}\r\n', /malformed frame/],
+    ['another command', '*1\r\n$4\r\nPING\r\n', /authentication failed/],
     ['a frame of more than 1 MiB', '*2\r\n$5\r\nFRAME\r\n$1048577\r\n', /Protocol error/],
     ['garbage', '*9999999999\r\n', /Protocol error/],
   ];
@@ -117,7 +117,7 @@ describe('peers/links, tested by a program at the other end', () => {
     );
     await waitFor('the good one came', () => acceptor.received.length === 1);
     expect(acceptor.events).to.deep.equal(['+127.0.66.1:1']);
-    expect(acceptor.logged[0]?.text).to.equal('message of a peer not understood');
+    expect(acceptor.logged[0]?.text).to.equal('invalid message from a peer');
     stranger.socket.destroy();
   });
 

@@ -53,7 +53,7 @@ describe('peers/link', () => {
     timers.advance(3049);
     expect(seen.ends).to.deep.equal([]);
     timers.advance(1);
-    expect(seen.ends).to.deep.equal(['nothing heard for 3000 ms']);
+    expect(seen.ends).to.deep.equal(['no data received for 3000 ms']);
     expect(timers.waiting()).to.deep.equal([]);
   });
 
@@ -90,7 +90,7 @@ describe('peers/link', () => {
     const { seen, link } = setUp();
     link.send(encodeMessage('g', ask('é'.repeat(MAX_FRAME_BYTES / 2))));
     await turn();
-    expect(seen.ends).to.deep.equal(['a message is larger than a frame may be']);
+    expect(seen.ends).to.deep.equal(['a message exceeds the maximum frame size']);
     expect(seen.limits).to.deep.equal(seen.ends);
     expect(seen.frames).to.deep.equal([]);
   });
@@ -102,7 +102,7 @@ describe('peers/link', () => {
     await turn();
     link.send(encodeMessage('g', PROBE_REQUEST));
     await turn();
-    expect(seen.ends).to.deep.equal(['the peer does not read']);
+    expect(seen.ends).to.deep.equal(['the peer is not reading']);
     expect(seen.limits).to.deep.equal(seen.ends);
     expect(seen.frames).to.have.length(1);
   });

@@ -128,8 +128,8 @@ describe('peers/links', () => {
       dialler.links.send(acceptor.id, 'x'.repeat(MAX_FRAME_BYTES), PROBE_REQUEST);
       expect(dialler.events).to.have.length(2 * attempt);
     }
-    const hint = 'report it: no message should be so large';
-    const fields = { peer: acceptor.id, reason: 'a message is larger than a frame may be', hint };
+    const hint = 'please report this bug';
+    const fields = { peer: acceptor.id, reason: 'a message exceeds the maximum frame size', hint };
     expect(dialler.logged).to.deep.equal([{ fields, text: 'link limit reached' }]);
   });
 
@@ -167,7 +167,7 @@ describe('peers/links', () => {
     await acceptor.close();
     const failureOf = (peer: MonitorId) => JSON.stringify(dialler.links.stateOf(peer).failure);
     await waitFor('a new attempt', () => failureOf(acceptor.id).includes('ECONNREFUSED'));
-    expect(failureOf(acceptor.id)).to.include('start quorated there');
+    expect(failureOf(acceptor.id)).to.include('start quorated on that host');
     const stranger = await start(ACCEPTOR, { secret: 'another' });
     dialler.links.add(stranger.id);
     await waitFor('a refusal', () => failureOf(stranger.id).includes('secret_file'));
@@ -211,7 +211,7 @@ describe('peers/links', () => {
   it('close a link on which nothing arrives', async () => {
     const { dialler } = await linked({ idleTimeoutMs: 80 }, { idleTimeoutMs: 10_000 });
     await waitFor('dropped', () => dialler.events.length >= 2);
-    expect(dialler.events[1]).to.match(/nothing heard for \d+ ms$/);
+    expect(dialler.events[1]).to.match(/no data received for \d+ ms$/);
   });
 
   it('give up an attempt when the port is silent, and find the peer when it starts', async () => {

@@ -104,7 +104,7 @@ describe('peers/links inside TLS', () => {
     const dialler = await start(DIALLER, tls());
     dialler.links.add(monitorId(`${ACCEPTOR}:${portOf(plain)}`));
     await waitFor('the word', () => dialler.logged.length > 0);
-    expect(dialler.logged[0]?.text).to.equal('link refused: the two monitors cannot agree on TLS');
+    expect(dialler.logged[0]?.text).to.equal('link refused: TLS negotiation failed');
     connect(portOf(plain), ACCEPTOR).destroy();
   });
 });

@@ -138,7 +138,7 @@ describe('peers/handshake', () => {
     const from = dialler('s');
     const greeting = JSON.parse(acceptor('s').receive(bytes(from.opening)).args?.[2] ?? '');
     const challenge = JSON.stringify({ ...greeting, chosen: null });
-    expect(reasonOf(from.receive(bytes(['QUORATE', 'CHALLENGE', challenge])))).to.equal('secret-lacking-there');
+    expect(reasonOf(from.receive(bytes(['QUORATE', 'CHALLENGE', challenge])))).to.equal('secret-missing-there');
   });
 
   it('reports any other answer as "not a Quorate monitor"', () => {
@@ -163,9 +163,9 @@ describe('peers/handshake', () => {
     [
       'a secret that it does not know',
       () => acceptor(null).receive(bytes(dialler('s').opening)),
-      'secret-lacking-here',
+      'secret-missing-here',
     ],
-    ['a missing secret', () => acceptor('s').receive(bytes(dialler(null).opening)), 'secret-lacking-there'],
+    ['a missing secret', () => acceptor('s').receive(bytes(dialler(null).opening)), 'secret-missing-there'],
     ['a proof before the greeting', () => acceptor('s').receive(bytes(['QUORATE', 'PROOF', ''])), 'malformed'],
     ['a greeting that is no JSON', () => acceptor(null).receive(bytes(['QUORATE', 'LINK', '{'])), 'malformed'],
     [
