@@ -167,7 +167,7 @@ function advance(state: State): void {
   const before = state.record;
   maintain(state);
   detectFailures(state);
-  // Before deciding: a monitor cannot vote against its own master until it has fenced it and abandoned the lease.
+  // Before deciding: a monitor cannot vote against its own master until it has fenced it and released the lease.
   enforceLease(state);
   decide(state);
   // And again, because a transition may have changed the master or the epoch, and with it the right to accept writes.

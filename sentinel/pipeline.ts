@@ -18,7 +18,7 @@ export interface Pipeline {
   readonly afterNext: OutgoingEffect[];
 }
 
-/** Carries out the effects that leave the pipeline. */
+/** Executes the effects that leave the pipeline. */
 export interface Performer {
   /** Starts to write a record; `endWrite` reports the end. Never called while another record is being written. */
   write(record: DurableRecord): void;

@@ -102,7 +102,7 @@ function isVoting({ config, record: { promised, votedFor }, durable }: State): b
 
 /**
  * Whether too many voters are still writing a vote to disk. Another candidate may win with these votes. A new election
- * would take them away, and could not be won before they are on disk. Heartbeats show the end of a write late, so on
+ * would accept them away, and could not be won before they are on disk. Heartbeats show the end of a write late, so on
  * fast disks they count only after a lost election.
  */
 function mayRivalWin(state: State): boolean {

@@ -164,7 +164,7 @@ function noteLeader(state: State, beat: Heartbeat): void {
   state.standDownUntilMs = state.now + leaderTimeoutMs(state);
 }
 
-/** Notes when the local monitor first reported that the server process on its host is gone. */
+/** Records when the local monitor first reported that the server process on its host is gone. */
 function noteProof(state: State, from: MonitorId, peer: Peer): void {
   const kept = peer.heartbeat?.views.find((view) => localMonitorOf(state, view.server) === from);
   const isGone = kept !== undefined && kept.isDown && kept.evidence === 'refused';

@@ -95,7 +95,7 @@ export function onPersistFailed(state: State, reason: string): void {
   state.nextPersistAtMs = state.now + PERSIST_RETRY_MS;
 }
 
-/** Notes what is on disk. After a disk failure this monitor votes again when its latest record is on disk. */
+/** Records what is on disk. After a disk failure this monitor votes again when its latest record is on disk. */
 export function onPersisted(state: State, written: DurableRecord): void {
   const isVoteForOther = written.promised > state.durable.promised && written.votedFor !== state.config.self;
   state.durable = written;

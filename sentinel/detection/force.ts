@@ -52,9 +52,7 @@ export function noReplica(state: State): Outcome {
   return { kind: 'noReplica', replicas: judgedReplicas(state), ...(forcible === null ? {} : { forcible }) };
 }
 
-/**
- * The refusal of a change that needs the master. It notifies the operator to wait only for a failover that can come.
- */
+/** The refusal of a change that needs the master. It advises waiting only for a failover that can come. */
 export function masterDown(state: State, master: ServerId): Outcome {
   if (state.isOdown && serversOf(state).length > 1 && successors(state).length === 0) return noReplica(state);
   return { kind: currentPause(state) === null ? 'masterDown' : 'masterDownInPause', master };

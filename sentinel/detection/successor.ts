@@ -223,8 +223,8 @@ export function isSeenSince(state: State, sinceMs: number): boolean {
 }
 
 /**
- * The recorded master if it can keep its role: it responds, is still a master and has its data. Else null. It may count
- * as down for lack of a lease.
+ * The recorded master if it can keep its role: it responds, is still a master and has its data. Otherwise null. It may
+ * count as down for lack of a lease.
  */
 export function presentMaster(state: State): ServerId | null {
   const master = state.record.groupState?.master ?? null;
@@ -242,7 +242,7 @@ export function lacksData(state: State, report: ServerReport): boolean {
 
 /**
  * The master of a group that has no group state yet: the only server that reports to be a master while a majority of
- * the servers answers. Else null: if several do, the operator must choose. Servers without data need no such care.
+ * the servers answers. Otherwise null: if several do, the operator must choose. Servers without data need no such care.
  */
 export function soleMaster(state: State): ServerId | null {
   const servers = serversOf(state);

@@ -17,7 +17,7 @@ export function viewsOf(state: State, server: ServerId): readonly { monitor: Mon
   return views;
 }
 
-/** Evidence of a server that responds but accepts no writes. `writeStop` says why it takes none. */
+/** Evidence of a server that responds but accepts no writes. `writeStop` says why it accepts none. */
 const CLOSED: ReadonlySet<Evidence> = new Set<Evidence>(['fenced', 'unfence-failed']);
 
 /** Whether a monitor has evidence that the server does not serve at all. */

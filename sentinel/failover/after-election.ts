@@ -39,7 +39,7 @@ export function takeOffice(state: State, leadership: Campaigning): Leadership {
   return task === null ? becomeLeader(state, leadership.epoch) : begin(state, leadership.epoch, { task, trail });
 }
 
-/** Carries out an operator's request under an epoch that this monitor leads already. */
+/** Executes an operator's request under an epoch that this monitor leads already. */
 export function beginRequested(state: State, epoch: Epoch, id: string): Leadership {
   // The high-water marks of the votes are as old as the election.
   state.votedHighWaterMark = null;
@@ -74,8 +74,8 @@ function planOf(state: State, task: Exclude<Task, { kind: 'return' }>): GroupSta
 }
 
 /**
- * If the voters stay the same, one version of the group state is enough. Otherwise the old and the new voters agree
- * first. A server also leaves a synchronous group in two steps.
+ * If the voters stay the same, one version of the group state is enough. Otherwise a joint consensus comes first. A
+ * server also leaves a synchronous group in two steps.
  */
 function membersPlan(state: State, { master, next }: Extract<Task, { kind: 'members' }>): GroupStateChange {
   const stable = { phase: 'stable', master, target: null } as const;
@@ -218,7 +218,7 @@ function lostMasterTask(target: ServerId): Extract<Task, { kind: 'failover' }> {
   return { kind: 'failover', cause: 'master-down', target, tried: [], order: null, request: null };
 }
 
-/** The task for a request that can be carried out now; null if nothing is left to do (the request is answered then). */
+/** The task for a request that can be executed now; null if nothing is left to do (the request is answered then). */
 function requestedTask(state: State, id: string): Task | null {
   const change = state.requests.get(id)?.change;
   const { groupState } = state.record;

@@ -38,7 +38,7 @@ export function fewAcknowledgers(state: State, order: readonly ServerId[]): Outc
   return { kind: 'tooFewAcknowledgers', acknowledgements, left };
 }
 
-/** Whether a requested removal waits longer for the replicas that stay. Notes the position that they must reach. */
+/** Whether a requested removal waits longer for the replicas that stay. Records the position that they must reach. */
 export function isCatchUpAwaited(state: State, request: PendingRequest): boolean {
   if (leaverOf(state, request) === null) return false;
   const sinceMs = request.evaluateAfterMs ?? state.now;
@@ -62,7 +62,7 @@ function leaverOf(state: State, { change }: PendingRequest): ServerId | null {
   );
 }
 
-/** Notes the master's position, from its first report in which the leaving server acknowledges no more writes. */
+/** Records the master's position, from its first report in which the leaving server acknowledges no more writes. */
 export function maybeMarkLeave(state: State, leadership: Underway): Underway {
   const { task, sinceMs } = leadership;
   const server = leavingServer(state);

@@ -171,7 +171,7 @@ function whileRecorded(state: State, leadership: Underway): LeadershipEvent | nu
 
 /**
  * How long the plan may take to reach a majority. A voter that promised a lease under an older set of voters agrees to
- * another change of members only when that lease has expired.
+ * another membership change only when that lease has expired.
  */
 function recordingMs(state: State, { task }: Underway): number {
   const boundMs = task.kind === 'members' ? (state.config.lease?.lengthMs ?? 0) : 0;

@@ -110,7 +110,7 @@ export function finish(state: State, leadership: Underway): Leading {
   }
   if (task.kind === 'failover') reportEnd(state, leadership, { cause: task.cause, outcome: 'done' });
   if (task.kind === 'return') reportEnd(state, leadership, { cause: 'switchover', outcome: 'rolled-back' });
-  // A failed switchover that no operator asked for is tried again, but less and less often.
+  // A failed switchover that no operator asked for is retried, but less and less often.
   if (task.kind === 'return' && task.request === null) backOffAfterFailure(state, state.periods.retryMs);
   else noteSuccess(state);
   releaseWriters(state, task);

@@ -185,8 +185,8 @@ function whyLate(state: State, { to }: PendingRequest): Outcome {
 }
 
 /**
- * The monitor that carries out changes: the master's local monitor, otherwise the leader, otherwise the monitor that
- * was asked.
+ * The monitor that executes changes: the master's local monitor, otherwise the leader, otherwise the monitor that was
+ * asked.
  */
 function coordinatorOf(state: State): MonitorId {
   const localMonitor = usableLocalMonitor(state);

@@ -24,12 +24,12 @@ export function answer(state: State, id: string, from: MonitorId | null, outcome
   else send(state, from, { kind: 'asked', id, outcome });
 }
 
-/** Whether the request is being carried out here, by the task that is in progress. */
+/** Whether the request is being executed here, by the task that is in progress. */
 export function isUnderway(request: PendingRequest): boolean {
   return request.to === null && request.evaluateAfterMs === null;
 }
 
-/** Answers all requests that are being carried out here. */
+/** Answers all requests that are being executed here. */
 export function endRequests(state: State, outcome: Outcome): void {
   for (const [id, request] of state.requests) if (isUnderway(request)) answer(state, id, request.from, outcome);
 }

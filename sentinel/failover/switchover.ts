@@ -25,7 +25,7 @@ export function approach(state: State, leadership: Underway): Underway {
   return proceed(state, leadership, 'nearing');
 }
 
-/** Notes the master's position, from its first report in this state. */
+/** Records the master's position, from its first report in this state. */
 export function maybeMark(state: State, leadership: Underway): Underway {
   const { task } = leadership;
   if (leadership.state !== 'nearing' || task.kind !== 'switchover' || task.mark !== null) return leadership;

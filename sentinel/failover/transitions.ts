@@ -273,8 +273,8 @@ function writeAgain(state: State, leadership: Underway): Underway {
 }
 
 /**
- * Withdraws a change of members that did not get both majorities, or the data quorum, in time. Otherwise
- * every later write would need both.
+ * Withdraws a membership change that did not get both majorities, or the data quorum, in time. Otherwise every later
+ * write would need both.
  */
 function abandonPlan(state: State, leadership: Underway): Underway | Idle {
   const { next } = state.record.groupState ?? { next: null };

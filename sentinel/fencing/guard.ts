@@ -82,7 +82,9 @@ export function awaitsToken(state: State): boolean {
 export type WatchdogOrder =
   /** Let the traffic pass until then, on the monotonic clock, and stop it afterwards. */
   | { readonly kind: 'renew'; readonly server: ServerId; readonly untilMs: number }
-  /** `expire`: the server may accept writes, and has no lease. `disarm`: it takes none, so clients may read from it. */
+  /**
+   * `expire`: the server may accept writes, and has no lease. `disarm`: it accepts none, so clients may read from it.
+   */
   | { readonly kind: 'expire' | 'disarm'; readonly server: ServerId };
 
 /** Null if this host has no server, or leases are disabled. The traffic stops before the promises of the voters end. */
@@ -300,7 +302,7 @@ function noteTampering(state: State, server: ServerId): void {
   if (report.isFenced !== null && state.guard.state === contrary) become(state, 'unknown');
 }
 
-/** Notices a restart of the server: whether the new process is fenced is not known yet. */
+/** Detects a restart of the server: whether the new process is fenced is not known yet. */
 function noteProcess(state: State, server: ServerId): void {
   const instance = healthOf(state, server).report?.instance ?? null;
   if (instance === null || instance === state.guard.instance || healthOf(state, server).refusals > 0) return;

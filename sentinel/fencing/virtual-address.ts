@@ -131,7 +131,7 @@ function become(state: State, change: Partial<VirtualAddressHold> & Pick<Virtual
   state.virtualAddress = { ...state.virtualAddress, ...change, sinceMs: state.now };
 }
 
-/** Notes that another machine or program has interfered with an address of this group. */
+/** Records that another machine or program has interfered with an address of this group. */
 export function onVirtualAddressIncident(state: State, { kind, text }: AddressIncident): void {
   state.virtualAddress = { ...state.virtualAddress, incident: { text, atMs: state.now } };
   state.isHeartbeatDue = true;
@@ -144,7 +144,7 @@ interface AddressIncident {
   readonly text: string;
 }
 
-/** Notes a problem on this host that would make the addresses useless here; null if it is over. */
+/** Records a problem on this host that would make the addresses useless here; null if it is over. */
 export function onVirtualAddressWarning(state: State, text: string | null): void {
   if (state.virtualAddress.doubt === text) return;
   state.virtualAddress = { ...state.virtualAddress, doubt: text };

@@ -77,9 +77,7 @@ function mayGetLease(state: State, { epoch }: GroupState): boolean {
   return isEnough(state, (voter) => isPresent(state, voter) && promisedBy(voter) <= epoch);
 }
 
-/**
- * Whether the server is down for a reason other than a fence. A fenced master is healthy: it only is missing a lease.
- */
+/** Whether the server is down for a reason other than a fence. A fenced master is healthy: it only needs a lease. */
 export function isOutOfUse({ isDown, evidence }: ServerHealth): boolean {
   return isDown && evidence !== 'fenced';
 }

@@ -61,7 +61,7 @@ function guardedUntilMs(state: State, localMonitor: MonitorId): number {
 /**
  * Until when a master without a local monitor may accept writes. It stops by itself only after its replicas stop
  * answering, if its engine can do that. A fenced master may still be unfenced by a command that its leader has already
- * sent. All this holds during a switchover, too: the switchover may have been rolled back.
+ * sent. All this holds during a switchover, too, since it may have been rolled back.
  */
 export function unfenceableUntilMs(state: State): number {
   const { groupState } = state.record;

@@ -91,7 +91,7 @@ export function isTooLate({ periods }: State, ms: number): boolean {
   return ms >= periods.fenceLeadMs / 4;
 }
 
-/** Notes that the disk has stored a record; null if the write failed. */
+/** Records that the disk has stored a record; null if the write failed. */
 export function noteWritten({ pace, now }: State, record: DurableRecord | null): void {
   const { writing } = pace;
   if (writing === null) return;

@@ -26,7 +26,7 @@ export type Effect =
   /** Act on the local server, because the leader has asked for it (`act`); report with `performedFor`. */
   | { readonly kind: 'performFor'; readonly asker: Asker; readonly action: AskedAction }
   /**
-   * Keep a link to the monitor from now on. A former member is contacted only from time to time, to tell it that it was
+   * Keep a link to the monitor from now on. A former member is contacted only periodically, to tell it that it was
    * removed.
    */
   | { readonly kind: 'link'; readonly peer: MonitorId; readonly isFormer: boolean }

@@ -10,7 +10,7 @@ import type { GroupState, Version } from './group-state.js';
 export type Message =
   | Heartbeat
   | { readonly kind: 'groupState'; readonly groupState: GroupState }
-  /** "My server does not respond me; probe it yourself, now." */
+  /** "My server does not respond; probe it yourself, now." */
   | { readonly kind: 'probeRequest'; readonly server: ServerId }
   /** "I promise: for the length that you asked for, from now, I vote for nobody else." Answers heartbeat `seq`. */
   | { readonly kind: 'leased'; readonly seq: number }

@@ -59,10 +59,10 @@ export type Busy =
   | { readonly kind: 'changeEnding' }
   | { readonly kind: 'failoverUnderway' }
   | { readonly kind: 'otherRequest'; readonly change: Change }
-  /** A change that was found unfinished was carried out in place of the request. */
+  /** A change that was found unfinished was executed in place of the request. */
   | { readonly kind: 'otherChangeFinished' }
   | { readonly kind: 'otherLeader' }
-  /** A reset is carried out when it is repeated `waitMs` after it was first asked for. */
+  /** A reset is executed when it is repeated `waitMs` after it was first asked for. */
   | { readonly kind: 'resetWaits'; readonly waitMs: number }
   /** The master does not respond, and the quorum has not agreed on that. */
   | { readonly kind: 'masterSuspect'; readonly master: ServerId }
@@ -80,7 +80,7 @@ export type NoMajority =
   | { readonly kind: 'notElected'; readonly refusals: readonly RefusedVote[] }
   | { readonly kind: 'membersNotAgreed' }
   | { readonly kind: 'majorityLost' }
-  /** After the change of members too few voters would be present. */
+  /** After the membership change too few voters would be present. */
   | { readonly kind: 'votersAbsent'; readonly count: VoterCount };
 
 /** Why a monitor cannot vote at all: it could not keep its promise. */
@@ -214,7 +214,7 @@ export type NotReady =
 /** The request timed out, but may still take effect. */
 export type Late =
   | { readonly kind: 'late' }
-  /** `carrier`: the monitor that the request was forwarded to. */
+  /** The request was forwarded to the coordinator. */
   | { readonly kind: 'coordinatorTimeout'; readonly coordinator: MonitorId }
   | { readonly kind: 'coordinatorLost'; readonly coordinator: MonitorId }
   /** `by` cannot hear the monitor beside the master, so it was not elected. */

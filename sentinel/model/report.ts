@@ -141,7 +141,7 @@ export interface Upstream {
   readonly copy?: CopyProgress;
 }
 
-/** `cloning`: all data is copied. `rewinding`: only those that differ from the master's. */
+/** `cloning`: all data is copied. `rewinding`: only what differs from the master. */
 export interface CopyProgress {
   readonly method: 'cloning' | 'rewinding';
   readonly percent: number;

@@ -55,7 +55,7 @@ const AT_REST: ReadonlySet<LeadershipState> = new Set<LeadershipState>([
   'unfencing',
 ]);
 
-/** A change of members leaves the master as it is, and may take long. */
+/** A membership change leaves the master as it is, and may take long. */
 function isAtRest({ leadership }: State): boolean {
   return AT_REST.has(leadership.state) || ('task' in leadership && leadership.task.kind === 'members');
 }

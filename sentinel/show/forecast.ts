@@ -120,7 +120,7 @@ function failoverBudget(state: State, master: ServerId): FailoverBudget | null {
   };
 }
 
-/** What follows if a host is lost. `stop`: why the master would refuse writes then; null if it would take them. */
+/** What follows if a host is lost. `stop`: why the master would refuse writes then; null if it would accept them. */
 export type HostLoss =
   | { readonly kind: 'masterStays' | 'masterReplaced'; readonly master: ServerId; readonly stop: WriteStop | null }
   /** The master is lost, and nobody can replace it. */

@@ -50,7 +50,7 @@ export interface GroupSnapshot {
   readonly monitors: readonly MonitorSnapshot[];
   /** Hosts that were removed, the latest last. */
   readonly former: readonly Former[];
-  /** The voters after the change of members that is in progress; null if there is none. */
+  /** The voters after the membership change that is in progress; null if there is none. */
   readonly nextVoters: readonly MonitorId[] | null;
   /** State of this monitor's own part in a failover (a state of sentinel/failover/transitions.ts). */
   readonly leadership: string;

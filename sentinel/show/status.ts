@@ -14,7 +14,7 @@ import { concernsIn } from './notes.js';
 
 /**
  * The status of one server, as data. Monitors that have heard the same show the same status. `src/texts/status-text.ts`
- * renders it, and docs/reference/status.md explains them.
+ * renders it, and docs/reference/status.md explains it.
  */
 export type Status =
   /** `down`: the quorum finds it down. `suspect`: only some monitors see a problem, or only for a short time. */

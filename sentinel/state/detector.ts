@@ -21,7 +21,7 @@ export interface ServerHealth {
   answeredAtMs: number | null;
   /** Whether the server has confirmed that it was made a replica, and no report has come since. */
   isMadeReplica: boolean;
-  /** Whether it was restarted as the master, and its data does not count as those of the group yet. */
+  /** Whether it was restarted as the master, and its data is not authoritative yet. */
   isRestarted: boolean;
   /** Its latest restarts, each within `STABLE_MS` of the one before; null if none was seen. */
   restarts: Streak | null;
@@ -99,7 +99,7 @@ export interface HealthContext {
   readonly isLocalMonitor: boolean;
   /** When the server's local monitor said that its process is gone; null if it does not say so. */
   readonly provenGoneAtMs: number | null;
-  /** The group state reports that it is the master and nothing is being changed. */
+  /** The group state says that it is the master and nothing is being changed. */
   readonly isMaster: boolean;
   /**
    * Whether promises let the local monitor unfence the server. `fresh`: it is about to do so. `old`: it has had enough
@@ -210,7 +210,7 @@ function verdictOf(health: ServerHealth, from: HealthContext, at: Moment): Verdi
   return { evidence: null, isDown: false };
 }
 
-/** The local monitor's report counts only until the server responds this monitor again. */
+/** The local monitor's report counts only until the server responds to this monitor again. */
 function isProvenGone(health: ServerHealth, from: HealthContext): boolean {
   return from.provenGoneAtMs !== null && (health.answeredAtMs === null || health.answeredAtMs < from.provenGoneAtMs);
 }

@@ -44,7 +44,7 @@ export interface Leading {
   readonly sinceMs: number;
 }
 
-/** Was elected and carries out a task. */
+/** Was elected and executes a task. */
 export interface Underway {
   readonly state:
     | 'recording'

@@ -44,7 +44,7 @@ export function noteNewPause(state: State, { pause }: GroupState): void {
 /** A restart of all monitors lengthens a pause by this at most, besides the time for which they are stopped. */
 const SAVE_MS = 10_000;
 
-/** Saves the count from time to time, and at the end: a pause that is over must not start again after a restart. */
+/** Saves the count periodically, and at the end: a pause that is over must not start again after a restart. */
 export function maybeSavePause(state: State): void {
   const overMs = pausedMs(state);
   const unsavedMs = overMs - (state.record.pausedMs ?? 0);

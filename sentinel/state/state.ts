@@ -168,14 +168,13 @@ export interface PendingRequest {
   readonly change: Change;
   /** The monitor that forwarded the request; null if the operator asked here. */
   readonly from: MonitorId | null;
-  /** The monitor that the request was forwarded to; null while it is carried out here. */
+  /** The monitor that the request was forwarded to; null while it is executed here. */
   readonly to: MonitorId | null;
   readonly sinceMs: number;
   /** Moves on when the disks or the network turn out to be slow. */
   deadlineMs: number;
   /**
-   * The request is evaluated by probes after this moment, which may be in the future; null once it is being carried
-   * out.
+   * The request is evaluated by probes after this moment, which may be in the future; null once it is being executed.
    */
   evaluateAfterMs: number | null;
   /** For a removal from a synchronous group: the master's position, which the other replicas must reach first. */

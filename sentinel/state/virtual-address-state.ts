@@ -9,7 +9,7 @@ export interface VirtualAddressHold {
   readonly sinceMs: number;
   /** The latest end of the claims so far. */
   readonly untilMs: number;
-  /** No release is tried again before this moment. */
+  /** No release is retried before this moment. */
   readonly retryAtMs: number;
   /** Why the last attempt failed; null if it did not. */
   readonly problem: string | null;

@@ -180,19 +180,19 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'a monitor without persistent state hears enough others before it votes',
-    'consensus/memory.ts',
+    'consensus/persistence.ts',
     'peersNeededToRecover(voters.length))) return;',
     'Math.min(1, peersNeededToRecover(voters.length)))) return;',
   ),
   mutant(
     'a monitor without persistent state promises what the others have promised',
-    'consensus/memory.ts',
+    'consensus/persistence.ts',
     'Math.max(beat.promised, reportedBefore(state, beat))',
     '0 * beat.promised',
   ),
   mutant(
     'a monitor that hears of promises that it has forgotten starts without persistent state',
-    'consensus/memory.ts',
+    'consensus/persistence.ts',
     'if (reported > record.promised && !state.isBlank)',
     'if (reported < 0 && !state.isBlank)',
   ),

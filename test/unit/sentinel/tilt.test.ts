@@ -77,7 +77,7 @@ describe('a pause of the monitor', () => {
     expect(diskMs(lab.state)).to.equal(20);
   });
 
-  it('does not change how a server is evaluated when it does not respond later probes', () => {
+  it('does not change how a server is evaluated when it does not respond to later probes', () => {
     const lab = Lab.well();
     tick(lab.state, lab.now + 5000);
     lab.pass(1050);

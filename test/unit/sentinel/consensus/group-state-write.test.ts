@@ -181,7 +181,7 @@ describe('the highest known position of the master', () => {
     ['is forgotten when the monitor has missed a version', {}, { version: 3 }, false],
     ['is kept when the monitor has missed only versions of the same leader', {}, { epoch: E(1), version: 3 }, true],
   ];
-  it('is read again immediately when a switchover went back', () => {
+  it('is read again immediately when a switchover was rolled back', () => {
     const lab = Lab.well({
       record: recordOf({ groupState: groupStateOf({ phase: 'switchover', target: S(6) }), highWaterMark }),
     });

@@ -73,7 +73,7 @@ describe('a monitor whose disk fails', () => {
     expect(lab.sent('heartbeat').at(-1)).to.deep.include({ promised: 1, muted: FULL });
   });
 
-  it('notifies the others the epoch that it has promised, even if that promise is not on its disk', () => {
+  it('sends the others the epoch that it has promised, even if that promise is not on its disk', () => {
     const lab = muted().hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 2 }) });
     expect(lab.sent('heartbeat').at(-1)).to.deep.include({ promised: 2, kept: 1, muted: FULL });
   });

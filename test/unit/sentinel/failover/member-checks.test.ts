@@ -5,7 +5,7 @@ import { Lab, M, S, beatOf, reportOf } from '../../../kit/worlds/lab.js';
 
 const add = (n: number): Change => ({ kind: 'add', monitor: M(n), server: S(n), before: null });
 const remove = (n: number): Change => ({ kind: 'remove', monitor: M(n), server: S(n) });
-/** The master's local monitor, which carries out requests. */
+/** The master's local monitor, which executes requests. */
 const localMonitor = (settings = {}): Lab => Lab.well({ self: 5, settings: { quorum: null, ...settings } });
 
 /** Monitor 8 has linked, knows the group state, and could vote; its server responds. */

@@ -117,7 +117,7 @@ describe('an operator’s request', () => {
     expect(well().see(6, CANNOT_SAVE).ask(move).leadership).to.equal('campaigning');
   });
 
-  it('for a successor that refuses writes is carried out if the master refuses them, too', () => {
+  it('for a successor that refuses writes is executed if the master refuses them, too', () => {
     const lab = well()
       .seeAll({ refusal: 'memory-full' })
       .ask(order(6, 5, 7));
@@ -180,7 +180,7 @@ describe('an operator’s request', () => {
     expect(lab.wanted('answer')).to.have.length(0);
   });
 
-  it('the same request twice is carried out once, and answered twice', () => {
+  it('the same request twice is executed once, and answered twice', () => {
     const lab = well()
       .ask(order(6, 5, 7), 'a')
       .ask(order(6, 5, 7), 'b');
@@ -189,7 +189,7 @@ describe('an operator’s request', () => {
     for (const id of ['a', 'b']) expect(lab.answer(id)).to.include({ code: 'E_NO_QUORUM' });
   });
 
-  it('that accepts a loss of writes is carried out, although no monitor would start such a failover by itself', () => {
+  it('that accepts a loss of writes is executed, although no monitor would start such a failover by itself', () => {
     const lab = stuck().ask({ kind: 'failover', acceptLossBytes: 20_000 });
     expect(lab.leadership).to.equal('campaigning');
   });
@@ -211,7 +211,7 @@ describe('an operator’s request', () => {
     expect(lab.answer()).to.include({ isDone: false, code: 'E_BUSY' });
   });
 
-  it('is carried out in the epoch of the leader, or in a new one if a monitor has promised a later epoch', () => {
+  it('is executed in the epoch of the leader, or in a new one if a monitor has promised a later epoch', () => {
     for (const [promised, kind, epoch] of [
       [2, 'write', 2],
       [4, 'voteRequest', 5],

@@ -78,7 +78,7 @@ describe('a monitor that has lost its disk', () => {
   });
 });
 
-describe('a switchover whose leader ends while it rolls back the switchover, and whose successor is promoted late', () => {
+describe('a switchover whose leader ends during the rollback, and whose successor is promoted late', () => {
   it('is not finished when the old master has accepted writes again', () => {
     const world = afterUndoneMove();
     world.server(5).slowMs = 300;

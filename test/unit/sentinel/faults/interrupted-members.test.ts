@@ -33,7 +33,7 @@ const CHANGES: readonly Change[] = [
   { name: 'removing a host', members: 4, kind: 'remove', host: 7 },
 ];
 
-describe('a change of members interrupted before each of its effects', () => {
+describe('a membership change interrupted before each of its effects', () => {
   for (const change of CHANGES) {
     for (const lost of [5, 6, change.host]) {
       for (const leases of [true, false]) {

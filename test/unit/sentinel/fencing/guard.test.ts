@@ -37,7 +37,7 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('unfence')).to.deep.equal([{ kind: 'unfence', server: S(5) }]);
   });
 
-  it('fences before the lease expires, and opens again when it comes back', () => {
+  it('fences before the lease expires, and unfences again when it comes back', () => {
     const lab = open();
     lonely(lab, 500);
     expect(lab.wanted('fence')).to.have.length(0);
@@ -108,7 +108,7 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('unfence')).to.have.length(1);
   });
 
-  it('keeps an unfenced server unfenced after a pause that was shorter than the lease', () => {
+  it('does not fence a server after a pause that was shorter than the lease', () => {
     const lab = open();
     grant(lab);
     tick(lab.state, lab.now + 600);

@@ -203,7 +203,7 @@ describe('a local monitor that is not heard', () => {
     });
   }
 
-  it('makes voters wait for a fenced master as long as for an unfenced one, because the leader may be opening it', () => {
+  it('makes voters wait for a fenced master as long as for an unfenced one, because the leader may be unfencing it', () => {
     const lab = Lab.well({ self: 6, settings: { lease, downAfterMs: 500 } }).feed({
       kind: 'unlinked',
       peer: M(5),

@@ -30,7 +30,7 @@ const DONE = { isDone: true, position: null, text: '17 bytes' } as const;
 const FULL = { isDone: false, reason: 'the disk is full' } as const;
 
 describe('saving the diverged writes of a returning server', () => {
-  it('the local monitor keeps the writes that only this server has, and then makes it follow the master', () => {
+  it('the local monitor saves the writes that only this server has, and then makes it follow the master', () => {
     const lab = comeback(returned(at(1017)));
     const [wanted] = lab.wanted('saveDivergedWrites');
     expect(wanted).to.deep.equal({

@@ -10,7 +10,7 @@ import { statusText } from '../../../../src/texts/status-text.js';
 import { smallGroup } from '../../../../sentinel/model/config.js';
 import { M, S } from '../../../kit/worlds/lab.js';
 
-/** How a server responds every monitor. With `silent` and `refused` it gives no response. */
+/** How a server responds to every monitor. With `silent` and `refused` it gives no response. */
 export type Behaviour = 'master' | 'silent' | 'refused' | { readonly follows: ServerId };
 
 /** Monitors that watch the servers 5, 6 and 7, on one virtual clock. Probes and messages take no time. */
