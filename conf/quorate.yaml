@@ -1,28 +1,28 @@
-# Quorate: every key with its default. In a line that begins with "#" and a key, the value is the default, or an example.
-# Change the other lines as you need. The file can be the same on all hosts. All keys:
+# Sample Quorate configuration. Commented-out keys show their default or an example.
+# All hosts can share the same file. Reference:
 # docs/reference/configuration.md
 
 monitor:
   # Display name of this monitor.
   #name: ts01                          # default: the host name
 
-  # Address on which the monitor listens for peers and clients. Numeric, like every address in this file.
-  #address: 10.0.0.5                   # default: the address in peers that this host has
-  resp_port: 26379                     # peers, and clients of Redis Sentinel
+  # Address on which the monitor listens for peers and clients. All addresses must be numeric.
+  #address: 10.0.0.5                   # default: the local address in peers
+  resp_port: 26379                     # peers and Sentinel clients
   http_port: 8379
-  #http_names: [quorate.example.org]   # further names by which HTTP clients may call this monitor
+  #http_names: [quorate.example.org]   # additional names accepted in the Host header
 
-  # Directory of the state file; created at the first write.
+  # Directory for persistent state; created on the first write.
   data_dir: /var/lib/quorate
 
-  # All monitors: address or address:resp_port (default: this monitor's own resp_port). This one may be left out.
+  # All monitors: address or address:resp_port (default: this monitor's own resp_port). This one may be omitted.
   peers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
 
-  # File with the secret that all monitors share, at least 16 characters. To make one:
+  # File containing the shared secret, at least 16 characters. To create one:
   # (umask 077; head -c 32 /dev/urandom | base64 > /etc/quorate/secret)
   secret_file: /etc/quorate/secret
-  # Without secret_file, anyone who can reach resp_port can replace all data on the servers. So a monitor with peers on
-  # other hosts does not start without it (refuse), unless you write anybody-may-command.
+  # Without secret_file, anyone who can reach resp_port can replace all data on the servers. A monitor with remote
+  # peers then refuses to start, unless this is anybody-may-command.
   without_secret: refuse
 
   # TLS for clients of both ports and between monitors: docs/guides/tls.md
@@ -30,32 +30,31 @@ monitor:
     #cert_file: /etc/quorate/monitor.pem
     #key_file: /etc/quorate/monitor.key
     #ca_file: /etc/quorate/ca.pem        # for ts; default: the system trust store
-    #plaintext: refuse                  # accept: only while you introduce TLS
+    #plaintext: refuse                  # accept: only while rolling out TLS
 
-  # Password for clients of the RESP port that act (SENTINEL FAILOVER, CLIENT KILL). Clients that only ask for the master
-  # need none. Use one of the two keys. If the password is in this file, other users must not be able to read the file.
+  # Password for privileged RESP commands (SENTINEL FAILOVER, CLIENT KILL); master discovery requires none.
+  # Set one of the two keys. If the password is in this file, the file must not be world-readable.
   #password: "change me"
   #password_file: /etc/quorate/password
 
   # Resets this host if the monitor of a master is dead or hangs for a whole lease: docs/concepts/watchdog.md
   #watchdog_device: /dev/watchdog
 
-  # Writes that only a returning master has are saved below data_dir before it becomes a replica: how long they are kept,
-  # and how much space they may take.
+  # Retention and quota for diverged writes, which are saved under data_dir before a former master rejoins.
   lost_and_found:
     retention: 30d
     max_bytes: 10GB
 
-  # Only if keepalived moves virtual addresses: settings for the keepalived.conf of each host. Write the same on every
-  # host; ts print keepalived makes the files.
+  # Host-wide settings for address_mode: keepalived. Must be the same on every host.
+  # ts print keepalived generates the files.
   keepalived:
     config_file: /etc/keepalived/keepalived.conf
     pid_file: /run/keepalived.pid
-    # A program that is run at each change. Its arguments: took-address, gave-up-address, may-not-hold-address or
+    # Program to run on each state change. Arguments: took-address, gave-up-address, may-not-hold-address or
     # mover-stopped, and the group.
     #notify_command: /etc/quorate/address-changed
     notify_user: root
-    # Mails from keepalived.
+    # Mail notifications from keepalived.
     #mail:
       #to: [ops@example.org]
       #from: ha@example.org
@@ -65,14 +64,14 @@ monitor:
 
   log_level: info                      # debug, info, warn, error
 
-# Who gets the events of the groups, such as a new master: docs/guides/notifications.md. Write the same on every host.
+# Event receivers: docs/guides/notifications.md. Must be the same on every host.
 #notifications:
   #mail:
-    #url: smtp://10.0.0.25             # smtps:// for TLS from the start
+    #url: smtp://10.0.0.25             # smtps:// for implicit TLS
     #password_file: /etc/quorate/mail.password
     #from: quorate@example.org
     #to: [ops@example.org]
-    #events: [master-changed, server-down]   # default, also below: all but single steps
+    #events: [master-changed, server-down]   # default: all but the individual steps
   #webhook:
     #url: https://hooks.example.org/quorate
     #secret_file: /etc/quorate/webhook.secret
@@ -90,18 +89,18 @@ monitor:
     #events: [master-changed]
 
 groups:
-    # The name must be the same on every monitor. Sentinel clients ask for it.
+    # The name must be the same on every monitor. Sentinel clients use it as the master name.
   - name: telemetry
     engine: redis
 
-    # true: something else elects the master, such as redis-sentinel, and Quorate only shows the group. Then only servers,
+    # true: only watch a group whose master is elected externally, for example by redis-sentinel. Then only servers,
     # down_after, reboot_after, depends_on, labels, auth and tls can be set.
     watch_only: false
 
     # The order: the first is the preferred master. address or address:port (default: 6379).
     servers: [10.0.0.5:6379, 10.0.0.6:6379, 10.0.0.7:6379]
 
-    # How many monitors must find the master down. A failover also needs the votes of a majority.
+    # Number of monitors that must agree that the master is down. A failover also needs the votes of a majority.
     #quorum: 2                         # default: a majority of the voters
 
     # How long a server may be unresponsive before it is considered down. A process exit is detected immediately.
@@ -113,13 +112,13 @@ groups:
     # The kernel stops the traffic of a master whose monitor is dead or hangs for a whole lease. A failover follows.
     watchdog: true
 
-    # If no monitor confirms that a lost master is fenced, its host is switched off before the failover.
+    # If no monitor confirms that a failed master is fenced, its host is powered off before the failover.
     #power_fence:
       #command: [/etc/quorate/power, 'off', '{host}']
       #check: [/etc/quorate/power, status, '{host}']
       #timeout: 30s
 
-    # If the master has fewer healthy replicas than this, it refuses writes. 0 switches this off.
+    # The master refuses writes with fewer healthy replicas than this. 0 disables the check.
     #min_healthy_replicas: 1           # default: half of the servers, rounded down; 0 with two
 
     # A replica counts as healthy if it has answered the master within this time; whole seconds.
@@ -128,7 +127,7 @@ groups:
     # How long a server may spend loading data before it is considered down.
     #reboot_after: 50s                 # default: 10 times down_after
 
-    # How many bytes of the replication stream a new master may lack. KB is 1000 bytes, KiB 1024.
+    # Maximum replication lag of a successor. KB is 1000 bytes, KiB 1024.
     max_lag: 1MB
 
     # How long a switchover may pause writes before it is cancelled.
@@ -137,13 +136,13 @@ groups:
     # Number of replicas that are repointed to a new master concurrently.
     #parallel_syncs: 3                 # default: the number of servers
 
-    # Addresses that always lead to the master. Use /32 or /128: other prefixes also add a route.
+    # Addresses that follow the master. Use /32 or /128: other prefixes also add a route.
     #virtual_addresses: [{ address: 10.0.0.100/32, interface: eth0 }]
 
-    # Who moves them: the monitor itself (quorate), your commands (hooks), or keepalived. Each command gets the address
+    # What moves them: the monitor itself (quorate), your commands (hooks), or keepalived. Each command gets the address
     # and the interface as its last two arguments.
     address_mode: quorate
-    # If another machine has one of them: leave it there and report it (refuse), or take it in spite of that (override).
+    # If another machine has one of them: leave it there and report it (refuse), or claim it anyway (override).
     address_conflict: refuse
     #address_hooks:
       #claim: [/etc/quorate/claim-address]
@@ -153,7 +152,7 @@ groups:
       #virtual_router_id: 51           # unique on the network
       #track_file: /run/quorate/telemetry.hold   # default: this, with the group's name
       #advert_interval: 1s
-      #password: telem8ry              # at most 8 bytes, sent without encryption
+      #password: telem8ry              # at most 8 bytes, sent in clear text
 
     # A former master remains a replica until you switch back to it.
     failback: manual
@@ -161,40 +160,40 @@ groups:
     # How long the master must remain down before a failover starts.
     confirm_delay: 0s
 
-    # manual: after a failover the first server of the order stays failed, and becomes no replica, until ts rejoin.
+    # manual: after a failover the first server in the order remains failed, and does not replicate, until ts rejoin.
     rejoin: automatic
 
-    # Servers that never become the master, for example a replica for reports, or at a remote site.
+    # Servers that are never promoted, such as a reporting or remote replica.
     #never_promote: [10.0.0.7]
 
-    # Your own words in the table.
+    # Custom labels for ts show server.
     #labels: { master: primary, replica: standby, ok: ACTIVE, inactive: INACTIVE, failed: FAILED, takeover: TAKEOVER }
 
-    # How to log in at the servers; one of password and password_file.
+    # Server credentials; set password or password_file.
     #auth:
-      #user: quorate                   # default: the default user of Redis
+      #user: quorate                   # default: the Redis default user
       #password: "change me"
       #password_file: /etc/quorate/telemetry.password
 
-    # TLS to the servers; leave it out if they do not use TLS.
+    # TLS to the servers; omit it if they do not use TLS.
     #tls:
       #ca_file: /etc/quorate/ca.pem    # default: the system trust store
       #cert_file: /etc/quorate/monitor.pem
       #key_file: /etc/quorate/monitor.key
       #verify: true
 
-  # A group of PostgreSQL: docs/guides/postgresql.md. It needs auth and postgres, and can have the keys above, too.
+  # A PostgreSQL group: docs/guides/postgresql.md. Requires auth and postgres; the keys above also apply.
   #- name: orders
     #engine: postgres
     #servers: [10.0.0.5:5432, 10.0.0.6:5432, 10.0.0.7:5432]
 
-    # The role of the monitors and the standbys. Quorate creates it; one of password and password_file.
+    # The role used by monitors and standbys. Quorate creates it; set password or password_file.
     #auth:
       #user: quorate
       #password: "change me"
       #password_file: /etc/quorate/orders.password
 
-    # For every engine: how long one action on a server (promote, follow) may take until it counts as failed.
+    # Any engine: timeout for one action on a server, such as promote or follow.
     #action_timeout: 5s                  # default: 5s for postgres, app and command, otherwise 1s
 
     #postgres:
@@ -212,23 +211,23 @@ groups:
       # Whether a running server may be restarted for settings that replication needs. A master that Quorate leads never is.
       #allow_restart: false
 
-      # How many standbys must have a commit on disk before the client hears of it. 0: asynchronous replication.
+      # How many standbys must have a commit on disk before it is acknowledged. 0: asynchronous replication.
       #acknowledgements: 0
-      # While too few standbys are connected for that, commits wait (wait) or go on without them (continue).
+      # While too few standbys are connected for that, commits wait (wait) or proceed without them (continue).
       #when_alone: wait
 
-      # More networks from which the role may log in, besides the addresses of the members.
+      # Networks from which the role may log in, in addition to the members' addresses.
       #allow_from: [10.0.1.0/24]
 
       # PgBouncers that are paused during a switchover. address or address:port (default: 6432).
       #pgbouncer: [10.0.0.20:6432]
 
-  # Programs of which one leads: docs/guides/applications.md.
+  # Leader election for applications: docs/guides/applications.md.
   #- name: reports
     #engine: app
     #servers: [10.0.0.5:8080, 10.0.0.6:8080]
 
-  # Anything that your own programs can check and change: docs/guides/commands.md.
+  # A service controlled by your own scripts: docs/guides/commands.md.
   #- name: volume
     #engine: command
     #servers: [10.0.0.5:2049, 10.0.0.6:2049]
@@ -242,14 +241,14 @@ groups:
       #check_interval: 500ms
       #timeout: 3s
 
-  # Web servers that all work: docs/guides/active-active.md. depends_on names the group through which they are reached.
+  # Active-active web servers: docs/guides/active-active.md. depends_on names the group through which they are reached.
   #- name: web
     #engine: http
     #servers: [10.0.0.5:80, 10.0.0.6:80, 10.0.0.7:80]
     #http: { path: /, min_healthy: 1 }
     #depends_on: documents
 
-  # A cluster of RabbitMQ: docs/guides/rabbitmq.md.
+  # A RabbitMQ cluster: docs/guides/rabbitmq.md.
   #- name: broker
     #engine: rabbitmq
     #servers: [10.0.0.5:5672, 10.0.0.6:5672, 10.0.0.7:5672]
@@ -263,7 +262,7 @@ groups:
       #check_interval: 10s
       #upgrade_command: [/usr/lib/rabbitmq/bin/rabbitmq-upgrade]
 
-  # A replica set of MongoDB: docs/guides/mongodb.md.
+  # A MongoDB replica set: docs/guides/mongodb.md.
   #- name: documents
     #engine: mongodb
     #servers: [10.0.0.5:27017, 10.0.0.6:27017, 10.0.0.7:27017]

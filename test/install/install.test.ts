@@ -7,7 +7,7 @@ import type { Write } from '../kit/lab/writes/write-history.js';
 import { InstallSite } from './site.js';
 
 const HOOK_TIMEOUT_MS = 900_000;
-/** Writes are watched for at least this time after a fault. */
+/** Writes are observed for at least this time after a fault. */
 const WATCH_MS = 2000;
 const PASSWORD = '--no-auth-warning -a $(cat /etc/quorate/redis-password)';
 
@@ -59,7 +59,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     }
   });
 
-  it('give their services no more rights than the guide says', async () => {
+  it('give their services no more privileges than the guide says', async () => {
     const units = [...readText('docs/start/install.md').matchAll(/^\| `(quorate\S+\.service)` \|.*\| ([\d.]+) \|$/gm)];
     expect(units).to.have.length(6);
     for (const [, unit = '', exposure] of units) {
@@ -79,7 +79,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     }
   });
 
-  // Debian restarts Redis after 0.1 s. So the second and third time the former master is a replica that still copies.
+  // Debian restarts Redis after 0.1 s. So the second and third time the former master is a replica that is still syncing.
   for (const time of ['once', 'again soon after', 'and a third time']) {
     it(`have another master within a second when the process of the master is killed, ${time}`, async () => {
       expect(await gapAfter('kill -KILL $(pidof redis-server)')).to.be.below(1000);
@@ -96,7 +96,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     }
   });
 
-  it('move the master first when its monitor is stopped, and when its host is shut down', async () => {
+  it('switch over first when its monitor is stopped, and when its host is shut down', async () => {
     const first = await site.master();
     await first.run('systemctl stop quorated && systemctl start quorated');
     await site.settle();
@@ -123,14 +123,14 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     expect(await (await site.master()).run('nft list set inet quorate_watchdog armed')).to.include('6379');
   });
 
-  it('end a master that hangs', async () => {
+  it('kill a hung master', async () => {
     const master = await site.master();
     expect(await gapAfter('kill -STOP $(pidof redis-server)')).to.be.within(4000, 7000);
     const log = await master.run('journalctl -u quorated -o cat');
     expect(log).to.match(/"method":"stop","result":"done","detail":"process \d+ was killed"/);
   });
 
-  it('let the user of the monitor cut off its own server, and no other port', async () => {
+  it('let the user of the monitor block the local server, and no other port', async () => {
     const master = await site.master();
     const other = site.host(master.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
     const script =
@@ -145,13 +145,13 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     expect(await ping()).to.equal('PONG\n');
   });
 
-  it('keep the writes that only the old master has, also those in its append-only file', async () => {
+  it('save the writes that only the old master has, including those in its append-only file', async () => {
     const master = await site.master();
     const replicas = site.hosts.filter((host) => host !== master);
     await master.run(`redis-cli ${PASSWORD} CONFIG SET appendonly yes`);
     await Promise.all(replicas.map((host) => host.run('kill -STOP $(pidof redis-server)')));
     await master.run(`redis-cli ${PASSWORD} SET alone yes && redis-cli ${PASSWORD} CONFIG REWRITE`);
-    // If it were restarted at once, it would stay the master, and no write would be lost.
+    // If it were restarted immediately, it would stay the master, and no write would be lost.
     await master.run('systemctl mask --runtime redis-server && kill -KILL $(pidof redis-server)');
     await Promise.all(replicas.map((host) => host.run('kill -CONT $(pidof redis-server)')));
     await waitFor('another master', async () => (await site.master()) !== master, 30_000);
@@ -169,7 +169,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     await (await site.master()).run(`redis-cli ${PASSWORD} SET after cut | grep OK`);
   });
 
-  it('can move a virtual address with the rights that the guide gives them', async () => {
+  it('can move a virtual address with the privileges that the guide gives them', async () => {
     const line = '    virtual_addresses: [{ address: 10.0.0.100/32, interface: eth0 }]';
     for (const host of site.hosts) await host.run(`echo '${line}' >> /etc/quorate/quorate.yaml`);
     await site.follow('docs/guides/virtual-address.md');
@@ -204,7 +204,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   });
 
   // These hosts are containers. test/install/device has the device itself.
-  it('say so if their watchdog device is missing, and keep their master', async () => {
+  it('report if their watchdog device is missing, and keep their master', async () => {
     const master = await site.master();
     const host = site.host(master.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
     const edit = (script: string) =>

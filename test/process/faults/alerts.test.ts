@@ -16,7 +16,7 @@ describe('the alerts for real monitors', () => {
   });
   after(() => site.close());
 
-  /** Scrapes at any moment, also during a change, as Prometheus does. */
+  /** Scrapes at any moment, even during a change, as Prometheus does. */
   const scrapeDuring = async (event: Promise<unknown>, seconds: number): Promise<void> => {
     for (let n = 0; n < seconds; n++) {
       const texts = await Promise.all(site.addresses.map(metricsOf));
@@ -45,7 +45,7 @@ describe('the alerts for real monitors', () => {
     await trial.judge();
   });
 
-  it('fire when the monitor beside the master is lost', async () => {
+  it('fire when the local monitor of the master is lost', async () => {
     site.monitor(2).kill('SIGKILL');
     await scrapeDuring(
       site.waitFor('the loss of the monitor', 3, ({ monitors }) => monitors[1]?.is_live === false),

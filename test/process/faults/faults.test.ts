@@ -106,7 +106,7 @@ describe('three hosts with real servers', () => {
     expect(await bed.redis(2, 'GET', 'k')).to.equal('v');
   });
 
-  it('moves the master by command without a lost write, and the command can be repeated on every host', async () => {
+  it('switches over by command without a lost write, and the command can be repeated on every host', async () => {
     const writer = bed.writer();
     await waitFor('a first write', () => writer.log.acknowledged.length > 50, 5000);
     const order = ['127.0.50.2', '127.0.50.1', '127.0.50.3'];

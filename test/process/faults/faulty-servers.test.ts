@@ -99,7 +99,7 @@ describe('a server that cannot be supervised', () => {
     expect([hasQuorum, ...monitors.map(({ is_live: isLive }) => isLive)]).to.deep.equal([true, true, true, true]);
   });
 
-  it('is not replaced for a wrong password while it is the master, and recovers when the password is right', async () => {
+  it('is not replaced for a wrong password while it is the master, and recovers when the password is fixed', async () => {
     const cliArgs = ['-a', 'secret', '--no-auth-warning'];
     await site.startServers({ args: ['requirepass secret', 'masterauth secret'], cliArgs });
     await site.startMonitors({ group: { auth: { password: 'secret' } } });

@@ -43,7 +43,7 @@ describe('garbage on the ports of monitors during a failover', () => {
 
   afterEach(() => bed.close());
 
-  it('neither ends a monitor nor prevents a new master', async () => {
+  it('neither crashes a monitor nor prevents a new master', async () => {
     let isOver = false;
     let thrown = 0;
     const thrower = async (seed: number) => {

@@ -42,7 +42,7 @@ describe('the leader of a failover', () => {
     });
   }
 
-  it('finishes a switchover that its former leader began', async () => {
+  it('finishes a switchover that its former leader started', async () => {
     bed.monitor(1).kill('SIGKILL');
     const isGone = async () => (await bed.document(2)).monitors.some(({ is_live: isLive }) => !isLive);
     await waitFor('the loss of monitor 1, seen by monitor 2', isGone);
@@ -54,14 +54,14 @@ describe('the leader of a failover', () => {
     await bed.settle();
   });
 
-  it('carries out one of two orders at the same time, and the refusal of the other names the first', async () => {
+  it('applies one of two concurrent server orders, and the refusal of the other names the first', async () => {
     const orders = [
       [2, '127.0.51.2', '127.0.51.1', '127.0.51.3'],
       [3, '127.0.51.3', '127.0.51.2', '127.0.51.1'],
     ] as const;
     const give = () => Promise.all(orders.map(([n, ...order]) => bed.ts(n, 'add', 'server', ...order)));
     let answers = await give();
-    // On a busy machine the second order may arrive after the first one is complete: then both are carried out.
+    // On a busy machine the second order may arrive after the first one is complete: then both are applied.
     while (answers.every(({ code }) => code === 0)) {
       expect((await bed.ts(1, 'add', 'server', '127.0.51.1', '127.0.51.2', '127.0.51.3')).code).to.equal(0);
       await bed.settle();

@@ -11,7 +11,7 @@ import { GROUP, Site } from '../../kit/process/site.js';
 
 /** It writes every command to its append-only file, and starts fenced. */
 const AOF = ['appendonly yes', 'appendfsync always', 'min-replicas-to-write 1000000'];
-/** Each of the many writes is flushed, and the monitors wait for the same disk. A short lease could end meanwhile. */
+/** Each of the many writes is flushed, and the monitors wait for the same disk. A short lease could expire meanwhile. */
 const SETTINGS = { group: { min_healthy_replicas: 0, lease: '3s', replica_timeout: '2s' } };
 const LONELY_KEYS = 50;
 
@@ -36,7 +36,7 @@ describe('a returning master with writes that no other server has', function () 
 
   const disk = (): string => join(site.dataDir(1), 'lost-and-found');
 
-  /** Host 1 takes writes that no replica gets, and another server becomes master. */
+  /** Host 1 accepts writes that no replica gets, and another server becomes master. */
   async function loseWrites(): Promise<void> {
     const master = site.server(1);
     await master.cli('ACL', 'SETUSER', 'default', '-psync', '-sync');
@@ -61,7 +61,7 @@ describe('a returning master with writes that no other server has', function () 
 
   const directoryOf = (id: string): string => join(disk(), GROUP, id);
 
-  it('becomes a replica, and its lost writes are in the saved snapshot', async () => {
+  it('becomes a replica, and its diverged writes are in the saved RDB snapshot', async () => {
     await start();
     await loseWrites();
     await site.server(1).restart();
@@ -87,7 +87,7 @@ describe('a returning master with writes that no other server has', function () 
     expect(await lost()).to.deep.equal([]);
   });
 
-  it('is saved by the monitor of the new master if its own monitor is gone', async () => {
+  it('is saved by the monitor of the new master if its local monitor is gone', async () => {
     await start();
     await loseWrites();
     site.monitor(1).kill('SIGKILL');
@@ -115,7 +115,7 @@ describe('a returning master with writes that no other server has', function () 
     expect(await lost()).to.deep.equal([]);
   });
 
-  it('causes no copy if the other servers have all its writes, also after several masters died with the settings of Debian', async () => {
+  it('causes no copy if the other servers have all its writes, even after several masters died with the settings of Debian', async () => {
     site = new Site(73);
     await site.startServers({ args: DEBIAN_SETTINGS });
     await site.startMonitors();
@@ -163,7 +163,7 @@ describe('a returning master with writes that no other server has', function () 
       expect(await lost()).to.have.length(1);
     });
 
-    it('becomes a replica when the operator gives up its writes, but only after a confirmation', async () => {
+    it('becomes a replica when the operator discards its writes, but only after a confirmation', async () => {
       const unconfirmed = await site.ts(1, 'lost', 'discard', site.address(1));
       expect(unconfirmed).to.include({ code: 64 });
       expect(await site.status(1, 3)).to.equal('diverged writes not saved');
@@ -176,7 +176,7 @@ describe('a returning master with writes that no other server has', function () 
   });
 });
 
-/** The keys that a spare server finds in a saved snapshot, as described in docs/guides/lost-and-found.md. */
+/** The keys that a spare server finds in a saved RDB snapshot, as described in docs/guides/lost-and-found.md. */
 async function keysIn(directory: string): Promise<readonly string[]> {
   const dir = mkdtempSync(join(tmpdir(), 'quorate-spare-'));
   copyFileSync(join(directory, 'dump.rdb'), join(dir, 'dump.rdb'));

@@ -27,7 +27,7 @@ describe('a client that finds its master by SENTINEL MASTERS', () => {
   });
   afterEach(() => bed.close());
 
-  it('gets a new master only when that master takes writes', async () => {
+  it('gets a new master only when that master accepts writes', async () => {
     const answers: string[] = [];
     let isOver = false;
     const write = async (seenBy: number): Promise<void> => {

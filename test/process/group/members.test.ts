@@ -34,7 +34,7 @@ describe('the members of a group', () => {
 
   afterEach(() => site.close());
 
-  it('decide how many healthy replicas an open master needs', async () => {
+  it('decide how many healthy replicas an unfenced master needs', async () => {
     const waitForLeast = (least: number) =>
       waitFor(`a master that asks for ${least} replicas`, async () => {
         const told = await site.server(1).cli('CONFIG', 'GET', 'min-replicas-to-write');

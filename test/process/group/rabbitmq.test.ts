@@ -17,7 +17,7 @@ describe('events in RabbitMQ', () => {
       await channel.assertQueue('all', { durable: true });
       await channel.bindQueue('all', 'quorate', 'telemetry.*');
     });
-    // Requests with a mistake are sent only to a channel that asks for all requests.
+    // Requests with an error are sent only to a channel that asks for all requests.
     await site.startMonitors({ notifications: { amqp: { url: broker.url, events: ['request', 'master-changed'] } } });
     await site.settle();
   });

@@ -4,7 +4,7 @@ import { performance } from 'node:perf_hooks';
 import { Site } from '../../kit/process/site.js';
 import { SOON_MS } from '../../kit/soon.js';
 
-describe('groups with other sizes than three hosts', () => {
+describe('groups with more or fewer than three hosts', () => {
   let site: Site;
 
   afterEach(() => site.close());

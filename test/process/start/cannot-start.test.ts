@@ -28,7 +28,7 @@ describe('quorated that cannot start', () => {
     [26379, 'resp_port'],
     [8379, 'http_port'],
   ] as const) {
-    it(`names the port that is in use (${key}), says what to do, and writes nothing`, async () => {
+    it(`names the port that is in use (${key}), gives a hint, and writes nothing`, async () => {
       squatter = createServer().listen(port, site.address(1));
       const { code, output } = await start();
       expect(code).to.equal(1);
@@ -44,7 +44,7 @@ describe('quorated that cannot start', () => {
     });
   }
 
-  it('reports every mistake in the configuration with line, key, value and the allowed values, and starts nothing', async () => {
+  it('reports every error in the configuration with line, key, value and the allowed values, and starts nothing', async () => {
     const file = site.writeConfig(1, { group: { down_afer: '1s', max_lag: '1mb' } });
     const { code, output } = await runToEnd('quorated', '--config', file);
     expect(code).to.equal(64);
@@ -69,7 +69,7 @@ describe('quorated that cannot start', () => {
     ['is of a newer Quorate', (text) => text.replace(/"version": \d+,/, '"version": 99,'), 'E_STATE_FOREIGN'],
   ];
   for (const [what, spoil, codeName] of spoilt) {
-    it(`refuses a state file that ${what}, says what to do, and does not change the file`, async () => {
+    it(`refuses a state file that ${what}, gives a hint, and does not change the file`, async () => {
       const text = spoil(await whole());
       writeFileSync(stateFile(), text);
       const { code, output } = await start();

@@ -39,7 +39,7 @@ describe('the example on the page of the core', () => {
     expect(run('--import', 'tsx', 'example.ts')).to.equal(fencedBlocks(PAGE, 'text').join('\n'));
   });
 
-  it('has the right types', () => {
+  it('type-checks', () => {
     expect(run('node_modules/typescript/bin/tsc', ...STRICT, ...TARGET, 'example.ts')).to.equal('');
   });
 });

@@ -80,7 +80,7 @@ describe('the first start of a group', () => {
     await site.settle();
   });
 
-  it('waits for a monitor that is not running, because no monitor has a memory yet, and says so', async () => {
+  it('waits for a monitor that is not running, because no monitor has persistent state yet, and reports it', async () => {
     await site.startServers();
     await site.startMonitor(1);
     await site.startMonitor(2);

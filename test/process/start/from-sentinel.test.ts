@@ -70,7 +70,7 @@ describe('three monitors that replace redis-sentinel', () => {
     await site.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
   });
 
-  it('move the master by SENTINEL FAILOVER without losing a write', async () => {
+  it('switch over by SENTINEL FAILOVER without losing a write', async () => {
     const redis = connect();
     let acknowledged = 0;
     let isOver = false;
@@ -129,7 +129,7 @@ describe('three monitors that replace redis-sentinel', () => {
   });
 });
 
-describe('quorated in the place of redis-sentinel', () => {
+describe('quorated in place of redis-sentinel', () => {
   let site: SentinelSite;
   beforeEach(() => void (site = new SentinelSite(68)));
   afterEach(() => site.close());
@@ -143,7 +143,7 @@ describe('quorated in the place of redis-sentinel', () => {
     await site.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
   });
 
-  it('refuses a sentinel.conf, and says how to convert it', async () => {
+  it('refuses a sentinel.conf, and explains how to convert it', async () => {
     const file = site.writeConf(1, { address: site.address(1), port: 26379 });
     for (const args of [[file], ['--config', file]]) {
       const { code, output } = await runToEnd('quorated', ...args);

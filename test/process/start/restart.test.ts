@@ -50,7 +50,7 @@ describe('a monitor that is restarted', () => {
     await site.server(1).kill('SIGCONT');
   });
 
-  it('has the same epoch and table as before, and the same age of the table', async () => {
+  it('has the same epoch and group state as before, including its age', async () => {
     await site.server(1).kill('SIGKILL');
     await site.waitForMaster(2, 1);
     await site.server(1).restart();

@@ -68,7 +68,7 @@ export class SentinelSite extends Site {
     return await askRedis({ ...endpoint, command, timeoutMs: 15_000 });
   }
 
-  /** The answer to SENTINEL MASTER, REPLICAS or SENTINELS, as objects. */
+  /** The reply to SENTINEL MASTER, REPLICAS or SENTINELS, as objects. */
   async records(n: number, subcommand: string): Promise<Readonly<Record<string, string>>[]> {
     const answer = await this.ask(n, 'SENTINEL', subcommand, MASTER_NAME);
     const instances = (subcommand === 'MASTER' ? [answer] : answer) as string[][];

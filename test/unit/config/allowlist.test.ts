@@ -19,7 +19,7 @@ const GROUPS = `
     address_hooks: { claim: [/a], release: [/b], verify: [/c] }
 `;
 
-describe('the servers and addresses that programs with rights may touch', () => {
+describe('the servers and addresses that privileged helpers may act on', () => {
   const entry = { netmask: '', mac: '', internal: false, cidr: null, scopeid: 0 };
   const interfaces = { eth1: [{ ...entry, family: 'IPv6' as const, address: 'fd00::5' }] };
   const allowedOn = (own: string) =>

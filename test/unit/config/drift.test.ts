@@ -22,7 +22,7 @@ groups:
       - 10.0.0.7
 `;
 
-describe('a configuration compared with the group state of the group', () => {
+describe('a configuration compared with the group state', () => {
   let directory: string;
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'quorate-drift-'));
@@ -43,7 +43,7 @@ describe('a configuration compared with the group state of the group', () => {
     ]);
   });
 
-  it('says that a removed host does not vote', () => {
+  it('reports that a removed host does not vote', () => {
     expect(drift([6, 7], [7])[0]).to.match(/quorate\.yaml:2:12 {2}monitor\.address: is not a voter in group telemetry/);
   });
 

@@ -86,7 +86,7 @@ describe('loadConfig', () => {
     });
   });
 
-  it('uses the own RESP port for peers without a port, and derives the quorum from their number', () => {
+  it('uses the local RESP port for peers without a port, and derives the quorum from their number', () => {
     const peers =
       'peers: [10.0.0.6, "10.0.0.7:26379", "[FD00:0::8]:1", fd00::9]\n  without_secret: anybody-may-command';
     const config = load(MINIMAL.replace('5\n', `5\n  resp_port: 5000\n  ${peers}\n`));
@@ -281,7 +281,7 @@ zzz: 1
     ]);
   });
 
-  it('reports the place of a YAML error', () => {
+  it('reports the location of a YAML error', () => {
     for (const text of ['monitor: [1\n', 'a: b: c\n', '\tx: 1\n', 'a: "x\n', '"']) {
       expect(problemsOf(text)[0], text).to.match(/^q\.yaml:\d+:\d+ {2}\S/);
     }

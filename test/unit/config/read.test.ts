@@ -81,7 +81,7 @@ describe('readConfig', () => {
     expect([readAs(DAEMON).includes('password'), readAs(NOBODY)]).to.deep.equal([true, '']);
   });
 
-  it('reports all files that cannot be used at once, each with its key', () => {
+  it('reports all files that are unusable together, each with its key', () => {
     put('secret', 'short\n', 0o600);
     put('pw', '\n', 0o600);
     put('ca.pem', 'x', 0o644);

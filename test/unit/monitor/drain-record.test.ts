@@ -14,7 +14,7 @@ describe('the record of a drain', () => {
   beforeEach(() => void (file = join(mkdtempSync(join(tmpdir(), 'quorate-drain-')), 'drained')));
   afterEach(() => rmSync(join(file, '..'), { recursive: true }));
 
-  it('belongs to the first of two owners that ask at once, also after a restart', async () => {
+  it('belongs to the first of two owners that request it concurrently, even after a restart', async () => {
     const record = new DrainRecord(file);
     expect(await outcomes(record.begin(by('alice')), record.begin(by('bob')))).to.deep.equal(['fulfilled', 'rejected']);
     const restarted = new DrainRecord(file);

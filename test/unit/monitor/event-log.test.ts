@@ -41,7 +41,7 @@ describe('event-log', () => {
     expect(lines[0]).not.to.have.any.keys('monitor', 'kind');
   });
 
-  it('counts the restarts of a server that restarts again and again', () => {
+  it('counts the restarts of a server that restarts repeatedly', () => {
     const { lines, timers, tell } = setUp();
     for (let n = 0; n < 1000; n += 1) tell('serverRestarted');
     tell('serverRestarted', MASTER);

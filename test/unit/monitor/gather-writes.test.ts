@@ -8,7 +8,7 @@ import { S, at, reportOf } from '../../kit/worlds/lab.js';
 /** A position in a lineage that has left h0 at 200. */
 const forked = (offset: number, lineage = 'h1'): Position => at(offset, lineage, { lineage: 'h0', forkOffset: 200 });
 
-describe('a successor beside a witness', () => {
+describe('a successor compared with a witness', () => {
   for (const [what, own, other, highWaterMark, standing] of [
     ['is as far', at(100), at(100), null, 'covers'],
     ['is behind', at(100), at(101), null, 'behind'],
@@ -30,7 +30,7 @@ describe('a successor beside a witness', () => {
 
 const FENCED = { epoch: 2, isFenceConfirmed: () => true };
 
-/** An offset; `silent` answers at the limit of a probe, `empty` at once but without data. */
+/** An offset; `silent` responds at the probe timeout, `empty` immediately but without data. */
 type Other = number | 'silent' | 'empty';
 
 /** Server 1 is the successor, at offset 100. It gets 10 bytes at each probe from the server that it follows. */
@@ -73,7 +73,7 @@ async function outcomeOf(work: Promise<string | null>, timers: ReturnType<typeof
   }
 }
 
-describe('while the lost master may still run', () => {
+describe('while the failed master may still run', () => {
   /** The successor is at offset 100 and gets nothing more. The other server gives these reports; the last one stays. */
   function isCovered(n: number, reports: readonly Partial<ServerReport>[]): Promise<boolean> {
     const [timers, left] = [createManualTimers(), [...reports]];
@@ -106,7 +106,7 @@ describe('while the lost master may still run', () => {
   }
 });
 
-describe('a successor in a history that no monitor has seen on the lost master', () => {
+describe('a successor on a lineage that no monitor has seen on the failed master', () => {
   const fixed = (n: number, position: Position) =>
     ({ server: S(n), probe: () => Promise.resolve(reportOf('replica', { position })) }) as unknown as EngineServer;
 
@@ -132,7 +132,7 @@ describe('a successor in a history that no monitor has seen on the lost master',
 });
 
 describe('gathering writes', () => {
-  it('does not wait for the lost master if a witness is not ahead', async () => {
+  it('does not wait for the failed master if a witness is not ahead', async () => {
     expect(await gather(['silent', 100], 1)).to.deep.include({ lack: null, followed: [], tookMs: 0 });
   });
 
@@ -155,7 +155,7 @@ describe('gathering writes', () => {
     );
   });
 
-  it('fails at its limit if the writes do not arrive', async () => {
+  it('times out if the writes do not arrive', async () => {
     const { lack, tookMs } = await gather([130], 1, false);
     expect([lack?.includes('may be missing'), tookMs]).to.deep.equal([true, 100]);
   });

@@ -59,7 +59,7 @@ describe('a group on this monitor', () => {
     expect(group.snapshot().sinceUnixMs).to.be.above(YEAR_MS);
   });
 
-  it('is shown as it is now, also when the process was stopped since the last step', async () => {
+  it('is shown as it is now, even when the process was stopped since the last step', async () => {
     await waitFor('an answer', () => typeof group.snapshot().servers[0]?.answeredAgoMs === 'number');
     pauseMs = 60_000;
     expect(group.snapshot().servers[0]?.answeredAgoMs).to.be.at.least(60_000);

@@ -87,7 +87,7 @@ describe('the ports of a monitor', () => {
     rmSync(directory, { recursive: true });
   });
 
-  it('let ts check the cluster, and pack a report without secrets', async () => {
+  it('let ts check the cluster, and create a support bundle without secrets', async () => {
     const monitors = await Promise.all([startMonitor(directory, HOSTS[0]), startMonitor(directory, HOSTS[1])]);
     const [{ daemon, file }] = monitors;
     try {

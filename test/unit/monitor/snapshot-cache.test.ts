@@ -23,7 +23,7 @@ describe('the cached state of the groups for clients', () => {
     return { timers, fake, close, lookAgain };
   };
 
-  it('is made once in some ms, however often clients ask', () => {
+  it('is computed once per TTL, however often clients query it', () => {
     const { timers, lookAgain } = setUp();
     for (let n = 0; n < 1000; n += 1) expect(lookAgain()).to.equal(1);
     timers.advance(9);
@@ -32,7 +32,7 @@ describe('the cached state of the groups for clients', () => {
     expect(lookAgain()).to.equal(2);
   });
 
-  it('is made again after an event', () => {
+  it('is recomputed after an event', () => {
     const { fake, close, lookAgain } = setUp();
     lookAgain();
     fake.emitEvent('another', { kind: 'pauseEnded' });
@@ -53,7 +53,7 @@ describe('the cached state of the groups for clients', () => {
     expect(lookAgain(100)).to.equal(3);
   });
 
-  it('is kept for longer when there are many groups', () => {
+  it('is cached longer when there are many groups', () => {
     const { timers, lookAgain } = setUp(500);
     lookAgain();
     timers.advance(499);
@@ -62,7 +62,7 @@ describe('the cached state of the groups for clients', () => {
     expect(lookAgain()).to.equal(2);
   });
 
-  it('is not kept while a group does not run', () => {
+  it('is not cached while a group does not run', () => {
     const { fake, lookAgain } = setUp();
     const { snapshots } = fake;
     fake.snapshots = [];

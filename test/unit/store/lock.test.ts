@@ -39,7 +39,7 @@ describe('acquireLock', () => {
     expect(readdirSync(directory)).to.deep.equal([]);
   });
 
-  it('is refused while a living process has it, and the error names that process', async () => {
+  it('is refused while a running process has it, and the error names that process', async () => {
     writeFileSync(file(), `${JSON.stringify(await identify(otherPid))}\n`);
     const error = await refusal();
     expect(error).to.include({ code: 'E_STATE_LOCKED' });
@@ -47,7 +47,7 @@ describe('acquireLock', () => {
     expect(readdirSync(directory)).to.deep.equal(['lock']);
   });
 
-  it('is taken over from a process that has ended', async () => {
+  it('is taken over from a process that has exited', async () => {
     writeFileSync(file(), `${JSON.stringify(await identify(otherPid))}\n`);
     const ended = once(other, 'exit');
     other.kill('SIGKILL');
@@ -93,7 +93,7 @@ describe('acquireLock', () => {
     expect(readFileSync(file(), 'utf8')).to.equal('of another');
   });
 
-  it('distinguishes a living process from an earlier one with the same PID', async () => {
+  it('distinguishes a running process from an earlier one with the same PID', async () => {
     const identity = await identify(otherPid);
     expect(identity.started).to.match(/^[0-9a-f-]{36}\/\d+$/);
     expect(await isAlive(identity)).to.equal(true);

@@ -151,7 +151,7 @@ describe('openStore', () => {
       });
     }
 
-    it('refuses a file that was cut off by a power failure, wherever it ends', () => {
+    it('refuses a file that was truncated by a power failure, wherever it ends', () => {
       const text = good.trimEnd();
       for (let length = 0; length < text.length; length += 1) {
         const read = () => stateIn({ text: text.slice(0, length), journal: '' }, file());
@@ -193,7 +193,7 @@ describe('openStore', () => {
     expect(await fs.rename(file('state.json.tmp'), file()).catch(() => 'crashed')).to.equal('crashed');
   }
 
-  it('says what to do when a write fails, removes the temporary file, and writes again when possible', async () => {
+  it('gives a hint when a write fails, removes the temporary file, and writes again when possible', async () => {
     let fault: string | null = null;
     const failing: FileSystem = {
       ...nodeFileSystem,

@@ -31,7 +31,7 @@ describe('one configuration for all hosts', () => {
     expect(config).to.deep.include({ address: '10.0.0.6', peers: ['10.0.0.5:26379', '10.0.0.7:26379'] });
   });
 
-  it('is refused for other mistakes on every host', () => {
+  it('is refused for other errors on every host', () => {
     const text = 'monitor.address: is missing';
     expect(() => loadOn([], `{ secret_file: s, peers: [${HOSTS.join(', ')}], resp_port: 0 }`))
       .to.throw(text)

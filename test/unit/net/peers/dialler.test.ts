@@ -87,7 +87,7 @@ describe('peers/dialler', () => {
     expect(delays).to.deep.equal([50, 100, 50]);
   });
 
-  it('begins a second attempt after 1 s without an answer, and uses the first one that is answered', () => {
+  it('starts a second attempt after 1 s without a response, and uses the first one that is answered', () => {
     const { timers, seen, dialler, sockets } = setUpSilent();
     timers.advance(0);
     timers.advance(1000);
@@ -101,7 +101,7 @@ describe('peers/dialler', () => {
     dialler.close();
   });
 
-  it('has at most ten attempts at the same time, and gives up the oldest', () => {
+  it('has at most ten attempts at the same time, and aborts the oldest', () => {
     const { timers, dialler, sockets } = setUpSilent();
     timers.advance(60_000);
     expect(sockets.length).to.be.above(20);

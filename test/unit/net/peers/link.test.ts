@@ -48,7 +48,7 @@ function setUp() {
 }
 
 describe('peers/link', () => {
-  it('ends when nothing has arrived within the limit and 50 ms more', () => {
+  it('ends when nothing has arrived within the idle timeout and 50 ms more', () => {
     const { timers, seen } = setUp();
     timers.advance(3049);
     expect(seen.ends).to.deep.equal([]);

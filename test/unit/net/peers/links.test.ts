@@ -48,7 +48,7 @@ describe('peers/links', () => {
     await waitFor('linked again', () => acceptor.links.isLinked(dialler.id) && dialler.links.isLinked(acceptor.id));
   });
 
-  it('tell a monitor of an unknown one that knocks with the secret, whichever of them would dial', async () => {
+  it('notify a monitor of an unknown one that connects with the secret, whichever of them would dial', async () => {
     const knocked: MonitorId[] = [];
     const forgetful = await start('127.0.66.2', { secret: 's', onKnocked: (peer) => void knocked.push(peer) });
     const stranger = await start('127.0.66.4', { secret: 'other' });
@@ -76,7 +76,7 @@ describe('peers/links', () => {
 
   for (const secret of [null, 'open sesame']) {
     describe(secret === null ? 'without a secret' : 'with a secret', () => {
-      it('link two monitors by one connection, and tell each the identity of the other', async () => {
+      it('link two monitors by one connection, and give each the identity of the other', async () => {
         const { dialler, acceptor } = await linked({ secret }, { secret });
         expect(dialler.accepted).to.have.length(0);
         expect(acceptor.accepted).to.have.length(1);
@@ -121,7 +121,7 @@ describe('peers/links', () => {
     expect(dialler.events).to.have.length(1);
   });
 
-  it('warns once of a link that is dropped at its own limit, names the peer, and says what to do', async () => {
+  it('warns once of a link that is dropped at its own limit, names the peer, and gives a hint', async () => {
     const { dialler, acceptor } = await linked();
     for (const attempt of [1, 2]) {
       await waitFor('a link', () => dialler.links.isLinked(acceptor.id));
@@ -133,7 +133,7 @@ describe('peers/links', () => {
     expect(dialler.logged).to.deep.equal([{ fields, text: 'link limit reached' }]);
   });
 
-  it('report the end of a link at once at both ends, and connect again', async () => {
+  it('report the end of a link immediately at both ends, and connect again', async () => {
     const { dialler, acceptor } = await linked();
     acceptor.accepted[0]?.destroy();
     await waitFor('linked again', () => dialler.events.length === 3 && acceptor.events.length === 3);
@@ -160,7 +160,7 @@ describe('peers/links', () => {
     expect(dialler.logged.map((line) => line.fields['reason'])).to.deep.equal(['wrong-secret']);
   });
 
-  it('tell since when a peer is linked, and otherwise why not and what to do', async () => {
+  it('report since when a peer is linked, and otherwise why not and what to do', async () => {
     const { dialler, acceptor } = await linked();
     expect(dialler.links.stateOf(acceptor.id)).to.deep.include({ isCaller: true, failure: null });
     expect(acceptor.links.stateOf(dialler.id).linkedForMs).to.be.within(0, 10_000);
@@ -193,7 +193,7 @@ describe('peers/links', () => {
     expect(dialler.logged[0]?.text).to.equal('link refused: the peer does not know this monitor');
   });
 
-  it('log that a peer cannot be reached, also after 300 strangers were refused', async () => {
+  it('log that a peer cannot be reached, even after 300 non-members were refused', async () => {
     const monitor = await start(DIALLER);
     const port = Number(monitor.id.split(':')[1]);
     const visits = Array.from({ length: 300 }, async (_, n) => {
@@ -214,7 +214,7 @@ describe('peers/links', () => {
     expect(dialler.events[1]).to.match(/no data received for \d+ ms$/);
   });
 
-  it('give up an attempt when the port is silent, and find the peer when it starts', async () => {
+  it('abandon an attempt when the port is silent, and find the peer when it starts', async () => {
     const dialler = await start(DIALLER);
     const probe = await start(ACCEPTOR);
     const { id } = probe;

@@ -139,7 +139,7 @@ describe('peers/message-codec', () => {
     ['an unknown evidence', { evidence: 'mood' }, 'heartbeat: views.1'],
   ];
   for (const [what, change, reason] of STRANGE) {
-    it(`leaves out a view with ${what}, and keeps the other views and the lease`, () => {
+    it(`omits a view with ${what}, and keeps the other views and the lease`, () => {
       const lease = { lengthMs: 5000 };
       const views = [VIEW, { ...VIEW, ...change }, VIEW];
       const result = decode([{ g: 'g', m: { ...HEARTBEAT, lease, views } }]);
@@ -149,7 +149,7 @@ describe('peers/message-codec', () => {
     });
   }
 
-  it('keeps the first 64 views, and leaves out notes that are too long or malformed', () => {
+  it('keeps the first 64 views, and omits notes that are too long or malformed', () => {
     const note = { kind: 'virtualAddressWarning', host: '10.0.0.5', reason: 'short' };
     const damaged = {
       ...HEARTBEAT,

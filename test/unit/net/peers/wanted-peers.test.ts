@@ -26,7 +26,7 @@ describe('the peers that groups want', () => {
     expect(calls.at(-1)).to.equal(`remove ${PEER}`);
   });
 
-  it('are former members only if no group has them any more', () => {
+  it('are former members only if no group has them anymore', () => {
     const { calls, wanted } = begin();
     wanted.want('a', PEER, false);
     wanted.want('b', PEER, true);

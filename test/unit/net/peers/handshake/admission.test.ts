@@ -64,7 +64,7 @@ describe('peers/handshake/admission', () => {
     expect(String((await heard)[0])).to.equal('more');
   });
 
-  it('accepts every connection at once after that', async () => {
+  it('accepts every connection immediately after that', async () => {
     const admission = build();
     admission.open();
     const { link } = await visit();
@@ -83,7 +83,7 @@ describe('peers/handshake/admission', () => {
     expect(admitted).to.deep.equal([]);
   });
 
-  it('reserves places for a peer, however many unknown clients connect from however many addresses', async () => {
+  it('reserves slots for a peer, however many unknown clients connect from however many addresses', async () => {
     const admission = build();
     const { link } = await visit();
     admission.accept(link);
@@ -95,7 +95,7 @@ describe('peers/handshake/admission', () => {
     expect(crowded.slice(0, 2)).to.deep.equal(['127.72.3.1', '127.72.3.2']);
   });
 
-  it('gives one address eight places, and closes the oldest connection for a new one', async () => {
+  it('gives one address eight slots, and closes the oldest connection for a new one', async () => {
     const admission = build();
     for (const from of [PEER, '127.72.3.1']) {
       const links = await visits(10, () => from);
@@ -121,7 +121,7 @@ describe('peers/handshake/admission', () => {
     }
   });
 
-  it('does not count authenticated connections any more, and closes all others when it is closed', async () => {
+  it('stops counting authenticated connections, and closes all others when it is closed', async () => {
     const admission = build();
     const links = await visits(9, () => PEER);
     for (const link of links.slice(0, 8)) admission.accept(link);

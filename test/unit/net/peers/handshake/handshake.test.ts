@@ -124,7 +124,7 @@ describe('peers/handshake', () => {
     expect(reasonOf(from.receive(bytes(['QUORATE', 'READY', ''])))).to.equal('wrong-secret');
   });
 
-  it('makes the dialler refuse another monitor than the one it dialled', () => {
+  it('makes the dialler refuse a monitor other than the one it dialled', () => {
     const C = monitorId('10.0.0.7:26379');
     const from = dialler(null);
     const greeting = JSON.parse(acceptor(null).receive(bytes(from.opening)).args?.[2] ?? '');
@@ -141,7 +141,7 @@ describe('peers/handshake', () => {
     expect(reasonOf(from.receive(bytes(['QUORATE', 'CHALLENGE', challenge])))).to.equal('secret-missing-there');
   });
 
-  it('reports any other answer as "not a Quorate monitor"', () => {
+  it('reports any other reply as "not a Quorate monitor"', () => {
     const step = dialler(null).receive(bytes(['-ERR', 'unknown', 'command']));
     expect(step).to.deep.include({ kind: 'refused', args: null });
     expect(reasonOf(step)).to.equal('not-quorate');
@@ -182,7 +182,7 @@ describe('peers/handshake', () => {
     });
   }
 
-  it('never throws, and never succeeds with random words', () => {
+  it('never throws, and never succeeds with random arguments', () => {
     const word = fc.oneof(
       fc.string(),
       fc.json(),

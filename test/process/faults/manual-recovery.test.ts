@@ -5,7 +5,7 @@ import { waitFor } from '../../kit/wait-for.js';
 import { ROOT } from '../../kit/process/programs.js';
 import { Site } from '../../kit/process/site.js';
 
-describe('the way out when Quorate cannot decide', function () {
+describe('manual recovery when Quorate cannot decide', function () {
   this.timeout(120_000);
   let site: Site;
 
@@ -55,7 +55,7 @@ describe('the way out when Quorate cannot decide', function () {
     expect((await site.ts(2, 'lost', 'list')).stdout).to.include(site.address(2));
   });
 
-  it('ts reset-cluster goes on with one host of three, and the old hosts take no write when they return', async () => {
+  it('ts reset-cluster continues with one host of three, and the old hosts accept no write when they return', async () => {
     await cutPower(3);
     await site.waitFor('the way out', 2, ({ notes }) => notes.some(({ text }) => text.includes('ts reset-cluster')));
     await waitFor('a preview', async () =>

@@ -60,7 +60,7 @@ describe('peers/links over a slow network', () => {
       acceptor.links.add(dialler.id);
       dialler.links.add(line);
       await waitFor('the link', () => dialler.links.isLinked(line));
-      // An attempt that was given up too early may have looked complete from the other end.
+      // An attempt that was abandoned too early may have looked complete from the other end.
       const before = acceptor.events.length;
       for (let beat = 0; beat < 20; beat += 1) {
         dialler.links.send(line, 'g', PROBE_REQUEST);
@@ -74,7 +74,7 @@ describe('peers/links over a slow network', () => {
     });
   }
 
-  it('are established while an unknown program on the host of the peer opens links without a pause', async () => {
+  it('are established while an unknown program on the host of the peer opens links continuously', async () => {
     const options = { timers, secret: 'open sesame' };
     let acceptor: BedMonitor | null = null;
     const line = await startLine('127.72.2.5', 1000, () => acceptor?.listensAt ?? monitorId('127.72.2.6:1'));
