@@ -35,7 +35,6 @@ export interface LogOptions {
 
 const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
 
-/** Throws E_CONFIG_FILE if the file cannot be opened. */
 export function createLog({ level, descriptor = STDOUT, name, onFault }: LogOptions): OwnedLog {
   const stream = openDestination({ dest: descriptor, sync: false, maxLength: MAX_BACKLOG_BYTES });
   stream.on('error', onFault);
