@@ -1,17 +1,16 @@
+// Serializes the fence and unfence requests for one server.
+
 import type { ActionResult } from '../../../sentinel/index.js';
 import { errorMessage } from '../../platform/errors.js';
 
-/** An action that a caller wants for one server. */
 export interface ActionRequest {
-  /** Requests with the same name are one request: a second caller gets the same result. */
+  /** Requests with the same name are coalesced, and share one result. */
   readonly name: string;
-  /** Starts the action. */
   readonly begin: (isWanted: () => boolean) => Promise<ActionResult>;
-  /** Whether `isWanted` turns false when a later request contradicts it; otherwise it goes on to its end. */
+  /** Whether a later, different request cancels this one by making `isWanted` false. */
   readonly yields: boolean;
   /**
-   * Resolves when this request must not wait any longer for the one before it; null when it always waits. The time
-   * counts from the call of `ask`.
+   * Resolves when this request must stop waiting for the running one. Called on submission. Null: wait indefinitely.
    */
   readonly patience: (() => Promise<void>) | null;
 }
@@ -23,10 +22,7 @@ interface Entry {
   isWanted: boolean;
 }
 
-/**
- * Carries out the actions for one server one at a time. Of the waiting requests, the latest wins. Remembers at most one
- * request that is under way and one that waits.
- */
+/** Holds at most one running and one waiting request. A new request replaces the waiting one. */
 export class ActionQueue {
   #running: Entry | null = null;
   #waiting: Entry | null = null;
@@ -43,12 +39,11 @@ export class ActionQueue {
     return entry.result;
   }
 
-  /** Whether no action is under way, for callers that can wait. */
   isIdle(): boolean {
     return this.#running === null;
   }
 
-  /** Drops the waiting request, and resolves when the running one has ended. */
+  /** Drops the waiting request, and resolves when the running one has finished. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#dropWaiting('this monitor stops');

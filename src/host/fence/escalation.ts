@@ -22,7 +22,7 @@ export interface EscalationOptions {
 }
 
 export interface EscalationRequest {
-  /** Limit for the first fencing method, and limit for all fencing methods together, in ms. */
+  /** Timeout of the first fencing method. `timeoutMs` covers the whole escalation. */
   readonly askMs: number;
   readonly timeoutMs: number;
   /** For a replica: clients stay connected, and only the first fencing method is used. */
@@ -32,7 +32,7 @@ export interface EscalationRequest {
 
 interface Step {
   readonly method: Exclude<FenceMethod, 'refuse'>;
-  /** The fencing method must end when this part of the whole limit is over. */
+  /** The method's deadline, as a fraction of the total timeout. */
   readonly part: number;
 }
 
@@ -52,9 +52,9 @@ const WAYS: Readonly<Record<'answers' | 'silent', readonly Step[]>> = {
 };
 
 /**
- * Every fencing method must end at a fixed part of the limit; time that it does not use goes to the next one. A server that
- * answers but cannot be fenced is blocked first and stopped later. A server that hangs is stopped first: it could wake
- * up and execute what clients have sent meanwhile.
+ * Each method has a deadline at a fixed fraction of the timeout, so unused time passes to the next one. A responsive
+ * server that rejects the fence is blocked before it is stopped. A hung server is stopped first, because it could
+ * resume and execute the writes that clients have queued.
  */
 export async function escalate(escalation: EscalationOptions, request: EscalationRequest): Promise<ActionResult> {
   const { timeoutMs, keepsClients } = request;
@@ -73,7 +73,7 @@ export async function escalate(escalation: EscalationOptions, request: Escalatio
     return { isDone: true, position: refused.position };
   }
   if (refused.server === 'gone') return { isDone: true, position: null };
-  // A replica takes no writes: one that is too busy to answer (it may be loading a copy) is asked again, not cut off.
+  // A replica accepts no writes. If it is too busy to respond, as while loading data, retry instead of escalating.
   if (keepsClients) return { isDone: false, reason: refused.reason };
   const reasons = [refused.reason];
   for (const { method, part } of WAYS[refused.server]) {
@@ -96,7 +96,7 @@ async function refuse(
   return result;
 }
 
-/** A defect must not keep the escalation from its upper fencing methods. */
+/** A bug in one method must not prevent escalation to the next. */
 function brokenFence(error: unknown): FenceResult {
   return { isDone: false, reason: broken(error).detail, server: 'answers' };
 }
@@ -132,7 +132,7 @@ async function take(
   return outcome;
 }
 
-/** Not a failure: the caller wants the clients to stay. */
+/** Requested by the caller, and therefore not logged as a warning. */
 const KEPT: FenceOutcome = skipped('the clients are to stay');
 
 async function act(escalation: EscalationOptions, method: Step['method'], timeoutMs: number): Promise<FenceOutcome> {
@@ -163,21 +163,20 @@ function report(escalation: EscalationOptions, method: FenceMethod, beganAtMs: n
   onFenceAttempt({ server, method, ...outcome, durationMs });
 }
 
-/** The process of one server, where it runs on this host. */
 export interface ServerProcess {
-  /** Remembers the PID that the server has just reported. */
+  /** Records the PID that the server reported. */
   learn(processId: number): void;
   /**
-   * Kills the process and waits until it is gone. It must certainly be that server: the PID still belongs to the
-   * process that was learnt, and this process holds the socket that listens at the server's address on this host.
+   * Kills the process and waits for it to exit, but only if the recorded PID still holds the socket that listens at the
+   * server's address on this host.
    */
   stop(timeoutMs: number): Promise<FenceOutcome>;
 }
 
-/** The program keeps the limit itself. Its answer may arrive this much later. */
+/** The program enforces the timeout itself; its reply may arrive this much later. */
 const ANSWER_MS = 20;
 
-/** Opens the program `quorate-process` for a server of this host, and remembers the PID from the latest connection. */
+/** Starts `quorate-process` only if the server is local. */
 export function createServerProcess(server: ServerId, open: (() => LineCoprocess) | null): ServerProcess {
   const { host } = splitAddress(server);
   const program = isOwnAddress(host, ownInterfaces()) ? (open?.() ?? null) : null;

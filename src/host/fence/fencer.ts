@@ -1,3 +1,5 @@
+// Fences and unfences the servers of a group, and maintains their port blocks.
+
 import {
   MAX_CONCERNS,
   type ActionResult,
@@ -20,50 +22,47 @@ export interface FencerOptions {
   readonly timers: Timers;
   readonly log: Log;
   readonly portBlock: PortBlock;
-  /** Absent where the group has none. */
   readonly watchdogs?: readonly Watchdog[];
   readonly onFenceAttempt: (report: FenceAttempt) => void;
-  /** Opens the program `quorate-process`. */
+  /** Starts `quorate-process`. */
   readonly openProcesses: () => LineCoprocess;
 }
 
 /**
- * The limits of a fence after the watchdog has stopped the server, in ms. No promise is left to keep, and a monitor that
- * has just started or woken up is slow: it must not kill a server for its own lateness.
+ * Timeouts that apply once the watchdog has stopped the server. There is no deadline left to meet, and a monitor that
+ * has just started or resumed must not kill a server because of its own slowness.
  */
 const UNHURRIED = { askMs: 800, timeoutMs: 1600 };
 
-/** Fences and unfences the servers of a group. Each server gets one action at a time, and the latest request wins. */
+/** Runs one action per server at a time. The latest request wins. */
 export interface Fencer {
-  /** Must be called before connecting to a server: its process can only be stopped if the PID was learnt in time. */
+  /** Call before connecting: the server reports its PID on connection, and cannot be stopped without it. */
   watch(engineServer: EngineServer): void;
-  /** Sets how many healthy replicas a master needs at present. Must be called before a server is opened or fenced. */
+  /** Sets the number of healthy replicas that a master needs. Call before fencing or unfencing. */
   require(minReplicas: number): void;
-  /** Stops writes to the server, by stronger means if weaker ones fail. Ends within the limit. */
+  /** Escalates until writes have stopped. Resolves within the timeout. */
   fence(server: ServerId, options: FenceOptions): Promise<ActionResult>;
-  /** Lets the server take writes. Waits for a running fence. */
+  /** Waits for a running fence first. */
   unfence(server: ServerId, timeoutMs: number, token?: number): Promise<ActionResult>;
   /**
-   * Adds to the answer of a server what only this host knows: while nftables block it, it is fenced, whatever its
-   * settings say. The block is removed when the server refuses writes by itself: others must see it, too.
+   * Adds local knowledge to a probe: a blocked server is fenced regardless of its settings. Removes the block once the
+   * server itself refuses writes, so that the other monitors can see it again.
    */
   completeProbe(server: ServerId, result: ProbeResult): ProbeResult;
-  /** Whether nobody but this monitor can reach the server. */
+  /** Whether only this monitor can reach the server. */
   isBlocked(server: ServerId): boolean;
   /** Waits for running actions. Fenced servers stay fenced. */
   close(): Promise<void>;
 }
 
-/** How a server is to be fenced. */
 export interface FenceOptions {
-  /** Limit for asking the server to refuse writes, and limit for all means together, in ms. */
+  /** Timeout of the first fencing method. `timeoutMs` covers the whole escalation. */
   readonly askMs: number;
   readonly timeoutMs: number;
   /** For a switchover. Default: false. */
   readonly keepsClients?: boolean;
 }
 
-/** Does nothing by itself. */
 export function createFencer(options: FencerOptions): Fencer {
   let minReplicas = 0;
   const fences = new Map<ServerId, ServerFence>();
@@ -75,7 +74,7 @@ export function createFencer(options: FencerOptions): Fencer {
     },
     fence: async (server, request) => {
       const expired = options.watchdogs?.find((watchdog) => watchdog.hasExpired());
-      // Behind a closed port the server would seem to hang, and be killed.
+      // Until the watchdog admits this monitor, the server would appear hung and be killed.
       if (expired !== undefined) await expired.settled();
       const found = fences.get(server);
       const patient =
@@ -101,12 +100,11 @@ export function createFencer(options: FencerOptions): Fencer {
   };
 }
 
-/** The means to act on one server. */
 interface ServerFence {
   readonly engineServer: EngineServer;
   readonly escalation: EscalationOptions;
   readonly queue: ActionQueue;
-  /** When its block is set again, or looked for; null while it certainly has none. */
+  /** When to reapply or check the block; null if the server is known to be unblocked. */
   renewAtMs: number | null;
 }
 
@@ -123,9 +121,9 @@ function unknown(server: ServerId): Promise<ActionResult> {
   return Promise.resolve({ isDone: false, reason: `${server} is not among the servers to fence` });
 }
 
-/** The part of its limit that a fence waits for a running unfence. */
+/** The fraction of its timeout that a fence waits for a running unfence. */
 const PATIENCE_PART = 0.25;
-/** The part of its timeout that a fence may lose to a slow disk. */
+/** The fraction of its timeout that a fence waits for a slow disk. */
 const SAVE_PART = 0.1;
 
 function requestFence(options: FencerOptions, { escalation, queue }: ServerFence, request: FenceOptions) {
@@ -149,7 +147,7 @@ function requestUnfence(options: FencerOptions, { engineServer, queue }: ServerF
   return queue.ask({ name, yields: true, begin, patience: null });
 }
 
-/** Other monitors only see a silent server, so this one says why. */
+/** To the other monitors the server is merely unresponsive, so report the cause. */
 function blockedReport(server: ServerId, report: ServerReport): ServerReport {
   const text =
     `Quorate has blocked ${server} with nftables (table inet quorate), because the server could not be made to refuse writes. ` +
@@ -158,7 +156,7 @@ function blockedReport(server: ServerId, report: ServerReport): ServerReport {
   return { ...report, isFenced: true, concerns };
 }
 
-/** Time between two renewals of a block, in ms. A reload of the firewall removes all rules. */
+/** Blocks are reapplied at this interval, because a firewall reload removes all rules. */
 const RENEW_MS = 1000;
 
 async function maybeRenewBlock({ log, portBlock, timers }: FencerOptions, fence: ServerFence): Promise<void> {
@@ -171,10 +169,10 @@ async function maybeRenewBlock({ log, portBlock, timers }: FencerOptions, fence:
   if (result !== 'done') log.warn({ server, port: detail }, 'the block cannot be renewed');
 }
 
-/** Limit for asking a blocked server to refuse writes, and for removing its block, in ms. */
+/** Applies separately to fencing a blocked server and to unblocking it. */
 const READMIT_TIMEOUT_MS = 1000;
 
-/** A replica refuses writes by itself. A master is asked again to do so: the script that kept it busy may have ended. */
+/** A replica already refuses writes. A master is fenced again: the script that kept it busy may have finished. */
 function maybeReadmit(options: FencerOptions, { engineServer, queue }: ServerFence, { role }: ServerReport): void {
   const { log, portBlock } = options;
   const { server } = engineServer;
@@ -208,7 +206,7 @@ async function unfence(
   const { log, portBlock, timers } = options;
   const { server } = engineServer;
   const beganAtMs = timers.nowMs();
-  // The watchdog is armed first: this monitor may die at any moment after it has opened the server.
+  // Arm the watchdog first: this monitor may die immediately after unfencing the server.
   for (const watchdog of options.watchdogs ?? []) await watchdog.settled();
   const result = await engineServer.unfence({ timeoutMs, token, isWanted });
   if (!result.isDone || !isWanted()) return result;

@@ -1,33 +1,28 @@
+// Blocks all access to local servers, except by this monitor, through `quorate-block`.
+
 import { serverId, type ServerId } from '../../../sentinel/index.js';
 import { createMutex } from '../../platform/mutex.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
 import { outcomeOf, done, failed, type FenceOutcome } from './method.js';
 
-/** Blocks servers on this host for everybody but this monitor, through the program `quorate-block`. */
 export interface PortBlock {
-  /** Stops all packets, including answers that are on their way. */
+  /** Drops all packets, including replies in flight. */
   block(server: ServerId, timeoutMs: number): Promise<FenceOutcome>;
-  /**
-   * Sets the rules of a blocked server again: another program may have flushed them. For a server that only may be
-   * blocked, it finds out. Leaves other servers alone.
-   */
+  /** Reapplies an existing block, which another program may have flushed, and resolves an uncertain one. */
   renew(server: ServerId, timeoutMs: number): Promise<FenceOutcome>;
-  /** Succeeds at once if nothing is blocked. */
+  /** Succeeds immediately if the server is not blocked. */
   unblock(server: ServerId, timeoutMs: number): Promise<FenceOutcome>;
   isBlocked(server: ServerId): boolean;
-  /** Also true where the program did not say in time whether the server is blocked. */
+  /** Also true if a request timed out and left the state unknown. */
   mayBeBlocked(server: ServerId): boolean;
-  /**
-   * For the start: an earlier run may have left servers blocked. The given servers stay blocked until they are
-   * unfenced; the others are unblocked.
-   */
+  /** Called at startup. Of the blocks left by a previous run, retains those of `servers` and removes the rest. */
   retain(servers: readonly ServerId[], timeoutMs: number): Promise<FenceOutcome>;
 }
 
-/** One request after the other: two changes never overtake each other. */
+/** Requests are serialized, so changes take effect in order. */
 export function createPortBlock(open: () => LineCoprocess): PortBlock {
   const blocked = new Set<ServerId>();
-  /** Servers that may be blocked, because an answer did not come in time. The rules may even come into force later. */
+  /** Servers whose request timed out. The block may be in place, or may still take effect. */
   const doubtful = new Set<ServerId>();
   const inOrder = createMutex();
   const ask = async (line: string, timeoutMs: number): Promise<FenceOutcome> => {
@@ -36,12 +31,12 @@ export function createPortBlock(open: () => LineCoprocess): PortBlock {
   const unblock = async (server: ServerId, timeoutMs: number): Promise<FenceOutcome> => {
     if (!blocked.has(server) && !doubtful.has(server)) return done('was not cut off');
     const outcome = await ask(`unblock ${server}`, timeoutMs);
-    // Perhaps the program has never answered, and nothing is blocked. That must not keep the server closed.
+    // The program may never have worked, in which case nothing is blocked. That must not prevent unfencing.
     if (outcome.result !== 'done' && !blocked.has(server)) return done(`was perhaps cut off: ${outcome.detail}`);
     if (outcome.result === 'done') blocked.delete(server);
     return outcome;
   };
-  /** Learns which servers are blocked. Without an answer the given ones are in doubt. */
+  /** Reads the blocked servers. On failure, the state of `servers` becomes uncertain. */
   const list = async (servers: readonly ServerId[], timeoutMs: number): Promise<FenceOutcome> => {
     const outcome = await ask('list', timeoutMs);
     const listed = outcome.result === 'done' ? outcome.detail.split(' ').filter((each) => each !== '') : [];

@@ -1,5 +1,5 @@
-// Power fencing: the operator's command switches off the host of a lost master. The core decides when
-// (sentinel/failover/power-fence.ts). A second command verifies beforehand that this would work.
+// Power fencing: runs the operator's command to power off a failed master's host, and periodically checks that it would
+// work. The core decides when (sentinel/failover/power-fence.ts).
 import type { ActionResult, Concern, ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Log } from '../../platform/log.js';
@@ -7,7 +7,7 @@ import type { RunCommand } from '../../platform/processes/run-command.js';
 import type { Timers } from '../../platform/timers.js';
 
 export interface PowerFenceOptions {
-  /** `{host}` in an argument stands for the address of a host. */
+  /** `{host}` in an argument is replaced with the target host's address. */
   readonly command: readonly string[];
   readonly check: readonly string[];
   readonly timeoutMs: number;
@@ -18,11 +18,10 @@ export interface PowerFenceOptions {
   readonly log: Log;
 }
 
-/** Time between two checks of a host, and after a failure. */
+/** Check interval per host. RECHECK_MS applies after a failure. */
 const CHECK_MS = 600_000;
 const RECHECK_MS = 30_000;
 
-/** The power fence of one group. */
 export class PowerFence {
   readonly #options: PowerFenceOptions;
   readonly #checkAtMs = new Map<ServerId, number>();
@@ -32,27 +31,27 @@ export class PowerFence {
     this.#options = options;
   }
 
-  /** Switches the host of the server off. Never rejects. */
+  /** Never rejects. */
   async powerOff(server: ServerId): Promise<ActionResult> {
-    // The monitor would end in the middle of the failover. Another leader can do it.
+    // This monitor would die in the middle of the failover. Leave it to another leader.
     if (this.#isHere(server)) return { isDone: false, reason: 'a monitor does not switch off its own host' };
     const reason = await this.#run(this.#options.command, server);
     return reason === null ? { isDone: true, position: null } : { isDone: false, reason };
   }
 
-  /** To be called whenever a server is probed. Starts the check of its host if that is due. */
+  /** Called on every probe. Checks the server's host if a check is due. */
   maybeCheck(server: ServerId): void {
     const isDue = this.#options.timers.nowMs() >= (this.#checkAtMs.get(server) ?? Number.NEGATIVE_INFINITY);
     if (isDue && !this.#isHere(server)) void this.#check(server);
   }
 
-  /** The server has left the group. */
+  /** Called when the server leaves the group. */
   forget(server: ServerId): void {
     this.#checkAtMs.delete(server);
     this.#failures.delete(server);
   }
 
-  /** The failed checks. They are reported with the server on this host, because only that report reaches all monitors. */
+  /** Failed checks. They are attached to the local server, because only its report reaches all monitors. */
   concerns(server: ServerId): readonly Concern[] {
     if (!this.#isHere(server)) return [];
     return [...this.#failures].map(([other, reason]) => ({

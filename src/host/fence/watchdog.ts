@@ -1,6 +1,6 @@
-// The watchdog: the kernel stops the traffic of a master whose monitor no longer renews its lease. It works when the
-// monitor is dead or hangs. The rules are in bin/quorate-block, and the decisions in sentinel/fencing/guard.ts. A watchdog
-// device gets the same orders through bin/quorate-watchdog, and resets the host.
+// Drives the watchdogs that stop a master whose monitor has died or hung: the packet filter (bin/quorate-block) drops
+// its traffic, and the device (bin/quorate-watchdog) resets the host. Both take the same commands, which come from
+// sentinel/fencing/guard.ts.
 import type { Concern, ServerId, WatchdogOrder } from '../../../sentinel/index.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
@@ -9,25 +9,22 @@ import { uptimeAfter } from '../../platform/processes/uptime.js';
 import { outcomeOf, type FenceOutcome } from './method.js';
 
 export interface WatchdogOptions {
-  /** `quorate-watchdog`, or a `quorate-block` for watchdogs alone: a renewal must not wait for a block. */
+  /** `quorate-watchdog`, or a dedicated `quorate-block`, so that a renewal never queues behind a block. */
   readonly program: Pick<LineCoprocess, 'ask'>;
-  /** The device of `quorate-watchdog`. */
+  /** Only for `quorate-watchdog`. */
   readonly device?: string;
   readonly timers: Timers;
   readonly log: Log;
 }
 
-/** Timeout of a request to the program. */
 const REQUEST_MS = 2000;
-/** How long a monitor without a lease may reach its server after each request. It asks again after half of that. */
+/** How long one `admit` lets a monitor without a lease reach its server. Repeated after half this time. */
 const ADMISSION_MS = 2000;
-/** Delay before a failed request is repeated. */
 const RETRY_MS = 500;
 
 /**
- * For the start of a monitor. An earlier run may have left ports armed: those of `servers` stay so, and the others are
- * opened.
- * @returns false if this host cannot have a watchdog: it lacks nftables, or the right to use it
+ * Called at startup. Of the ports armed by a previous run, retains those of `servers` and disarms the rest.
+ * @returns false if nftables, or the privilege to use it, is missing on this host
  */
 export async function prepareWatchdogs(
   { program, log }: WatchdogOptions,
@@ -37,19 +34,19 @@ export async function prepareWatchdogs(
   if (result === 'skipped' && servers.length > 0) {
     log.warn({ reason: detail }, 'there is no watchdog: a master takes writes even if this monitor dies');
   }
-  // The first probe of a closed port would get no answer.
+  // Otherwise the first probe of an expired port would time out.
   for (const server of result === 'done' ? servers : []) await program.ask(admissionOf(server), REQUEST_MS);
   return result !== 'skipped';
 }
 
-/** The watchdog of the server that one group has on this host. It sends one request at a time, and the latest order wins. */
+/** The watchdog of one group's local server. Sends one request at a time; the latest command wins. */
 export class Watchdog {
   readonly #options: WatchdogOptions;
   #wanted: WatchdogOrder | null = null;
   #sent: WatchdogOrder | null = null;
-  /** When `#sent` is to be sent again. */
+  /** When to resend `#sent`. */
   #repeatAtMs = Number.POSITIVE_INFINITY;
-  /** When the kernel stops the traffic at the latest; infinite if it is not known to do so. */
+  /** The latest time at which the kernel stops the traffic; infinite unless known to be armed. */
   #expiresAtMs = Number.POSITIVE_INFINITY;
   #sending: Promise<void> | null = null;
   #failure: string | null = null;
@@ -58,20 +55,20 @@ export class Watchdog {
     this.#options = options;
   }
 
-  /** To be called after each step of the core. It costs nothing unless the order has changed or must be repeated. */
+  /** Called after each step of the core. Does nothing unless the command has changed or is due to be repeated. */
   follow(order: WatchdogOrder | null): void {
     this.#wanted = order;
     if (this.#sending === null && this.#due() !== null) this.#sending = this.#sendAll();
   }
 
-  /** The last order of a monitor that is being stopped. That is no reason to reset the host, so a device is disarmed. */
+  /** Sends the final command at shutdown. A device is always disarmed, because a clean stop must not reset the host. */
   end(order: WatchdogOrder | null): void {
     this.follow(
       order === null || this.#options.device === undefined ? order : { kind: 'disarm', server: order.server },
     );
   }
 
-  /** Resolves when the program has answered every order so far, or has not answered in time. Never rejects. */
+  /** Resolves when all commands so far have been acknowledged or have timed out. Never rejects. */
   async settled(): Promise<void> {
     if (this.#sending === null) return;
     await within({
@@ -87,7 +84,7 @@ export class Watchdog {
     return this.#options.timers.nowMs() >= this.#expiresAtMs;
   }
 
-  /** What the operator must know about the watchdog of this server; empty if it works. */
+  /** Empty if the watchdog works. */
   concerns(server: ServerId): readonly Concern[] {
     if (this.#failure === null || this.#sent?.server !== server) return [];
     const text =
@@ -122,7 +119,7 @@ export class Watchdog {
     if (failure !== null && this.#failure === null) log.warn({ server, reason: failure }, 'the watchdog does not work');
     if (failure === null && this.#failure !== null) log.info({ server }, 'the watchdog works again');
     this.#failure = failure;
-    // A device that another group still keeps from being opened may turn out not to work.
+    // "untried": another group prevents opening the device, so it may still turn out to be faulty.
     const isProvisional = order.kind === 'expire' || detail === 'untried';
     const delayMs = failure !== null ? RETRY_MS : isProvisional ? ADMISSION_MS / 2 : Number.POSITIVE_INFINITY;
     this.#repeatAtMs = timers.nowMs() + delayMs;
@@ -136,7 +133,7 @@ function untilOf(order: WatchdogOrder | null): number {
   return order?.kind === 'renew' ? order.untilMs : Number.POSITIVE_INFINITY;
 }
 
-/** Times are absolute, so a request that is carried out late does not lengthen the lease. */
+/** Times are absolute, so a delayed request cannot extend the lease. */
 function requestOf(order: WatchdogOrder, nowMs: number): string {
   if (order.kind === 'renew') return `renew ${order.server} ${uptimeAfter(order.untilMs - nowMs)}`;
   return order.kind === 'expire' ? admissionOf(order.server) : `disarm ${order.server}`;

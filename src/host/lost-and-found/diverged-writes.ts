@@ -1,3 +1,5 @@
+// Copies the diverged writes of a former master into the store, and describes them in a manifest.
+
 import {
   completed,
   forkOf,
@@ -13,19 +15,17 @@ import type { DivergenceDraft, LostStore } from './lost-store.js';
 import type { Growth } from './growth.js';
 import type { Manifest, ManifestPosition } from './manifest.js';
 
-/** A server whose data must be saved, and how. */
 export interface KeepRequest {
   readonly server: EngineServer;
-  /** The master that the server will follow afterwards, and the position of that master. */
+  /** The master that the server will follow. `reference` is that master's position. */
   readonly master: ServerId;
   readonly reference: Position | null;
-  /** Its port is blocked: nobody can write to it, even if it cannot be made to refuse writes. */
+  /** Whether the port is blocked, which prevents writes even if the server rejects the fence. */
   readonly isBlocked: boolean;
   readonly fenceTimeoutMs: number;
   readonly onProgress: (percent: number | null) => void;
 }
 
-/** Everything that an attempt needs. */
 export interface KeepMeans {
   readonly store: LostStore;
   readonly group: string;
@@ -34,30 +34,27 @@ export interface KeepMeans {
   readonly nowUnixMs: () => number;
   readonly log: Pick<Log, 'info'>;
   readonly growth: Growth;
-  /** Passes every write on; throws to end the copy. */
+  /** Wraps every write; throws to abort the copy. */
   readonly watchWrite: (written: Promise<void>) => Promise<void>;
 }
 
-/** How far an attempt may go. */
 export interface Extent {
-  /** Whether the server is on this host. */
   readonly isOwn: boolean;
   readonly mayCopyAll: boolean;
 }
 
-/** One attempt to copy the data of a server. */
 interface Attempt {
   readonly id: string;
   readonly draft: DivergenceDraft;
   readonly extent: Extent;
-  /** The position of the server when it was fenced, with all ancestors that are known; null when it did not tell. */
+  /** The server's position when it was fenced, with all known ancestors; null if it reported none. */
   readonly fencedAt: Position | null;
 }
 
-/** How an attempt ended; `large` when nothing was kept because all data would have to be copied. */
+/** `large`: nothing was saved, because a full copy is needed but not allowed. */
 export type Kept = ActionResult | Extract<CopyResult, { kind: 'large' }>;
 
-/** Copies the data that only this server has into a draft, and commits it. Disk errors are thrown. */
+/** Fills the draft and commits it. Throws on disk errors. */
 export async function saveDivergedWrites(means: KeepMeans, request: KeepRequest, attempt: Attempt): Promise<Kept> {
   const { id, draft } = attempt;
   const { group, log } = means;
@@ -84,8 +81,8 @@ async function copyInto(
     forkOf: (position) => reference && forkOf(reference, fencedAt === null ? position : completed(position, fencedAt)),
     mayCopyAll: extent.mayCopyAll,
     isOnThisHost: extent.isOwn,
-    // A copy is seldom larger than a tenth of the data in memory, and never much larger than these data. Further room
-    // is demanded during the copy.
+    // A copy rarely exceeds a tenth of the in-memory size, and is never much larger than it. More space is requested as
+    // the copy proceeds.
     admit: (aboutBytes) => store.makeRoom(Math.ceil(aboutBytes / 10)),
     open: async (name) => {
       log.info({ group, server: server.server, file: name }, 'keeping a history');

@@ -1,15 +1,18 @@
+// Records how server positions advance over time, to estimate the extent of diverged writes. A server knows neither
+// when it wrote nor what its position was before a restart.
+
 import { forkOf, type Position, type ServerId } from '../../../sentinel/index.js';
 
-/** How far a server went past a fork, as far as probes have seen it. */
+/** How far a server advanced past a fork, as observed by probes. */
 export interface PastFork {
   readonly bytes: number;
-  /** From the first byte after the fork to the last, in seconds; to about one second. */
+  /** Time from the first byte after the fork to the last, accurate to about a second. */
   readonly seconds: number;
 }
 
-/** Probes closer together than this count as one, in ms. */
+/** Probes within this interval are merged into one step. */
 const STEP_MS = 500;
-/** Number of steps that are kept for each server: some minutes of growth. */
+/** Per server; covers several minutes of writes. */
 const MAX_STEPS = 600;
 
 interface Step {
@@ -19,10 +22,7 @@ interface Step {
   toMs: number;
 }
 
-/**
- * Remembers when the histories of servers grew. A server does not know this, nor its position before a restart. Keeps a
- * limited number of steps for each server, also when its process restarts.
- */
+/** Steps survive a restart of the server. */
 export class Growth {
   readonly #known = new Map<ServerId, Step[]>();
   readonly #nowUnixMs: () => number;

@@ -1,3 +1,5 @@
+// Saves the diverged writes of a group's former masters before they rejoin.
+
 import { hostOf, type ActionResult, type MonitorId, type Position, type ServerId } from '../../../sentinel/index.js';
 import { errorCode, errorMessage } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
@@ -12,32 +14,30 @@ export interface LostAndFoundOptions {
   readonly store: LostStore;
   readonly group: string;
   readonly monitor: MonitorId;
-  /** For how long a history is kept, in ms. */
   readonly keepMs: number;
   readonly timers: Timers;
   readonly nowUnixMs: () => number;
   readonly log: Pick<Log, 'info' | 'warn'>;
 }
 
-/** Most orders that may wait. More than one for each server is a defect. */
+/** More than one waiting request per server indicates a bug. */
 const MAX_WAITING = 64;
-/** Interval at which expired histories are removed, in ms. */
+/** Interval at which expired entries are removed. */
 const SWEEP_MS = 3_600_000;
 /**
- * How long to wait for the monitor on the server's own host before all data are copied to this host, in ms. After a
- * network failure or a boot that monitor comes a little later than the server.
+ * How long a remote monitor leaves a full copy to the local monitor, which returns slightly later than its server after
+ * a partition or reboot.
  */
 const PATIENCE_MS = 10_000;
-/** Interval at which this is checked, in ms. */
 const LOOK_MS = 1000;
-/** After a copy has failed for lack of room, the next one starts only with this much more room, in bytes. */
+/** A copy that ran out of space is retried only when this much more is available. */
 const MORE_BYTES = 8 * 1024 * 1024;
 
-/** Saves the diverged writes of a group, one copy at a time: two would count the same free space twice. */
+/** Runs one copy at a time, because concurrent copies would count the same free space twice. */
 export class LostAndFound {
   readonly #options: LostAndFoundOptions;
   readonly #means: KeepMeans;
-  /** Room that was not enough for a server, in bytes. */
+  /** Bytes required before a server's copy is retried. */
   readonly #needed = new Map<ServerId, number>();
   readonly #inTurn = createMutex();
   #waiting = 0;
@@ -51,7 +51,7 @@ export class LostAndFound {
     this.#means = { ...options, growth, watchWrite: (written) => this.#watchWrite(written) };
   }
 
-  /** Has no timeout. Saves one server after the other. Never rejects. */
+  /** Has no timeout, and never rejects. */
   async keep(request: KeepRequest): Promise<ActionResult> {
     const isOwn = hostOf(request.server.server) === hostOf(this.#options.monitor);
     let mayCopyAll = isOwn;
@@ -62,8 +62,7 @@ export class LostAndFound {
       await pause(this.#options.timers, LOOK_MS);
       if (this.#isClosed) return { isDone: false, reason: STOPPING };
       const seen = await request.server.probe(request.fenceTimeoutMs);
-      // The monitor there has saved the data and let the server follow. Another action would only interrupt the
-      // replication.
+      // The local monitor has saved the data and demoted the server. Further action would only interrupt replication.
       if (seen.kind === 'answered' && seen.upstream?.master === request.master) {
         return { isDone: true, position: seen.position };
       }
@@ -85,7 +84,7 @@ export class LostAndFound {
     return this.#options.store.drop(this.#options.group, id);
   }
 
-  /** Ends a running copy soon, unfinished. */
+  /** Aborts a running copy at its next write. */
   close(): void {
     this.#isClosed = true;
   }
@@ -130,7 +129,7 @@ export class LostAndFound {
     }
   }
 
-  /** Removes expired histories. A failure is logged, and an hour later there is another attempt. */
+  /** Removes expired entries. A failure is logged, and retried at the next sweep. */
   async #sweep(): Promise<void> {
     const { store, log, nowUnixMs } = this.#options;
     this.#sweptAtMs = nowUnixMs();

@@ -11,46 +11,46 @@ import { createHash } from 'node:crypto';
 import type { CopySink } from '../../engines/contract/diverged-writes.js';
 
 export interface LostStoreOptions {
-  /** The monitor's own `lost-and-found`; made with the first history. */
+  /** The monitor's `lost-and-found` directory, created on demand. */
   readonly directory: string;
-  /** Limit for all histories of all groups together. */
+  /** Maximum total size across all groups. */
   readonly maxBytes: number;
   readonly nowUnixMs: () => number;
-  /** Monotonic time: nobody can set it. */
+  /** Monotonic clock. */
   readonly nowMs: () => number;
   readonly log: Pick<Log, 'info' | 'warn'>;
-  /** Bytes that a program may still write below a directory. */
+  /** Bytes available to an unprivileged process in the directory. */
   readonly freeBytes?: (directory: string) => Promise<number>;
 }
 
-/** The histories that this monitor has kept. Directories: GROUP/ID/ with `manifest.json` and the files named there. */
+/** Each entry is a directory GROUP/ID/ that contains `manifest.json` and the files it lists. */
 export interface LostStore {
   /** Newest first. */
   list(group: string): Promise<readonly Manifest[]>;
-  /** False when there is no such history. */
+  /** False if there is no such entry. */
   drop(group: string, id: string): Promise<boolean>;
   /**
-   * Makes room for `bytes` more; `writtenBytes` of the current history are on disk already. Resolves with null, or with
-   * the reason why there is no room. If necessary, removes precautionary copies, the oldest first, and logs that.
+   * Ensures space for `bytes` in addition to the current entry's `writtenBytes`, evicting precautionary copies if
+   * necessary, oldest first. Resolves with null, or with the reason for failure.
    */
   makeRoom(bytes: number, writtenBytes?: number): Promise<string | null>;
-  /** Rejects with an error of the operating system, or with NoRoom in a write. */
+  /** May reject with a system error. Writes to the draft may also reject with NoSpaceError. */
   begin(group: string, server: string): Promise<{ readonly id: string; readonly draft: DivergenceDraft }>;
-  /** Removes expired histories; when `isStart`, also those that an earlier run left unfinished. */
+  /** Removes expired entries and, if `isStart`, those that a previous run left unfinished. */
   sweep(options: { readonly isStart: boolean }): Promise<void>;
 }
 
 /** A write was refused so that the disk stays usable for the monitor's own state. */
 export class NoRoom extends Error {}
 
-/** If the clock was set forward by more than this between two sweeps, the expiry times move with it. */
+/** If the clock jumps forward by more than this between sweeps, expiry times are shifted with it. */
 const LEAP_MS = 60_000;
 const MAX_MANIFEST_BYTES = 1024 * 1024;
 const UNFINISHED = '.unfinished-';
 /** Free space is checked again after this many bytes. */
 const LOOK_EVERY_BYTES = 8 * 1024 * 1024;
 
-/** Reads and writes nothing before the first call. */
+/** Performs no I/O until first used. */
 export function createLostStore(options: LostStoreOptions): LostStore {
   const { directory, maxBytes, nowUnixMs, nowMs, log, freeBytes = freeBytesOf } = options;
   const aheadMs = (): number => nowUnixMs() - nowMs();
@@ -118,14 +118,14 @@ export function createLostStore(options: LostStoreOptions): LostStore {
   };
 }
 
-/** Moves the expiry: otherwise a host that booted with an old clock loses new histories when the clock is corrected. */
+/** Without this, a host that booted with a stale clock would lose recent entries when the clock is corrected. */
 async function postpone(place: string, entry: Manifest, byMs: number): Promise<void> {
   const expiresAt = new Date(Date.parse(entry.expires_at) + byMs).toISOString();
   const file = new DurableFile({ fs: nodeFileSystem, file: join(place, entry.id, 'manifest.json') });
   await file.replace(formatManifest({ ...entry, expires_at: expiresAt }));
 }
 
-/** Renames the directory first: a half-removed one must not look like a history. */
+/** Renames the directory first, so that a partly removed entry never appears valid. */
 async function remove(place: string, name: string): Promise<void> {
   const doomed = name.startsWith(UNFINISHED) ? name : `${UNFINISHED}${name}`;
   if (doomed !== name) await rename(join(place, name), join(place, doomed));
@@ -144,7 +144,7 @@ async function listIn(place: string): Promise<readonly Manifest[]> {
   return read.filter((entry) => entry !== null);
 }
 
-/** Null for a directory that is no history, or is being removed at this moment. */
+/** Null if the directory is not an entry, or is being removed. */
 async function readManifest(place: string, name: string): Promise<Manifest | null> {
   try {
     const found = parseManifest(await nodeFileSystem.readText(join(place, name, 'manifest.json'), MAX_MANIFEST_BYTES));
@@ -176,12 +176,12 @@ async function freeBytesOf(directory: string): Promise<number> {
   return bavail * bsize;
 }
 
-/** A history that is being written. It is invisible before `commit`, and complete after it. */
+/** An entry being written. `commit` makes it visible atomically. */
 export interface DivergenceDraft {
   open(name: string): Promise<CopySink>;
   /** Bytes written so far. */
   bytes(): number;
-  /** The complete files, in the order of their completion. */
+  /** Closed files, in order of completion. */
   files(): readonly ManifestFile[];
   commit(manifest: Manifest): Promise<void>;
   discard(): Promise<void>;
@@ -192,7 +192,7 @@ export interface DivergenceDraftOptions {
   readonly directory: string;
   /** The final path of the directory, in the same parent directory. */
   readonly destination: string;
-  /** Called before each piece: throws when there is no room for this many more bytes. */
+  /** Called before each chunk; throws if it does not fit. */
   readonly demandRoom: (bytes: number) => Promise<void>;
 }
 
@@ -238,38 +238,36 @@ function createDraft({ directory, destination, demandRoom }: DivergenceDraftOpti
   };
 }
 
-/** The stored histories, and the room that is needed; all sizes in bytes. */
+/** All sizes are in bytes. */
 export interface RoomQuestion {
   readonly entries: readonly Manifest[];
   readonly wanted: number;
-  /** Bytes of the current history that are on disk already. */
+  /** Size of the current entry so far. */
   readonly written: number;
-  /** Free bytes on the disk of this directory. */
+  /** Free space in `directory`. */
   readonly free: number;
   readonly directory: string;
   readonly maxBytes: number;
 }
 
-/** The histories to remove, and the reason why even that is not enough; null when it is. */
+/** The entries to evict, or the reason why eviction would not suffice. */
 export interface RoomPlan {
   readonly reason: string | null;
   readonly removable: readonly Manifest[];
 }
 
-/** Room that stays free for the state file and the log, in bytes. */
+/** Space reserved for the state file and the log. */
 const RESERVE_BYTES = 32 * 1024 * 1024;
-/** How many histories are kept at most. */
 const MAX_ENTRIES = 1000;
 
-/** A history up to this size is saved even beyond `max_bytes`: so few bytes must not keep a server away. */
+/** Entries up to this size may exceed `max_bytes`: so little data must not prevent a rejoin. */
 const SMALL_BYTES = 8 * 1024 * 1024;
 
 const ADVICE = 'remove some that `ts lost list` shows with `ts lost drop`';
 
 /**
- * Decides which copies are removed to make room. Only precautionary copies can go: nobody knows whether they hold lost
- * data, and they must not keep a server away. Data known to be lost elsewhere are never removed. If removing would not
- * make enough room, nothing is removed.
+ * Chooses entries to evict. Only precautionary copies qualify: they are not known to contain diverged writes, and must
+ * not prevent a rejoin. Nothing is evicted unless that frees enough space.
  */
 export function planRoom(question: RoomQuestion): RoomPlan {
   const candidates = question.entries

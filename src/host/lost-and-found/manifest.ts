@@ -38,7 +38,7 @@ export const manifestSchema = z.object({
   /** The data after the fork; each value is null when unknown. */
   lost: z.object({ bytes: z.nullable(count), writes: z.nullable(count), seconds: z.nullable(count) }),
   files: z.readonly(z.array(z.object({ name: z.string(), bytes: count, sha256: z.string() }))),
-  /** What else could not be kept. */
+  /** Describes anything that could not be saved. */
   remarks: z.readonly(z.array(z.string())),
   /** The lost rows by table; absent where the engine has no tables. */
   tables: z.optional(z.readonly(z.array(table))),
@@ -47,18 +47,18 @@ export type Manifest = Readonly<z.output<typeof manifestSchema>>;
 export type ManifestFile = Manifest['files'][number];
 export type ManifestPosition = z.output<typeof position>;
 
-/** For people, too: one field a line. */
+/** Indented, because operators read the file. */
 export function formatManifest(manifest: Manifest): string {
   return `${JSON.stringify(manifest, null, 2)}\n`;
 }
 
-/** Null when the text is no manifest of this format. */
+/** Null if the text is not a valid manifest. */
 export function parseManifest(text: string): Manifest | null {
   const known = manifestSchema.safeParse(parseJson(text));
   return known.success && !Number.isNaN(Date.parse(known.data.expires_at)) ? known.data : null;
 }
 
-/** Bytes of all its files. */
+/** Total size of the files, in bytes. */
 export function sizeOf({ files }: Manifest): number {
   return files.reduce((sum, { bytes }) => sum + bytes, 0);
 }

@@ -10,7 +10,7 @@ import type { ServerId } from '../../../sentinel/index.js';
 import type { Copy } from '../virtual-address/netlink/address-message.js';
 import { networksBeside } from '../virtual-address/own/address-problems.js';
 
-/** The groups with a server on this host; it may get their virtual addresses. None if the file is for another host. */
+/** The groups that have a server on this host. Empty if the configuration is for another host. */
 export function groupsHere({ config, host }: Preflight): readonly PlacedGroup[] {
   if (!host.isOwnAddress(config.address)) return [];
   return config.groups
@@ -18,7 +18,7 @@ export function groupsHere({ config, host }: Preflight): readonly PlacedGroup[] 
     .filter(({ group }) => hasServer(group, config.address));
 }
 
-/** Problems of this host with the configuration, in the order of the file. */
+/** Runs all checks. Findings are in file order. */
 export async function findingsOf(preflight: Preflight): Promise<readonly Finding[]> {
   const here = groupsHere(preflight);
   const placed = here.filter(({ group }) => group.virtualAddresses.length > 0);
@@ -53,21 +53,20 @@ function hasServer({ servers }: GroupConfig, address: string): boolean {
   return servers.some((server) => splitAddress(server).host === address);
 }
 
-/** A mismatch between this host and the configuration, with its place in the file. */
+/** A mismatch between this host and the configuration. */
 export interface Finding extends Issue {
-  /** Whether it prevents an address from being held here; otherwise it is only a probable mistake. */
+  /** Whether it prevents this host from holding an address. Otherwise it is a warning. */
   readonly isObstacle: boolean;
-  /** Nothing is wrong: Quorate will make this change itself. */
+  /** Informational: Quorate will make this change itself. */
   readonly isPlanned?: true;
 }
 
-/** The configuration, and the host to compare it with. */
 export interface Preflight {
   readonly config: MonitorConfig;
   readonly host: HostView;
 }
 
-/** A group with a server on this host, and where it stands in the file. */
+/** A group with a local server, and its path in the configuration file. */
 export interface PlacedGroup {
   readonly group: GroupConfig;
   readonly path: Path;
@@ -75,7 +74,7 @@ export interface PlacedGroup {
 
 const HOOKS = ['claim', 'release', 'verify'] as const;
 
-/** Hooks that cannot be run. Otherwise this would only show in the middle of a failover. */
+/** A hook that cannot be run would otherwise go unnoticed until a failover. */
 function hooksFindings(host: HostView, { group, path }: PlacedGroup): readonly Finding[] {
   return HOOKS.flatMap((hook): readonly Finding[] => {
     const program = group.addressHooks?.[hook][0];
@@ -86,7 +85,7 @@ function hooksFindings(host: HostView, { group, path }: PlacedGroup): readonly F
   });
 }
 
-/** Programs for a failover that cannot be run. Only a warning: the agent may have other rights than this user. */
+/** These are only warnings, because the agent's privileges may differ from the current user's. */
 function failoverProgramFindings(host: HostView, { group, path }: PlacedGroup): readonly Finding[] {
   const commands = [
     ...Object.entries(group.engineKeys['command'] ?? {}).map(([name, words]) => ['command', name, words] as const),
@@ -100,10 +99,10 @@ function failoverProgramFindings(host: HostView, { group, path }: PlacedGroup): 
   });
 }
 
-/** A small Perl program runs beside the monitor. It removes the addresses in time, even if the monitor has died. */
+/** Runs the watchdog that removes the addresses if the monitor dies. */
 const PERL = '/usr/bin/perl';
 
-/** Perl is part of every Debian, but not of every image of a container. */
+/** Debian always includes Perl, but container images may not. */
 function perlFindings(host: HostView, { path }: PlacedGroup): readonly Finding[] {
   const why = host.whyNotRun(PERL);
   if (why === null) return [];
@@ -112,7 +111,6 @@ function perlFindings(host: HostView, { path }: PlacedGroup): readonly Finding[]
   return [{ path: at, problem, hint: 'apt-get install perl-base', isObstacle: true }];
 }
 
-/** What is missing on this host before keepalived can move addresses. */
 function keepalivedFindings(host: HostView, { group, path }: PlacedGroup): readonly Finding[] {
   const missing: Finding = {
     path: [...path, 'address_mode'],
@@ -132,14 +130,13 @@ function keepalivedFindings(host: HostView, { group, path }: PlacedGroup): reado
   return [...perlFindings(host, { group, path }), ...ofKeepalived, ...ofDirectory];
 }
 
-/** The commands that give an unprivileged monitor its privileged programs. */
+/** Installs the units that provide the privileged programs. */
 const INSTALL_UNITS =
   'cp /opt/quorate/conf/systemd/* /etc/systemd/system/ && systemctl daemon-reload && systemctl restart quorated';
 
-/** The capabilities that are needed to move an address. */
 const FOR_ADDRESSES: readonly Capability[] = ['CAP_NET_ADMIN', 'CAP_NET_RAW'];
 
-/** Rights that the monitor lacks to move addresses, and whether the present user may probe the network. */
+/** Checks that the monitor may move addresses, and that the current user may probe the network. */
 async function rightsFindings({ config, host }: Preflight, placed: PlacedGroup): Promise<readonly Finding[]> {
   const path: Path = [...placed.path, 'virtual_addresses', 0, 'address'];
   const withoutPerl = perlFindings(host, placed);
@@ -157,7 +154,7 @@ function ownFindings(path: Path, missing: readonly string[]): Finding[] {
   return [{ path, problem, hint: 'run this as root', isObstacle: false }];
 }
 
-/** Problems of the group's servers on this host: their settings, and missing rights to end their processes. */
+/** Checks the settings of the local servers, and that their processes can be killed. */
 async function serverFindings(preflight: Preflight, { group, path }: PlacedGroup): Promise<readonly Finding[]> {
   const { config, host } = preflight;
   const own = group.servers.flatMap((server, place) =>
@@ -167,7 +164,7 @@ async function serverFindings(preflight: Preflight, { group, path }: PlacedGroup
     own.map(async ({ server, at }) => {
       const advice = await host.adviseOn(server, group);
       const ofServer = advice.map((each): Finding => ({ path: at, ...each, isObstacle: false }));
-      // An engine that acts only on its own host has its own means to kill the server.
+      // An engine that acts only locally kills the server itself.
       return [
         ...ofServer,
         ...(group.lease === null || group.actsFrom === 'own-host' ? [] : await endingFindings(preflight, server, at)),
@@ -177,7 +174,7 @@ async function serverFindings(preflight: Preflight, { group, path }: PlacedGroup
   return found.flat();
 }
 
-/** A server that hangs must be ended before its lease is over, or it wakes up as a second master. */
+/** A hung server must be killed before its lease expires, or it could resume as a second master. */
 async function endingFindings({ config, host }: Preflight, server: ServerId, path: Path): Promise<readonly Finding[]> {
   const isObstacle = false;
   const answer = await host.findProcess(server);
@@ -213,7 +210,6 @@ async function inspectInterfaces({ config, host }: Preflight, placed: readonly P
   return new Map(await Promise.all(inspections));
 }
 
-/** Problems of one group's addresses on the interfaces and their links. */
 function virtualAddressFindings(
   { config, host }: Preflight,
   views: InterfaceViews,
@@ -269,7 +265,7 @@ function outsideFinding({ wanted, view, path }: Here): Finding[] {
   return [{ path, problem, hint, isObstacle: false }];
 }
 
-/** Quorate gives every copy a lifetime: a copy without one comes from another program. */
+/** Quorate always sets a lifetime, so a permanent address was added by another program. */
 function lastingFinding({ wanted, view, path }: Here): Finding[] {
   const lasting = (view.all ?? []).filter(
     ({ address, validSeconds }) => address === wanted.address && validSeconds === null,
@@ -281,7 +277,7 @@ function lastingFinding({ wanted, view, path }: Here): Finding[] {
   return [{ path, problem, hint, isObstacle: true }];
 }
 
-/** A machine belongs to the group if its MAC address also answers for one of the group's hosts. */
+/** A machine belongs to the group if its MAC address also responds for one of the group's hosts. */
 function strangerFinding({ wanted, view, path }: Here, hosts: readonly string[]): Finding[] {
   if (view.macs === null || view.all?.some(({ address }) => address === wanted.address)) return [];
   const known = new Set(hosts.flatMap((host) => view.macs?.get(host) ?? []));

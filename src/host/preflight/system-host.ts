@@ -21,14 +21,13 @@ import type { Log } from '../../platform/log.js';
 
 export interface SystemHostOptions {
   readonly timers: Timers;
-  /** The search path for programs that are named without a path; default: that of systemd. */
+  /** Used for programs given by name only. Default: systemd's search path. */
   readonly searchPath?: string | undefined;
   readonly findKeepalived: () => string | null;
 }
 
 const SYSTEMD_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/** The host on which this process runs. */
 export function createSystemHost(options: SystemHostOptions): HostView {
   const { timers, searchPath = SYSTEMD_PATH, findKeepalived } = options;
   return {
@@ -57,7 +56,7 @@ async function findProcess(server: ServerId, timers: Timers): Promise<ProgramAns
   return existsSync(socket) ? askToFind(server, socket, timers) : null;
 }
 
-/** Finds the process with the rights of this user alone. */
+/** Uses only the current user's privileges. */
 async function serverProcess(server: ServerId, timers: Timers): Promise<ProcessView | null> {
   const answer = await askToFind(server, null, timers);
   const pid = answer.isAnswered ? /^done (\d+)$/.exec(answer.line)?.[1] : undefined;
@@ -75,7 +74,7 @@ async function askToFind(server: ServerId, socket: string | null, timers: Timers
 
 async function adviseOn(server: ServerId, group: GroupConfig, timers: Timers): Promise<readonly Advice[]> {
   const kind = engineOf(group.engine);
-  // The advice of such an engine is for servers whose master the monitors elect.
+  // Such an engine's advice applies only to led groups.
   if (group.isWatched && kind.elects === 'monitors') return [];
   const attached = kind.open(group, { clientName: 'quorate-check', timers }).attach(server);
   try {
@@ -101,19 +100,19 @@ async function monitorBy(lockFile: string): Promise<ProcessView | null> {
 
 export interface InspectInterfaceOptions {
   readonly interfaceName: string;
-  /** The addresses to probe on the link, if this process may do that. */
+  /** Probed on the link, if privileges allow. */
   readonly addresses: readonly string[];
   readonly timers: Timers;
-  /** Only tests bring a link of their own. */
+  /** Overridden in tests. */
   readonly open?: (interfaceName: string) => NetworkLink;
 }
 
 const LIST_TIMEOUT_MS = 500;
-/** A link answers in less than 1 ms. A busy machine may need longer, and a person has the time. */
+/** Replies normally take under 1 ms, but a busy machine may be slower, and an interactive check can wait. */
 const PROBES_AT_MS = [0, 100, 200];
 const ANSWER_MS = 400;
 
-/** Most MAC addresses that are listed for one IP address. */
+/** Per IP address. */
 const MAX_CARDS = 4;
 
 /** Reads the state of one interface of this host, and probes the addresses on its link. Changes nothing. */
@@ -157,7 +156,7 @@ async function askLink(link: NetworkLink, { mac }: LinkState, { addresses, timer
   return link.problem() === null ? macs : null;
 }
 
-/** Logs nothing: the caller reports the problems of the link. */
+/** The caller reports link problems itself. */
 const SILENT: Log = {
   debug: () => undefined,
   info: () => undefined,

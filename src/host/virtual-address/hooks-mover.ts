@@ -1,3 +1,5 @@
+// `address_mode: hooks`: moves addresses with the operator's commands, for networks that ignore announcements.
+
 import type { VirtualAddressResult } from '../../../sentinel/index.js';
 import { within, pause, type Cancel, type Timers } from '../../platform/timers.js';
 import { failed, type VirtualAddressFinding, type VirtualAddressMover, type VirtualAddressReport } from './mover.js';
@@ -16,29 +18,26 @@ export interface HooksMoverOptions {
 
 type Hook = 'claim' | 'release' | 'verify';
 
-/** Limit for one hook. The API of a cloud is slower than a kernel. */
+/** Generous, because hooks typically call a cloud API. */
 const HOOK_TIMEOUT_MS = 10_000;
-/** Wait before a failed command is run again: cloud APIs block callers that ask too often. */
+/** Cloud APIs throttle callers that retry too quickly. */
 const RETRY_MS = 1000;
-/** Longest wait between two attempts to release. */
+/** Maximum backoff between release attempts. */
 const MAX_RETRY_MS = 30_000;
-/** Interval at which held addresses are verified. */
 const VERIFY_EVERY_MS = 10_000;
-/** Shorter than the time that the monitor has to stop. */
+/** Shorter than the monitor's shutdown timeout. */
 const CLOSE_TIMEOUT_MS = 3000;
 const DONE = { isDone: true } as const;
 
 /**
- * Moves addresses with the operator's commands, for networks that do not learn addresses from a host. The order of
- * steps is that of the other movers. But nothing releases the addresses of a host whose monitor is dead, so the command
- * `claim` must take an address from any host that has it, as a cloud API does. For the same reason a release is awaited
- * no longer than the right to the addresses lasts.
+ * This mode has no watchdog, so the `claim` hook must take the address from whichever host has it, as cloud APIs do.
+ * For the same reason, a release is awaited only until the lease expires.
  */
 export class HooksMover implements VirtualAddressMover {
   readonly #options: HooksMoverOptions;
-  /** Commands that change something run one after the other. */
+  /** Serializes claims and releases. */
   readonly #inOrder = createMutex();
-  /** The latest request: hold the addresses, or release them. A new request aborts the commands of the older one. */
+  /** The current claim or release. A new request aborts its commands. */
   #request = new AbortController();
   #untilMs = Number.NEGATIVE_INFINITY;
   #endOfRight: Cancel = () => undefined;
@@ -60,7 +59,7 @@ export class HooksMover implements VirtualAddressMover {
   }
 
   prepare(): void {
-    // A command cannot begin before there is a right to the addresses.
+    // No hook may run before the lease is held.
   }
 
   claim(untilMs: number): Promise<VirtualAddressResult> {
@@ -83,7 +82,7 @@ export class HooksMover implements VirtualAddressMover {
     return work;
   }
 
-  /** Does not wait beyond the end of the right: after it the next holder may take the addresses from this host. */
+  /** Stops waiting when the lease expires, since the next holder may then take the addresses. */
   release(timeoutMs: number): Promise<VirtualAddressResult> {
     const { timers } = this.#options;
     const work = this.#releasing ?? this.#letGo();
@@ -134,7 +133,7 @@ export class HooksMover implements VirtualAddressMover {
     return result;
   }
 
-  /** @returns the result of the first attempt. A failed release is repeated until it succeeds or a claim comes. */
+  /** Retries until the release succeeds or a claim supersedes it. Returns the result of the first attempt. */
   #letGo(): Promise<VirtualAddressResult> {
     const signal = this.#begin();
     this.#endOfRight();

@@ -1,47 +1,43 @@
+// The interface that each `address_mode` implements.
+
 import type { VirtualAddressResult } from '../../../sentinel/index.js';
 
-/**
- * Moves the virtual addresses of one group to this host and away from it. The core decides when. A mover only carries
- * this out within a timeout and reports the result.
- */
+/** Claims and releases one group's virtual addresses on this host. The core decides when. */
 export interface VirtualAddressMover {
-  /** Looks for addresses that an earlier run or the system left behind. Must be awaited before the first claim. */
+  /** Checks for addresses left by a previous run or by the system. Await it before the first claim. */
   start(): Promise<void>;
-  /** A claim will probably follow soon. Steps that need no right to the addresses can begin. */
+  /** Signals that a claim is likely, so that steps which need no lease can start. */
   prepare(): void;
-  /** Holds all addresses until `untilMs` (monotonic), and no longer; another call extends that. */
+  /** Holds all addresses until `untilMs` (monotonic). Call again to renew. */
   claim(untilMs: number, timeoutMs: number): Promise<VirtualAddressResult>;
   /** Removes all addresses, after resetting their connections. */
   release(timeoutMs: number): Promise<VirtualAddressResult>;
-  /** The present state, for people. */
   report(): Promise<readonly VirtualAddressReport[]>;
-  /** Removes the addresses and ends. */
+  /** Also releases the addresses. */
   close(): Promise<void>;
 }
 
-/** The result when the addresses could not be claimed or removed. */
 export function failed(reason: string): VirtualAddressResult {
   return { isDone: false, reason };
 }
 
-/** One virtual address, as it stands on this host. */
+/** The state of one virtual address, as seen from this host. */
 export interface VirtualAddressReport {
-  /** With its prefix. */
+  /** In CIDR notation. */
   readonly address: string;
   readonly interfaceName: string;
   /** Whether this host has the address, according to its kernel (or to the hook `verify`). */
   readonly isHere: boolean;
-  /** How long this monitor has held the address, in ms; null when it does not. */
+  /** Null if this monitor does not hold the address. */
   readonly heldForMs: number | null;
-  /** Remaining lifetime in the kernel, in s; null when the address is not here or has no end. */
+  /** Remaining lifetime in the kernel; null if the address is absent or permanent. */
   readonly kernelSeconds: number | null;
-  /** The MAC address that answers for the address, seen from here; null when none answered. */
+  /** The MAC address that responds for the address; null if none did. */
   readonly seenAt: string | null;
-  /** What is wrong with it here; null when nothing is. */
   readonly problem: string | null;
 }
 
-/** Something that the operator should know of an address. */
+/** An observation to report to the operator. */
 export interface VirtualAddressFinding {
   /** `conflict`: another machine has the address. `repaired`: a fault was repaired. `problem`: it cannot be held. */
   readonly kind: 'conflict' | 'repaired' | 'problem';

@@ -1,3 +1,5 @@
+// Assembles a KeepalivedMover from the configuration.
+
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import type { GroupConfig, MonitorConfig } from '../../../config/config.js';
 import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-address.js';
@@ -19,7 +21,7 @@ interface BuildMoverOptions {
   readonly onVirtualAddressWarning: (group: string, text: string | null) => void;
 }
 
-/** The mover that lets keepalived move the addresses of a group; null on a host without a server of the group. */
+/** Null if the group has no server on this host. */
 export function keepalivedMoverOf(options: BuildMoverOptions, group: GroupConfig): VirtualAddressMover | null {
   const { config, timers, log, onVirtualAddress, onVirtualAddressWarning } = options;
   const { name, keepalived, servers, virtualAddresses: addresses } = group;

@@ -13,14 +13,14 @@ import { AppError } from '../../../platform/errors.js';
 
 /** The complete keepalived.conf of one host. */
 export interface KeepalivedFile {
-  /** Its address. */
+  /** The host's IP address. */
   readonly host: string;
   readonly text: string;
 }
 
 /**
- * The files of all hosts with servers of these groups, made from the configuration alone: every host makes the same
- * ones. Throws AppError E_CONFIG where no file can be made of it.
+ * Generates a file for each host with a server. The result depends only on the configuration, so it is identical on
+ * every host. Throws E_CONFIG if the configuration cannot be expressed.
  */
 export function keepalivedFiles(config: Pick<MonitorConfig, 'keepalived' | 'groups'>): readonly KeepalivedFile[] {
   const moved = movedGroups(config);
@@ -56,12 +56,12 @@ function addressPlan(group: MovedGroup): AddressPlan {
   };
 }
 
-/** Each host once, the preferred one first. */
+/** Distinct hosts, in order of preference. */
 function hostsOf({ servers }: GroupConfig): readonly string[] {
   return [...new Set(servers.map((server) => splitAddress(server).host))];
 }
 
-/** The address serves as name, because all hosts know it. keepalived accepts no colons in names. */
+/** Hosts are named by address, which all of them know. keepalived does not allow colons in names. */
 function nameOf(address: string): string {
   return address.replaceAll(':', '-');
 }
@@ -69,7 +69,6 @@ function nameOf(address: string): string {
 /** A group whose addresses keepalived moves. */
 export type MovedGroup = GroupConfig & { readonly keepalived: KeepalivedConfig };
 
-/** The groups of a configuration whose addresses keepalived moves. */
 export function movedGroups({ groups }: Pick<MonitorConfig, 'groups'>): readonly MovedGroup[] {
   return groups.filter(isMoved);
 }

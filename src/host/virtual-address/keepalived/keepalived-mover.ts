@@ -1,3 +1,5 @@
+// `address_mode: keepalived`: controls keepalived through the number in its track file.
+
 import type { VirtualAddressResult } from '../../../../sentinel/index.js';
 import { within, pause, type Cancel, type Timers } from '../../../platform/timers.js';
 import type { HoldGuard, TrackFile } from './track-file.js';
@@ -8,11 +10,10 @@ import { virtualAddressText, type VirtualAddress } from '../../../config/config.
 export interface KeepalivedMoverOptions {
   readonly addresses: readonly VirtualAddress[];
   readonly trackFile: TrackFile;
-  /** Withdraws the permission when this process cannot. */
   readonly guard: HoldGuard;
-  /** Interval of VRRP adverts, in ms. keepalived reacts after a number of them. */
+  /** VRRP advertisement interval. */
   readonly advertMs: number;
-  /** Whether the kernel of this host has an address now; null where it may not be asked. */
+  /** Whether this host currently has the address; null if the kernel cannot be queried. */
   readonly isHere: (address: string) => boolean | null;
   /** Checks keepalived and its configuration file. */
   readonly watch: KeepalivedWatch;
@@ -20,18 +21,16 @@ export interface KeepalivedMoverOptions {
   readonly onFinding: (finding: VirtualAddressFinding) => void;
 }
 
-/** Interval at which the kernel is asked while waiting, in ms. */
 const LOOK_MS = 10;
 /** Extra time for keepalived, beyond the adverts that it waits for. */
 const GRACE_MS = 1500;
 const CLOSE_TIMEOUT_MS = 1000;
-/** The guard acts this much later than this process, in ms, so that keepalived sees only one change. */
+/** The watchdog fires this long after the monitor would act, so that keepalived sees only one change. */
 const GUARD_LAG_MS = 40;
 
 /**
- * Lets keepalived move the addresses, by one number in its track file. keepalived takes them after a little more than
- * three missed adverts, and gives them up at once. The permission lasts only as long as the right to the addresses. If
- * this process cannot withdraw it, a guard does.
+ * keepalived adds the addresses after just over three missed advertisements, and removes them immediately. Its
+ * permission is revoked when the lease expires, by the watchdog if necessary.
  */
 export class KeepalivedMover implements VirtualAddressMover {
   readonly #options: KeepalivedMoverOptions;
@@ -39,18 +38,18 @@ export class KeepalivedMover implements VirtualAddressMover {
   #problem: string | null = null;
   #endOfRight: Cancel = () => undefined;
   #claiming: Promise<VirtualAddressResult> | null = null;
-  /** Number of the latest request. Code that waits for an older one stops. */
+  /** Sequence number of the latest request, which cancels all earlier ones. */
   #request = 0;
-  /** Whether this run has written the file. A file of an earlier run is replaced, so that its guard leaves it alone. */
+  /** Whether this run has written the file. Replacing a previous run's file stops that run's watchdog removing it. */
   #isOwn = false;
-  /** Numbers are written one after the other, the latest request last. */
+  /** Serializes writes to the track file. */
   #written: Promise<string | null> = Promise.resolve(null);
 
   constructor(options: KeepalivedMoverOptions) {
     this.#options = options;
   }
 
-  /** Keeps the permission of an earlier run until the core has decided: this host may still have the right. */
+  /** Preserves a previous run's permission until the core decides, because the lease may still be valid. */
   async start(): Promise<void> {
     const { trackFile, onFinding, watch } = this.#options;
     const failure = (await trackFile.read()) === null ? await trackFile.write(false) : null;
@@ -59,7 +58,7 @@ export class KeepalivedMover implements VirtualAddressMover {
   }
 
   prepare(): void {
-    // Nothing can begin earlier: only keepalived uses the network here.
+    // There is nothing to prepare: only keepalived uses the network.
   }
 
   claim(untilMs: number): Promise<VirtualAddressResult> {
@@ -81,7 +80,7 @@ export class KeepalivedMover implements VirtualAddressMover {
   async release(timeoutMs: number): Promise<VirtualAddressResult> {
     const { request, written } = this.#letGo();
     const failure = await this.#within(timeoutMs, written);
-    // If the file is not written, keepalived may still take the addresses later, so nobody may rely on this release.
+    // Unless the file was written, keepalived could still add the addresses later.
     if (failure !== null) return this.#end(failure);
     const areGone = await this.#await(timeoutMs, request, () => this.#here().length === 0);
     if (areGone) return this.#end(null);
@@ -111,9 +110,7 @@ export class KeepalivedMover implements VirtualAddressMover {
     await guard.close();
   }
 
-  /**
-   * Gives permission only if the guard can withdraw it. Renewals write the file again if another program changed it.
-   */
+  /** Grants permission only once the watchdog is armed. A renewal rewrites the file if another program changed it. */
   async #takeOver(guarded: Promise<string | null>): Promise<VirtualAddressResult> {
     const { advertMs, timers } = this.#options;
     const request = ++this.#request;
@@ -155,13 +152,13 @@ export class KeepalivedMover implements VirtualAddressMover {
     return failure;
   }
 
-  /** A disk may hang for ever. */
+  /** Disk writes can hang indefinitely. */
   #within(timeoutMs: number, written: Promise<string | null>): Promise<string | null> {
     const onTimeout = (): string => 'the track file is not written yet: check its disk';
     return within({ timers: this.#options.timers, timeoutMs, work: written, onTimeout });
   }
 
-  /** If the kernel cannot be asked, an address counts as present here, and as absent in `#missing`. */
+  /** If the kernel cannot be queried, an address counts as both present and missing. */
   #here(): readonly VirtualAddress[] {
     return this.#options.addresses.filter(({ address }) => this.#options.isHere(address) !== false);
   }
@@ -170,7 +167,7 @@ export class KeepalivedMover implements VirtualAddressMover {
     return this.#options.addresses.filter(({ address }) => this.#options.isHere(address) !== true);
   }
 
-  /** Polls until the condition holds, another request comes, or the time is over. */
+  /** Polls until the condition holds, the request is superseded, or the timeout expires. */
   async #await(timeoutMs: number, request: number, isSo: () => boolean): Promise<boolean> {
     const { timers } = this.#options;
     const endMs = timers.nowMs() + timeoutMs;

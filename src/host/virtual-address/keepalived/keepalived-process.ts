@@ -20,7 +20,7 @@ function textOf(file: string): Promise<string> {
   return nodeFileSystem.readText(file, MAX_BYTES).catch(() => '');
 }
 
-/** The path of the program; null when it is not installed. Users often lack these folders in PATH. */
+/** Null if keepalived is not installed. Ignores PATH, which often omits the sbin directories. */
 export function findKeepalived(): string | null {
   return ['/usr/sbin/keepalived', '/usr/local/sbin/keepalived', '/sbin/keepalived'].find(isExecutable) ?? null;
 }

@@ -1,34 +1,32 @@
+// Periodically checks that keepalived is running and that its configuration matches the generated one.
+
 import { errorCode, errorMessage } from '../../../platform/errors.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 
 export interface KeepalivedWatchOptions {
-  /** The configuration file of keepalived on this host and its expected text; null if this host has no such file. */
+  /** The local keepalived.conf and its expected content; null if this host needs none. */
   readonly wanted: { readonly file: string; readonly text: string } | null;
-  /** The PID file of keepalived. */
   readonly pidFile: string;
-  /** Whether keepalived runs, according to its PID file. Never rejects. */
+  /** Never rejects. */
   readonly isRunning: (pidFile: string) => Promise<boolean>;
-  /** Rejects where it cannot be read. */
+  /** Rejects if the file is unreadable. */
   readonly readText: (file: string, limitBytes: number) => Promise<string>;
   readonly timers: Timers;
-  /** Called once for each change: with the problem of keepalived or its file, or with null when all is well again. */
+  /** Called when the problem changes, with null when it is resolved. */
   readonly onChange: (problem: string | null) => void;
 }
 
-/** Checks whether keepalived runs, and compares its configuration file with the one that Quorate makes. */
 export interface KeepalivedWatch {
-  /** Makes the first check, and repeats it from then on. */
+  /** Resolves after the first check. */
   start(): Promise<void>;
-  /** What is wrong; null when nothing is. */
   problem(): string | null;
   close(): void;
 }
 
-/** Interval of the checks, in ms. */
 const PERIOD_MS = 5000;
 const MAX_BYTES = 1024 * 1024;
 
-/** Reads the file periodically. A watch of its directory would end unnoticed if the directory were removed. */
+/** Polls, because an inotify watch would silently stop if the directory were removed. */
 export function createKeepalivedWatch(options: KeepalivedWatchOptions): KeepalivedWatch {
   const { wanted, timers, onChange } = options;
   let problem: string | null = null;
@@ -56,7 +54,7 @@ export function createKeepalivedWatch(options: KeepalivedWatchOptions): Keepaliv
   };
 }
 
-/** If keepalived does not run, only that is reported. Its file is checked while it runs. */
+/** The file is checked only while keepalived is running. */
 async function problemWith(options: KeepalivedWatchOptions, wanted: { file: string; text: string }) {
   const { pidFile, isRunning, readText } = options;
   if (!(await isRunning(pidFile))) return deadText(pidFile);

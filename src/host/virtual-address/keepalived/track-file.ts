@@ -9,21 +9,19 @@ import { launcherFor, type Launcher } from '../../../platform/processes/launcher
 import type { Timers } from '../../../platform/timers.js';
 import { uptimeAfter } from '../../../platform/processes/uptime.js';
 
-/** The file that tells keepalived, by one number, whether it may hold the addresses of a group on this host. */
+/** Contains one number: whether keepalived may hold a group's addresses on this host. */
 export interface TrackFile {
-  /**
-   * Whether the file allows it; null if it is missing, unreadable or has no number, which keepalived takes for a no.
-   */
+  /** Null if the file is missing, unreadable or not a number, which keepalived treats as 0. */
   read(): Promise<boolean | null>;
-  /** Null when it is written, else why not. Never rejects. */
+  /** Resolves with null, or with the reason for failure. Never rejects. */
   write(mayHold: boolean): Promise<string | null>;
 }
 
 const MAX_BYTES = 64;
 
 /**
- * keepalived watches the directory, and reads a file when it is renamed to this name. The directory is not made here:
- * keepalived would not watch one that disappears with this process, or appears after keepalived has started.
+ * keepalived watches the directory and rereads the file after a rename. The directory is not created here, because it
+ * must exist before keepalived starts and outlive this process.
  */
 export function createTrackFile({ fs, file }: { fs: FileSystem; file: string }): TrackFile {
   const temporary = `${file}.new`;
@@ -56,14 +54,11 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
   ['EROFS', 'its directory is read-only for the monitor; name it in ReadWritePaths of the service'],
 ]);
 
-/** Withdraws the permission in a track file when the right to the addresses ends, even if this process is dead. */
+/** Removes the track file when the lease expires, even if the monitor has died. */
 export interface HoldGuard {
-  /**
-   * Tells the guard that the right ends after `afterMs`; replaces the earlier order. Resolves with null, or with the
-   * reason of a failure. Never rejects.
-   */
+  /** Replaces the deadline. Resolves with null, or with the reason for failure. Never rejects. */
   order(afterMs: number): Promise<string | null>;
-  /** Ends the guard. If the file still gives permission, the guard first withdraws it when the right ends. */
+  /** If the file still grants permission, the watchdog runs on until its deadline. */
   close(): Promise<void>;
 }
 
@@ -71,14 +66,14 @@ export interface HoldGuardOptions {
   readonly trackFile: string;
   readonly timers: Timers;
   readonly log: Log;
-  /** The program; only tests name another one. */
+  /** Overridden in tests. */
   readonly launcher?: Launcher;
 }
 
-/** The guard answers in less than 1 ms. One that takes longer than this limit hangs, and is replaced. */
+/** The watchdog normally replies within 1 ms. After this timeout it is considered hung, and is replaced. */
 const ANSWER_TIMEOUT_MS = 500;
 
-/** Starts the program `quorate-hold`, which is a process of its own and outlives this one. */
+/** Starts `quorate-hold`, a separate process that outlives the monitor. */
 export function openHoldGuard({
   trackFile,
   timers,

@@ -1,30 +1,31 @@
+// Encodes and decodes the address messages of rtnetlink(7).
+
 import { addressOf, bytesOf } from '../../../platform/endpoint/ip-bytes.js';
 import { FLAG, attribute, attributesOf, netlinkRequest, readU32, u32, type NetlinkMessage } from './netlink.js';
 
-/** One copy of an address in the kernel. The same address can have several prefixes and be on several interfaces. */
+/** The same address can be bound with several prefixes, and to several interfaces. */
 export interface Copy {
   readonly address: string;
   readonly prefix: number;
   readonly interfaceIndex: number;
 }
 
-/** A copy as the kernel reports it. */
 export interface KernelAddress extends Copy {
-  /** Remaining lifetime in whole seconds; null: no end. */
+  /** Remaining lifetime in whole seconds; null if permanent. */
   readonly validSeconds: number | null;
 }
 
-/** An address was added, changed or removed, or its lifetime ended. */
+/** An address was added, changed or removed, or has expired. */
 export interface AddressChange extends KernelAddress {
   readonly isRemoved: boolean;
 }
 
-/** Types of messages (rtnetlink(7)). */
+/** Message types. */
 const ADDRESS = { added: 20, removed: 21, get: 22 } as const;
 
 const ATTRIBUTE = { address: 1, local: 2, cacheInfo: 6, flags: 8 } as const;
 const FOR_EVER = 0xffff_ffff;
-/** No duplicate detection by the kernel: it would delay the address by a second, and Quorate probes beforehand. */
+/** Disables duplicate address detection, which takes a second. Quorate has already probed. */
 const NODAD = 0x02;
 /** The kernel adds no route for the prefix. */
 const NOPREFIXROUTE = 0x200;
@@ -32,7 +33,7 @@ const NOPREFIXROUTE = 0x200;
 /** Adds the address, or extends its lifetime. */
 export function addRequest(copy: Copy, validSeconds: number, sequence: number): Buffer {
   const bytes = bytesOf(copy.address);
-  // This host does not use an address that is not preferred for its own new connections. IPv4 has no such rule.
+  // A deprecated IPv6 address is not chosen as the source of outgoing connections. IPv4 has no equivalent.
   const preferredSeconds = bytes.length === 16 ? 0 : validSeconds;
   const lives = [u32(preferredSeconds), u32(validSeconds), u32(0), u32(0)];
   const body = [
@@ -46,21 +47,19 @@ export function addRequest(copy: Copy, validSeconds: number, sequence: number): 
   return netlinkRequest({ type: ADDRESS.added, flags, sequence }, Buffer.concat(body));
 }
 
-/** Removes exactly this copy. */
 export function removeRequest(copy: Copy, sequence: number): Buffer {
   const bytes = bytesOf(copy.address);
-  // With IFA_LOCAL alone the kernel would remove any copy of an IPv4 address, whatever its prefix.
+  // With only IFA_LOCAL, the kernel would remove an IPv4 address regardless of its prefix.
   const local = bytes.length === 4 ? [attribute(ATTRIBUTE.local, bytes)] : [];
   const body = Buffer.concat([head(copy, bytes.length), ...local, attribute(ATTRIBUTE.address, bytes)]);
   return netlinkRequest({ type: ADDRESS.removed, flags: FLAG.ack, sequence }, body);
 }
 
-/** Asks for every address of this host. */
 export function listRequest(sequence: number): Buffer {
   return netlinkRequest({ type: ADDRESS.get, flags: FLAG.dump, sequence }, Buffer.alloc(8));
 }
 
-/** The address in a message; null when the message is about something else. */
+/** Null for other message types. */
 export function readAddressMessage({ type, body }: NetlinkMessage): KernelAddress | null {
   if ((type !== ADDRESS.added && type !== ADDRESS.removed) || body.length < 8) return null;
   const attributes = attributesOf(body.subarray(8));
@@ -76,7 +75,7 @@ export function readAddressMessage({ type, body }: NetlinkMessage): KernelAddres
   };
 }
 
-/** A change that the kernel reports by itself; null for answers and for other messages. */
+/** Decodes an unsolicited notification; null for replies and other message types. */
 export function readChange(message: NetlinkMessage): AddressChange | null {
   const address = message.isPart ? null : readAddressMessage(message);
   return address === null ? null : { ...address, isRemoved: message.type === ADDRESS.removed };

@@ -20,32 +20,26 @@ import { createMutex } from '../../../platform/mutex.js';
 import type { WireChannel } from './wire-program.js';
 
 export interface KernelOptions extends NetlinkRequestsOptions {
-  /** An address of this host has changed, no matter which program changed it. */
+  /** Called when any program changes a local address. */
   readonly onChange: (change: AddressChange) => void;
 }
 
-/**
- * The addresses and connections of this host. Every request ends within its limit. Requests that change something are
- * done in order.
- */
+/** Every request resolves within its timeout. Changes are applied in order. */
 export interface Kernel {
   list(timeoutMs: number): Promise<KernelResult<readonly KernelAddress[]>>;
-  /** Adds the copy, or extends its lifetime. */
+  /** Adds the address, or extends its lifetime. */
   add(copy: Copy, validSeconds: number, timeoutMs: number): Promise<KernelResult<null>>;
-  /** Removes the copy. Succeeds as well when there is no such copy. */
+  /** Idempotent. */
   remove(copy: Copy, timeoutMs: number): Promise<KernelResult<null>>;
-  /**
-   * Closes the address: packets to it are not accepted, and ARP requests for it are not answered. Succeeds as well when
-   * it is closed already.
-   */
+  /** Removes the address's local route, so that packets and ARP requests for it are ignored. Idempotent. */
   close(address: string, timeoutMs: number): Promise<KernelResult<null>>;
-  /** The route to an address, through one interface if its index is given; null when there is no route. */
+  /** Looks up a route, optionally through one interface; null if there is none. */
   route(address: string, interfaceIndex: number | null, timeoutMs: number): Promise<KernelResult<Route | null>>;
-  /** Resets every TCP connection of an address. The clients are only told while the address is still there. */
+  /** Resets all TCP connections to an address. Clients receive the reset only while the address is still bound. */
   resetConnections(address: string, timeoutMs: number): Promise<KernelResult<null>>;
-  /** The MAC addresses of other hosts by IP address, from the neighbour table of this host. */
+  /** Reads the neighbour table. */
   neighbours(timeoutMs: number): Promise<KernelResult<readonly NeighbourEntry[]>>;
-  /** Takes the bytes that netlink has sent. */
+  /** Handles bytes received from netlink. */
   receive(bytes: Buffer): void;
 }
 
@@ -54,7 +48,6 @@ const GONE = new Set(['EADDRNOTAVAIL', 'ENODEV', 'ENOENT', 'ESRCH']);
 /** Errors that mean that there is no route. */
 const NO_WAY = new Set(['ENETUNREACH', 'EHOSTUNREACH', 'EACCES', 'EINVAL', 'ENODEV']);
 
-/** Sends nothing by itself. */
 export function createKernel({ onChange, ...options }: KernelOptions): Kernel {
   const requests = new NetlinkRequests(options);
   return {
@@ -122,13 +115,12 @@ export type KernelResult<T> =
   | { readonly isDone: true; readonly value: T }
   | { readonly isDone: false; readonly reason: string };
 
-/** Where requests go: addresses and routes (R), connections (D). */
+/** R: addresses and routes. D: connections. */
 export type KernelChannel = Extract<WireChannel, 'R' | 'D'>;
 
-/** Makes a request with a sequence number, which its answers repeat. */
+/** Encodes a request. Replies carry the same sequence number. */
 export type MakeRequest = (sequence: number) => Buffer;
 
-/** What the kernel answered. */
 export type Answers = KernelResult<readonly NetlinkMessage[]>;
 
 export interface NetlinkRequestsOptions {
@@ -143,15 +135,15 @@ interface Pending {
   readonly cancel: Cancel;
 }
 
-/** Most messages that are kept for one answer, and most requests that may be under way. */
+/** Maximum number of messages in one reply. */
 const MAX_PARTS = 100_000;
 const MAX_PENDING = 10_000;
 
-/** Netlink requests and their answers. Each ends within its limit. A failure is an error name or a sentence. */
+/** Matches replies to requests. The reason for a failure is an errno name or a message. */
 class NetlinkRequests {
   readonly #options: NetlinkRequestsOptions;
   readonly #pending = new Map<number, Pending>();
-  /** A socket answers one list request at a time. The kernel refuses a second one with EBUSY. */
+  /** A socket serves one dump at a time; a second one fails with EBUSY. */
   readonly #lists = createMutex();
   readonly #unsent = new Map<MakeRequest, Promise<Answers>>();
   #sequence = 0;
@@ -160,7 +152,7 @@ class NetlinkRequests {
     this.#options = options;
   }
 
-  /** Sends at once. The kernel handles requests in the order in which they are sent. */
+  /** Sends immediately. The kernel handles requests in order. */
   ask(channel: KernelChannel, timeoutMs: number, make: MakeRequest): Promise<Answers> {
     const { timers, send } = this.#options;
     return new Promise((resolve) => {
@@ -180,7 +172,7 @@ class NetlinkRequests {
     });
   }
 
-  /** Asks for a list when earlier lists have ended. Callers that ask for the same list before that share the answer. */
+  /** Queues a dump. Callers that request the same dump before it is sent share the reply. */
   askForList(timeoutMs: number, make: MakeRequest): Promise<Answers> {
     const { timers } = this.#options;
     const known = this.#unsent.get(make);
@@ -195,7 +187,6 @@ class NetlinkRequests {
     return next;
   }
 
-  /** An answer, or part of one. */
   take(message: NetlinkMessage): void {
     const waiting = this.#pending.get(message.sequence);
     if (waiting === undefined) return;

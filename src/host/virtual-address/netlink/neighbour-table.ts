@@ -1,7 +1,8 @@
+// Encodes and decodes the rtnetlink(7) messages that read the neighbour table.
+
 import { addressOf, macText } from '../../../platform/endpoint/ip-bytes.js';
 import { FLAG, attributesOf, netlinkRequest, type NetlinkMessage } from './netlink.js';
 
-/** The MAC address of an IP address, as this host has learnt it. */
 export interface NeighbourEntry {
   readonly address: string;
   readonly mac: string;
@@ -11,12 +12,11 @@ const NEIGHBOUR = { added: 28, get: 30 } as const;
 const ATTRIBUTE = { destination: 1, hardware: 2 } as const;
 const HEAD_BYTES = 12;
 
-/** Asks for the whole table of neighbours. */
 export function neighboursRequest(sequence: number): Buffer {
   return netlinkRequest({ type: NEIGHBOUR.get, flags: FLAG.dump, sequence }, Buffer.alloc(HEAD_BYTES));
 }
 
-/** One entry of the table; null when the neighbour has not answered. */
+/** Null if the entry is unresolved. */
 export function readNeighbourEntry({ type, body }: NetlinkMessage): NeighbourEntry | null {
   if (type !== NEIGHBOUR.added || body.length < HEAD_BYTES) return null;
   const attributes = attributesOf(body.subarray(HEAD_BYTES));

@@ -1,26 +1,26 @@
+// The message and attribute framing of netlink(7). Numbers are in host byte order.
+
 import { endianness } from 'node:os';
 
-/** One message of netlink(7). Numbers are in the byte order of this machine. */
 export interface NetlinkMessage {
   readonly type: number;
   readonly sequence: number;
-  /** Whether the message is part of a requested list. Messages that the kernel sends by itself are not. */
+  /** Whether the message is part of a dump, as opposed to a notification. */
   readonly isPart: boolean;
   /** The bytes after the header. */
   readonly body: Buffer;
 }
 
-/** Flags of a request (netlink(7)). */
+/** Request flags. */
 export const FLAG = { request: 1, ack: 4, dump: 0x300, replace: 0x100, create: 0x400 } as const;
 
-/** Types that every kind of netlink has. */
+/** Message types common to all netlink families. */
 export const NETLINK = { error: 2, done: 3 } as const;
 
 const HEADER_BYTES = 16;
 const MULTIPART = 2;
 const IS_LITTLE = endianness() === 'LE';
 
-/** A request as the kernel takes it. */
 export function netlinkRequest(head: { type: number; flags: number; sequence: number }, body: Buffer): Buffer {
   const header = Buffer.alloc(HEADER_BYTES);
   header.set(u32(HEADER_BYTES + body.length), 0);
@@ -30,7 +30,7 @@ export function netlinkRequest(head: { type: number; flags: number; sequence: nu
   return Buffer.concat([header, body]);
 }
 
-/** The messages in the received bytes. An incomplete message at the end is left out. */
+/** Ignores an incomplete trailing message. */
 export function netlinkMessages(bytes: Buffer): readonly NetlinkMessage[] {
   const messages: NetlinkMessage[] = [];
   for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
@@ -44,7 +44,7 @@ export function netlinkMessages(bytes: Buffer): readonly NetlinkMessage[] {
   return messages;
 }
 
-/** One attribute: its length, its type, its bytes, filled up to a multiple of four. */
+/** Encodes length, type and value, padded to a multiple of four bytes. */
 export function attribute(type: number, bytes: Buffer): Buffer {
   const length = 4 + bytes.length;
   return Buffer.concat([u16(length), u16(type), bytes, Buffer.alloc(aligned(length) - length)]);
@@ -62,13 +62,12 @@ export function attributesOf(bytes: Buffer): ReadonlyMap<number, Buffer> {
   return found;
 }
 
-/** The error number of an answer, positive; 0 is success. */
+/** The positive errno of a reply; 0 on success. */
 export function errorNumberOf({ body }: NetlinkMessage): number {
   if (body.length < 4) return 0;
   return -(IS_LITTLE ? body.readInt32LE(0) : body.readInt32BE(0));
 }
 
-/** A number of 16 bits in the byte order of this machine. */
 export function u16(value: number): Buffer {
   const bytes = Buffer.alloc(2);
   if (IS_LITTLE) bytes.writeUInt16LE(value);
@@ -76,7 +75,6 @@ export function u16(value: number): Buffer {
   return bytes;
 }
 
-/** A number of 32 bits in the byte order of this machine. */
 export function u32(value: number): Buffer {
   const bytes = Buffer.alloc(4);
   if (IS_LITTLE) bytes.writeUInt32LE(value >>> 0);
@@ -88,7 +86,6 @@ function readU16(bytes: Buffer, at: number): number {
   return IS_LITTLE ? bytes.readUInt16LE(at) : bytes.readUInt16BE(at);
 }
 
-/** The reverse of `u32`. */
 export function readU32(bytes: Buffer, at: number): number {
   return IS_LITTLE ? bytes.readUInt32LE(at) : bytes.readUInt32BE(at);
 }

@@ -1,7 +1,8 @@
+// Encodes and decodes the route messages of rtnetlink(7).
+
 import { addressOf, bytesOf } from '../../../platform/endpoint/ip-bytes.js';
 import { FLAG, attribute, attributesOf, netlinkRequest, u32, type NetlinkMessage } from './netlink.js';
 
-/** How the kernel routes packets to an address. */
 export interface Route {
   /** The kernel delivers packets for the address on this host. */
   readonly isLocal: boolean;
@@ -9,9 +10,9 @@ export interface Route {
   readonly gateway: string | null;
 }
 
-/** Types of messages (rtnetlink(7)). */
+/** Message types. */
 const ROUTE = { removed: 25, get: 26 } as const;
-/** Type of the message that answers. The kernel sends no routes here without a request. */
+/** RTM_NEWROUTE. Always a reply, because the socket does not subscribe to route changes. */
 export const ROUTE_TOLD = 24;
 const ATTRIBUTE = { destination: 1, outInterface: 4, gateway: 5 } as const;
 /** The kernel's table of local addresses, and the type of its routes. */
@@ -22,8 +23,8 @@ const HEAD_BYTES = 12;
 const TYPE_AT = 7;
 
 /**
- * Closes an address that this host still has: packets to it are not accepted and ARP requests are not answered, but its
- * connections can still be reset. Only adding the address again opens it.
+ * Removes the local route of a bound address. Packets and ARP requests for it are then ignored, but its connections can
+ * still be reset. Only adding the address again restores the route.
  */
 export function closeRequest(address: string, sequence: number): Buffer {
   const bytes = bytesOf(address);
@@ -31,7 +32,7 @@ export function closeRequest(address: string, sequence: number): Buffer {
   return netlinkRequest({ type: ROUTE.removed, flags: FLAG.ack, sequence }, body);
 }
 
-/** Asks for the route to an address, through one interface if its index is given. */
+/** Looks up a route, optionally through one interface. */
 export function routeRequest(address: string, interfaceIndex: number | null, sequence: number): Buffer {
   const bytes = bytesOf(address);
   const body = [head(bytes, 0, 0), attribute(ATTRIBUTE.destination, bytes)];
@@ -39,7 +40,7 @@ export function routeRequest(address: string, interfaceIndex: number | null, seq
   return netlinkRequest({ type: ROUTE.get, flags: FLAG.ack, sequence }, Buffer.concat(body));
 }
 
-/** The route in a message; null when the message is about something else. */
+/** Null for other message types. */
 export function readRoute({ type, body }: NetlinkMessage): Route | null {
   if (type !== ROUTE_TOLD || body.length < HEAD_BYTES) return null;
   const gateway = attributesOf(body.subarray(HEAD_BYTES)).get(ATTRIBUTE.gateway);

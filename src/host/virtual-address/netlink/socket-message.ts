@@ -1,12 +1,13 @@
+// Encodes the sock_diag(7) request that lists the TCP connections of a local address.
+
 import { bytesOf } from '../../../platform/endpoint/ip-bytes.js';
 import { FLAG, attribute, netlinkRequest, u16, u32 } from './netlink.js';
 
-/** Families of sockets (socket(2)). */
 const SOCKET_FAMILY = { ipv4: 2, ipv6: 10 } as const;
 
 export type SocketFamily = (typeof SOCKET_FAMILY)[keyof typeof SOCKET_FAMILY];
 
-/** Types of messages (sock_diag(7)). */
+/** The message type SOCK_DIAG_BY_FAMILY. */
 const BY_FAMILY = 20;
 const TCP = 6;
 const BYTECODE = 1;
@@ -23,11 +24,10 @@ export function familiesOf(address: string): readonly SocketFamily[] {
   return address.includes(':') ? [ipv6] : [ipv4, ipv6];
 }
 
-/** Asks for the TCP connections with this local address, among the sockets of one family. */
 export function socketsRequest(address: string, family: SocketFamily, sequence: number): Buffer {
   const bytes = bytesOf(address);
   const condition = hostCondition(bytes);
-  // If the condition holds, the kernel goes to the end: a match. If not, it jumps beyond the end: no match.
+  // The filter matches by jumping to the end of the bytecode, and rejects by jumping past it.
   const operation = Buffer.concat([Buffer.from([SOURCE_CONDITION, 4 + condition.length]), u16(8 + condition.length)]);
   const body = Buffer.concat([
     requestHead(family, CONNECTED_STATES),

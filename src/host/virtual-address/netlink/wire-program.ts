@@ -10,13 +10,13 @@ export interface WireProgramOptions {
   readonly timers: Timers;
   readonly log: Log;
   readonly onMessage: (message: WireMessage) => void;
-  /** The program; only tests name another one. */
+  /** Overridden in tests. */
   readonly launcher?: Launcher;
 }
 
 /**
- * Raw frames and netlink for one interface. Node has neither, so the program `quorate-wire` is kept running for them.
- * If it ends, the next message starts it again, but not at once.
+ * Provides raw frames and netlink, which Node does not support, for one interface. If the program exits, a later
+ * message restarts it after a backoff.
  */
 export class WireProgram {
   readonly #options: WireProgramOptions;
@@ -41,12 +41,12 @@ export class WireProgram {
     });
   }
 
-  /** False when the message could not be sent, because the program does not run. */
+  /** False if the program is not running. */
   send(channel: WireChannel, bytes: Buffer): boolean {
     return this.#program.send(wireFrame(channel, bytes));
   }
 
-  /** False when the program has ended or could not be started: no earlier message can take effect any more. */
+  /** Once this is false, no earlier message can still take effect. */
   isRunning(): boolean {
     return this.#program.isRunning();
   }
@@ -84,22 +84,21 @@ export class WireProgram {
   }
 }
 
-/** What a message between this process and the program `quorate-wire` is about. */
+/**
+ * I: interface name. F: Ethernet frame. R: netlink for addresses and routes. D: netlink for resetting connections. G:
+ * watchdog command. S: program status.
+ */
 export type WireChannel = 'I' | 'F' | 'R' | 'D' | 'G' | 'S';
 
-/**
- * One message: the interface name (I), an Ethernet frame (F), netlink for addresses and routes (R), netlink to find and
- * reset connections (D), an order for the guard (G), or a status word of the program (S).
- */
 export interface WireMessage {
   readonly channel: string;
   readonly bytes: Buffer;
 }
 
-/** Larger than anything that the kernel hands over at once. */
+/** Larger than any single read from the kernel. */
 const MAX_BYTES = 262_144;
 
-/** A message as it goes over the pipe: length, channel, bytes. */
+/** Encodes length, channel and payload. */
 export function wireFrame(channel: WireChannel, bytes: Buffer): Buffer {
   const head = Buffer.alloc(5);
   head.writeUInt32BE(1 + bytes.length);
@@ -107,13 +106,11 @@ export function wireFrame(channel: WireChannel, bytes: Buffer): Buffer {
   return Buffer.concat([head, bytes]);
 }
 
-/**
- * Puts messages together from pieces of any size. Starts with an empty buffer.
- */
+/** Reassembles messages from arbitrary chunks. */
 export class WireDecoder {
   #rest: Buffer = Buffer.alloc(0);
 
-  /** The messages that are complete now; null when the bytes are no message. After that nothing more can be read. */
+  /** Returns the completed messages, or null on invalid input, after which the decoder is unusable. */
   push(piece: Buffer): readonly WireMessage[] | null {
     this.#rest = this.#rest.length === 0 ? piece : Buffer.concat([this.#rest, piece]);
     const messages: WireMessage[] = [];

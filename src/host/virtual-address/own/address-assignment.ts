@@ -11,18 +11,17 @@ import { ConflictDetector } from './conflict-detector.js';
 import { virtualAddressText, type VirtualAddress } from '../../../config/config.js';
 import type { NetworkLink } from './network-interface.js';
 
-/** Why an address cannot be held; null when it is. */
+/** Null on success. */
 export type FailureReason = string | null;
 
-/** The announcements that also go to the gateway. */
+/** Indexes of the announcements that are also sent to the gateway. */
 const GATEWAY_SHOTS: ReadonlySet<number> = new Set([0, 3, 6]);
 const GATEWAY_TIMEOUT_MS = 500;
-/** Limit for a reaction to an observed change. */
+/** Timeout for repairing an external change. */
 const WATCH_TIMEOUT_MS = 500;
-/** Shortest time between two findings of the same kind. */
+/** Minimum interval between findings of the same kind. */
 const QUIET_MS = 10_000;
 
-/** One virtual address on its interface of this host. */
 export class AddressAssignment {
   readonly wanted: VirtualAddress;
   readonly #options: AssignmentOptions;
@@ -30,7 +29,6 @@ export class AddressAssignment {
   readonly #detector: ConflictDetector;
   readonly #stopWatching: () => void;
   #repairedAtMs = Number.NEGATIVE_INFINITY;
-  /** The copy that this monitor holds; null when it holds none. */
   #held: { readonly copy: Copy; readonly mac: Buffer; readonly sinceMs: number; untilMs: number } | null = null;
   #problem: string | null = null;
   /** Whether the interface was missing, down or without carrier at the last renewal. */
@@ -45,17 +43,17 @@ export class AddressAssignment {
     this.#stopWatching = options.link.watch((change) => this.#see(change));
   }
 
-  /** The copy that the guard removes when the right to it ends. */
+  /** The binding that the watchdog must remove when the lease expires. */
   get held(): Copy | null {
     return this.#held?.copy ?? null;
   }
 
-  /** Probes on the link whether another host has the address. */
+  /** Starts probing for another holder. */
   probe(): void {
     this.#detector.probe();
   }
 
-  /** Puts the address on the interface, unless `isWanted` turns false before that. */
+  /** Adds the address to the interface, unless `isWanted` becomes false first. */
   async claim({ untilMs, timeoutMs, isWanted, onHolding }: ClaimOptions): Promise<FailureReason> {
     const { link, timers } = this.#options;
     const copies = await link.kernel.list(timeoutMs);
@@ -87,7 +85,7 @@ export class AddressAssignment {
     return null;
   }
 
-  /** Extends the lifetime of the held address; puts it back if it was removed. */
+  /** Extends the address's lifetime, restoring it if it was removed. */
   async renew(untilMs: number, timeoutMs: number): Promise<FailureReason> {
     const { link } = this.#options;
     if (this.#held === null) return 'it is not held';
@@ -108,20 +106,20 @@ export class AddressAssignment {
     return refusal;
   }
 
-  /** Ends announcements and renewals. */
+  /** Stops announcements and renewals. */
   letGo(): void {
     this.#announcer.stop();
     this.#held = null;
   }
 
-  /** Closes the address, resets its connections while the clients can still be told, and removes every copy. */
+  /** Stops new connections, resets existing ones while clients are still reachable, and removes every binding. */
   async remove(timeoutMs: number): Promise<FailureReason> {
     const { link } = this.#options;
     const { kernel } = link;
     const before = await kernel.list(timeoutMs);
     if (!before.isDone) return link.isWithout(this.wanted.address) ? null : before.reason;
     const copies = before.value.filter(({ address }) => address === this.wanted.address);
-    // The kernel works in the order of the requests, so there is no need to wait between them.
+    // The kernel handles requests in order, so they can be pipelined.
     const closing = copies.map(() => kernel.close(this.wanted.address, timeoutMs));
     const resetting = kernel.resetConnections(this.wanted.address, timeoutMs);
     const removing = this.#removeAll(copies, timeoutMs);
@@ -137,12 +135,12 @@ export class AddressAssignment {
   }
 
   /**
-   * Removes copies of the address without a lifetime. Copies with one expire by themselves.
-   * @returns why the address would be useless on this host; null when it would work
+   * Removes permanent bindings of the address; the others expire anyway.
+   * @returns why the address would not work on this host, or null
    */
   async inspect(timeoutMs: number): Promise<FailureReason> {
     const { link } = this.#options;
-    // An empty frame makes `quorate-wire` try again: the problem may be gone.
+    // An empty frame makes `quorate-wire` retry, in case the problem has been fixed.
     if (link.problem() !== null) link.sendFrame(Buffer.alloc(0));
     const list = await link.kernel.list(timeoutMs);
     if (!list.isDone) return list.reason;
@@ -176,7 +174,7 @@ export class AddressAssignment {
     this.#stopWatching();
   }
 
-  /** The kernel counts whole seconds. If enough time is left, the lifetime ends before the right to the address. */
+  /** The kernel counts whole seconds. Rounding down makes the address expire first, unless under a second is left. */
   async #put(timeoutMs: number): Promise<FailureReason> {
     const { link, timers } = this.#options;
     if (this.#held === null) return 'it is to be released';
@@ -193,7 +191,7 @@ export class AddressAssignment {
     return failed === undefined || failed.isDone ? null : failed.reason;
   }
 
-  /** Another program, or the kernel, has changed an address of this host. */
+  /** Handles a change by another program or by the kernel. */
   #see(change: AddressChange): void {
     const { address, isRemoved, validSeconds } = change;
     if (address !== this.wanted.address) return;
@@ -202,7 +200,7 @@ export class AddressAssignment {
     else if (isRemoved && held !== null && isSame(change, held.copy)) void this.#putBack(validSeconds === 0);
   }
 
-  /** No copy may be without a lifetime: the held copy gets one, others are removed. */
+  /** No binding may be permanent: the held one gets a lifetime, and the others are removed. */
   async #limit(copies: readonly KernelAddress[], timeoutMs: number): Promise<void> {
     const held = this.#held?.copy ?? null;
     const own = copies.find((copy) => held !== null && isSame(copy, held));
@@ -217,12 +215,10 @@ export class AddressAssignment {
     );
   }
 
-  /**
-   * Puts the address back. The kernel can end it up to a second before the right ends, if the lease is renewed late.
-   */
+  /** If a renewal is late, the address can expire up to a second before the lease does. */
   async #putBack(hasExpired: boolean): Promise<void> {
     const { link, timers } = this.#options;
-    // An interface that goes down takes addresses of IPv6 with it; they come back with it.
+    // An interface loses its IPv6 addresses when it goes down. They are restored once it is up.
     if (obstacleOf(this.wanted, link.readState()) !== null || timers.nowMs() >= (this.#held?.untilMs ?? 0)) return;
     const refusal = await this.#put(WATCH_TIMEOUT_MS);
     if (refusal === null && this.#held !== null) this.#announcer.start();
@@ -252,7 +248,7 @@ export class AddressAssignment {
     return true;
   }
 
-  /** After an incomplete release the address is there but closed. Then it is removed, so that it can be added again. */
+  /** An interrupted release leaves the address without its local route. Remove it so that it can be added again. */
   async #clearIfClosed(copies: readonly KernelAddress[], timeoutMs: number): Promise<FailureReason> {
     const way = await this.#options.link.kernel.route(this.wanted.address, null, timeoutMs);
     if (!way.isDone) return way.reason;
@@ -266,12 +262,11 @@ export class AddressAssignment {
   }
 }
 
-/** How an address is to be claimed. */
 export interface ClaimOptions {
   readonly untilMs: number;
   readonly timeoutMs: number;
   readonly isWanted: () => boolean;
-  /** Called before the address is added: from then on something must ensure that it is removed in time. */
+  /** Called just before the address is added, so that the watchdog can be armed. */
   readonly onHolding: () => void;
 }
 
@@ -284,18 +279,15 @@ export interface GatewayOptions {
   readonly address: string;
   readonly interfaceIndex: number;
   readonly mac: Buffer;
-  /** Checked again just before sending: only the holder may speak for an address. */
+  /** Rechecked just before sending, because only the holder may announce an address. */
   readonly isHeld: () => boolean;
   readonly timeoutMs: number;
 }
 
-/**
- * Addresses for documentation (RFC 5737, RFC 3849). No host has a special route to them, so the kernel answers with the
- * default route.
- */
+/** Documentation addresses (RFC 5737, RFC 3849), which always resolve to the default route. */
 const FAR_AWAY = { ipv4: '192.0.2.1', ipv6: '2001:db8::1' } as const;
 
-/** Sends the default gateway a question from the virtual address: some learn only from frames to themselves. */
+/** Sends the default gateway a request from the virtual address, because some gateways ignore announcements. */
 async function introduceToGateway(options: GatewayOptions): Promise<void> {
   const { link, address, interfaceIndex, mac, isHeld, timeoutMs } = options;
   const farAway = address.includes(':') ? FAR_AWAY.ipv6 : FAR_AWAY.ipv4;

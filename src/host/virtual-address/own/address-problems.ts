@@ -1,16 +1,18 @@
+// Diagnoses why a virtual address would not work on this host. Each function returns null if it finds no problem.
+
 import type { KernelAddress } from '../netlink/address-message.js';
 import { isInSubnet } from '../../../platform/endpoint/ip-bytes.js';
 import type { LinkState, NetworkLink } from './network-interface.js';
 import type { VirtualAddress } from '../../../config/config.js';
 
-/** Why an address cannot be on its interface now, with what to do; null when it can. */
+/** Checks that the interface exists and is usable. */
 export function obstacleOf({ interfaceName }: VirtualAddress, state: LinkState | null): string | null {
   if (state === null) return `there is no interface ${interfaceName} on this host: correct virtual_addresses`;
   if (!state.isUp) return `the interface ${interfaceName} is down: ip link set ${interfaceName} up`;
   return state.hasCarrier ? null : `the interface ${interfaceName} has no carrier: check its cable or switch`;
 }
 
-/** Why the address can neither be probed nor announced on the link; null when it can. */
+/** Checks that probes and announcements can be sent. */
 export function linkProblemOf(link: NetworkLink): string | null {
   const problem = link.problem();
   const isForbidden = problem?.includes('not permitted') === true;
@@ -19,10 +21,7 @@ export function linkProblemOf(link: NetworkLink): string | null {
     : problem;
 }
 
-/**
- * Every reason against the address on this host, including a mismatch with the networks of the interface. `all`: the
- * addresses of this host.
- */
+/** Runs all checks, and returns the first problem. `all` lists the host's addresses. */
 export function problemOf(wanted: VirtualAddress, link: NetworkLink, all: readonly KernelAddress[]): string | null {
   const state = link.readState();
   const obstacle = obstacleOf(wanted, state) ?? linkProblemOf(link);
@@ -33,7 +32,7 @@ export function problemOf(wanted: VirtualAddress, link: NetworkLink, all: readon
   return `it is outside the networks of ${wanted.interfaceName} (${networks}), where nobody asks for it: correct the address, or route it to these hosts`;
 }
 
-/** The networks of the interface, if the address is in none of them; null if it is in one. */
+/** Lists the interface's subnets if none of them contains the address. */
 export function networksBeside(wanted: VirtualAddress, own: readonly KernelAddress[]): string | null {
   const isIpv6 = wanted.address.includes(':');
   const others = own.filter(({ address }) => address !== wanted.address && address.includes(':') === isIpv6);

@@ -1,26 +1,21 @@
+// Repeats the announcement of an address: some receivers ignore changes for a second, and switch tables age out.
+
 import type { Cancel, Timers } from '../../../platform/timers.js';
 
 export interface AnnouncerOptions {
   readonly timers: Timers;
   /**
-   * Sends the frames once, if this host still has the right to the address. False ends the announcements. `shot` counts
-   * from 0 up to the first refresh; later refreshes have the same number.
+   * Sends one announcement, or returns false to stop because the lease has expired. `index` counts from 0, and stays
+   * constant from the first refresh on.
    */
   readonly announce: (shot: number) => boolean;
 }
 
-/**
- * Times of the announcements, in ms after the first. Linux keeps an entry for a second, so some come later than that.
- * The last ones replace lost frames.
- */
+/** Offsets from the first announcement. Linux locks an entry for a second; the last ones cover lost frames. */
 const SCHEDULE_MS = [0, 100, 300, 1200, 2500, 5000, 10_000];
-/** Less than a third of the time after which most switches forget an address (5 min). */
+/** Less than a third of the usual switch ageing time (5 min). */
 const REFRESH_MS = 60_000;
 
-/**
- * Announces an address repeatedly: some receivers ignore changes for a second, and switches forget. Silent until it is
- * started.
- */
 export class Announcer {
   readonly #options: AnnouncerOptions;
   #cancel: Cancel = () => undefined;
@@ -29,7 +24,7 @@ export class Announcer {
     this.#options = options;
   }
 
-  /** From the beginning, at once. */
+  /** Restarts the schedule with an immediate announcement. */
   start(): void {
     this.#cancel();
     this.#tell(0);

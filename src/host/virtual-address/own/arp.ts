@@ -1,4 +1,5 @@
-/** The content of one ARP packet (RFC 826). */
+// Encodes and decodes ARP frames (RFC 826).
+
 export interface ArpPacket {
   readonly isReply: boolean;
   readonly senderMac: Buffer;
@@ -7,14 +8,13 @@ export interface ArpPacket {
   readonly targetIp: Buffer;
 }
 
-/** Sent to everybody on the link. */
 const BROADCAST = Buffer.alloc(6, 0xff);
 const NOBODY = Buffer.alloc(6);
 const ANY = Buffer.alloc(4);
 const ETHERTYPE = 0x0806;
 const FRAME_BYTES = 42;
 
-/** The two forms of "this address is at my MAC address", since some receivers take only one of them. */
+/** Gratuitous ARP as both request and reply, since some receivers accept only one form. */
 export function arpAnnouncements(mac: Buffer, ip: Buffer): readonly Buffer[] {
   return [
     arpFrame({ isReply: false, senderMac: mac, senderIp: ip, targetMac: NOBODY, targetIp: ip }, BROADCAST),
@@ -23,12 +23,12 @@ export function arpAnnouncements(mac: Buffer, ip: Buffer): readonly Buffer[] {
   ];
 }
 
-/** "Who has this address?", asked without claiming it (RFC 5227). */
+/** Queries an address without claiming it (RFC 5227). */
 export function arpProbe(mac: Buffer, ip: Buffer): Buffer {
   return arpFrame({ isReply: false, senderMac: mac, senderIp: ANY, targetMac: NOBODY, targetIp: ip }, BROADCAST);
 }
 
-/** "Who has that address?", sent from our own address; a broadcast if the other MAC address is not known. */
+/** An ordinary request from `ip`. It is broadcast if the target's MAC address is unknown. */
 export function arpQuestion(
   mac: Buffer,
   ip: Buffer,

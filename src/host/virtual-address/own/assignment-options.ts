@@ -1,18 +1,19 @@
+// Options shared by an address assignment and its conflict detector.
+
 import type { Timers } from '../../../platform/timers.js';
 import type { NetworkLink } from './network-interface.js';
 import type { VirtualAddressFinding } from '../mover.js';
 import type { VirtualAddress } from '../../../config/config.js';
 
-/** One virtual address on its interface of this host, and the callbacks for what is observed there. */
 export interface AssignmentOptions {
   readonly wanted: VirtualAddress;
   readonly link: NetworkLink;
   readonly timers: Timers;
-  /** Hosts of the group. If one of them has the address, the epoch decides; it is not a stranger. */
+  /** The group's hosts. A conflict with one of them is resolved by the epoch. */
   readonly hosts: readonly string[];
-  /** Whether a stranger is treated as if it were of the group. */
+  /** Whether to take the address from machines outside the group too. */
   readonly overridesStrangers: boolean;
   readonly onFinding: (finding: VirtualAddressFinding) => void;
-  /** The address has become useless on this host, or usable again. */
+  /** Called when the interface becomes unusable, or recovers. */
   readonly onTurn: () => void;
 }

@@ -1,3 +1,5 @@
+// Detects other holders of an address by probing and listening on the link.
+
 import { pause } from '../../../platform/timers.js';
 import { linkProblemOf } from './address-problems.js';
 import { macText } from '../../../platform/endpoint/ip-bytes.js';
@@ -6,27 +8,26 @@ import type { AssignmentOptions } from './assignment-options.js';
 import { virtualAddressText } from '../../../config/config.js';
 
 export interface ConflictDetectorOptions extends AssignmentOptions {
-  /** Whether this host holds the address. Only then another holder is a conflict. */
+  /** Another holder is reported as a conflict only while this is true. */
   readonly isHeld: () => boolean;
-  /** A host of the group announced an address that is held here. */
+  /** Called when another machine's announcement should be countered. */
   readonly onPeer: () => void;
 }
 
-/** How long to wait for an answer to a probe, in ms. On one link it takes less than 1 ms. */
+/** How long to wait for a reply to a probe. It normally takes under 1 ms. */
 const PROBE_MS = 15;
 /** Number of probes in that time. */
 const PROBES = 3;
-/** How long a report waits for the answer, in ms. No failover depends on it, and a busy host reads it late. */
+/** Reports wait longer, because no failover depends on them and a busy host may read the reply late. */
 const REPORT_WAIT_MS = 150;
 /** A probe older than this is repeated. */
 const FRESH_MS = 500;
-/** Shortest time between two findings about the same stranger. */
+/** Minimum interval between conflict findings. */
 const QUIET_MS = 10_000;
 /** How long a conflict is shown. */
 const RECENT_MS = 60_000;
 const WHO_TIMEOUT_MS = 1000;
 
-/** Finds other machines that have an address, by listening and probing on the link. */
 export class ConflictDetector {
   readonly #options: ConflictDetectorOptions;
   readonly #stopListening: () => void;
@@ -41,7 +42,6 @@ export class ConflictDetector {
     this.#stopListening = options.link.listen((frame) => this.#hear(frame));
   }
 
-  /** Probes on the link whether another machine has the address. */
   probe(): void {
     const { link, timers, wanted } = this.#options;
     const state = link.readState();
@@ -50,13 +50,13 @@ export class ConflictDetector {
     this.#holder = null;
     const frame = probeOf(wanted.address, state.mac);
     for (let n = 0; n < PROBES; n++) timers.after((n * PROBE_MS) / PROBES, () => void link.sendFrame(frame));
-    // The owner of the MAC address that answered is looked up while there is time.
+    // Identify the responder now, ahead of the claim.
     timers.after(PROBE_MS, () => void this.#lookUp());
   }
 
   /**
-   * Waits for the rest of the probe. A host of the group is no obstacle: the epoch has decided against it.
-   * @returns why the address cannot be claimed; null when no stranger has it
+   * Waits for the probe to finish. A holder within the group is ignored, because its epoch has been superseded.
+   * @returns why the address cannot be claimed, or null
    */
   async findConflict(timeoutMs: number): Promise<string | null> {
     const { link, overridesStrangers } = this.#options;
@@ -68,7 +68,7 @@ export class ConflictDetector {
     return `another machine has it: ${seen.mac} on ${link.interfaceName} sent ${seen.evidence}; find it by its MAC address and remove the address there (or see address_conflict)`;
   }
 
-  /** The MAC address that answers for the address now, or the one in the neighbour table; null when none is known. */
+  /** The MAC address that responds for the address, or else the one in the neighbour table, or null. */
   async findHolder(timeoutMs: number): Promise<string | null> {
     const { link, timers, wanted } = this.#options;
     const untilMs = timers.nowMs() + REPORT_WAIT_MS;
@@ -80,7 +80,7 @@ export class ConflictDetector {
     return known.find(({ address }) => address === wanted.address)?.mac ?? null;
   }
 
-  /** The latest conflict about the address held here; null when there was none recently. */
+  /** The latest conflict, if it is recent. */
   conflict(): string | null {
     const { text, atMs } = this.#told;
     return text !== '' && this.#options.timers.nowMs() - atMs < RECENT_MS ? text : null;
@@ -90,7 +90,7 @@ export class ConflictDetector {
     this.#stopListening();
   }
 
-  /** Probes, unless that was done a moment ago, and waits for the answers. */
+  /** Starts a probe unless a recent one exists, and waits for replies. */
   async #probed(): Promise<void> {
     const { timers } = this.#options;
     this.probe();
@@ -123,10 +123,7 @@ export class ConflictDetector {
     void this.#tell(seen);
   }
 
-  /**
-   * If a host of the group claims the address, it is announced again. A stranger is reported, and the address is
-   * announced against it only if the operator allows that.
-   */
+  /** Reports the conflict. Announces the address again if the other holder is in the group, or may be overridden. */
   async #tell({ mac, evidence }: Holder): Promise<void> {
     const { link, wanted, onFinding, isHeld, onPeer, overridesStrangers } = this.#options;
     const isOurs = await this.#isOurs(mac, WHO_TIMEOUT_MS);

@@ -1,21 +1,22 @@
+// Builds and interprets the frames for an address: ARP for IPv4, neighbour discovery for IPv6.
+
 import { arpAnnouncements, arpProbe, arpQuestion, readArp } from './arp.js';
 import { bytesOf, macText } from '../../../platform/endpoint/ip-bytes.js';
 import { advertisement, question, readNeighbour, solicitation } from './neighbour.js';
 
-/** Another machine sent a frame as the holder of an address. */
+/** A machine that sent a frame as the holder of an address. */
 export interface Holder {
   readonly mac: string;
-  /** The kind of frame, in words. */
+  /** The frame type, for messages. */
   readonly evidence: string;
 }
 
-/** The frames with which an address is announced, one after the other. */
 export function announcementsOf(address: string, mac: Buffer): readonly Buffer[] {
   const ip = bytesOf(address);
   return ip.length === 4 ? arpAnnouncements(mac, ip) : [advertisement(mac, ip)];
 }
 
-/** The frame that asks whether anybody has an address, without claiming it. */
+/** Queries an address without claiming it. */
 export function probeOf(address: string, mac: Buffer): Buffer {
   const ip = bytesOf(address);
   return ip.length === 4 ? arpProbe(mac, ip) : solicitation(mac, ip);
@@ -29,13 +30,13 @@ export interface Introduction {
   readonly gatewayMac: Buffer | null;
 }
 
-/** The frame that makes a gateway learn where an address is: a question to it in the name of that address. */
+/** A request from the virtual address to the gateway, which updates the gateway's neighbour table. */
 export function introductionOf({ address, mac, gateway, gatewayMac }: Introduction): Buffer {
   const [ip, other] = [bytesOf(address), bytesOf(gateway)];
   return ip.length === 4 ? arpQuestion(mac, ip, { ip: other, mac: gatewayMac }) : question(mac, ip, other);
 }
 
-/** The holder of an address according to a frame; null when the frame does not tell. */
+/** Null if the frame does not identify a holder. */
 export function holderIn(frame: Buffer, address: string): Holder | null {
   const ip = bytesOf(address);
   return ip.length === 4 ? arpHolder(frame, ip) : neighbourHolder(frame, ip);

@@ -1,10 +1,10 @@
-/** What a neighbour message says (RFC 4861). */
+// Encodes and decodes IPv6 neighbour discovery frames (RFC 4861).
+
 export interface NeighbourPacket {
-  /** An advertisement ("it is here") or a solicitation ("where is it?"). */
+  /** False for a solicitation. */
   readonly isAdvertisement: boolean;
   readonly sourceMac: Buffer;
   readonly sourceIp: Buffer;
-  /** The address that it is about. */
   readonly targetIp: Buffer;
 }
 
@@ -13,35 +13,35 @@ const SOLICITATION = 135;
 const ADVERTISEMENT = 136;
 const ANY = Buffer.alloc(16);
 const ALL_NODES = Buffer.from('ff020000000000000000000000000001', 'hex');
-/** Start of the multicast group in which an address is asked for. The last three bytes of the address follow. */
+/** The solicited-node multicast prefix. The last three bytes of the target address follow. */
 const SOLICITED = Buffer.from('ff0200000000000000000001ff', 'hex');
 const OVERRIDE = 0x20;
 const MESSAGE_AT = 54;
 
-/** "This address is at my MAC address, whatever you knew before", to everybody. */
+/** An unsolicited advertisement to all nodes, with the Override flag. */
 export function advertisement(mac: Buffer, ip: Buffer): Buffer {
   const body = Buffer.concat([Buffer.from([OVERRIDE, 0, 0, 0]), ip, Buffer.from([2, 1]), mac]);
   return frameOf({ type: ADVERTISEMENT, mac, source: ip, destination: ALL_NODES, body });
 }
 
-/** "Does anybody have this address?", as before it is taken (RFC 4862). */
+/** A probe for duplicate address detection (RFC 4862). */
 export function solicitation(mac: Buffer, ip: Buffer): Buffer {
   const destination = Buffer.concat([SOLICITED, ip.subarray(13)]);
   return frameOf({ type: SOLICITATION, mac, source: ANY, destination, body: Buffer.concat([Buffer.alloc(4), ip]) });
 }
 
-/** "Where is that address?", sent from our own address, so that the other host learns it. */
+/** A solicitation from `ip`, which makes the target learn that address. */
 export function question(mac: Buffer, ip: Buffer, other: Buffer): Buffer {
   const destination = Buffer.concat([SOLICITED, other.subarray(13)]);
   const body = Buffer.concat([Buffer.alloc(4), other, Buffer.from([1, 1]), mac]);
   return frameOf({ type: SOLICITATION, mac, source: ip, destination, body });
 }
 
-/** The neighbour message in a frame; null when there is none. */
+/** Null for any other kind of frame. */
 export function readNeighbour(frame: Buffer): NeighbourPacket | null {
   if (frame.length < MESSAGE_AT + 24 || frame.readUInt16BE(12) !== ETHERTYPE || frame[20] !== 58) return null;
   const type = frame[MESSAGE_AT];
-  // A packet that has crossed a router has another hop limit. It is forged.
+  // A lower hop limit means that the packet crossed a router, and is forged.
   if ((type !== SOLICITATION && type !== ADVERTISEMENT) || frame[21] !== 255) return null;
   return {
     isAdvertisement: type === ADVERTISEMENT,

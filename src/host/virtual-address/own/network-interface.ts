@@ -1,3 +1,5 @@
+// Access to one network interface: its state, raw frames, addresses and address watchdog.
+
 import { readFileSync } from 'node:fs';
 import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-address.js';
 import type { Log } from '../../../platform/log.js';
@@ -14,7 +16,6 @@ export interface NetworkLinkOptions {
   readonly log: Log;
 }
 
-/** An interface as the system shows it at this moment. */
 export interface LinkState {
   readonly index: number;
   readonly mac: Buffer;
@@ -22,7 +23,6 @@ export interface LinkState {
   readonly hasCarrier: boolean;
 }
 
-/** An interface of this host that can have virtual addresses. */
 export interface NetworkLink {
   readonly interfaceName: string;
   readonly kernel: Kernel;
@@ -30,18 +30,18 @@ export interface NetworkLink {
   readState(): LinkState | null;
   /** False when it could not be sent. */
   sendFrame(frame: Buffer): boolean;
-  /** Calls back for every change of an address of this host. Returns a function that ends this. */
+  /** Subscribes to local address changes. Returns a function that unsubscribes. */
   watch(listener: (change: AddressChange) => void): () => void;
-  /** Calls back for ARP and neighbour messages of the link. Returns a function that ends this. */
+  /** Subscribes to ARP and neighbour discovery frames. Returns a function that unsubscribes. */
   listen(listener: (frame: Buffer) => void): () => void;
   /**
-   * Removes these copies after `afterMs`, even if this process is dead or stopped by then. A new order replaces the old
-   * one; without copies nothing is removed.
+   * Arms the watchdog to remove these bindings after `afterMs`, even if this process has died or is suspended. Each
+   * call replaces the previous one; an empty list disarms it.
    */
   arm(copies: readonly Copy[], afterMs: number): void;
-  /** Why frames cannot be sent or heard; null when they can. */
+  /** Why frames cannot be sent or received, or null. */
   problem(): string | null;
-  /** Whether the address is certainly not here although the kernel cannot be asked. No earlier request can add it. */
+  /** Without netlink: whether the address is certainly absent, and no pending request can add it. */
   isWithout(address: string): boolean;
   close(): Promise<void>;
 }

@@ -1,3 +1,5 @@
+// `address_mode: quorate`: adds addresses to the kernel with a limited lifetime, and announces them on the link.
+
 import type { VirtualAddressResult } from '../../../../sentinel/index.js';
 import type { Log } from '../../../platform/log.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
@@ -10,37 +12,32 @@ export interface QuorateMoverOptions {
   readonly addresses: readonly VirtualAddress[];
   /** The hosts of the group's servers and monitors, without ports. */
   readonly hosts: readonly string[];
-  /** Whether the operator wants the addresses taken from machines that are not of the group. */
+  /** Whether to take the addresses from machines outside the group too. */
   readonly overridesStrangers: boolean;
   readonly timers: Timers;
   readonly log: Log;
   readonly onFinding: (finding: VirtualAddressFinding) => void;
-  /** What is wrong on this host, even if the addresses are elsewhere; null when all is well again. */
+  /** Reports a local problem, even while the addresses are elsewhere; null when it is resolved. */
   readonly onDoubt: (text: string | null) => void;
-  /** Only tests bring links of their own. */
+  /** Overridden in tests. */
   readonly open?: (interfaceName: string) => NetworkLink;
 }
 
-/** Limit for reading the present state, at the start and for reports. */
+/** For inspections and reports. */
 const READ_TIMEOUT_MS = 500;
 const CLOSE_TIMEOUT_MS = 1000;
-/** Interval of inspections. */
 const INSPECT_MS = 5000;
 /**
- * The guard acts this much later than a release would begin, in ms, because a release also resets connections. The
- * fence has more time than that.
+ * The watchdog fires this long after a normal release would start, because only a release resets connections. The delay
+ * is within the time reserved for fencing.
  */
 const GRACE_MS = 40;
 
-/**
- * Moves addresses without keepalived or hooks. The kernel holds them for a limited time, and they are announced on the
- * link.
- */
 export class QuorateMover implements VirtualAddressMover {
   readonly #options: QuorateMoverOptions;
   readonly #links: readonly NetworkLink[];
   readonly #assignments: readonly AddressAssignment[];
-  /** Number of the latest request. A claim with an older number adds no address any more. */
+  /** Sequence number of the latest request, which cancels all earlier claims. */
   #request = 0;
   #claiming: Promise<VirtualAddressResult> | null = null;
   #untilMs = Number.NEGATIVE_INFINITY;
@@ -91,7 +88,7 @@ export class QuorateMover implements VirtualAddressMover {
     for (const assignment of this.#assignments) assignment.letGo();
     const refusals = await Promise.all(this.#assignments.map((assignment) => assignment.remove(timeoutMs)));
     const result = this.#resultOf(refusals);
-    // If the release failed, the guard stays armed: it may succeed later.
+    // After a failed release, leave the watchdog armed as a second attempt.
     if (result.isDone) this.#arm();
     return result;
   }
@@ -136,7 +133,7 @@ export class QuorateMover implements VirtualAddressMover {
     this.#options.onDoubt(text);
   }
 
-  /** Tells the guard to remove the addresses when the right to them ends, whatever happens to this process. */
+  /** Arms the watchdog to remove the held addresses when the lease expires. */
   #arm(): void {
     const afterMs = this.#untilMs - this.#options.timers.nowMs() + GRACE_MS;
     for (const link of this.#links) {
@@ -152,7 +149,7 @@ export class QuorateMover implements VirtualAddressMover {
   }
 }
 
-/** The problems of all assignments in one text; null when there are none. */
+/** Joins the failures into one message; null if there are none. */
 function textOf(assignments: readonly AddressAssignment[], refusals: readonly FailureReason[]): string | null {
   const texts = refusals.flatMap((refusal, place) => {
     const wanted = assignments[place]?.wanted;
