@@ -98,15 +98,15 @@ export interface HostFindingsOptions {
 /** Runs the checks of `ts check config` against the running configuration. */
 export async function hostFindings(options: HostFindingsOptions): Promise<readonly FindingDocument[]> {
   const { config, host, records, certificate, nowUnixMs } = options;
-  const drift = driftIssues(config, records).map((issue) => ({ ...issue, isObstacle: false }));
+  const drift = driftIssues(config, records).map((issue) => ({ ...issue, isBlocking: false }));
   const placed = [...drift, ...(await findingsOf({ config, host }))];
   return [
     ...warningsAbout(config).map((text) => ({ text, hint: '', is_blocking: false })),
     ...(certificate === null ? [] : certificateFindings(certificate, nowUnixMs)),
-    ...placed.map(({ path, problem, hint, isObstacle }) => ({
+    ...placed.map(({ path, problem, hint, isBlocking }) => ({
       text: `${pathText(path)}: ${problem}`,
       hint,
-      is_blocking: isObstacle,
+      is_blocking: isBlocking,
     })),
   ];
 }

@@ -82,7 +82,7 @@ export function shownConfig(config: MonitorConfig): Settings {
     secrets: config.secrets.length,
     has_password: config.password !== null,
     tls: tls === null ? null : { plaintext: tls.acceptsPlain ? 'accept' : 'refuse' },
-    lost_and_found: { retention: toSeconds(lostAndFound.keepMs), max_bytes: lostAndFound.maxBytes },
+    lost_and_found: { retention: toSeconds(lostAndFound.retentionMs), max_bytes: lostAndFound.maxBytes },
     notifications: Object.entries(config.notifications).flatMap(([channel, settings]) =>
       settings === null ? [] : [channel],
     ),

@@ -41,7 +41,7 @@ export interface MonitorConfig {
 /** Location, retention and quota for diverged writes. */
 export interface LostAndFoundConfig {
   readonly directory: string;
-  readonly keepMs: number;
+  readonly retentionMs: number;
   readonly maxBytes: number;
 }
 

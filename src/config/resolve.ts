@@ -42,7 +42,7 @@ export function resolveConfig(tree: ConfigTree, external: ExternalValues): Monit
     lockFile: join(monitor.data_dir, 'lock'),
     lostAndFound: {
       directory: join(monitor.data_dir, 'lost-and-found'),
-      keepMs: monitor.lost_and_found.retention,
+      retentionMs: monitor.lost_and_found.retention,
       maxBytes: monitor.lost_and_found.max_bytes,
     },
     keepalived: resolveKeepalivedFile(tree),

@@ -135,12 +135,12 @@ async function openLostStore({ config, log, nowUnixMs, timers }: BuildGroupOptio
 function lostAndFoundOf(options: BuildGroupOptions, group: GroupConfig, store: LostStore): LostAndFound | null {
   const { config, log, nowUnixMs, timers } = options;
   if (group.lease === null) return null;
-  const { keepMs } = config.lostAndFound;
+  const { retentionMs } = config.lostAndFound;
   return new LostAndFound({
     store,
     group: group.name,
     monitor: config.monitor,
-    keepMs,
+    retentionMs,
     timers,
     nowUnixMs,
     log,
@@ -161,9 +161,9 @@ async function moverOf(options: BuildGroupOptions, group: GroupConfig): Promise<
     return keepalivedMoverOf(options, group);
   }
   const hosts = [...new Set([...servers, ...voters].map((id) => splitAddress(id).host))];
-  const onDoubt = (text: string | null): void => onVirtualAddressWarning(name, text);
-  const overridesStrangers = group.virtualAddressConflict === 'override';
-  return new QuorateMover({ addresses, hosts, overridesStrangers, timers, log, onFinding, onDoubt });
+  const onWarning = (text: string | null): void => onVirtualAddressWarning(name, text);
+  const overridesConflicts = group.virtualAddressConflict === 'override';
+  return new QuorateMover({ addresses, hosts, overridesConflicts, timers, log, onFinding, onWarning });
 }
 
 interface FenceDependencies {

@@ -330,7 +330,7 @@ class RunningGroup implements Group {
     if (known !== undefined) return known;
     const attached = this.#options.engine.attach(server);
     attached.onConnectionLost(() => this.feed({ kind: 'connectionLost', server }));
-    this.#options.fencer?.watch(attached);
+    this.#options.fencer?.attach(attached);
     this.#servers.set(server, attached);
     this.#probeMs.set(server, null);
     return attached;

@@ -69,7 +69,7 @@ function saveDivergedWrites(
 ): Promise<ActionResult> {
   if (lostAndFound === null) return NOTHING_SAVED;
   const isBlocked = fencer?.isBlocked(server.server) === true;
-  return lostAndFound.keep({ server, master, reference, isBlocked, fenceTimeoutMs, onProgress: onSaveProgress });
+  return lostAndFound.save({ server, master, reference, isBlocked, fenceTimeoutMs, onProgress: onSaveProgress });
 }
 
 /** The core never requests a fence if leases are disabled. */

@@ -6,13 +6,13 @@ import { errorMessage } from '../../platform/errors.js';
 export interface ActionRequest {
   /** Requests with the same name are coalesced, and share one result. */
   readonly name: string;
-  readonly begin: (isWanted: () => boolean) => Promise<ActionResult>;
+  readonly start: (isWanted: () => boolean) => Promise<ActionResult>;
   /** Whether a later, different request cancels this one by making `isWanted` false. */
-  readonly yields: boolean;
+  readonly isCancellable: boolean;
   /**
    * Resolves when this request must stop waiting for the running one. Called on submission. Null: wait indefinitely.
    */
-  readonly patience: (() => Promise<void>) | null;
+  readonly deadline: (() => Promise<void>) | null;
 }
 
 interface Entry {
@@ -28,7 +28,7 @@ export class ActionQueue {
   #waiting: Entry | null = null;
   #isClosed = false;
 
-  ask(request: ActionRequest): Promise<ActionResult> {
+  submit(request: ActionRequest): Promise<ActionResult> {
     if (this.#isClosed) return Promise.resolve({ isDone: false, reason: 'this monitor stops' });
     if (this.#waiting?.request.name === request.name) return this.#waiting.result;
     this.#dropWaiting('a later request took its place');
@@ -60,7 +60,7 @@ export class ActionQueue {
       if (this.#waiting !== null) this.#run(this.#waiting);
     };
     entry.request
-      .begin(() => entry.isWanted)
+      .start(() => entry.isWanted)
       .then(end, (error: unknown) => {
         end({ isDone: false, reason: errorMessage(error) });
       });
@@ -73,8 +73,8 @@ export class ActionQueue {
 
   #enqueue(entry: Entry, before: Entry): void {
     this.#waiting = entry;
-    if (before.request.yields) before.isWanted = false;
-    void entry.request.patience?.().then(() => {
+    if (before.request.isCancellable) before.isWanted = false;
+    void entry.request.deadline?.().then(() => {
       if (this.#waiting === entry) this.#run(entry);
     });
   }

@@ -33,21 +33,21 @@ export interface EscalationRequest {
 interface Step {
   readonly method: Exclude<FenceMethod, 'refuse'>;
   /** The method's deadline, as a fraction of the total timeout. */
-  readonly part: number;
+  readonly fraction: number;
 }
 
-const INTERRUPTION_PART = 0.3;
-const SECOND_REFUSAL_PART = 0.5;
-const DISMISSAL_PART = 0.9;
-const WAYS: Readonly<Record<'answers' | 'silent', readonly Step[]>> = {
+const INTERRUPT_FRACTION = 0.3;
+const RETRY_FRACTION = 0.5;
+const DISCONNECT_FRACTION = 0.9;
+const STEPS: Readonly<Record<'answers' | 'silent', readonly Step[]>> = {
   answers: [
-    { method: 'disconnect', part: 0.55 },
-    { method: 'block', part: 0.75 },
-    { method: 'stop', part: 1 },
+    { method: 'disconnect', fraction: 0.55 },
+    { method: 'block', fraction: 0.75 },
+    { method: 'stop', fraction: 1 },
   ],
   silent: [
-    { method: 'stop', part: 0.8 },
-    { method: 'block', part: 1 },
+    { method: 'stop', fraction: 0.8 },
+    { method: 'block', fraction: 1 },
   ],
 };
 
@@ -58,26 +58,27 @@ const WAYS: Readonly<Record<'answers' | 'silent', readonly Step[]>> = {
  */
 export async function escalate(escalation: EscalationOptions, request: EscalationRequest): Promise<ActionResult> {
   const { timeoutMs, keepsClients } = request;
-  const beganAtMs = escalation.timers.nowMs();
-  const leftMs = (part: number): number => Math.max(1, beganAtMs + part * timeoutMs - escalation.timers.nowMs());
+  const startedAtMs = escalation.timers.nowMs();
+  const leftMs = (fraction: number): number =>
+    Math.max(1, startedAtMs + fraction * timeoutMs - escalation.timers.nowMs());
   let refused = await refuse(escalation, request, Math.min(request.askMs, leftMs(1)));
   const mayInterrupt = !refused.isDone && refused.server === 'answers' && !keepsClients;
   if (
     mayInterrupt &&
-    (await escalation.engineServer.interrupt?.(leftMs(INTERRUPTION_PART)).catch(() => false)) === true
+    (await escalation.engineServer.interrupt?.(leftMs(INTERRUPT_FRACTION)).catch(() => false)) === true
   ) {
-    refused = await refuse(escalation, request, leftMs(SECOND_REFUSAL_PART));
+    refused = await refuse(escalation, request, leftMs(RETRY_FRACTION));
   }
   if (refused.isDone) {
-    await take(escalation, 'disconnect', leftMs(DISMISSAL_PART), keepsClients);
+    await attempt(escalation, 'disconnect', leftMs(DISCONNECT_FRACTION), keepsClients);
     return { isDone: true, position: refused.position };
   }
   if (refused.server === 'gone') return { isDone: true, position: null };
   // A replica accepts no writes. If it is too busy to respond, as while loading data, retry instead of escalating.
   if (keepsClients) return { isDone: false, reason: refused.reason };
   const reasons = [refused.reason];
-  for (const { method, part } of WAYS[refused.server]) {
-    const { result, detail } = await take(escalation, method, leftMs(part), keepsClients);
+  for (const { method, fraction } of STEPS[refused.server]) {
+    const { result, detail } = await attempt(escalation, method, leftMs(fraction), keepsClients);
     if (result === 'done' && method !== 'disconnect') return { isDone: true, position: null };
     reasons.push(`${method}: ${detail}`);
   }
@@ -90,9 +91,9 @@ async function refuse(
   timeoutMs: number,
 ): Promise<FenceResult> {
   const { engineServer, timers } = escalation;
-  const beganAtMs = timers.nowMs();
+  const startedAtMs = timers.nowMs();
   const result = await engineServer.fence({ timeoutMs, saveTimeoutMs }).catch(brokenFence);
-  report(escalation, 'refuse', beganAtMs, refusalOutcome(result));
+  report(escalation, 'refuse', startedAtMs, refusalOutcome(result));
   return result;
 }
 
@@ -111,29 +112,29 @@ function refusalOutcome(result: FenceResult): FenceOutcome {
   return result.server === 'gone' ? done(`nothing to fence: ${result.reason}`) : failed(result.reason);
 }
 
-async function take(
+async function attempt(
   escalation: EscalationOptions,
   method: Step['method'],
   timeoutMs: number,
   keepsClients: boolean,
 ): Promise<FenceOutcome> {
   const { timers } = escalation;
-  const beganAtMs = timers.nowMs();
+  const startedAtMs = timers.nowMs();
   const outcome = await within({
     timers,
     timeoutMs,
     work:
       method === 'disconnect' && keepsClients
-        ? Promise.resolve(KEPT)
+        ? Promise.resolve(CLIENTS_STAY)
         : act(escalation, method, timeoutMs).catch(broken),
     onTimeout: () => failed(`did not end within ${Math.round(timeoutMs)} ms`),
   });
-  report(escalation, method, beganAtMs, outcome);
+  report(escalation, method, startedAtMs, outcome);
   return outcome;
 }
 
 /** Requested by the caller, and therefore not logged as a warning. */
-const KEPT: FenceOutcome = skipped('the clients are to stay');
+const CLIENTS_STAY: FenceOutcome = skipped('the clients are to stay');
 
 async function act(escalation: EscalationOptions, method: Step['method'], timeoutMs: number): Promise<FenceOutcome> {
   const { engineServer, portBlock, serverProcess } = escalation;
@@ -153,12 +154,12 @@ async function act(escalation: EscalationOptions, method: Step['method'], timeou
   }
 }
 
-function report(escalation: EscalationOptions, method: FenceMethod, beganAtMs: number, outcome: FenceOutcome): void {
+function report(escalation: EscalationOptions, method: FenceMethod, startedAtMs: number, outcome: FenceOutcome): void {
   const { engineServer, log, onFenceAttempt, timers } = escalation;
   const { server } = engineServer;
-  const durationMs = timers.nowMs() - beganAtMs;
+  const durationMs = timers.nowMs() - startedAtMs;
   const fields = { server, method, ...outcome, durationMs: Math.round(durationMs * 100) / 100 };
-  if (outcome.result === 'done' || outcome === KEPT) log.info(fields, 'fence');
+  if (outcome.result === 'done' || outcome === CLIENTS_STAY) log.info(fields, 'fence');
   else log.warn(fields, 'fence');
   onFenceAttempt({ server, method, ...outcome, durationMs });
 }
@@ -174,7 +175,7 @@ export interface ServerProcess {
 }
 
 /** The program enforces the timeout itself; its reply may arrive this much later. */
-const ANSWER_MS = 20;
+const REPLY_GRACE_MS = 20;
 
 /** Starts `quorate-process` only if the server is local. */
 export function createServerProcess(server: ServerId, open: (() => LineCoprocess) | null): ServerProcess {
@@ -185,7 +186,9 @@ export function createServerProcess(server: ServerId, open: (() => LineCoprocess
     learn: (processId) => void (known = processId > 1 ? processId : 0),
     stop: async (timeoutMs) => {
       if (program === null) return skipped('it is not on this host');
-      return outcomeOf(await program.ask(`stop ${server} ${known} ${uptimeAfter(timeoutMs)}`, timeoutMs + ANSWER_MS));
+      return outcomeOf(
+        await program.ask(`stop ${server} ${known} ${uptimeAfter(timeoutMs)}`, timeoutMs + REPLY_GRACE_MS),
+      );
     },
   };
 }

@@ -32,12 +32,12 @@ export interface FencerOptions {
  * Timeouts that apply once the watchdog has stopped the server. There is no deadline left to meet, and a monitor that
  * has just started or resumed must not kill a server because of its own slowness.
  */
-const UNHURRIED = { askMs: 800, timeoutMs: 1600 };
+const AFTER_EXPIRY = { askMs: 800, timeoutMs: 1600 };
 
 /** Runs one action per server at a time. The latest request wins. */
 export interface Fencer {
   /** Call before connecting: the server reports its PID on connection, and cannot be stopped without it. */
-  watch(engineServer: EngineServer): void;
+  attach(engineServer: EngineServer): void;
   /** Sets the number of healthy replicas that a master needs. Call before fencing or unfencing. */
   require(minReplicas: number): void;
   /** Escalates until writes have stopped. Resolves within the timeout. */
@@ -67,7 +67,7 @@ export function createFencer(options: FencerOptions): Fencer {
   let minReplicas = 0;
   const fences = new Map<ServerId, ServerFence>();
   return {
-    watch: (engineServer) => void fences.set(engineServer.server, fenceFor(options, engineServer)),
+    attach: (engineServer) => void fences.set(engineServer.server, fenceFor(options, engineServer)),
     require: (count) => {
       minReplicas = count;
       options.engine.requireReplicas?.(count);
@@ -77,9 +77,11 @@ export function createFencer(options: FencerOptions): Fencer {
       // Until the watchdog admits this monitor, the server would appear hung and be killed.
       if (expired !== undefined) await expired.settled();
       const found = fences.get(server);
-      const patient =
-        expired === undefined || request.timeoutMs >= UNHURRIED.timeoutMs ? request : { ...request, ...UNHURRIED };
-      return found === undefined ? unknown(server) : requestFence(options, found, patient);
+      const adjusted =
+        expired === undefined || request.timeoutMs >= AFTER_EXPIRY.timeoutMs
+          ? request
+          : { ...request, ...AFTER_EXPIRY };
+      return found === undefined ? unknown(server) : requestFence(options, found, adjusted);
     },
     unfence: (server, timeoutMs, token) => {
       const found = fences.get(server);
@@ -122,29 +124,29 @@ function unknown(server: ServerId): Promise<ActionResult> {
 }
 
 /** The fraction of its timeout that a fence waits for a running unfence. */
-const PATIENCE_PART = 0.25;
+const WAIT_FRACTION = 0.25;
 /** The fraction of its timeout that a fence waits for a slow disk. */
-const SAVE_PART = 0.1;
+const SAVE_FRACTION = 0.1;
 
 function requestFence(options: FencerOptions, { escalation, queue }: ServerFence, request: FenceOptions) {
   const { timers } = options;
   const { askMs, timeoutMs, keepsClients = false } = request;
   const untilMs = timers.nowMs() + timeoutMs;
-  const saveTimeoutMs = SAVE_PART * timeoutMs;
-  return queue.ask({
+  const saveTimeoutMs = SAVE_FRACTION * timeoutMs;
+  return queue.submit({
     name: keepsClients ? 'fence, keep clients' : 'fence',
-    yields: false,
-    begin: () =>
+    isCancellable: false,
+    start: () =>
       escalate(escalation, { askMs, timeoutMs: Math.max(1, untilMs - timers.nowMs()), keepsClients, saveTimeoutMs }),
-    patience: () => new Promise((resolve) => void timers.after(PATIENCE_PART * timeoutMs, resolve)),
+    deadline: () => new Promise((resolve) => void timers.after(WAIT_FRACTION * timeoutMs, resolve)),
   });
 }
 
 function requestUnfence(options: FencerOptions, { engineServer, queue }: ServerFence, request: UnfenceRequest) {
-  const begin = (isWanted: () => boolean) => unfence(options, engineServer, request, isWanted);
+  const start = (isWanted: () => boolean) => unfence(options, engineServer, request, isWanted);
   // A running unfence does not satisfy a request for a different number of replicas.
   const name = `unfence with ${request.minReplicas} replicas`;
-  return queue.ask({ name, yields: true, begin, patience: null });
+  return queue.submit({ name, isCancellable: true, start, deadline: null });
 }
 
 /** To the other monitors the server is merely unresponsive, so report the cause. */
@@ -178,16 +180,16 @@ function maybeReadmit(options: FencerOptions, { engineServer, queue }: ServerFen
   const { server } = engineServer;
   if (!portBlock.isBlocked(server) || !queue.isIdle()) return;
   const timeoutMs = READMIT_TIMEOUT_MS;
-  const begin = async (isWanted: () => boolean): Promise<ActionResult> => {
+  const start = async (isWanted: () => boolean): Promise<ActionResult> => {
     if (role === 'master') {
-      const refused = await engineServer.fence({ timeoutMs, saveTimeoutMs: SAVE_PART * timeoutMs });
+      const refused = await engineServer.fence({ timeoutMs, saveTimeoutMs: SAVE_FRACTION * timeoutMs });
       if (!refused.isDone || !isWanted()) return refused;
     }
     const { detail } = await portBlock.unblock(server, timeoutMs);
     log.info({ server, port: detail }, 'unblock');
     return { isDone: true, position: null };
   };
-  void queue.ask({ name: 'readmit', yields: true, begin, patience: null });
+  void queue.submit({ name: 'readmit', isCancellable: true, start, deadline: null });
 }
 
 interface UnfenceRequest {
@@ -205,12 +207,15 @@ async function unfence(
 ): Promise<ActionResult> {
   const { log, portBlock, timers } = options;
   const { server } = engineServer;
-  const beganAtMs = timers.nowMs();
+  const startedAtMs = timers.nowMs();
   // Arm the watchdog first: this monitor may die immediately after unfencing the server.
   for (const watchdog of options.watchdogs ?? []) await watchdog.settled();
   const result = await engineServer.unfence({ timeoutMs, token, isWanted });
   if (!result.isDone || !isWanted()) return result;
-  const freed = await portBlock.unblock(server, Math.max(1, timeoutMs - (timers.nowMs() - beganAtMs)));
-  log.info({ server, minReplicas, port: freed.detail, durationMs: Math.round(timers.nowMs() - beganAtMs) }, 'unfence');
+  const freed = await portBlock.unblock(server, Math.max(1, timeoutMs - (timers.nowMs() - startedAtMs)));
+  log.info(
+    { server, minReplicas, port: freed.detail, durationMs: Math.round(timers.nowMs() - startedAtMs) },
+    'unfence',
+  );
   return freed.result === 'done' ? result : { isDone: false, reason: `${server} ${freed.detail}` };
 }

@@ -23,13 +23,13 @@ export interface PortBlock {
 export function createPortBlock(open: () => LineCoprocess): PortBlock {
   const blocked = new Set<ServerId>();
   /** Servers whose request timed out. The block may be in place, or may still take effect. */
-  const doubtful = new Set<ServerId>();
+  const uncertain = new Set<ServerId>();
   const inOrder = createMutex();
   const ask = async (line: string, timeoutMs: number): Promise<FenceOutcome> => {
     return outcomeOf(await open().ask(line, timeoutMs));
   };
   const unblock = async (server: ServerId, timeoutMs: number): Promise<FenceOutcome> => {
-    if (!blocked.has(server) && !doubtful.has(server)) return done('was not cut off');
+    if (!blocked.has(server) && !uncertain.has(server)) return done('was not cut off');
     const outcome = await ask(`unblock ${server}`, timeoutMs);
     // The program may never have worked, in which case nothing is blocked. That must not prevent unfencing.
     if (outcome.result !== 'done' && !blocked.has(server)) return done(`was perhaps cut off: ${outcome.detail}`);
@@ -41,7 +41,7 @@ export function createPortBlock(open: () => LineCoprocess): PortBlock {
     const outcome = await ask('list', timeoutMs);
     const listed = outcome.result === 'done' ? outcome.detail.split(' ').filter((each) => each !== '') : [];
     for (const server of listed) blocked.add(serverId(server));
-    for (const server of servers) doubtful[outcome.result === 'failed' ? 'add' : 'delete'](server);
+    for (const server of servers) uncertain[outcome.result === 'failed' ? 'add' : 'delete'](server);
     return outcome;
   };
   return {
@@ -49,17 +49,17 @@ export function createPortBlock(open: () => LineCoprocess): PortBlock {
       inOrder(async () => {
         const outcome = await ask(`block ${server}`, timeoutMs);
         if (outcome.result === 'done') blocked.add(server);
-        if (outcome.result === 'failed') doubtful.add(server);
+        if (outcome.result === 'failed') uncertain.add(server);
         return outcome;
       }),
     renew: (server, timeoutMs) =>
       inOrder(async () => {
-        if (doubtful.has(server)) await list([server], timeoutMs);
+        if (uncertain.has(server)) await list([server], timeoutMs);
         return blocked.has(server) ? await ask(`block ${server}`, timeoutMs) : done('is not known to be cut off');
       }),
     unblock: (server, timeoutMs) => inOrder(() => unblock(server, timeoutMs)),
     isBlocked: (server) => blocked.has(server),
-    mayBeBlocked: (server) => blocked.has(server) || doubtful.has(server),
+    mayBeBlocked: (server) => blocked.has(server) || uncertain.has(server),
     retain: (servers, timeoutMs) =>
       inOrder(async () => {
         const { result, detail } = await list(servers, timeoutMs);

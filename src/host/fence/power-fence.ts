@@ -34,7 +34,7 @@ export class PowerFence {
   /** Never rejects. */
   async powerOff(server: ServerId): Promise<ActionResult> {
     // This monitor would die in the middle of the failover. Leave it to another leader.
-    if (this.#isHere(server)) return { isDone: false, reason: 'a monitor does not switch off its own host' };
+    if (this.#isLocal(server)) return { isDone: false, reason: 'a monitor does not switch off its own host' };
     const reason = await this.#run(this.#options.command, server);
     return reason === null ? { isDone: true, position: null } : { isDone: false, reason };
   }
@@ -42,7 +42,7 @@ export class PowerFence {
   /** Called on every probe. Checks the server's host if a check is due. */
   maybeCheck(server: ServerId): void {
     const isDue = this.#options.timers.nowMs() >= (this.#checkAtMs.get(server) ?? Number.NEGATIVE_INFINITY);
-    if (isDue && !this.#isHere(server)) void this.#check(server);
+    if (isDue && !this.#isLocal(server)) void this.#check(server);
   }
 
   /** Called when the server leaves the group. */
@@ -53,7 +53,7 @@ export class PowerFence {
 
   /** Failed checks. They are attached to the local server, because only its report reaches all monitors. */
   concerns(server: ServerId): readonly Concern[] {
-    if (!this.#isHere(server)) return [];
+    if (!this.#isLocal(server)) return [];
     return [...this.#failures].map(([other, reason]) => ({
       word: null,
       text:
@@ -74,13 +74,13 @@ export class PowerFence {
     log.warn({ server, reason }, 'the check of the power fence failed');
   }
 
-  #run(words: readonly string[], server: ServerId): Promise<string | null> {
+  #run(args: readonly string[], server: ServerId): Promise<string | null> {
     const { host } = splitAddress(server);
-    const command = words.map((word) => word.replaceAll('{host}', host));
+    const command = args.map((arg) => arg.replaceAll('{host}', host));
     return this.#options.run(command, this.#options.timeoutMs);
   }
 
-  #isHere(server: ServerId): boolean {
+  #isLocal(server: ServerId): boolean {
     return splitAddress(server).host === this.#options.address;
   }
 }

@@ -56,15 +56,15 @@ export class Watchdog {
   }
 
   /** Called after each step of the core. Does nothing unless the command has changed or is due to be repeated. */
-  follow(order: WatchdogOrder | null): void {
-    this.#wanted = order;
+  follow(command: WatchdogOrder | null): void {
+    this.#wanted = command;
     if (this.#sending === null && this.#due() !== null) this.#sending = this.#sendAll();
   }
 
   /** Sends the final command at shutdown. A device is always disarmed, because a clean stop must not reset the host. */
-  end(order: WatchdogOrder | null): void {
+  end(command: WatchdogOrder | null): void {
     this.follow(
-      order === null || this.#options.device === undefined ? order : { kind: 'disarm', server: order.server },
+      command === null || this.#options.device === undefined ? command : { kind: 'disarm', server: command.server },
     );
   }
 
@@ -105,38 +105,38 @@ export class Watchdog {
   async #sendAll(): Promise<void> {
     const { program, device, timers } = this.#options;
     const suffix = device === undefined ? '' : ` ${device}`;
-    for (let order = this.#due(); order !== null; order = this.#due()) {
-      this.#sent = order;
-      this.#note(order, outcomeOf(await program.ask(requestOf(order, timers.nowMs()) + suffix, REQUEST_MS)));
+    for (let command = this.#due(); command !== null; command = this.#due()) {
+      this.#sent = command;
+      this.#record(command, outcomeOf(await program.ask(requestOf(command, timers.nowMs()) + suffix, REQUEST_MS)));
     }
     this.#sending = null;
   }
 
-  #note(order: WatchdogOrder, { result, detail }: FenceOutcome): void {
+  #record(command: WatchdogOrder, { result, detail }: FenceOutcome): void {
     const { log, timers } = this.#options;
     const failure = result === 'done' ? null : detail;
-    const { server } = order;
+    const { server } = command;
     if (failure !== null && this.#failure === null) log.warn({ server, reason: failure }, 'the watchdog does not work');
     if (failure === null && this.#failure !== null) log.info({ server }, 'the watchdog works again');
     this.#failure = failure;
     // "untried": another group prevents opening the device, so it may still turn out to be faulty.
-    const isProvisional = order.kind === 'expire' || detail === 'untried';
+    const isProvisional = command.kind === 'expire' || detail === 'untried';
     const delayMs = failure !== null ? RETRY_MS : isProvisional ? ADMISSION_MS / 2 : Number.POSITIVE_INFINITY;
     this.#repeatAtMs = timers.nowMs() + delayMs;
-    if (result === 'done' && order.kind !== 'expire') this.#expiresAtMs = untilOf(order);
+    if (result === 'done' && command.kind !== 'expire') this.#expiresAtMs = untilOf(command);
     // An earlier run of the monitor may have armed the port.
     if (result === 'done' && detail === 'expired') this.#expiresAtMs = Number.NEGATIVE_INFINITY;
   }
 }
 
-function untilOf(order: WatchdogOrder | null): number {
-  return order?.kind === 'renew' ? order.untilMs : Number.POSITIVE_INFINITY;
+function untilOf(command: WatchdogOrder | null): number {
+  return command?.kind === 'renew' ? command.untilMs : Number.POSITIVE_INFINITY;
 }
 
 /** Times are absolute, so a delayed request cannot extend the lease. */
-function requestOf(order: WatchdogOrder, nowMs: number): string {
-  if (order.kind === 'renew') return `renew ${order.server} ${uptimeAfter(order.untilMs - nowMs)}`;
-  return order.kind === 'expire' ? admissionOf(order.server) : `disarm ${order.server}`;
+function requestOf(command: WatchdogOrder, nowMs: number): string {
+  if (command.kind === 'renew') return `renew ${command.server} ${uptimeAfter(command.untilMs - nowMs)}`;
+  return command.kind === 'expire' ? admissionOf(command.server) : `disarm ${command.server}`;
 }
 
 function admissionOf(server: ServerId): string {

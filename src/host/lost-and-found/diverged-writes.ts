@@ -15,7 +15,7 @@ import type { DivergenceDraft, LostStore } from './lost-store.js';
 import type { Growth } from './growth.js';
 import type { Manifest, ManifestPosition } from './manifest.js';
 
-export interface KeepRequest {
+export interface SaveRequest {
   readonly server: EngineServer;
   /** The master that the server will follow. `reference` is that master's position. */
   readonly master: ServerId;
@@ -26,68 +26,72 @@ export interface KeepRequest {
   readonly onProgress: (percent: number | null) => void;
 }
 
-export interface KeepMeans {
+export interface SaveContext {
   readonly store: LostStore;
   readonly group: string;
   readonly monitor: MonitorId;
-  readonly keepMs: number;
+  readonly retentionMs: number;
   readonly nowUnixMs: () => number;
   readonly log: Pick<Log, 'info'>;
   readonly growth: Growth;
   /** Wraps every write; throws to abort the copy. */
-  readonly watchWrite: (written: Promise<void>) => Promise<void>;
+  readonly checkWrite: (written: Promise<void>) => Promise<void>;
 }
 
-export interface Extent {
-  readonly isOwn: boolean;
+export interface CopyScope {
+  readonly isLocal: boolean;
   readonly mayCopyAll: boolean;
 }
 
 interface Attempt {
   readonly id: string;
   readonly draft: DivergenceDraft;
-  readonly extent: Extent;
+  readonly scope: CopyScope;
   /** The server's position when it was fenced, with all known ancestors; null if it reported none. */
   readonly fencedAt: Position | null;
 }
 
 /** `large`: nothing was saved, because a full copy is needed but not allowed. */
-export type Kept = ActionResult | Extract<CopyResult, { kind: 'large' }>;
+export type SaveResult = ActionResult | Extract<CopyResult, { kind: 'large' }>;
 
 /** Fills the draft and commits it. Throws on disk errors. */
-export async function saveDivergedWrites(means: KeepMeans, request: KeepRequest, attempt: Attempt): Promise<Kept> {
+export async function saveDivergedWrites(
+  context: SaveContext,
+  request: SaveRequest,
+  attempt: Attempt,
+): Promise<SaveResult> {
   const { id, draft } = attempt;
-  const { group, log } = means;
+  const { group, log } = context;
   const { server } = request.server;
-  const result = await copyInto(means, request, attempt);
+  const result = await copyInto(context, request, attempt);
   if (result.kind === 'large') return result;
   if (result.kind === 'failed') return { isDone: false, reason: result.reason };
   if (result.kind === 'nothing') {
     log.info({ group, server, why: result.why }, 'nothing to keep');
     return { isDone: true, position: result.position };
   }
-  const manifest = manifestOf(means, request, { id, draft, found: result.found });
+  const manifest = manifestOf(context, request, { id, draft, found: result.found });
   await draft.commit(manifest);
   return { isDone: true, position: result.found.position, text: `${lossText(manifest)}, kept as ${id}` };
 }
 
 async function copyInto(
-  { store, group, log, watchWrite }: KeepMeans,
-  { server, master, reference, onProgress }: KeepRequest,
-  { draft, extent, fencedAt }: Attempt,
+  { store, group, log, checkWrite }: SaveContext,
+  { server, master, reference, onProgress }: SaveRequest,
+  { draft, scope, fencedAt }: Attempt,
 ): Promise<CopyResult> {
   const copied = await server.copyDivergedWrites?.({
     master,
     forkOf: (position) => reference && forkOf(reference, fencedAt === null ? position : completed(position, fencedAt)),
-    mayCopyAll: extent.mayCopyAll,
-    isOnThisHost: extent.isOwn,
+    mayCopyAll: scope.mayCopyAll,
+    isOnThisHost: scope.isLocal,
     // A copy rarely exceeds a tenth of the in-memory size, and is never much larger than it. More space is requested as
     // the copy proceeds.
-    admit: (aboutBytes) => store.makeRoom(Math.ceil(aboutBytes / 10)),
+    admit: (aboutBytes) => store.ensureSpace(Math.ceil(aboutBytes / 10)),
     open: async (name) => {
       log.info({ group, server: server.server, file: name }, 'keeping a history');
       const sink = await draft.open(name);
-      return { close: () => sink.close(), write: (bytes) => watchWrite(sink.write(bytes)) };
+      return { close: () => sink.close(), write: (bytes) => checkWrite(sink.write(bytes)) };
     },
     onProgress: (percent) => {
       log.info({ group, server: server.server, percent, bytes: draft.bytes() }, 'keeping a history');
@@ -98,8 +102,8 @@ async function copyInto(
 }
 
 function manifestOf(
-  { group, monitor, keepMs, nowUnixMs, growth }: KeepMeans,
-  { server: { server }, master, reference }: KeepRequest,
+  { group, monitor, retentionMs, nowUnixMs, growth }: SaveContext,
+  { server: { server }, master, reference }: SaveRequest,
   { id, draft, found }: { readonly id: string; readonly draft: DivergenceDraft; readonly found: CopiedWrites },
 ): Manifest {
   const now = nowUnixMs();
@@ -111,7 +115,7 @@ function manifestOf(
     server,
     saved_by: monitor,
     taken_at: new Date(now).toISOString(),
-    expires_at: new Date(now + keepMs).toISOString(),
+    expires_at: new Date(now + retentionMs).toISOString(),
     position: positionOf(found.position),
     master: { server: master, position: positionOf(reference) },
     fork: found.fork === null ? null : { lineage: found.fork.lineage, offset: found.fork.offset },

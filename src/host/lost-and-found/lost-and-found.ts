@@ -6,15 +6,21 @@ import type { Log } from '../../platform/log.js';
 import { createMutex } from '../../platform/mutex.js';
 import { pause, type Timers } from '../../platform/timers.js';
 import { Growth } from './growth.js';
-import { saveDivergedWrites, type Extent, type KeepMeans, type KeepRequest, type Kept } from './diverged-writes.js';
-import { NoRoom, type LostStore } from './lost-store.js';
+import {
+  saveDivergedWrites,
+  type CopyScope,
+  type SaveContext,
+  type SaveRequest,
+  type SaveResult,
+} from './diverged-writes.js';
+import { NoSpaceError, type LostStore } from './lost-store.js';
 import type { Manifest } from './manifest.js';
 
 export interface LostAndFoundOptions {
   readonly store: LostStore;
   readonly group: string;
   readonly monitor: MonitorId;
-  readonly keepMs: number;
+  readonly retentionMs: number;
   readonly timers: Timers;
   readonly nowUnixMs: () => number;
   readonly log: Pick<Log, 'info' | 'warn'>;
@@ -28,18 +34,18 @@ const SWEEP_MS = 3_600_000;
  * How long a remote monitor leaves a full copy to the local monitor, which returns slightly later than its server after
  * a partition or reboot.
  */
-const PATIENCE_MS = 10_000;
-const LOOK_MS = 1000;
+const LOCAL_MONITOR_WAIT_MS = 10_000;
+const POLL_MS = 1000;
 /** A copy that ran out of space is retried only when this much more is available. */
 const MORE_BYTES = 8 * 1024 * 1024;
 
 /** Runs one copy at a time, because concurrent copies would count the same free space twice. */
 export class LostAndFound {
   readonly #options: LostAndFoundOptions;
-  readonly #means: KeepMeans;
+  readonly #context: SaveContext;
   /** Bytes required before a server's copy is retried. */
   readonly #needed = new Map<ServerId, number>();
-  readonly #inTurn = createMutex();
+  readonly #mutex = createMutex();
   #waiting = 0;
   #sweptAtMs;
   #isClosed = false;
@@ -48,18 +54,18 @@ export class LostAndFound {
     this.#options = options;
     this.#sweptAtMs = options.nowUnixMs();
     const growth = new Growth(options.nowUnixMs);
-    this.#means = { ...options, growth, watchWrite: (written) => this.#watchWrite(written) };
+    this.#context = { ...options, growth, checkWrite: (written) => this.#checkWrite(written) };
   }
 
   /** Has no timeout, and never rejects. */
-  async keep(request: KeepRequest): Promise<ActionResult> {
-    const isOwn = hostOf(request.server.server) === hostOf(this.#options.monitor);
-    let mayCopyAll = isOwn;
-    for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
-      const result = await this.#keepInTurn(() => this.#keep(request, { isOwn, mayCopyAll }));
+  async save(request: SaveRequest): Promise<ActionResult> {
+    const isLocal = hostOf(request.server.server) === hostOf(this.#options.monitor);
+    let mayCopyAll = isLocal;
+    for (let waitedMs = 0; ; waitedMs += POLL_MS) {
+      const result = await this.#enqueue(() => this.#save(request, { isLocal, mayCopyAll }));
       if (!('isUnderway' in result)) return result;
-      mayCopyAll = waitedMs >= PATIENCE_MS && !result.isUnderway;
-      await pause(this.#options.timers, LOOK_MS);
+      mayCopyAll = waitedMs >= LOCAL_MONITOR_WAIT_MS && !result.isUnderway;
+      await pause(this.#options.timers, POLL_MS);
       if (this.#isClosed) return { isDone: false, reason: STOPPING };
       const seen = await request.server.probe(request.fenceTimeoutMs);
       // The local monitor has saved the data and demoted the server. Further action would only interrupt replication.
@@ -71,7 +77,7 @@ export class LostAndFound {
 
   /** Records the position of a server after a probe. */
   note(server: ServerId, position: Position): void {
-    this.#means.growth.note(server, position);
+    this.#context.growth.note(server, position);
     if (this.#options.nowUnixMs() - this.#sweptAtMs >= SWEEP_MS) void this.#sweep();
   }
 
@@ -89,11 +95,11 @@ export class LostAndFound {
     this.#isClosed = true;
   }
 
-  async #keepInTurn(keep: () => Promise<Kept>): Promise<Kept> {
+  async #enqueue(save: () => Promise<SaveResult>): Promise<SaveResult> {
     if (this.#waiting >= MAX_WAITING) return { isDone: false, reason: 'too many histories wait to be kept' };
     this.#waiting += 1;
     try {
-      return await this.#inTurn(keep);
+      return await this.#mutex(save);
     } catch (error) {
       return { isDone: false, reason: errorMessage(error) };
     } finally {
@@ -101,7 +107,7 @@ export class LostAndFound {
     }
   }
 
-  async #keep(request: KeepRequest, extent: Extent): Promise<Kept> {
+  async #save(request: SaveRequest, scope: CopyScope): Promise<SaveResult> {
     const { server, isBlocked, fenceTimeoutMs } = request;
     const { store, group } = this.#options;
     if (server.copyDivergedWrites === undefined) return { isDone: true, position: null };
@@ -109,20 +115,20 @@ export class LostAndFound {
     if (!fenced.isDone && !isBlocked)
       return { isDone: false, reason: `it cannot be made to refuse writes: ${fenced.reason}` };
     await this.#sweep();
-    const known = await store.makeRoom(this.#needed.get(server.server) ?? 0);
+    const known = await store.ensureSpace(this.#needed.get(server.server) ?? 0);
     if (known !== null) return { isDone: false, reason: known };
     const { id, draft } = await store.begin(group, server.server);
     try {
-      const kept = await saveDivergedWrites(this.#means, request, {
+      const saved = await saveDivergedWrites(this.#context, request, {
         id,
         draft,
-        extent,
+        scope,
         fencedAt: fenced.isDone ? fenced.position : null,
       });
       this.#needed.delete(server.server);
-      return kept;
+      return saved;
     } catch (error) {
-      if (isLackOfRoom(error)) this.#needed.set(server.server, draft.bytes() + MORE_BYTES);
+      if (isOutOfSpace(error)) this.#needed.set(server.server, draft.bytes() + MORE_BYTES);
       throw error;
     } finally {
       await draft.discard();
@@ -138,7 +144,7 @@ export class LostAndFound {
       .catch((err: unknown) => log.warn({ err }, 'expired histories cannot be removed'));
   }
 
-  async #watchWrite(written: Promise<void>): Promise<void> {
+  async #checkWrite(written: Promise<void>): Promise<void> {
     await written;
     if (this.#isClosed) throw new Error(STOPPING);
   }
@@ -146,6 +152,6 @@ export class LostAndFound {
 
 const STOPPING = 'the monitor is stopping';
 
-function isLackOfRoom(error: unknown): boolean {
-  return error instanceof NoRoom || errorCode(error) === 'ENOSPC';
+function isOutOfSpace(error: unknown): boolean {
+  return error instanceof NoSpaceError || errorCode(error) === 'ENOSPC';
 }

@@ -33,7 +33,7 @@ export interface LostStore {
    * Ensures space for `bytes` in addition to the current entry's `writtenBytes`, evicting precautionary copies if
    * necessary, oldest first. Resolves with null, or with the reason for failure.
    */
-  makeRoom(bytes: number, writtenBytes?: number): Promise<string | null>;
+  ensureSpace(bytes: number, writtenBytes?: number): Promise<string | null>;
   /** May reject with a system error. Writes to the draft may also reject with NoSpaceError. */
   begin(group: string, server: string): Promise<{ readonly id: string; readonly draft: DivergenceDraft }>;
   /** Removes expired entries and, if `isStart`, those that a previous run left unfinished. */
@@ -41,76 +41,76 @@ export interface LostStore {
 }
 
 /** A write was refused so that the disk stays usable for the monitor's own state. */
-export class NoRoom extends Error {}
+export class NoSpaceError extends Error {}
 
 /** If the clock jumps forward by more than this between sweeps, expiry times are shifted with it. */
 const LEAP_MS = 60_000;
 const MAX_MANIFEST_BYTES = 1024 * 1024;
 const UNFINISHED = '.unfinished-';
 /** Free space is checked again after this many bytes. */
-const LOOK_EVERY_BYTES = 8 * 1024 * 1024;
+const CHECK_EVERY_BYTES = 8 * 1024 * 1024;
 
 /** Performs no I/O until first used. */
 export function createLostStore(options: LostStoreOptions): LostStore {
   const { directory, maxBytes, nowUnixMs, nowMs, log, freeBytes = freeBytesOf } = options;
   const aheadMs = (): number => nowUnixMs() - nowMs();
   let sweptAheadMs = aheadMs();
-  const placeOf = (group: string): string => join(directory, encodeURIComponent(group));
+  const directoryOf = (group: string): string => join(directory, encodeURIComponent(group));
 
-  const makeRoom = async (wanted: number, written = 0): Promise<string | null> => {
+  const ensureSpace = async (wanted: number, written = 0): Promise<string | null> => {
     const entries = await listAll(directory);
     const free = await freeBytes(directory);
-    const { reason, removable } = planRoom({ entries, wanted, written, free, directory, maxBytes });
+    const { reason, removable } = planEviction({ entries, wanted, written, free, directory, maxBytes });
     for (const { group, id, server } of removable) {
-      await remove(placeOf(group), id);
+      await remove(directoryOf(group), id);
       log.warn({ group, id, server }, 'kept history removed to make room for another');
     }
     return reason;
   };
   const list = async (group: string): Promise<readonly Manifest[]> => {
-    const entries = await listIn(placeOf(group));
+    const entries = await listIn(directoryOf(group));
     return entries.toSorted((a, b) => (a.taken_at < b.taken_at ? 1 : -1));
   };
   const drop = async (group: string, id: string): Promise<boolean> => {
     if ((await list(group)).every((entry) => entry.id !== id)) return false;
-    await remove(placeOf(group), id);
+    await remove(directoryOf(group), id);
     return true;
   };
 
   return {
     list,
     drop,
-    makeRoom,
+    ensureSpace,
     begin: async (group, server) => {
-      const place = placeOf(group);
-      await mkdir(place, { recursive: true, mode: 0o700 });
+      const parent = directoryOf(group);
+      await mkdir(parent, { recursive: true, mode: 0o700 });
       const id = idOf(server, nowUnixMs());
-      const temporary = join(place, `${UNFINISHED}${id}`);
+      const temporary = join(parent, `${UNFINISHED}${id}`);
       await rm(temporary, { recursive: true, force: true });
       await mkdir(temporary, { mode: 0o700 });
-      let unlooked = LOOK_EVERY_BYTES;
-      const demandRoom = async (bytes: number): Promise<void> => {
-        unlooked += bytes;
-        if (unlooked < LOOK_EVERY_BYTES) return;
-        unlooked = 0;
-        const reason = await makeRoom(bytes, draft.bytes());
-        if (reason !== null) throw new NoRoom(reason);
+      let unchecked = CHECK_EVERY_BYTES;
+      const requireSpace = async (bytes: number): Promise<void> => {
+        unchecked += bytes;
+        if (unchecked < CHECK_EVERY_BYTES) return;
+        unchecked = 0;
+        const reason = await ensureSpace(bytes, draft.bytes());
+        if (reason !== null) throw new NoSpaceError(reason);
       };
-      const draft = createDraft({ directory: temporary, destination: join(place, id), demandRoom });
+      const draft = createDraft({ directory: temporary, destination: join(parent, id), requireSpace });
       return { id, draft };
     },
     sweep: async ({ isStart }) => {
       const leapMs = aheadMs() - sweptAheadMs;
       sweptAheadMs += leapMs;
       if (leapMs > LEAP_MS)
-        for (const entry of await listAll(directory)) await postpone(placeOf(entry.group), entry, leapMs);
+        for (const entry of await listAll(directory)) await postpone(directoryOf(entry.group), entry, leapMs);
       for (const name of await namesIn(directory)) {
-        const place = join(directory, name);
-        const stale = (await namesIn(place)).filter((each) => isStart && each.startsWith(UNFINISHED));
-        for (const each of stale) await remove(place, each);
-        for (const entry of await listIn(place)) {
+        const parent = join(directory, name);
+        const stale = (await namesIn(parent)).filter((each) => isStart && each.startsWith(UNFINISHED));
+        for (const each of stale) await remove(parent, each);
+        for (const entry of await listIn(parent)) {
           if (Date.parse(entry.expires_at) > nowUnixMs()) continue;
-          await remove(place, entry.id);
+          await remove(parent, entry.id);
           log.info({ group: entry.group, id: entry.id, server: entry.server }, 'kept history expired');
         }
       }
@@ -119,17 +119,17 @@ export function createLostStore(options: LostStoreOptions): LostStore {
 }
 
 /** Without this, a host that booted with a stale clock would lose recent entries when the clock is corrected. */
-async function postpone(place: string, entry: Manifest, byMs: number): Promise<void> {
+async function postpone(parent: string, entry: Manifest, byMs: number): Promise<void> {
   const expiresAt = new Date(Date.parse(entry.expires_at) + byMs).toISOString();
-  const file = new DurableFile({ fs: nodeFileSystem, file: join(place, entry.id, 'manifest.json') });
+  const file = new DurableFile({ fs: nodeFileSystem, file: join(parent, entry.id, 'manifest.json') });
   await file.replace(formatManifest({ ...entry, expires_at: expiresAt }));
 }
 
 /** Renames the directory first, so that a partly removed entry never appears valid. */
-async function remove(place: string, name: string): Promise<void> {
+async function remove(parent: string, name: string): Promise<void> {
   const doomed = name.startsWith(UNFINISHED) ? name : `${UNFINISHED}${name}`;
-  if (doomed !== name) await rename(join(place, name), join(place, doomed));
-  await rm(join(place, doomed), { recursive: true, force: true });
+  if (doomed !== name) await rename(join(parent, name), join(parent, doomed));
+  await rm(join(parent, doomed), { recursive: true, force: true });
 }
 
 async function listAll(directory: string): Promise<readonly Manifest[]> {
@@ -138,16 +138,16 @@ async function listAll(directory: string): Promise<readonly Manifest[]> {
   return lists.flat();
 }
 
-async function listIn(place: string): Promise<readonly Manifest[]> {
-  const names = (await namesIn(place)).filter((name) => !name.startsWith('.')).slice(0, 2 * MAX_ENTRIES);
-  const read = await Promise.all(names.map((name) => readManifest(place, name)));
+async function listIn(parent: string): Promise<readonly Manifest[]> {
+  const names = (await namesIn(parent)).filter((name) => !name.startsWith('.')).slice(0, 2 * MAX_ENTRIES);
+  const read = await Promise.all(names.map((name) => readManifest(parent, name)));
   return read.filter((entry) => entry !== null);
 }
 
 /** Null if the directory is not an entry, or is being removed. */
-async function readManifest(place: string, name: string): Promise<Manifest | null> {
+async function readManifest(parent: string, name: string): Promise<Manifest | null> {
   try {
-    const found = parseManifest(await nodeFileSystem.readText(join(place, name, 'manifest.json'), MAX_MANIFEST_BYTES));
+    const found = parseManifest(await nodeFileSystem.readText(join(parent, name, 'manifest.json'), MAX_MANIFEST_BYTES));
     return found?.id === name ? found : null;
   } catch (error) {
     if (['ENOENT', 'ENOTDIR'].includes(errorCode(error))) return null;
@@ -193,11 +193,11 @@ export interface DivergenceDraftOptions {
   /** The final path of the directory, in the same parent directory. */
   readonly destination: string;
   /** Called before each chunk; throws if it does not fit. */
-  readonly demandRoom: (bytes: number) => Promise<void>;
+  readonly requireSpace: (bytes: number) => Promise<void>;
 }
 
 /** Writes files with mode 600, and records their sizes and SHA-256 sums. */
-function createDraft({ directory, destination, demandRoom }: DivergenceDraftOptions): DivergenceDraft {
+function createDraft({ directory, destination, requireSpace }: DivergenceDraftOptions): DivergenceDraft {
   const files: ManifestFile[] = [];
   const unclosed = new Set<FileHandle>();
   let written = 0;
@@ -210,12 +210,12 @@ function createDraft({ directory, destination, demandRoom }: DivergenceDraftOpti
       unclosed.add(handle);
       let bytes = 0;
       return {
-        write: async (piece) => {
-          await demandRoom(piece.length);
-          await handle.writeFile(piece);
-          hash.update(piece);
-          bytes += piece.length;
-          written += piece.length;
+        write: async (chunk) => {
+          await requireSpace(chunk.length);
+          await handle.writeFile(chunk);
+          hash.update(chunk);
+          bytes += chunk.length;
+          written += chunk.length;
         },
         close: async () => {
           await handle.sync();
@@ -239,7 +239,7 @@ function createDraft({ directory, destination, demandRoom }: DivergenceDraftOpti
 }
 
 /** All sizes are in bytes. */
-export interface RoomQuestion {
+export interface SpaceRequest {
   readonly entries: readonly Manifest[];
   readonly wanted: number;
   /** Size of the current entry so far. */
@@ -251,7 +251,7 @@ export interface RoomQuestion {
 }
 
 /** The entries to evict, or the reason why eviction would not suffice. */
-export interface RoomPlan {
+export interface EvictionPlan {
   readonly reason: string | null;
   readonly removable: readonly Manifest[];
 }
@@ -269,33 +269,33 @@ const ADVICE = 'remove some that `ts lost list` shows with `ts lost drop`';
  * Chooses entries to evict. Only precautionary copies qualify: they are not known to contain diverged writes, and must
  * not prevent a rejoin. Nothing is evicted unless that frees enough space.
  */
-export function planRoom(question: RoomQuestion): RoomPlan {
-  const candidates = question.entries
+export function planEviction(request: SpaceRequest): EvictionPlan {
+  const candidates = request.entries
     .filter(({ lost }) => lost.bytes === null)
     .toSorted((a, b) => (a.taken_at < b.taken_at ? -1 : 1));
   for (let count = 0; count <= candidates.length; count++) {
     const removable = candidates.slice(0, count);
-    if (whyNoRoom(question, removable) === null) return { reason: null, removable };
+    if (whyNoSpace(request, removable) === null) return { reason: null, removable };
   }
-  return { reason: whyNoRoom(question, candidates), removable: [] };
+  return { reason: whyNoSpace(request, candidates), removable: [] };
 }
 
-function whyNoRoom(question: RoomQuestion, gone: readonly Manifest[]): string | null {
-  const { entries, wanted, written, free, directory, maxBytes } = question;
+function whyNoSpace(request: SpaceRequest, gone: readonly Manifest[]): string | null {
+  const { entries, wanted, written, free, directory, maxBytes } = request;
   if (entries.length - gone.length >= MAX_ENTRIES) return `${MAX_ENTRIES} histories are kept already: ${ADVICE}`;
   const freed = bytesOf(gone);
   const held = bytesOf(entries) - freed;
   if (written + wanted > SMALL_BYTES && held + written + wanted > maxBytes) {
-    return `${shown(held)} are kept already, and lost_and_found.max_bytes allows ${shown(maxBytes)}: raise it, or ${ADVICE}`;
+    return `${sizeText(held)} are kept already, and lost_and_found.max_bytes allows ${sizeText(maxBytes)}: raise it, or ${ADVICE}`;
   }
   if (free + freed - RESERVE_BYTES >= wanted) return null;
-  return `${shown(free)} are free below ${directory}, and ${shown(wanted + RESERVE_BYTES)} are needed: make room, or ${ADVICE}`;
+  return `${sizeText(free)} are free below ${directory}, and ${sizeText(wanted + RESERVE_BYTES)} are needed: make room, or ${ADVICE}`;
 }
 
 function bytesOf(entries: readonly Manifest[]): number {
   return entries.reduce((sum, entry) => sum + sizeOf(entry), 0);
 }
 
-function shown(bytes: number): string {
+function sizeText(bytes: number): string {
   return bytes < 10_000_000 ? `${Math.ceil(bytes / 1000)} KB` : `${Math.ceil(bytes / 1_000_000)} MB`;
 }

@@ -15,7 +15,7 @@ export interface HostView {
   /** Reads the interface's state and probes the addresses on its link. Takes at most two seconds. */
   inspectInterface(interfaceName: string, addresses: readonly string[]): Promise<InterfaceView>;
   /** The monitor that holds this lock file; null if none is running. */
-  monitorBy(lockFile: string): Promise<ProcessView | null>;
+  runningMonitor(lockFile: string): Promise<ProcessView | null>;
   /** Whether the service manager provides a socket for this privileged program. */
   offers(program: ProgramName): boolean;
   /** The reply of `quorate-process` to `find`; null if the program has no socket. */
@@ -63,7 +63,7 @@ export function missingIn(capabilities: Capabilities, needed: readonly Capabilit
 }
 
 /** Whether `one` may inspect and kill `other` without special capabilities (ptrace(2), access mode checking). */
-export function mayEnd(one: ProcessView, other: ProcessView): boolean {
+export function mayKill(one: ProcessView, other: ProcessView): boolean {
   if (one.owner === null || one.owner !== other.owner) return false;
   return one.capabilities !== null && other.capabilities !== null && (other.capabilities & ~one.capabilities) === 0n;
 }

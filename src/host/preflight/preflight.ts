@@ -4,33 +4,33 @@ import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { GroupConfig, MonitorConfig, VirtualAddress } from '../../config/config.js';
 import type { Issue } from '../../config/file/problem.js';
 import type { Path } from '../../config/file/path.js';
-import { missingIn, mayEnd, type HostView, type Capability, type InterfaceView } from './host-view.js';
+import { missingIn, mayKill, type HostView, type Capability, type InterfaceView } from './host-view.js';
 import { dirname } from 'node:path';
 import type { ServerId } from '../../../sentinel/index.js';
-import type { Copy } from '../virtual-address/netlink/address-message.js';
-import { networksBeside } from '../virtual-address/own/address-problems.js';
+import type { Binding } from '../virtual-address/netlink/address-message.js';
+import { mismatchedSubnets } from '../virtual-address/own/address-problems.js';
 
 /** The groups that have a server on this host. Empty if the configuration is for another host. */
-export function groupsHere({ config, host }: Preflight): readonly PlacedGroup[] {
+export function localGroups({ config, host }: Preflight): readonly LocalGroup[] {
   if (!host.isOwnAddress(config.address)) return [];
   return config.groups
-    .map((group, place): PlacedGroup => ({ group, path: ['groups', place] }))
+    .map((group, index): LocalGroup => ({ group, path: ['groups', index] }))
     .filter(({ group }) => hasServer(group, config.address));
 }
 
 /** Runs all checks. Findings are in file order. */
 export async function findingsOf(preflight: Preflight): Promise<readonly Finding[]> {
-  const here = groupsHere(preflight);
-  const placed = here.filter(({ group }) => group.virtualAddresses.length > 0);
+  const here = localGroups(preflight);
+  const local = here.filter(({ group }) => group.virtualAddresses.length > 0);
   // Addresses that hooks move depend on the network's API, not on the interfaces here.
   const views = await inspectInterfaces(
     preflight,
-    placed.filter(({ group }) => group.addressMode !== 'hooks'),
+    local.filter(({ group }) => group.addressMode !== 'hooks'),
   );
   const findings: Finding[] = [];
   for (const each of here) {
     findings.push(...(await serverFindings(preflight, each)), ...failoverProgramFindings(preflight.host, each));
-    if (!placed.includes(each)) continue;
+    if (!local.includes(each)) continue;
     const found = await programFindings(preflight, each);
     const isOurs = each.group.addressMode !== 'hooks';
     findings.push(...found, ...(isOurs ? virtualAddressFindings(preflight, views, each) : []));
@@ -38,14 +38,14 @@ export async function findingsOf(preflight: Preflight): Promise<readonly Finding
   return findings;
 }
 
-async function programFindings(preflight: Preflight, placed: PlacedGroup): Promise<readonly Finding[]> {
-  switch (placed.group.addressMode) {
+async function programFindings(preflight: Preflight, local: LocalGroup): Promise<readonly Finding[]> {
+  switch (local.group.addressMode) {
     case 'hooks':
-      return hooksFindings(preflight.host, placed);
+      return hooksFindings(preflight.host, local);
     case 'keepalived':
-      return keepalivedFindings(preflight.host, placed);
+      return keepalivedFindings(preflight.host, local);
     case 'quorate':
-      return rightsFindings(preflight, placed);
+      return privilegeFindings(preflight, local);
   }
 }
 
@@ -56,7 +56,7 @@ function hasServer({ servers }: GroupConfig, address: string): boolean {
 /** A mismatch between this host and the configuration. */
 export interface Finding extends Issue {
   /** Whether it prevents this host from holding an address. Otherwise it is a warning. */
-  readonly isObstacle: boolean;
+  readonly isBlocking: boolean;
   /** Informational: Quorate will make this change itself. */
   readonly isPlanned?: true;
 }
@@ -67,7 +67,7 @@ export interface Preflight {
 }
 
 /** A group with a local server, and its path in the configuration file. */
-export interface PlacedGroup {
+export interface LocalGroup {
   readonly group: GroupConfig;
   readonly path: Path;
 }
@@ -75,27 +75,27 @@ export interface PlacedGroup {
 const HOOKS = ['claim', 'release', 'verify'] as const;
 
 /** A hook that cannot be run would otherwise go unnoticed until a failover. */
-function hooksFindings(host: HostView, { group, path }: PlacedGroup): readonly Finding[] {
+function hooksFindings(host: HostView, { group, path }: LocalGroup): readonly Finding[] {
   return HOOKS.flatMap((hook): readonly Finding[] => {
     const program = group.addressHooks?.[hook][0];
     const why = program === undefined ? null : host.whyNotRun(program);
     if (why === null) return [];
     const hint = 'name a program that the user of the monitor may run, by its absolute path';
-    return [{ path: [...path, 'address_hooks', hook, 0], problem: why, hint, isObstacle: true }];
+    return [{ path: [...path, 'address_hooks', hook, 0], problem: why, hint, isBlocking: true }];
   });
 }
 
 /** These are only warnings, because the agent's privileges may differ from the current user's. */
-function failoverProgramFindings(host: HostView, { group, path }: PlacedGroup): readonly Finding[] {
+function failoverProgramFindings(host: HostView, { group, path }: LocalGroup): readonly Finding[] {
   const commands = [
-    ...Object.entries(group.engineKeys['command'] ?? {}).map(([name, words]) => ['command', name, words] as const),
-    ...Object.entries(group.powerFence ?? {}).map(([name, words]) => ['power_fence', name, words] as const),
+    ...Object.entries(group.engineKeys['command'] ?? {}).map(([name, args]) => ['command', name, args] as const),
+    ...Object.entries(group.powerFence ?? {}).map(([name, args]) => ['power_fence', name, args] as const),
   ];
-  return commands.flatMap(([key, name, words]): readonly Finding[] => {
-    const program: unknown = Array.isArray(words) ? words[0] : undefined;
+  return commands.flatMap(([key, name, args]): readonly Finding[] => {
+    const program: unknown = Array.isArray(args) ? args[0] : undefined;
     const problem = typeof program === 'string' ? host.whyNotRun(program) : null;
     const hint = 'a failover needs it: name a program by its absolute path';
-    return problem === null ? [] : [{ path: [...path, key, name, 0], problem, hint, isObstacle: false }];
+    return problem === null ? [] : [{ path: [...path, key, name, 0], problem, hint, isBlocking: false }];
   });
 }
 
@@ -103,30 +103,30 @@ function failoverProgramFindings(host: HostView, { group, path }: PlacedGroup): 
 const PERL = '/usr/bin/perl';
 
 /** Debian always includes Perl, but container images may not. */
-function perlFindings(host: HostView, { path }: PlacedGroup): readonly Finding[] {
+function perlFindings(host: HostView, { path }: LocalGroup): readonly Finding[] {
   const why = host.whyNotRun(PERL);
   if (why === null) return [];
   const problem = `needs ${PERL} to be moved, which ${why}`;
   const at = [...path, 'virtual_addresses', 0, 'address'];
-  return [{ path: at, problem, hint: 'apt-get install perl-base', isObstacle: true }];
+  return [{ path: at, problem, hint: 'apt-get install perl-base', isBlocking: true }];
 }
 
-function keepalivedFindings(host: HostView, { group, path }: PlacedGroup): readonly Finding[] {
+function keepalivedFindings(host: HostView, { group, path }: LocalGroup): readonly Finding[] {
   const missing: Finding = {
     path: [...path, 'address_mode'],
     problem: 'needs keepalived, which is not installed on this host',
     hint: 'apt-get install keepalived',
-    isObstacle: true,
+    isBlocking: true,
   };
   const directory = dirname(group.keepalived?.trackFile ?? '/');
-  const homeless: Finding = {
+  const noDirectory: Finding = {
     path: [...path, 'keepalived', 'track_file'],
     problem: `its directory ${directory} does not exist`,
     hint: 'make it before keepalived starts, with a line in /etc/tmpfiles.d',
-    isObstacle: true,
+    isBlocking: true,
   };
   const ofKeepalived = host.keepalived() === null ? [missing] : [];
-  const ofDirectory = host.isDirectory(directory) ? [] : [homeless];
+  const ofDirectory = host.isDirectory(directory) ? [] : [noDirectory];
   return [...perlFindings(host, { group, path }), ...ofKeepalived, ...ofDirectory];
 }
 
@@ -137,37 +137,37 @@ const INSTALL_UNITS =
 const FOR_ADDRESSES: readonly Capability[] = ['CAP_NET_ADMIN', 'CAP_NET_RAW'];
 
 /** Checks that the monitor may move addresses, and that the current user may probe the network. */
-async function rightsFindings({ config, host }: Preflight, placed: PlacedGroup): Promise<readonly Finding[]> {
-  const path: Path = [...placed.path, 'virtual_addresses', 0, 'address'];
-  const withoutPerl = perlFindings(host, placed);
+async function privilegeFindings({ config, host }: Preflight, local: LocalGroup): Promise<readonly Finding[]> {
+  const path: Path = [...local.path, 'virtual_addresses', 0, 'address'];
+  const withoutPerl = perlFindings(host, local);
   if (withoutPerl.length > 0) return withoutPerl;
-  const monitor = host.offers('quorate-wire') ? null : await host.monitorBy(config.lockFile);
-  const lacking = missingIn(monitor?.capabilities ?? null, FOR_ADDRESSES).join(' and ');
-  const problem = `the monitor here (process ${monitor?.pid}) lacks ${lacking}`;
-  const ofMonitor = lacking === '' ? [] : [{ path, problem, hint: INSTALL_UNITS, isObstacle: true }];
-  return [...ofMonitor, ...ownFindings(path, missingIn(await host.capabilities(), FOR_ADDRESSES))];
+  const monitor = host.offers('quorate-wire') ? null : await host.runningMonitor(config.lockFile);
+  const missing = missingIn(monitor?.capabilities ?? null, FOR_ADDRESSES).join(' and ');
+  const problem = `the monitor here (process ${monitor?.pid}) lacks ${missing}`;
+  const ofMonitor = missing === '' ? [] : [{ path, problem, hint: INSTALL_UNITS, isBlocking: true }];
+  return [...ofMonitor, ...userFindings(path, missingIn(await host.capabilities(), FOR_ADDRESSES))];
 }
 
-function ownFindings(path: Path, missing: readonly string[]): Finding[] {
+function userFindings(path: Path, missing: readonly string[]): Finding[] {
   if (missing.length === 0) return [];
   const problem = `this user lacks ${missing.join(' and ')}, so the network was not asked who has it`;
-  return [{ path, problem, hint: 'run this as root', isObstacle: false }];
+  return [{ path, problem, hint: 'run this as root', isBlocking: false }];
 }
 
 /** Checks the settings of the local servers, and that their processes can be killed. */
-async function serverFindings(preflight: Preflight, { group, path }: PlacedGroup): Promise<readonly Finding[]> {
+async function serverFindings(preflight: Preflight, { group, path }: LocalGroup): Promise<readonly Finding[]> {
   const { config, host } = preflight;
-  const own = group.servers.flatMap((server, place) =>
-    splitAddress(server).host === config.address ? [{ server, at: [...path, 'servers', place] }] : [],
+  const own = group.servers.flatMap((server, index) =>
+    splitAddress(server).host === config.address ? [{ server, at: [...path, 'servers', index] }] : [],
   );
   const found = await Promise.all(
     own.map(async ({ server, at }) => {
       const advice = await host.adviseOn(server, group);
-      const ofServer = advice.map((each): Finding => ({ path: at, ...each, isObstacle: false }));
+      const ofServer = advice.map((each): Finding => ({ path: at, ...each, isBlocking: false }));
       // An engine that acts only locally kills the server itself.
       return [
         ...ofServer,
-        ...(group.lease === null || group.actsFrom === 'own-host' ? [] : await endingFindings(preflight, server, at)),
+        ...(group.lease === null || group.actsFrom === 'own-host' ? [] : await killFindings(preflight, server, at)),
       ];
     }),
   );
@@ -175,8 +175,8 @@ async function serverFindings(preflight: Preflight, { group, path }: PlacedGroup
 }
 
 /** A hung server must be killed before its lease expires, or it could resume as a second master. */
-async function endingFindings({ config, host }: Preflight, server: ServerId, path: Path): Promise<readonly Finding[]> {
-  const isObstacle = false;
+async function killFindings({ config, host }: Preflight, server: ServerId, path: Path): Promise<readonly Finding[]> {
+  const isBlocking = false;
   const answer = await host.findProcess(server);
   if (answer !== null) {
     const reason = answer.isAnswered
@@ -184,24 +184,24 @@ async function endingFindings({ config, host }: Preflight, server: ServerId, pat
       : answer.reason;
     if (reason === null) return [];
     const hint = 'name its user as User= and Group= under [Service] in systemctl edit quorate-process@';
-    return [{ path, problem: `could not be killed if it hung: ${reason}`, hint, isObstacle }];
+    return [{ path, problem: `could not be killed if it hung: ${reason}`, hint, isBlocking }];
   }
-  const monitor = await host.monitorBy(config.lockFile);
+  const monitor = await host.runningMonitor(config.lockFile);
   if (monitor === null || missingIn(monitor.capabilities, ['CAP_KILL', 'CAP_SYS_PTRACE']).length === 0) return [];
   const found = await host.serverProcess(server);
   // In a container both often run as the same user, who needs no capability for that.
-  if (found !== null && mayEnd(monitor, found)) return [];
+  if (found !== null && mayKill(monitor, found)) return [];
   const problem = `could not be killed if it hung: the monitor here (process ${monitor.pid}) has no right to`;
-  return [{ path, problem, hint: INSTALL_UNITS, isObstacle }];
+  return [{ path, problem, hint: INSTALL_UNITS, isBlocking }];
 }
 
 /** The interfaces of this host, by name. */
 export type InterfaceViews = ReadonlyMap<string, InterfaceView>;
 
 /** Inspects each interface once for all groups, and probes their addresses on its link. */
-async function inspectInterfaces({ config, host }: Preflight, placed: readonly PlacedGroup[]): Promise<InterfaceViews> {
-  const wanted = placed.flatMap(({ group }) => group.virtualAddresses);
-  const hosts = placed.flatMap(({ group }) => hostsOf(config, group));
+async function inspectInterfaces({ config, host }: Preflight, local: readonly LocalGroup[]): Promise<InterfaceViews> {
+  const wanted = local.flatMap(({ group }) => group.virtualAddresses);
+  const hosts = local.flatMap(({ group }) => hostsOf(config, group));
   const names = [...new Set(wanted.map(({ interfaceName }) => interfaceName))];
   const inspections = names.map(async (name) => {
     const own = wanted.filter(({ interfaceName }) => interfaceName === name).map(({ address }) => address);
@@ -213,19 +213,19 @@ async function inspectInterfaces({ config, host }: Preflight, placed: readonly P
 function virtualAddressFindings(
   { config, host }: Preflight,
   views: InterfaceViews,
-  placed: PlacedGroup,
+  local: LocalGroup,
 ): readonly Finding[] {
-  const { group, path } = placed;
-  return group.virtualAddresses.flatMap((wanted, place): readonly Finding[] => {
+  const { group, path } = local;
+  return group.virtualAddresses.flatMap((wanted, index): readonly Finding[] => {
     const view = views.get(wanted.interfaceName);
-    const at = [...path, 'virtual_addresses', place];
+    const at = [...path, 'virtual_addresses', index];
     if (view === undefined) return [];
     const obstacle = interfaceFinding({ wanted, view, path: [...at, 'interface'] }, host.interfaceNames());
     if (obstacle !== null) return [obstacle];
-    const here: Here = { wanted, view, path: [...at, 'address'] };
+    const here: AddressCheck = { wanted, view, path: [...at, 'address'] };
     // keepalived adds addresses without a lifetime, too.
-    const lasting = group.addressMode === 'keepalived' ? [] : lastingFinding(here);
-    return [...outsideFinding(here), ...lasting, ...strangerFinding(here, hostsOf(config, group))];
+    const permanent = group.addressMode === 'keepalived' ? [] : permanentFinding(here);
+    return [...outsideFinding(here), ...permanent, ...conflictFinding(here, hostsOf(config, group))];
   });
 }
 
@@ -233,57 +233,57 @@ function hostsOf({ peers }: MonitorConfig, { servers, voters }: GroupConfig): re
   return [...new Set([...servers, ...voters, ...peers].map((id) => splitAddress(id).host))];
 }
 
-interface Here {
+interface AddressCheck {
   readonly wanted: VirtualAddress;
   readonly view: InterfaceView;
   readonly path: Path;
 }
 
-function interfaceFinding({ wanted, view, path }: Here, names: readonly string[]): Finding | null {
-  const isObstacle = true;
+function interfaceFinding({ wanted, view, path }: AddressCheck, names: readonly string[]): Finding | null {
+  const isBlocking = true;
   switch (view.state) {
     case 'missing': {
       const hint = names.length === 0 ? 'it has none' : `it has ${names.join(', ')}`;
-      return { path, problem: 'there is no such interface on this host', hint, isObstacle };
+      return { path, problem: 'there is no such interface on this host', hint, isBlocking };
     }
     case 'down': {
       const hint = `ip link set ${wanted.interfaceName} up, and make that permanent`;
-      return { path, problem: 'is down on this host', hint, isObstacle };
+      return { path, problem: 'is down on this host', hint, isBlocking };
     }
     case 'no carrier':
-      return { path, problem: 'has no carrier on this host', hint: 'check its cable or switch', isObstacle };
+      return { path, problem: 'has no carrier on this host', hint: 'check its cable or switch', isBlocking };
     case 'up':
       return null;
   }
 }
 
-function outsideFinding({ wanted, view, path }: Here): Finding[] {
-  const networks = view.all === null ? null : networksBeside(wanted, view.own);
+function outsideFinding({ wanted, view, path }: AddressCheck): Finding[] {
+  const networks = view.all === null ? null : mismatchedSubnets(wanted, view.own);
   if (networks === null) return [];
   const problem = `is outside the networks of ${wanted.interfaceName}, which are ${networks}`;
   const hint = 'machines there may not ask for it by ARP: correct it, or route it to the host that has it';
-  return [{ path, problem, hint, isObstacle: false }];
+  return [{ path, problem, hint, isBlocking: false }];
 }
 
 /** Quorate always sets a lifetime, so a permanent address was added by another program. */
-function lastingFinding({ wanted, view, path }: Here): Finding[] {
-  const lasting = (view.all ?? []).filter(
+function permanentFinding({ wanted, view, path }: AddressCheck): Finding[] {
+  const permanent = (view.all ?? []).filter(
     ({ address, validSeconds }) => address === wanted.address && validSeconds === null,
   );
-  const text = lasting.map(({ address, prefix }: Copy) => `${address}/${prefix}`).join(', ');
+  const text = permanent.map(({ address, prefix }: Binding) => `${address}/${prefix}`).join(', ');
   if (text === '') return [];
   const problem = `is permanently on this host, as ${text}`;
   const hint = "remove it from the system's own configuration (netplan, interfaces, keepalived)";
-  return [{ path, problem, hint, isObstacle: true }];
+  return [{ path, problem, hint, isBlocking: true }];
 }
 
 /** A machine belongs to the group if its MAC address also responds for one of the group's hosts. */
-function strangerFinding({ wanted, view, path }: Here, hosts: readonly string[]): Finding[] {
+function conflictFinding({ wanted, view, path }: AddressCheck, hosts: readonly string[]): Finding[] {
   if (view.macs === null || view.all?.some(({ address }) => address === wanted.address)) return [];
   const known = new Set(hosts.flatMap((host) => view.macs?.get(host) ?? []));
-  const strangers = (view.macs.get(wanted.address) ?? []).filter((mac) => !known.has(mac));
-  if (strangers.length === 0) return [];
-  const problem = `another machine has it: ${strangers.join(' and ')} on ${wanted.interfaceName} answers for it`;
+  const foreign = (view.macs.get(wanted.address) ?? []).filter((mac) => !known.has(mac));
+  if (foreign.length === 0) return [];
+  const problem = `another machine has it: ${foreign.join(' and ')} on ${wanted.interfaceName} answers for it`;
   const hint = 'find it by its MAC address and remove the address there, or choose another one';
-  return [{ path, problem, hint, isObstacle: true }];
+  return [{ path, problem, hint, isBlocking: true }];
 }

@@ -16,7 +16,7 @@ import { parseHolder } from '../../store/lock.js';
 import { pause, type Timers } from '../../platform/timers.js';
 import { readCapabilities, viewProcess, type HostView, type ProcessView, type InterfaceView } from './host-view.js';
 import { openNetworkLink, type LinkState, type NetworkLink } from '../virtual-address/own/network-interface.js';
-import { holderIn, probeOf } from '../virtual-address/own/listener.js';
+import { holderIn, probeOf } from '../virtual-address/own/frames.js';
 import type { Log } from '../../platform/log.js';
 
 export interface SystemHostOptions {
@@ -34,7 +34,7 @@ export function createSystemHost(options: SystemHostOptions): HostView {
     isOwnAddress: (host) => isOwnAddress(host, ownInterfaces()),
     interfaceNames,
     inspectInterface: (interfaceName, addresses) => inspectInterface({ interfaceName, addresses, timers }),
-    monitorBy,
+    runningMonitor,
     offers: (program) => existsSync(socketOf(program)),
     findProcess: (server) => findProcess(server, timers),
     serverProcess: (server) => serverProcess(server, timers),
@@ -49,24 +49,24 @@ export function createSystemHost(options: SystemHostOptions): HostView {
   };
 }
 
-const ANSWER_TIMEOUT_MS = 2000;
+const REPLY_TIMEOUT_MS = 2000;
 
 async function findProcess(server: ServerId, timers: Timers): Promise<ProgramAnswer | null> {
   const socket = socketOf('quorate-process');
-  return existsSync(socket) ? askToFind(server, socket, timers) : null;
+  return existsSync(socket) ? requestFind(server, socket, timers) : null;
 }
 
 /** Uses only the current user's privileges. */
 async function serverProcess(server: ServerId, timers: Timers): Promise<ProcessView | null> {
-  const answer = await askToFind(server, null, timers);
+  const answer = await requestFind(server, null, timers);
   const pid = answer.isAnswered ? /^done (\d+)$/.exec(answer.line)?.[1] : undefined;
   return pid === undefined ? null : viewProcess(Number(pid));
 }
 
-async function askToFind(server: ServerId, socket: string | null, timers: Timers): Promise<ProgramAnswer> {
+async function requestFind(server: ServerId, socket: string | null, timers: Timers): Promise<ProgramAnswer> {
   const program = openLineCoprocess({ launcher: { ...launcherFor('quorate-process'), socket }, timers });
   try {
-    return await program.ask(`find ${server}`, ANSWER_TIMEOUT_MS);
+    return await program.ask(`find ${server}`, REPLY_TIMEOUT_MS);
   } finally {
     await program.close();
   }
@@ -78,7 +78,7 @@ async function adviseOn(server: ServerId, group: GroupConfig, timers: Timers): P
   if (group.isWatched && kind.elects === 'monitors') return [];
   const attached = kind.open(group, { clientName: 'quorate-check', timers }).attach(server);
   try {
-    return (await attached.advise?.(ANSWER_TIMEOUT_MS)) ?? [];
+    return (await attached.advise?.(REPLY_TIMEOUT_MS)) ?? [];
   } finally {
     await attached.close();
   }
@@ -92,7 +92,7 @@ function interfaceNames(): readonly string[] {
   }
 }
 
-async function monitorBy(lockFile: string): Promise<ProcessView | null> {
+async function runningMonitor(lockFile: string): Promise<ProcessView | null> {
   const holder = parseHolder(await readFile(lockFile, 'utf8').catch(() => ''));
   if (holder === null || !(await isAlive(holder))) return null;
   return viewProcess(holder.pid);
@@ -110,10 +110,10 @@ export interface InspectInterfaceOptions {
 const LIST_TIMEOUT_MS = 500;
 /** Replies normally take under 1 ms, but a busy machine may be slower, and an interactive check can wait. */
 const PROBES_AT_MS = [0, 100, 200];
-const ANSWER_MS = 400;
+const PROBE_WAIT_MS = 400;
 
 /** Per IP address. */
-const MAX_CARDS = 4;
+const MAX_MACS = 4;
 
 /** Reads the state of one interface of this host, and probes the addresses on its link. Changes nothing. */
 export async function inspectInterface(options: InspectInterfaceOptions): Promise<InterfaceView> {
@@ -125,32 +125,32 @@ export async function inspectInterface(options: InspectInterfaceOptions): Promis
     const list = await link.kernel.list(LIST_TIMEOUT_MS);
     const all = list.isDone ? list.value : null;
     const own = (all ?? []).filter(({ interfaceIndex }) => interfaceIndex === state.index);
-    const canAsk = state.hasCarrier && list.isDone && link.problem() === null;
-    return { state: wordFor(state), all, own, macs: canAsk ? await askLink(link, state, options) : null };
+    const canProbe = state.hasCarrier && list.isDone && link.problem() === null;
+    return { state: stateName(state), all, own, macs: canProbe ? await probeLink(link, state, options) : null };
   } finally {
     await link.close();
   }
 }
 
-function wordFor({ isUp, hasCarrier }: LinkState): InterfaceView['state'] {
+function stateName({ isUp, hasCarrier }: LinkState): InterfaceView['state'] {
   if (!isUp) return 'down';
   return hasCarrier ? 'up' : 'no carrier';
 }
 
-async function askLink(link: NetworkLink, { mac }: LinkState, { addresses, timers }: InspectInterfaceOptions) {
+async function probeLink(link: NetworkLink, { mac }: LinkState, { addresses, timers }: InspectInterfaceOptions) {
   const ours = new Set(Object.values(ownInterfaces() ?? {}).flatMap((each) => each?.map(({ mac }) => mac) ?? []));
   const macs = new Map<string, string[]>();
   const stop = link.listen((frame) => {
     for (const address of addresses) {
       const seen = holderIn(frame, address)?.mac;
       const known = macs.get(address) ?? [];
-      if (seen === undefined || ours.has(seen) || known.includes(seen) || known.length >= MAX_CARDS) continue;
+      if (seen === undefined || ours.has(seen) || known.includes(seen) || known.length >= MAX_MACS) continue;
       macs.set(address, [...known, seen]);
     }
   });
   const frames = addresses.map((address) => probeOf(address, mac));
   const cancels = PROBES_AT_MS.map((ms) => timers.after(ms, () => frames.forEach((frame) => link.sendFrame(frame))));
-  await pause(timers, ANSWER_MS);
+  await pause(timers, PROBE_WAIT_MS);
   stop();
   for (const cancel of cancels) cancel();
   return link.problem() === null ? macs : null;

@@ -40,7 +40,7 @@ export class HooksMover implements VirtualAddressMover {
   /** The current claim or release. A new request aborts its commands. */
   #request = new AbortController();
   #untilMs = Number.NEGATIVE_INFINITY;
-  #endOfRight: Cancel = () => undefined;
+  #cancelExpiry: Cancel = () => undefined;
   #heldSinceMs: number | null = null;
   #verifiedAtMs = Number.NEGATIVE_INFINITY;
   /** No claim is tried before this time. */
@@ -66,10 +66,10 @@ export class HooksMover implements VirtualAddressMover {
     const { timers } = this.#options;
     const nowMs = timers.nowMs();
     if (untilMs <= nowMs) return Promise.resolve(failed('the right to them is over'));
-    if (this.#releasing !== null) this.#begin();
-    this.#endOfRight();
+    if (this.#releasing !== null) this.#supersede();
+    this.#cancelExpiry();
     this.#untilMs = untilMs;
-    this.#endOfRight = timers.after(untilMs - nowMs, () => void this.#letGo());
+    this.#cancelExpiry = timers.after(untilMs - nowMs, () => void this.#startRelease());
     if (this.#claiming !== null) return this.#claiming;
     if (this.#heldSinceMs !== null && nowMs - this.#verifiedAtMs < VERIFY_EVERY_MS) return Promise.resolve(DONE);
     if (nowMs < this.#nextClaimMs) return Promise.resolve(failed(this.#problem ?? 'it is tried again in a moment'));
@@ -85,7 +85,7 @@ export class HooksMover implements VirtualAddressMover {
   /** Stops waiting when the lease expires, since the next holder may then take the addresses. */
   release(timeoutMs: number): Promise<VirtualAddressResult> {
     const { timers } = this.#options;
-    const work = this.#releasing ?? this.#letGo();
+    const work = this.#releasing ?? this.#startRelease();
     const restMs = Math.max(timeoutMs, this.#untilMs - timers.nowMs());
     return within<VirtualAddressResult>({ timers, timeoutMs: restMs, work, onTimeout: () => DONE });
   }
@@ -97,13 +97,13 @@ export class HooksMover implements VirtualAddressMover {
   async close(): Promise<void> {
     this.#isClosed = true;
     const isIdle = this.#heldSinceMs === null && this.#claiming === null;
-    const work = this.#releasing ?? (isIdle ? Promise.resolve(DONE) : this.#letGo());
-    this.#endOfRight();
+    const work = this.#releasing ?? (isIdle ? Promise.resolve(DONE) : this.#startRelease());
+    this.#cancelExpiry();
     const { timers } = this.#options;
     await within<VirtualAddressResult>({ timers, timeoutMs: CLOSE_TIMEOUT_MS, work, onTimeout: () => DONE });
   }
 
-  #begin(): AbortSignal {
+  #supersede(): AbortSignal {
     this.#request.abort();
     this.#request = new AbortController();
     this.#claiming = null;
@@ -134,9 +134,9 @@ export class HooksMover implements VirtualAddressMover {
   }
 
   /** Retries until the release succeeds or a claim supersedes it. Returns the result of the first attempt. */
-  #letGo(): Promise<VirtualAddressResult> {
-    const signal = this.#begin();
-    this.#endOfRight();
+  #startRelease(): Promise<VirtualAddressResult> {
+    const signal = this.#supersede();
+    this.#cancelExpiry();
     this.#heldSinceMs = null;
     this.#nextClaimMs = Number.NEGATIVE_INFINITY;
     const first = this.#inOrder(() => this.#runAll('release', signal));
@@ -159,8 +159,8 @@ export class HooksMover implements VirtualAddressMover {
 
   async #runAll(hook: Hook, signal: AbortSignal): Promise<VirtualAddressResult> {
     const reasons = await Promise.all(this.#options.addresses.map((wanted) => this.#run(hook, wanted, signal)));
-    const wrong = reasons.filter((reason) => reason !== null);
-    const problem = wrong.length === 0 ? null : `${hook}: ${wrong.join('; ')}`;
+    const failures = reasons.filter((reason) => reason !== null);
+    const problem = failures.length === 0 ? null : `${hook}: ${failures.join('; ')}`;
     if (!signal.aborted) this.#problem = problem;
     return problem === null ? DONE : failed(problem);
   }

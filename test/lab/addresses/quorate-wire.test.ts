@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { createKernel, type Kernel } from '../../../src/host/virtual-address/netlink/kernel.js';
-import { announcementsOf, holderIn, introductionOf, probeOf } from '../../../src/host/virtual-address/own/listener.js';
+import { announcementsOf, holderIn, introductionOf, probeOf } from '../../../src/host/virtual-address/own/frames.js';
 import { WireProgram, type WireProgram as Program } from '../../../src/host/virtual-address/netlink/wire-program.js';
 import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';

@@ -32,7 +32,7 @@ const fencer = createFencer({
   onFenceAttempt: ({ method, result }) => console.log(`${method} ${result}`),
   openProcesses: () => programs('quorate-process'),
 });
-fencer.watch(toServer);
+fencer.attach(toServer);
 console.log(JSON.stringify(await fencer.fence(server, { askMs: 900, timeoutMs: 2000 })));
 await fencer.close();
 await toServer.close();

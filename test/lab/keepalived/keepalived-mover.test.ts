@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { openHoldGuard, createTrackFile } from '../../../src/host/virtual-address/keepalived/track-file.js';
+import { openTrackFileWatchdog, createTrackFile } from '../../../src/host/virtual-address/keepalived/track-file.js';
 import { KeepalivedMover } from '../../../src/host/virtual-address/keepalived/keepalived-mover.js';
 import type { VirtualAddressMover } from '../../../src/host/virtual-address/mover.js';
 import { createLog } from '../../../src/platform/log.js';
@@ -38,10 +38,10 @@ describe('virtual addresses that the real keepalived moves', function () {
     return new KeepalivedMover({
       addresses: [{ address: '10.98.0.100', prefix: 32, interfaceName: 'wire' }],
       trackFile: createTrackFile({ fs: nodeFileSystem, file: hosts.trackFile(name) }),
-      guard: openHoldGuard({ trackFile: hosts.trackFile(name), timers, log: owned.log }),
+      watchdog: openTrackFileWatchdog({ trackFile: hosts.trackFile(name), timers, log: owned.log }),
       advertMs: ADVERT_MS,
       isHere: () => hosts.isHeldBy(name),
-      watch: { start: () => Promise.resolve(), problem: () => null, close: () => undefined },
+      checker: { start: () => Promise.resolve(), problem: () => null, close: () => undefined },
       timers,
       onFinding: () => undefined,
     });

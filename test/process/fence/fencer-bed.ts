@@ -60,7 +60,7 @@ export class FencerBed {
       onFenceAttempt: (report) => this.reports.push(report),
       openProcesses: () => createCoprocessPool({ timers: systemTimers, log })('quorate-process'),
     });
-    fencer.watch(toServer);
+    fencer.attach(toServer);
     await toServer.probe(5000);
     return { engine, fencer, toServer };
   }

@@ -45,7 +45,7 @@ describe('loadConfig', () => {
       keepalived: null,
       lostAndFound: {
         directory: '/var/lib/quorate/lost-and-found',
-        keepMs: 30 * 86_400_000,
+        retentionMs: 30 * 86_400_000,
         maxBytes: 10_000_000_000,
       },
       peers: [],

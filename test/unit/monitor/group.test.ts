@@ -82,7 +82,7 @@ describe('a monitor that is still to be added to its group', () => {
       } as Partial<EngineServer> as EngineServer;
     };
     const fencer: Partial<Fencer> = {
-      watch: () => undefined,
+      attach: () => undefined,
       require: () => undefined,
       completeProbe: (_, result) => result,
       fence: () => new Promise((resolve) => void fences.push(resolve)),

@@ -95,8 +95,8 @@ interface HostCheck {
 async function checkHost(io: Io, config: MonitorConfig, file: string): Promise<HostCheck | null> {
   const host = io.host ?? (await systemHost(io));
   if (!host.isOwnAddress(config.address)) return null;
-  const { findingsOf, groupsHere } = await import('../../../host/preflight/preflight.js');
-  const groups = groupsHere({ config, host });
+  const { findingsOf, localGroups } = await import('../../../host/preflight/preflight.js');
+  const groups = localGroups({ config, host });
   const findings = await findingsOf({ config, host });
   const { describeIssue } = await import('../../../config/file/problem.js');
   const { parseSource } = await import('../../../config/file/source.js');
@@ -106,9 +106,9 @@ async function checkHost(io: Io, config: MonitorConfig, file: string): Promise<H
       if (finding.isPlanned === true)
         return `change: this server ${[finding.problem, finding.hint].filter((part) => part !== '').join('; ')}`;
       const { line, column, text } = describeIssue(finding, source);
-      return `${finding.isObstacle ? 'problem' : 'warning'}: ${file}:${line}:${column}  ${text}`;
+      return `${finding.isBlocking ? 'problem' : 'warning'}: ${file}:${line}:${column}  ${text}`;
     }),
-    obstacles: findings.filter(({ isObstacle }) => isObstacle).length,
+    obstacles: findings.filter(({ isBlocking }) => isBlocking).length,
     addresses: groups.reduce((sum, { group }) => sum + group.virtualAddresses.length, 0),
   };
 }

@@ -6,11 +6,11 @@ import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-addr
 import type { Log } from '../../../platform/log.js';
 import { nodeFileSystem } from '../../../platform/files/file-system.js';
 import type { Timers } from '../../../platform/timers.js';
-import { openHoldGuard, createTrackFile } from './track-file.js';
+import { openTrackFileWatchdog, createTrackFile } from './track-file.js';
 import { keepalivedFiles } from './keepalived-files.js';
 import { KeepalivedMover } from './keepalived-mover.js';
 import { runningKeepalived } from './keepalived-process.js';
-import { createKeepalivedWatch } from './keepalived-watch.js';
+import { createKeepalivedCheck } from './keepalived-check.js';
 import type { VirtualAddressFinding, VirtualAddressMover } from '../mover.js';
 
 interface BuildMoverOptions {
@@ -29,7 +29,7 @@ export function keepalivedMoverOf(options: BuildMoverOptions, group: GroupConfig
   if (!servers.some((server) => splitAddress(server).host === config.address)) return null;
   const { configFile, pidFile } = config.keepalived;
   const own = keepalivedFiles(config).find(({ host }) => host === config.address);
-  const watch = createKeepalivedWatch({
+  const checker = createKeepalivedCheck({
     wanted: own === undefined ? null : { file: configFile, text: own.text },
     pidFile,
     isRunning: async (file) => (await runningKeepalived(file)) !== null,
@@ -40,13 +40,13 @@ export function keepalivedMoverOf(options: BuildMoverOptions, group: GroupConfig
   return new KeepalivedMover({
     addresses,
     trackFile: createTrackFile({ fs: nodeFileSystem, file: keepalived.trackFile }),
-    guard: openHoldGuard({ trackFile: keepalived.trackFile, timers, log }),
+    watchdog: openTrackFileWatchdog({ trackFile: keepalived.trackFile, timers, log }),
     advertMs: keepalived.advertMs,
     isHere: (address) => {
       const interfaces = ownInterfaces();
       return interfaces === null ? null : isOwnAddress(address, interfaces);
     },
-    watch,
+    checker,
     timers,
     onFinding: (finding) => onVirtualAddress(name, finding),
   });

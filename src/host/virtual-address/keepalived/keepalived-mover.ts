@@ -2,31 +2,31 @@
 
 import type { VirtualAddressResult } from '../../../../sentinel/index.js';
 import { within, pause, type Cancel, type Timers } from '../../../platform/timers.js';
-import type { HoldGuard, TrackFile } from './track-file.js';
-import type { KeepalivedWatch } from './keepalived-watch.js';
+import type { TrackFileWatchdog, TrackFile } from './track-file.js';
+import type { KeepalivedCheck } from './keepalived-check.js';
 import { failed, type VirtualAddressFinding, type VirtualAddressMover, type VirtualAddressReport } from '../mover.js';
 import { virtualAddressText, type VirtualAddress } from '../../../config/config.js';
 
 export interface KeepalivedMoverOptions {
   readonly addresses: readonly VirtualAddress[];
   readonly trackFile: TrackFile;
-  readonly guard: HoldGuard;
+  readonly watchdog: TrackFileWatchdog;
   /** VRRP advertisement interval. */
   readonly advertMs: number;
   /** Whether this host currently has the address; null if the kernel cannot be queried. */
   readonly isHere: (address: string) => boolean | null;
   /** Checks keepalived and its configuration file. */
-  readonly watch: KeepalivedWatch;
+  readonly checker: KeepalivedCheck;
   readonly timers: Timers;
   readonly onFinding: (finding: VirtualAddressFinding) => void;
 }
 
-const LOOK_MS = 10;
+const POLL_MS = 10;
 /** Extra time for keepalived, beyond the adverts that it waits for. */
 const GRACE_MS = 1500;
 const CLOSE_TIMEOUT_MS = 1000;
 /** The watchdog fires this long after the monitor would act, so that keepalived sees only one change. */
-const GUARD_LAG_MS = 40;
+const WATCHDOG_LAG_MS = 40;
 
 /**
  * keepalived adds the addresses after just over three missed advertisements, and removes them immediately. Its
@@ -36,7 +36,7 @@ export class KeepalivedMover implements VirtualAddressMover {
   readonly #options: KeepalivedMoverOptions;
   #heldSinceMs: number | null = null;
   #problem: string | null = null;
-  #endOfRight: Cancel = () => undefined;
+  #cancelExpiry: Cancel = () => undefined;
   #claiming: Promise<VirtualAddressResult> | null = null;
   /** Sequence number of the latest request, which cancels all earlier ones. */
   #request = 0;
@@ -51,10 +51,10 @@ export class KeepalivedMover implements VirtualAddressMover {
 
   /** Preserves a previous run's permission until the core decides, because the lease may still be valid. */
   async start(): Promise<void> {
-    const { trackFile, onFinding, watch } = this.#options;
+    const { trackFile, onFinding, checker } = this.#options;
     const failure = (await trackFile.read()) === null ? await trackFile.write(false) : null;
     if (failure !== null) onFinding({ kind: 'problem', text: failure });
-    await watch.start();
+    await checker.start();
   }
 
   prepare(): void {
@@ -65,11 +65,11 @@ export class KeepalivedMover implements VirtualAddressMover {
     const { timers } = this.#options;
     const leftMs = untilMs - timers.nowMs();
     if (leftMs <= 0) return Promise.resolve(failed('the right to them is over'));
-    this.#endOfRight();
-    this.#endOfRight = timers.after(leftMs, () => void this.#letGo());
-    const guarded = this.#options.guard.order(leftMs + GUARD_LAG_MS);
+    this.#cancelExpiry();
+    this.#cancelExpiry = timers.after(leftMs, () => void this.#startRelease());
+    const armed = this.#options.watchdog.arm(leftMs + WATCHDOG_LAG_MS);
     if (this.#claiming !== null) return this.#claiming;
-    const work = this.#takeOver(guarded);
+    const work = this.#takeOver(armed);
     this.#claiming = work;
     void work.finally(() => {
       if (this.#claiming === work) this.#claiming = null;
@@ -78,18 +78,18 @@ export class KeepalivedMover implements VirtualAddressMover {
   }
 
   async release(timeoutMs: number): Promise<VirtualAddressResult> {
-    const { request, written } = this.#letGo();
+    const { request, written } = this.#startRelease();
     const failure = await this.#within(timeoutMs, written);
     // Unless the file was written, keepalived could still add the addresses later.
     if (failure !== null) return this.#end(failure);
-    const areGone = await this.#await(timeoutMs, request, () => this.#here().length === 0);
+    const areGone = await this.#await(timeoutMs, request, () => this.#present().length === 0);
     if (areGone) return this.#end(null);
-    const left = this.#here().map(virtualAddressText).join(', ');
+    const left = this.#present().map(virtualAddressText).join(', ');
     return this.#end(`keepalived does not remove ${left}: check whether it runs on this host`);
   }
 
   report(): Promise<readonly VirtualAddressReport[]> {
-    const { addresses, isHere, timers, watch } = this.#options;
+    const { addresses, isHere, timers, checker } = this.#options;
     const heldForMs = this.#heldSinceMs === null ? null : Math.round(timers.nowMs() - this.#heldSinceMs);
     const reports = addresses.map((wanted) => ({
       address: virtualAddressText(wanted),
@@ -98,25 +98,25 @@ export class KeepalivedMover implements VirtualAddressMover {
       heldForMs,
       kernelSeconds: null,
       seenAt: null,
-      problem: this.#problem ?? watch.problem(),
+      problem: this.#problem ?? checker.problem(),
     }));
     return Promise.resolve(reports);
   }
 
   async close(): Promise<void> {
-    const { guard, watch } = this.#options;
-    watch.close();
-    await this.#within(CLOSE_TIMEOUT_MS, this.#letGo().written);
-    await guard.close();
+    const { watchdog, checker } = this.#options;
+    checker.close();
+    await this.#within(CLOSE_TIMEOUT_MS, this.#startRelease().written);
+    await watchdog.close();
   }
 
   /** Grants permission only once the watchdog is armed. A renewal rewrites the file if another program changed it. */
-  async #takeOver(guarded: Promise<string | null>): Promise<VirtualAddressResult> {
+  async #takeOver(armed: Promise<string | null>): Promise<VirtualAddressResult> {
     const { advertMs, timers } = this.#options;
     const request = ++this.#request;
-    const unfenceable = await guarded;
+    const armFailure = await armed;
     if (request !== this.#request) return failed('they are to be released');
-    if (unfenceable !== null) return this.#end(unfenceable);
+    if (armFailure !== null) return this.#end(armFailure);
     const failure = await this.#within(GRACE_MS, this.#write(true));
     if (request !== this.#request) return failed('they are to be released');
     if (failure !== null) return this.#end(failure);
@@ -131,8 +131,8 @@ export class KeepalivedMover implements VirtualAddressMover {
     return this.#end(`keepalived does not take ${text}: check whether it runs on this host, and its log`);
   }
 
-  #letGo(): { readonly request: number; readonly written: Promise<string | null> } {
-    this.#endOfRight();
+  #startRelease(): { readonly request: number; readonly written: Promise<string | null> } {
+    this.#cancelExpiry();
     this.#claiming = null;
     this.#heldSinceMs = null;
     const request = ++this.#request;
@@ -159,7 +159,7 @@ export class KeepalivedMover implements VirtualAddressMover {
   }
 
   /** If the kernel cannot be queried, an address counts as both present and missing. */
-  #here(): readonly VirtualAddress[] {
+  #present(): readonly VirtualAddress[] {
     return this.#options.addresses.filter(({ address }) => this.#options.isHere(address) !== false);
   }
 
@@ -168,13 +168,13 @@ export class KeepalivedMover implements VirtualAddressMover {
   }
 
   /** Polls until the condition holds, the request is superseded, or the timeout expires. */
-  async #await(timeoutMs: number, request: number, isSo: () => boolean): Promise<boolean> {
+  async #await(timeoutMs: number, request: number, condition: () => boolean): Promise<boolean> {
     const { timers } = this.#options;
     const endMs = timers.nowMs() + timeoutMs;
-    while (request === this.#request && !isSo() && timers.nowMs() < endMs) {
-      await pause(timers, LOOK_MS);
+    while (request === this.#request && !condition() && timers.nowMs() < endMs) {
+      await pause(timers, POLL_MS);
     }
-    return isSo();
+    return condition();
   }
 
   #end(reason: string | null): VirtualAddressResult {

@@ -55,14 +55,14 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Removes the track file when the lease expires, even if the monitor has died. */
-export interface HoldGuard {
+export interface TrackFileWatchdog {
   /** Replaces the deadline. Resolves with null, or with the reason for failure. Never rejects. */
-  order(afterMs: number): Promise<string | null>;
+  arm(afterMs: number): Promise<string | null>;
   /** If the file still grants permission, the watchdog runs on until its deadline. */
   close(): Promise<void>;
 }
 
-export interface HoldGuardOptions {
+export interface TrackFileWatchdogOptions {
   readonly trackFile: string;
   readonly timers: Timers;
   readonly log: Log;
@@ -71,23 +71,23 @@ export interface HoldGuardOptions {
 }
 
 /** The watchdog normally replies within 1 ms. After this timeout it is considered hung, and is replaced. */
-const ANSWER_TIMEOUT_MS = 500;
+const REPLY_TIMEOUT_MS = 500;
 
 /** Starts `quorate-hold`, a separate process that outlives the monitor. */
-export function openHoldGuard({
+export function openTrackFileWatchdog({
   trackFile,
   timers,
   log,
   launcher = launcherFor('quorate-hold'),
-}: HoldGuardOptions): HoldGuard {
+}: TrackFileWatchdogOptions): TrackFileWatchdog {
   const program = openLineCoprocess({
     launcher: { ...launcher, command: [...launcher.command, trackFile] },
     timers,
     onEnd: (reason) => log.warn({ file: trackFile, reason }, 'quorate-hold ended'),
   });
   return {
-    order: async (afterMs) => {
-      const answer = await program.ask(uptimeAfter(afterMs), ANSWER_TIMEOUT_MS);
+    arm: async (afterMs) => {
+      const answer = await program.ask(uptimeAfter(afterMs), REPLY_TIMEOUT_MS);
       return answer.isAnswered ? null : answer.reason;
     },
     close: () => program.close(),

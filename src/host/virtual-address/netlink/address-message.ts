@@ -4,13 +4,13 @@ import { addressOf, bytesOf } from '../../../platform/endpoint/ip-bytes.js';
 import { FLAG, attribute, attributesOf, netlinkRequest, readU32, u32, type NetlinkMessage } from './netlink.js';
 
 /** The same address can be bound with several prefixes, and to several interfaces. */
-export interface Copy {
+export interface Binding {
   readonly address: string;
   readonly prefix: number;
   readonly interfaceIndex: number;
 }
 
-export interface KernelAddress extends Copy {
+export interface KernelAddress extends Binding {
   /** Remaining lifetime in whole seconds; null if permanent. */
   readonly validSeconds: number | null;
 }
@@ -24,34 +24,34 @@ export interface AddressChange extends KernelAddress {
 const ADDRESS = { added: 20, removed: 21, get: 22 } as const;
 
 const ATTRIBUTE = { address: 1, local: 2, cacheInfo: 6, flags: 8 } as const;
-const FOR_EVER = 0xffff_ffff;
+const PERMANENT = 0xffff_ffff;
 /** Disables duplicate address detection, which takes a second. Quorate has already probed. */
 const NODAD = 0x02;
 /** The kernel adds no route for the prefix. */
 const NOPREFIXROUTE = 0x200;
 
 /** Adds the address, or extends its lifetime. */
-export function addRequest(copy: Copy, validSeconds: number, sequence: number): Buffer {
-  const bytes = bytesOf(copy.address);
+export function addRequest(binding: Binding, validSeconds: number, sequence: number): Buffer {
+  const bytes = bytesOf(binding.address);
   // A deprecated IPv6 address is not chosen as the source of outgoing connections. IPv4 has no equivalent.
   const preferredSeconds = bytes.length === 16 ? 0 : validSeconds;
-  const lives = [u32(preferredSeconds), u32(validSeconds), u32(0), u32(0)];
+  const lifetimes = [u32(preferredSeconds), u32(validSeconds), u32(0), u32(0)];
   const body = [
-    head(copy, bytes.length),
+    head(binding, bytes.length),
     attribute(ATTRIBUTE.local, bytes),
     attribute(ATTRIBUTE.address, bytes),
-    attribute(ATTRIBUTE.cacheInfo, Buffer.concat(lives)),
+    attribute(ATTRIBUTE.cacheInfo, Buffer.concat(lifetimes)),
     attribute(ATTRIBUTE.flags, u32(bytes.length === 16 ? NODAD | NOPREFIXROUTE : 0)),
   ];
   const flags = FLAG.ack | FLAG.create | FLAG.replace;
   return netlinkRequest({ type: ADDRESS.added, flags, sequence }, Buffer.concat(body));
 }
 
-export function removeRequest(copy: Copy, sequence: number): Buffer {
-  const bytes = bytesOf(copy.address);
+export function removeRequest(binding: Binding, sequence: number): Buffer {
+  const bytes = bytesOf(binding.address);
   // With only IFA_LOCAL, the kernel would remove an IPv4 address regardless of its prefix.
   const local = bytes.length === 4 ? [attribute(ATTRIBUTE.local, bytes)] : [];
-  const body = Buffer.concat([head(copy, bytes.length), ...local, attribute(ATTRIBUTE.address, bytes)]);
+  const body = Buffer.concat([head(binding, bytes.length), ...local, attribute(ATTRIBUTE.address, bytes)]);
   return netlinkRequest({ type: ADDRESS.removed, flags: FLAG.ack, sequence }, body);
 }
 
@@ -66,12 +66,12 @@ export function readAddressMessage({ type, body }: NetlinkMessage): KernelAddres
   const bytes = attributes.get(ATTRIBUTE.local) ?? attributes.get(ATTRIBUTE.address);
   if (bytes === undefined || (bytes.length !== 4 && bytes.length !== 16)) return null;
   const info = attributes.get(ATTRIBUTE.cacheInfo);
-  const validSeconds = info === undefined || info.length < 8 ? FOR_EVER : readU32(info, 4);
+  const validSeconds = info === undefined || info.length < 8 ? PERMANENT : readU32(info, 4);
   return {
     address: addressOf(bytes),
     prefix: body.readUInt8(1),
     interfaceIndex: readU32(body, 4),
-    validSeconds: validSeconds === FOR_EVER ? null : validSeconds,
+    validSeconds: validSeconds === PERMANENT ? null : validSeconds,
   };
 }
 
@@ -81,7 +81,7 @@ export function readChange(message: NetlinkMessage): AddressChange | null {
   return address === null ? null : { ...address, isRemoved: message.type === ADDRESS.removed };
 }
 
-function head({ prefix, interfaceIndex }: Copy, length: number): Buffer {
+function head({ prefix, interfaceIndex }: Binding, length: number): Buffer {
   const family = length === 4 ? 2 : 10;
   return Buffer.concat([Buffer.from([family, prefix, 0, 0]), u32(interfaceIndex)]);
 }

@@ -7,12 +7,12 @@ import {
   readChange,
   removeRequest,
   type AddressChange,
-  type Copy,
+  type Binding,
   type KernelAddress,
 } from './address-message.js';
 import { netlinkMessages, NETLINK, errorNumberOf, type NetlinkMessage } from './netlink.js';
 import { neighboursRequest, readNeighbourEntry, type NeighbourEntry } from './neighbour-table.js';
-import { closeRequest, readRoute, routeRequest, ROUTE_TOLD, type Route } from './route-message.js';
+import { closeRequest, readRoute, routeRequest, ROUTE_REPLY, type Route } from './route-message.js';
 import { familiesOf, socketsRequest, type SocketFamily } from './socket-message.js';
 import { getSystemErrorName } from 'node:util';
 import type { Cancel, Timers } from '../../../platform/timers.js';
@@ -28,9 +28,9 @@ export interface KernelOptions extends NetlinkRequestsOptions {
 export interface Kernel {
   list(timeoutMs: number): Promise<KernelResult<readonly KernelAddress[]>>;
   /** Adds the address, or extends its lifetime. */
-  add(copy: Copy, validSeconds: number, timeoutMs: number): Promise<KernelResult<null>>;
+  add(binding: Binding, validSeconds: number, timeoutMs: number): Promise<KernelResult<null>>;
   /** Idempotent. */
-  remove(copy: Copy, timeoutMs: number): Promise<KernelResult<null>>;
+  remove(binding: Binding, timeoutMs: number): Promise<KernelResult<null>>;
   /** Removes the address's local route, so that packets and ARP requests for it are ignored. Idempotent. */
   close(address: string, timeoutMs: number): Promise<KernelResult<null>>;
   /** Looks up a route, optionally through one interface; null if there is none. */
@@ -46,34 +46,37 @@ export interface Kernel {
 /** Errors that mean that there is nothing to remove. */
 const GONE = new Set(['EADDRNOTAVAIL', 'ENODEV', 'ENOENT', 'ESRCH']);
 /** Errors that mean that there is no route. */
-const NO_WAY = new Set(['ENETUNREACH', 'EHOSTUNREACH', 'EACCES', 'EINVAL', 'ENODEV']);
+const NO_ROUTE = new Set(['ENETUNREACH', 'EHOSTUNREACH', 'EACCES', 'EINVAL', 'ENODEV']);
 
 export function createKernel({ onChange, ...options }: KernelOptions): Kernel {
   const requests = new NetlinkRequests(options);
   return {
-    list: async (timeoutMs) => mapped(await requests.askForList(timeoutMs, listRequest), readAddressMessage),
-    add: async (copy, seconds, timeoutMs) =>
-      empty(await requests.ask('R', timeoutMs, (own) => addRequest(copy, seconds, own))),
-    remove: async (copy, timeoutMs) => gone(await requests.ask('R', timeoutMs, (own) => removeRequest(copy, own))),
-    close: async (address, timeoutMs) => gone(await requests.ask('R', timeoutMs, (own) => closeRequest(address, own))),
+    list: async (timeoutMs) => mapped(await requests.dump(timeoutMs, listRequest), readAddressMessage),
+    add: async (binding, seconds, timeoutMs) =>
+      empty(await requests.request('R', timeoutMs, (sequence) => addRequest(binding, seconds, sequence))),
+    remove: async (binding, timeoutMs) =>
+      gone(await requests.request('R', timeoutMs, (sequence) => removeRequest(binding, sequence))),
+    close: async (address, timeoutMs) =>
+      gone(await requests.request('R', timeoutMs, (sequence) => closeRequest(address, sequence))),
     route: async (address, interfaceIndex, timeoutMs) => {
-      const result = await requests.ask('R', timeoutMs, (own) => routeRequest(address, interfaceIndex, own));
-      if (!result.isDone && NO_WAY.has(result.reason)) return { isDone: true, value: null };
+      const result = await requests.request('R', timeoutMs, (sequence) =>
+        routeRequest(address, interfaceIndex, sequence),
+      );
+      if (!result.isDone && NO_ROUTE.has(result.reason)) return { isDone: true, value: null };
       const routes = mapped(result, readRoute);
       return routes.isDone ? { isDone: true, value: routes.value[0] ?? null } : routes;
     },
-    neighbours: async (timeoutMs) =>
-      mapped(await requests.askForList(timeoutMs, neighboursRequest), readNeighbourEntry),
+    neighbours: async (timeoutMs) => mapped(await requests.dump(timeoutMs, neighboursRequest), readNeighbourEntry),
     resetConnections: async (address, timeoutMs) => {
-      const ask = (family: SocketFamily): Promise<Answers> =>
-        requests.ask('D', timeoutMs, (own) => socketsRequest(address, family, own));
-      const failed = (await Promise.all(familiesOf(address).map(ask))).find(({ isDone }) => !isDone);
+      const request = (family: SocketFamily): Promise<Replies> =>
+        requests.request('D', timeoutMs, (sequence) => socketsRequest(address, family, sequence));
+      const failed = (await Promise.all(familiesOf(address).map(request))).find(({ isDone }) => !isDone);
       return failed === undefined ? DONE : empty(failed);
     },
     receive: (bytes) => {
       for (const message of netlinkMessages(bytes)) {
         const change = readChange(message);
-        if (change === null) requests.take(message);
+        if (change === null) requests.receive(message);
         else onChange(change);
       }
     },
@@ -121,7 +124,7 @@ export type KernelChannel = Extract<WireChannel, 'R' | 'D'>;
 /** Encodes a request. Replies carry the same sequence number. */
 export type MakeRequest = (sequence: number) => Buffer;
 
-export type Answers = KernelResult<readonly NetlinkMessage[]>;
+export type Replies = KernelResult<readonly NetlinkMessage[]>;
 
 export interface NetlinkRequestsOptions {
   readonly timers: Timers;
@@ -131,7 +134,7 @@ export interface NetlinkRequestsOptions {
 
 interface Pending {
   readonly parts: NetlinkMessage[];
-  readonly end: (result: Answers) => void;
+  readonly end: (result: Replies) => void;
   readonly cancel: Cancel;
 }
 
@@ -145,7 +148,7 @@ class NetlinkRequests {
   readonly #pending = new Map<number, Pending>();
   /** A socket serves one dump at a time; a second one fails with EBUSY. */
   readonly #lists = createMutex();
-  readonly #unsent = new Map<MakeRequest, Promise<Answers>>();
+  readonly #unsent = new Map<MakeRequest, Promise<Replies>>();
   #sequence = 0;
 
   constructor(options: NetlinkRequestsOptions) {
@@ -153,27 +156,27 @@ class NetlinkRequests {
   }
 
   /** Sends immediately. The kernel handles requests in order. */
-  ask(channel: KernelChannel, timeoutMs: number, make: MakeRequest): Promise<Answers> {
+  request(channel: KernelChannel, timeoutMs: number, make: MakeRequest): Promise<Replies> {
     const { timers, send } = this.#options;
     return new Promise((resolve) => {
       this.#sequence = (this.#sequence % 0x7fff_ffff) + 1;
-      const own = this.#sequence;
+      const sequence = this.#sequence;
       const end: Pending['end'] = (result) => {
-        this.#pending.get(own)?.cancel();
-        this.#pending.delete(own);
+        this.#pending.get(sequence)?.cancel();
+        this.#pending.delete(sequence);
         resolve(result);
       };
       const reason = `the kernel did not answer within ${Math.round(timeoutMs)} ms`;
       const cancel = timers.after(timeoutMs, () => end({ isDone: false, reason }));
-      this.#pending.set(own, { parts: [], end, cancel });
+      this.#pending.set(sequence, { parts: [], end, cancel });
       if (this.#pending.size > MAX_PENDING) return end({ isDone: false, reason: 'too many requests' });
-      if (!send(channel, make(own)))
+      if (!send(channel, make(sequence)))
         end({ isDone: false, reason: 'netlink is not available: quorate-wire does not run' });
     });
   }
 
   /** Queues a dump. Callers that request the same dump before it is sent share the reply. */
-  askForList(timeoutMs: number, make: MakeRequest): Promise<Answers> {
+  dump(timeoutMs: number, make: MakeRequest): Promise<Replies> {
     const { timers } = this.#options;
     const known = this.#unsent.get(make);
     if (known !== undefined) return known;
@@ -181,19 +184,19 @@ class NetlinkRequests {
     const next = this.#lists(async () => {
       await Promise.resolve();
       this.#unsent.delete(make);
-      return this.ask('R', Math.max(0, endMs - timers.nowMs()), make);
+      return this.request('R', Math.max(0, endMs - timers.nowMs()), make);
     });
     this.#unsent.set(make, next);
     return next;
   }
 
-  take(message: NetlinkMessage): void {
+  receive(message: NetlinkMessage): void {
     const waiting = this.#pending.get(message.sequence);
     if (waiting === undefined) return;
     if (message.type === NETLINK.done) return waiting.end({ isDone: true, value: waiting.parts });
     if (message.type !== NETLINK.error) {
-      const isAnswer = message.isPart || message.type === ROUTE_TOLD;
-      if (isAnswer && waiting.parts.length < MAX_PARTS) waiting.parts.push(message);
+      const isReply = message.isPart || message.type === ROUTE_REPLY;
+      if (isReply && waiting.parts.length < MAX_PARTS) waiting.parts.push(message);
       return;
     }
     const error = errorNumberOf(message);

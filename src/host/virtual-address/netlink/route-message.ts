@@ -13,7 +13,7 @@ export interface Route {
 /** Message types. */
 const ROUTE = { removed: 25, get: 26 } as const;
 /** RTM_NEWROUTE. Always a reply, because the socket does not subscribe to route changes. */
-export const ROUTE_TOLD = 24;
+export const ROUTE_REPLY = 24;
 const ATTRIBUTE = { destination: 1, outInterface: 4, gateway: 5 } as const;
 /** The kernel's table of local addresses, and the type of its routes. */
 const LOCAL_TABLE = 255;
@@ -42,7 +42,7 @@ export function routeRequest(address: string, interfaceIndex: number | null, seq
 
 /** Null for other message types. */
 export function readRoute({ type, body }: NetlinkMessage): Route | null {
-  if (type !== ROUTE_TOLD || body.length < HEAD_BYTES) return null;
+  if (type !== ROUTE_REPLY || body.length < HEAD_BYTES) return null;
   const gateway = attributesOf(body.subarray(HEAD_BYTES)).get(ATTRIBUTE.gateway);
   const isAddress = gateway?.length === 4 || gateway?.length === 16;
   return { isLocal: body.readUInt8(TYPE_AT) === LOCAL, gateway: isAddress ? addressOf(gateway) : null };

@@ -36,7 +36,7 @@ export class WireProgram {
         this.#decoder = new WireDecoder();
         this.#problem = null;
       },
-      onOutput: (piece) => this.#take(piece),
+      onOutput: (chunk) => this.#take(chunk),
       onEnd: (reason) => this.#end(reason),
     });
   }
@@ -63,8 +63,8 @@ export class WireProgram {
     await this.#program.ended();
   }
 
-  #take(piece: Buffer): void {
-    const messages = this.#decoder.push(piece);
+  #take(chunk: Buffer): void {
+    const messages = this.#decoder.push(chunk);
     if (messages === null) this.#program.kill();
     for (const message of messages ?? []) this.#receive(message);
   }
@@ -111,8 +111,8 @@ export class WireDecoder {
   #rest: Buffer = Buffer.alloc(0);
 
   /** Returns the completed messages, or null on invalid input, after which the decoder is unusable. */
-  push(piece: Buffer): readonly WireMessage[] | null {
-    this.#rest = this.#rest.length === 0 ? piece : Buffer.concat([this.#rest, piece]);
+  push(chunk: Buffer): readonly WireMessage[] | null {
+    this.#rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
     const messages: WireMessage[] = [];
     while (this.#rest.length >= 5) {
       const length = this.#rest.readUInt32BE(0);

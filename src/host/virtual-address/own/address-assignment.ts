@@ -1,9 +1,9 @@
 // Claims, renews and releases one virtual address on this host.
 
-import type { AddressChange, Copy, KernelAddress } from '../netlink/address-message.js';
+import type { AddressChange, Binding, KernelAddress } from '../netlink/address-message.js';
 import { Announcer } from './announcer.js';
-import { obstacleOf, problemOf } from './address-problems.js';
-import { announcementsOf, introductionOf } from './listener.js';
+import { interfaceProblemOf, problemOf } from './address-problems.js';
+import { announcementsOf, introductionOf } from './frames.js';
 import { macText, macBytes } from '../../../platform/endpoint/ip-bytes.js';
 import type { VirtualAddressReport } from '../mover.js';
 import type { AssignmentOptions } from './assignment-options.js';
@@ -15,10 +15,10 @@ import type { NetworkLink } from './network-interface.js';
 export type FailureReason = string | null;
 
 /** Indexes of the announcements that are also sent to the gateway. */
-const GATEWAY_SHOTS: ReadonlySet<number> = new Set([0, 3, 6]);
+const GATEWAY_ANNOUNCEMENTS: ReadonlySet<number> = new Set([0, 3, 6]);
 const GATEWAY_TIMEOUT_MS = 500;
 /** Timeout for repairing an external change. */
-const WATCH_TIMEOUT_MS = 500;
+const REPAIR_TIMEOUT_MS = 500;
 /** Minimum interval between findings of the same kind. */
 const QUIET_MS = 10_000;
 
@@ -29,23 +29,23 @@ export class AddressAssignment {
   readonly #detector: ConflictDetector;
   readonly #stopWatching: () => void;
   #repairedAtMs = Number.NEGATIVE_INFINITY;
-  #held: { readonly copy: Copy; readonly mac: Buffer; readonly sinceMs: number; untilMs: number } | null = null;
+  #held: { readonly binding: Binding; readonly mac: Buffer; readonly sinceMs: number; untilMs: number } | null = null;
   #problem: string | null = null;
   /** Whether the interface was missing, down or without carrier at the last renewal. */
-  #isHindered = false;
+  #isUnusable = false;
 
   constructor(options: AssignmentOptions) {
     this.#options = options;
     this.wanted = options.wanted;
-    this.#announcer = new Announcer({ timers: options.timers, announce: (shot) => this.#announce(shot) });
+    this.#announcer = new Announcer({ timers: options.timers, announce: (index) => this.#announce(index) });
     const isHeld = () => this.#held !== null;
     this.#detector = new ConflictDetector({ ...options, isHeld, onPeer: () => this.#announcer.start() });
-    this.#stopWatching = options.link.watch((change) => this.#see(change));
+    this.#stopWatching = options.link.watch((change) => this.#onChange(change));
   }
 
   /** The binding that the watchdog must remove when the lease expires. */
-  get held(): Copy | null {
-    return this.#held?.copy ?? null;
+  get held(): Binding | null {
+    return this.#held?.binding ?? null;
   }
 
   /** Starts probing for another holder. */
@@ -56,30 +56,30 @@ export class AddressAssignment {
   /** Adds the address to the interface, unless `isWanted` becomes false first. */
   async claim({ untilMs, timeoutMs, isWanted, onHolding }: ClaimOptions): Promise<FailureReason> {
     const { link, timers } = this.#options;
-    const copies = await link.kernel.list(timeoutMs);
-    if (!copies.isDone) return this.#refuse(copies.reason);
-    const mine = copies.value.filter(({ address }) => address === this.wanted.address);
-    const hindrance = obstacleOf(this.wanted, link.readState());
-    if (hindrance !== null) return this.#refuse(hindrance);
-    const doubt =
+    const bindings = await link.kernel.list(timeoutMs);
+    if (!bindings.isDone) return this.#fail(bindings.reason);
+    const mine = bindings.value.filter(({ address }) => address === this.wanted.address);
+    const unusable = interfaceProblemOf(this.wanted, link.readState());
+    if (unusable !== null) return this.#fail(unusable);
+    const problem =
       mine.length > 0 ? await this.#clearIfClosed(mine, timeoutMs) : await this.#detector.findConflict(timeoutMs);
-    if (doubt !== null) return this.#refuse(doubt);
+    if (problem !== null) return this.#fail(problem);
     const state = link.readState();
-    const obstacle = obstacleOf(this.wanted, state);
-    if (state === null || obstacle !== null) return this.#refuse(obstacle ?? 'the interface is gone');
+    const obstacle = interfaceProblemOf(this.wanted, state);
+    if (state === null || obstacle !== null) return this.#fail(obstacle ?? 'the interface is gone');
     if (!isWanted()) return 'it is to be released';
-    const copy = { address: this.wanted.address, prefix: this.wanted.prefix, interfaceIndex: state.index };
-    this.#held = { copy, mac: state.mac, sinceMs: timers.nowMs(), untilMs };
+    const binding = { address: this.wanted.address, prefix: this.wanted.prefix, interfaceIndex: state.index };
+    this.#held = { binding, mac: state.mac, sinceMs: timers.nowMs(), untilMs };
     onHolding();
-    const refusal = await this.#put(timeoutMs);
-    if (refusal !== null) return this.#refuse(refusal);
+    const failure = await this.#put(timeoutMs);
+    if (failure !== null) return this.#fail(failure);
     await this.#removeAll(
-      mine.filter((other) => !isSame(other, copy)),
+      mine.filter((other) => !isSame(other, binding)),
       timeoutMs,
     );
     const outcome = await link.kernel.list(timeoutMs);
     if (!isWanted()) return 'it is to be released';
-    if (!outcome.isDone || !outcome.value.some((each) => isSame(each, copy))) return this.#refuse('it was taken away');
+    if (!outcome.isDone || !outcome.value.some((each) => isSame(each, binding))) return this.#fail('it was taken away');
     this.#problem = null;
     this.#announcer.start();
     return null;
@@ -90,24 +90,24 @@ export class AddressAssignment {
     const { link } = this.#options;
     if (this.#held === null) return 'it is not held';
     const state = link.readState();
-    const obstacle = obstacleOf(this.wanted, state);
-    const isBack = obstacle === null && this.#isHindered;
-    const hasTurned = this.#isHindered !== (obstacle !== null);
-    this.#isHindered = obstacle !== null;
-    if (hasTurned) this.#options.onTurn();
+    const obstacle = interfaceProblemOf(this.wanted, state);
+    const isBack = obstacle === null && this.#isUnusable;
+    const hasChanged = this.#isUnusable !== (obstacle !== null);
+    this.#isUnusable = obstacle !== null;
+    if (hasChanged) this.#options.onUsabilityChange();
     if (obstacle !== null) this.#problem = obstacle;
-    if (state?.index !== this.#held.copy.interfaceIndex) return this.#refuse(obstacle ?? 'the interface was replaced');
+    if (state?.index !== this.#held.binding.interfaceIndex) return this.#fail(obstacle ?? 'the interface was replaced');
     this.#held.untilMs = untilMs;
-    const refusal = await this.#put(timeoutMs);
-    if (refusal !== null) this.#problem = refusal;
+    const failure = await this.#put(timeoutMs);
+    if (failure !== null) this.#problem = failure;
     else if (obstacle === null) this.#problem = null;
     // Other hosts may have learnt another MAC address for it meanwhile.
     if (isBack) this.#announcer.start();
-    return refusal;
+    return failure;
   }
 
   /** Stops announcements and renewals. */
-  letGo(): void {
+  abandon(): void {
     this.#announcer.stop();
     this.#held = null;
   }
@@ -118,17 +118,17 @@ export class AddressAssignment {
     const { kernel } = link;
     const before = await kernel.list(timeoutMs);
     if (!before.isDone) return link.isWithout(this.wanted.address) ? null : before.reason;
-    const copies = before.value.filter(({ address }) => address === this.wanted.address);
+    const bindings = before.value.filter(({ address }) => address === this.wanted.address);
     // The kernel handles requests in order, so they can be pipelined.
-    const closing = copies.map(() => kernel.close(this.wanted.address, timeoutMs));
+    const closing = bindings.map(() => kernel.close(this.wanted.address, timeoutMs));
     const resetting = kernel.resetConnections(this.wanted.address, timeoutMs);
-    const removing = this.#removeAll(copies, timeoutMs);
+    const removing = this.#removeAll(bindings, timeoutMs);
     const listing = kernel.list(timeoutMs);
     const reset = await resetting;
     if (!reset.isDone) this.#problem = `its connections could not be reset: ${reset.reason}`;
     await Promise.all(closing);
-    const refusal = await removing;
-    if (refusal !== null) return refusal;
+    const failure = await removing;
+    if (failure !== null) return failure;
     const after = await listing;
     if (!after.isDone) return after.reason;
     return after.value.some(({ address }) => address === this.wanted.address) ? 'it is still there' : null;
@@ -144,8 +144,8 @@ export class AddressAssignment {
     if (link.problem() !== null) link.sendFrame(Buffer.alloc(0));
     const list = await link.kernel.list(timeoutMs);
     if (!list.isDone) return list.reason;
-    const lasting = list.value.filter((each) => each.address === this.wanted.address && each.validSeconds === null);
-    if (lasting.length > 0) await this.#limit(lasting, timeoutMs);
+    const permanent = list.value.filter((each) => each.address === this.wanted.address && each.validSeconds === null);
+    if (permanent.length > 0) await this.#fixPermanent(permanent, timeoutMs);
     return problemOf(this.wanted, link, list.value);
   }
 
@@ -153,7 +153,7 @@ export class AddressAssignment {
     const { link, timers } = this.#options;
     const list = await link.kernel.list(timeoutMs);
     const all = list.isDone ? list.value : [];
-    const doubt = list.isDone ? problemOf(this.wanted, link, all) : list.reason;
+    const problem = list.isDone ? problemOf(this.wanted, link, all) : list.reason;
     const here = all.find(({ address }) => address === this.wanted.address) ?? null;
     const other = here === null ? await this.#detector.findHolder(timeoutMs) : null;
     const state = link.readState();
@@ -164,12 +164,12 @@ export class AddressAssignment {
       heldForMs: this.#held === null ? null : Math.round(timers.nowMs() - this.#held.sinceMs),
       kernelSeconds: here?.validSeconds ?? null,
       seenAt: here !== null && state !== null ? macText(state.mac) : other,
-      problem: this.#problem ?? doubt ?? this.#detector.conflict(),
+      problem: this.#problem ?? problem ?? this.#detector.conflict(),
     };
   }
 
   close(): void {
-    this.letGo();
+    this.abandon();
     this.#detector.close();
     this.#stopWatching();
   }
@@ -180,83 +180,85 @@ export class AddressAssignment {
     if (this.#held === null) return 'it is to be released';
     const leftMs = this.#held.untilMs - timers.nowMs();
     if (leftMs <= 0) return 'the right to it is over';
-    const added = await link.kernel.add(this.#held.copy, Math.max(1, Math.floor(leftMs / 1000)), timeoutMs);
+    const added = await link.kernel.add(this.#held.binding, Math.max(1, Math.floor(leftMs / 1000)), timeoutMs);
     return added.isDone ? null : added.reason;
   }
 
-  async #removeAll(copies: readonly KernelAddress[], timeoutMs: number): Promise<FailureReason> {
+  async #removeAll(bindings: readonly KernelAddress[], timeoutMs: number): Promise<FailureReason> {
     const { kernel } = this.#options.link;
-    const results = await Promise.all(copies.map((copy) => kernel.remove(copy, timeoutMs)));
+    const results = await Promise.all(bindings.map((binding) => kernel.remove(binding, timeoutMs)));
     const failed = results.find(({ isDone }) => !isDone);
     return failed === undefined || failed.isDone ? null : failed.reason;
   }
 
   /** Handles a change by another program or by the kernel. */
-  #see(change: AddressChange): void {
+  #onChange(change: AddressChange): void {
     const { address, isRemoved, validSeconds } = change;
     if (address !== this.wanted.address) return;
     const held = this.#held;
-    if (!isRemoved && validSeconds === null) void this.#limit([change], WATCH_TIMEOUT_MS);
-    else if (isRemoved && held !== null && isSame(change, held.copy)) void this.#putBack(validSeconds === 0);
+    if (!isRemoved && validSeconds === null) void this.#fixPermanent([change], REPAIR_TIMEOUT_MS);
+    else if (isRemoved && held !== null && isSame(change, held.binding)) void this.#restore(validSeconds === 0);
   }
 
   /** No binding may be permanent: the held one gets a lifetime, and the others are removed. */
-  async #limit(copies: readonly KernelAddress[], timeoutMs: number): Promise<void> {
-    const held = this.#held?.copy ?? null;
-    const own = copies.find((copy) => held !== null && isSame(copy, held));
+  async #fixPermanent(bindings: readonly KernelAddress[], timeoutMs: number): Promise<void> {
+    const held = this.#held?.binding ?? null;
+    const own = bindings.find((binding) => held !== null && isSame(binding, held));
     if (own !== undefined) await this.#put(timeoutMs);
-    const others = copies.filter((copy) => copy !== own);
+    const others = bindings.filter((binding) => binding !== own);
     if (others.length === 0) return;
-    const refusal = await this.#removeAll(others, timeoutMs);
-    const where = others.map((copy) => `${copy.address}/${copy.prefix}`).join(', ');
-    const then = refusal === null ? 'taken away' : `it cannot be removed: ${refusal}`;
-    this.#tellRepaired(
+    const failure = await this.#removeAll(others, timeoutMs);
+    const where = others.map((binding) => `${binding.address}/${binding.prefix}`).join(', ');
+    const then = failure === null ? 'taken away' : `it cannot be removed: ${failure}`;
+    this.#reportRepair(
       `was permanently on this host (${where}), probably by the system's own configuration: ${then}; remove it there, or it comes back`,
     );
   }
 
   /** If a renewal is late, the address can expire up to a second before the lease does. */
-  async #putBack(hasExpired: boolean): Promise<void> {
+  async #restore(hasExpired: boolean): Promise<void> {
     const { link, timers } = this.#options;
     // An interface loses its IPv6 addresses when it goes down. They are restored once it is up.
-    if (obstacleOf(this.wanted, link.readState()) !== null || timers.nowMs() >= (this.#held?.untilMs ?? 0)) return;
-    const refusal = await this.#put(WATCH_TIMEOUT_MS);
-    if (refusal === null && this.#held !== null) this.#announcer.start();
+    if (interfaceProblemOf(this.wanted, link.readState()) !== null || timers.nowMs() >= (this.#held?.untilMs ?? 0))
+      return;
+    const failure = await this.#put(REPAIR_TIMEOUT_MS);
+    if (failure === null && this.#held !== null) this.#announcer.start();
     if (hasExpired) return;
-    const then = refusal === null ? 'it is back' : `it could not be put back: ${refusal}`;
-    this.#tellRepaired(`was removed from this host by another program: ${then}; find out which program does that`);
+    const then = failure === null ? 'it is back' : `it could not be put back: ${failure}`;
+    this.#reportRepair(`was removed from this host by another program: ${then}; find out which program does that`);
   }
 
-  #tellRepaired(text: string): void {
+  #reportRepair(text: string): void {
     const { timers, onFinding } = this.#options;
     if (timers.nowMs() - this.#repairedAtMs < QUIET_MS) return;
     this.#repairedAtMs = timers.nowMs();
     onFinding({ kind: 'repaired', text: `${virtualAddressText(this.wanted)} ${text}` });
   }
 
-  #announce(shot: number): boolean {
+  #announce(index: number): boolean {
     const { link, timers } = this.#options;
     const { address } = this.wanted;
     const held = this.#held;
     const isHeld = () => held !== null && held === this.#held && timers.nowMs() < held.untilMs;
     if (held === null || !isHeld()) return false;
-    const { mac, copy } = held;
+    const { mac, binding } = held;
     for (const frame of announcementsOf(address, mac)) link.sendFrame(frame);
-    const { interfaceIndex } = copy;
+    const { interfaceIndex } = binding;
     const timeoutMs = GATEWAY_TIMEOUT_MS;
-    if (GATEWAY_SHOTS.has(shot)) void introduceToGateway({ link, address, mac, interfaceIndex, isHeld, timeoutMs });
+    if (GATEWAY_ANNOUNCEMENTS.has(index))
+      void introduceToGateway({ link, address, mac, interfaceIndex, isHeld, timeoutMs });
     return true;
   }
 
   /** An interrupted release leaves the address without its local route. Remove it so that it can be added again. */
-  async #clearIfClosed(copies: readonly KernelAddress[], timeoutMs: number): Promise<FailureReason> {
-    const way = await this.#options.link.kernel.route(this.wanted.address, null, timeoutMs);
-    if (!way.isDone) return way.reason;
-    return way.value?.isLocal === true ? null : this.#removeAll(copies, timeoutMs);
+  async #clearIfClosed(bindings: readonly KernelAddress[], timeoutMs: number): Promise<FailureReason> {
+    const route = await this.#options.link.kernel.route(this.wanted.address, null, timeoutMs);
+    if (!route.isDone) return route.reason;
+    return route.value?.isLocal === true ? null : this.#removeAll(bindings, timeoutMs);
   }
 
-  #refuse(reason: string): string {
-    this.letGo();
+  #fail(reason: string): string {
+    this.abandon();
     this.#problem = reason;
     return reason;
   }
@@ -270,7 +272,7 @@ export interface ClaimOptions {
   readonly onHolding: () => void;
 }
 
-function isSame(a: Copy, b: Copy): boolean {
+function isSame(a: Binding, b: Binding): boolean {
   return a.address === b.address && a.prefix === b.prefix && a.interfaceIndex === b.interfaceIndex;
 }
 
@@ -291,8 +293,8 @@ const FAR_AWAY = { ipv4: '192.0.2.1', ipv6: '2001:db8::1' } as const;
 async function introduceToGateway(options: GatewayOptions): Promise<void> {
   const { link, address, interfaceIndex, mac, isHeld, timeoutMs } = options;
   const farAway = address.includes(':') ? FAR_AWAY.ipv6 : FAR_AWAY.ipv4;
-  const way = await link.kernel.route(farAway, interfaceIndex, timeoutMs);
-  const gateway = way.isDone ? (way.value?.gateway ?? null) : null;
+  const route = await link.kernel.route(farAway, interfaceIndex, timeoutMs);
+  const gateway = route.isDone ? (route.value?.gateway ?? null) : null;
   if (gateway === null) return;
   const entries = await link.kernel.neighbours(timeoutMs);
   const known = entries.isDone ? entries.value.find((each) => each.address === gateway) : undefined;

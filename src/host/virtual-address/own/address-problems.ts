@@ -6,7 +6,7 @@ import type { LinkState, NetworkLink } from './network-interface.js';
 import type { VirtualAddress } from '../../../config/config.js';
 
 /** Checks that the interface exists and is usable. */
-export function obstacleOf({ interfaceName }: VirtualAddress, state: LinkState | null): string | null {
+export function interfaceProblemOf({ interfaceName }: VirtualAddress, state: LinkState | null): string | null {
   if (state === null) return `there is no interface ${interfaceName} on this host: correct virtual_addresses`;
   if (!state.isUp) return `the interface ${interfaceName} is down: ip link set ${interfaceName} up`;
   return state.hasCarrier ? null : `the interface ${interfaceName} has no carrier: check its cable or switch`;
@@ -24,16 +24,16 @@ export function linkProblemOf(link: NetworkLink): string | null {
 /** Runs all checks, and returns the first problem. `all` lists the host's addresses. */
 export function problemOf(wanted: VirtualAddress, link: NetworkLink, all: readonly KernelAddress[]): string | null {
   const state = link.readState();
-  const obstacle = obstacleOf(wanted, state) ?? linkProblemOf(link);
+  const obstacle = interfaceProblemOf(wanted, state) ?? linkProblemOf(link);
   if (obstacle !== null) return obstacle;
   const own = all.filter((each) => each.interfaceIndex === state?.index);
-  const networks = networksBeside(wanted, own);
+  const networks = mismatchedSubnets(wanted, own);
   if (networks === null) return null;
   return `it is outside the networks of ${wanted.interfaceName} (${networks}), where nobody asks for it: correct the address, or route it to these hosts`;
 }
 
 /** Lists the interface's subnets if none of them contains the address. */
-export function networksBeside(wanted: VirtualAddress, own: readonly KernelAddress[]): string | null {
+export function mismatchedSubnets(wanted: VirtualAddress, own: readonly KernelAddress[]): string | null {
   const isIpv6 = wanted.address.includes(':');
   const others = own.filter(({ address }) => address !== wanted.address && address.includes(':') === isIpv6);
   if (others.some((each) => isInSubnet(wanted.address, each))) return null;

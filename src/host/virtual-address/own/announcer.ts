@@ -8,7 +8,7 @@ export interface AnnouncerOptions {
    * Sends one announcement, or returns false to stop because the lease has expired. `index` counts from 0, and stays
    * constant from the first refresh on.
    */
-  readonly announce: (shot: number) => boolean;
+  readonly announce: (index: number) => boolean;
 }
 
 /** Offsets from the first announcement. Linux locks an entry for a second; the last ones cover lost frames. */
@@ -27,18 +27,18 @@ export class Announcer {
   /** Restarts the schedule with an immediate announcement. */
   start(): void {
     this.#cancel();
-    this.#tell(0);
+    this.#send(0);
   }
 
   stop(): void {
     this.#cancel();
   }
 
-  #tell(place: number): void {
+  #send(index: number): void {
     const { timers, announce } = this.#options;
-    if (!announce(place)) return;
+    if (!announce(index)) return;
     const pauseMs =
-      (SCHEDULE_MS[place + 1] ?? REFRESH_MS) - (place + 1 < SCHEDULE_MS.length ? (SCHEDULE_MS[place] ?? 0) : 0);
-    this.#cancel = timers.after(pauseMs, () => this.#tell(Math.min(place + 1, SCHEDULE_MS.length)));
+      (SCHEDULE_MS[index + 1] ?? REFRESH_MS) - (index + 1 < SCHEDULE_MS.length ? (SCHEDULE_MS[index] ?? 0) : 0);
+    this.#cancel = timers.after(pauseMs, () => this.#send(Math.min(index + 1, SCHEDULE_MS.length)));
   }
 }

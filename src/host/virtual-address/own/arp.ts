@@ -29,7 +29,7 @@ export function arpProbe(mac: Buffer, ip: Buffer): Buffer {
 }
 
 /** An ordinary request from `ip`. It is broadcast if the target's MAC address is unknown. */
-export function arpQuestion(
+export function arpRequest(
   mac: Buffer,
   ip: Buffer,
   other: { readonly ip: Buffer; readonly mac: Buffer | null },

@@ -12,8 +12,8 @@ export interface AssignmentOptions {
   /** The group's hosts. A conflict with one of them is resolved by the epoch. */
   readonly hosts: readonly string[];
   /** Whether to take the address from machines outside the group too. */
-  readonly overridesStrangers: boolean;
+  readonly overridesConflicts: boolean;
   readonly onFinding: (finding: VirtualAddressFinding) => void;
   /** Called when the interface becomes unusable, or recovers. */
-  readonly onTurn: () => void;
+  readonly onUsabilityChange: () => void;
 }

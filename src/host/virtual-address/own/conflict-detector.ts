@@ -3,7 +3,7 @@
 import { pause } from '../../../platform/timers.js';
 import { linkProblemOf } from './address-problems.js';
 import { macText } from '../../../platform/endpoint/ip-bytes.js';
-import { holderIn, probeOf, type Holder } from './listener.js';
+import { holderIn, probeOf, type Holder } from './frames.js';
 import type { AssignmentOptions } from './assignment-options.js';
 import { virtualAddressText } from '../../../config/config.js';
 
@@ -26,7 +26,7 @@ const FRESH_MS = 500;
 const QUIET_MS = 10_000;
 /** How long a conflict is shown. */
 const RECENT_MS = 60_000;
-const WHO_TIMEOUT_MS = 1000;
+const LOOKUP_TIMEOUT_MS = 1000;
 
 export class ConflictDetector {
   readonly #options: ConflictDetectorOptions;
@@ -35,11 +35,11 @@ export class ConflictDetector {
   #holder: Holder | null = null;
   /** The MAC address that was last found to belong to a host of the group. */
   #peer = { mac: '', atMs: Number.NEGATIVE_INFINITY };
-  #told: { readonly text: string; readonly atMs: number } = { text: '', atMs: Number.NEGATIVE_INFINITY };
+  #reported: { readonly text: string; readonly atMs: number } = { text: '', atMs: Number.NEGATIVE_INFINITY };
 
   constructor(options: ConflictDetectorOptions) {
     this.#options = options;
-    this.#stopListening = options.link.listen((frame) => this.#hear(frame));
+    this.#stopListening = options.link.listen((frame) => this.#onFrame(frame));
   }
 
   probe(): void {
@@ -59,12 +59,12 @@ export class ConflictDetector {
    * @returns why the address cannot be claimed, or null
    */
   async findConflict(timeoutMs: number): Promise<string | null> {
-    const { link, overridesStrangers } = this.#options;
-    const silence = linkProblemOf(link);
-    if (silence !== null) return silence;
+    const { link, overridesConflicts } = this.#options;
+    const linkProblem = linkProblemOf(link);
+    if (linkProblem !== null) return linkProblem;
     await this.#probed();
     const seen = this.#holder;
-    if (seen === null || overridesStrangers || (await this.#isOurs(seen.mac, timeoutMs))) return null;
+    if (seen === null || overridesConflicts || (await this.#isOurs(seen.mac, timeoutMs))) return null;
     return `another machine has it: ${seen.mac} on ${link.interfaceName} sent ${seen.evidence}; find it by its MAC address and remove the address there (or see address_conflict)`;
   }
 
@@ -82,7 +82,7 @@ export class ConflictDetector {
 
   /** The latest conflict, if it is recent. */
   conflict(): string | null {
-    const { text, atMs } = this.#told;
+    const { text, atMs } = this.#reported;
     return text !== '' && this.#options.timers.nowMs() - atMs < RECENT_MS ? text : null;
   }
 
@@ -99,7 +99,7 @@ export class ConflictDetector {
   }
 
   async #lookUp(): Promise<void> {
-    if (this.#holder !== null) await this.#isOurs(this.#holder.mac, WHO_TIMEOUT_MS);
+    if (this.#holder !== null) await this.#isOurs(this.#holder.mac, LOOKUP_TIMEOUT_MS);
   }
 
   async #isOurs(mac: string, timeoutMs: number): Promise<boolean> {
@@ -111,28 +111,28 @@ export class ConflictDetector {
     return isOurs;
   }
 
-  #hear(frame: Buffer): void {
+  #onFrame(frame: Buffer): void {
     const { link, timers, wanted, isHeld } = this.#options;
     const seen = holderIn(frame, wanted.address);
     if (seen === null) return;
     const own = link.readState()?.mac;
     if (own === undefined || seen.mac === macText(own)) return;
     this.#holder = seen;
-    if (!isHeld() || timers.nowMs() - this.#told.atMs < QUIET_MS) return;
-    this.#told = { text: '', atMs: timers.nowMs() };
-    void this.#tell(seen);
+    if (!isHeld() || timers.nowMs() - this.#reported.atMs < QUIET_MS) return;
+    this.#reported = { text: '', atMs: timers.nowMs() };
+    void this.#report(seen);
   }
 
   /** Reports the conflict. Announces the address again if the other holder is in the group, or may be overridden. */
-  async #tell({ mac, evidence }: Holder): Promise<void> {
-    const { link, wanted, onFinding, isHeld, onPeer, overridesStrangers } = this.#options;
-    const isOurs = await this.#isOurs(mac, WHO_TIMEOUT_MS);
+  async #report({ mac, evidence }: Holder): Promise<void> {
+    const { link, wanted, onFinding, isHeld, onPeer, overridesConflicts } = this.#options;
+    const isOurs = await this.#isOurs(mac, LOOKUP_TIMEOUT_MS);
     const who = isOurs ? `a host of this group (${mac})` : `another machine (${mac})`;
-    const isAnswered = isOurs || overridesStrangers;
-    const then = isAnswered ? 'it is announced again from here' : 'remove it there: this host does nothing against it';
+    const isCountered = isOurs || overridesConflicts;
+    const then = isCountered ? 'it is announced again from here' : 'remove it there: this host does nothing against it';
     const text = `is claimed by ${who} on ${link.interfaceName}, which sent ${evidence}; ${then}`;
-    this.#told = { ...this.#told, text: `it ${text}` };
+    this.#reported = { ...this.#reported, text: `it ${text}` };
     onFinding({ kind: 'conflict', text: `${virtualAddressText(wanted)} ${text}` });
-    if (isAnswered && isHeld()) onPeer();
+    if (isCountered && isHeld()) onPeer();
   }
 }

@@ -31,7 +31,7 @@ export function solicitation(mac: Buffer, ip: Buffer): Buffer {
 }
 
 /** A solicitation from `ip`, which makes the target learn that address. */
-export function question(mac: Buffer, ip: Buffer, other: Buffer): Buffer {
+export function solicitationFrom(mac: Buffer, ip: Buffer, other: Buffer): Buffer {
   const destination = Buffer.concat([SOLICITED, other.subarray(13)]);
   const body = Buffer.concat([Buffer.alloc(4), other, Buffer.from([1, 1]), mac]);
   return frameOf({ type: SOLICITATION, mac, source: ip, destination, body });

@@ -5,7 +5,7 @@ import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-addr
 import type { Log } from '../../../platform/log.js';
 import type { Timers } from '../../../platform/timers.js';
 import { createKernel, type Kernel } from '../netlink/kernel.js';
-import { removeRequest, type AddressChange, type Copy } from '../netlink/address-message.js';
+import { removeRequest, type AddressChange, type Binding } from '../netlink/address-message.js';
 import { macBytes } from '../../../platform/endpoint/ip-bytes.js';
 import { uptimeAfter } from '../../../platform/processes/uptime.js';
 import { WireProgram } from '../netlink/wire-program.js';
@@ -38,7 +38,7 @@ export interface NetworkLink {
    * Arms the watchdog to remove these bindings after `afterMs`, even if this process has died or is suspended. Each
    * call replaces the previous one; an empty list disarms it.
    */
-  arm(copies: readonly Copy[], afterMs: number): void;
+  arm(bindings: readonly Binding[], afterMs: number): void;
   /** Why frames cannot be sent or received, or null. */
   problem(): string | null;
   /** Without netlink: whether the address is certainly absent, and no pending request can add it. */
@@ -77,7 +77,7 @@ export function openNetworkLink({ interfaceName, timers, log }: NetworkLinkOptio
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
-    arm: (copies, afterMs) => void wire.send('G', guardOrder(copies, afterMs)),
+    arm: (bindings, afterMs) => void wire.send('G', watchdogCommand(bindings, afterMs)),
     problem: () => wire.problem(),
     isWithout: (address) => {
       const interfaces = wire.isRunning() ? null : ownInterfaces();
@@ -87,9 +87,12 @@ export function openNetworkLink({ interfaceName, timers, log }: NetworkLinkOptio
   };
 }
 
-function guardOrder(copies: readonly Copy[], afterMs: number): Buffer {
-  if (copies.length === 0) return Buffer.alloc(0);
-  return Buffer.concat([Buffer.from(`${uptimeAfter(afterMs)}\n`), ...copies.map((copy) => removeRequest(copy, 0))]);
+function watchdogCommand(bindings: readonly Binding[], afterMs: number): Buffer {
+  if (bindings.length === 0) return Buffer.alloc(0);
+  return Buffer.concat([
+    Buffer.from(`${uptimeAfter(afterMs)}\n`),
+    ...bindings.map((binding) => removeRequest(binding, 0)),
+  ]);
 }
 
 const UP = 1;

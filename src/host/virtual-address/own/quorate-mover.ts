@@ -13,12 +13,12 @@ export interface QuorateMoverOptions {
   /** The hosts of the group's servers and monitors, without ports. */
   readonly hosts: readonly string[];
   /** Whether to take the addresses from machines outside the group too. */
-  readonly overridesStrangers: boolean;
+  readonly overridesConflicts: boolean;
   readonly timers: Timers;
   readonly log: Log;
   readonly onFinding: (finding: VirtualAddressFinding) => void;
   /** Reports a local problem, even while the addresses are elsewhere; null when it is resolved. */
-  readonly onDoubt: (text: string | null) => void;
+  readonly onWarning: (text: string | null) => void;
   /** Overridden in tests. */
   readonly open?: (interfaceName: string) => NetworkLink;
 }
@@ -41,7 +41,7 @@ export class QuorateMover implements VirtualAddressMover {
   #request = 0;
   #claiming: Promise<VirtualAddressResult> | null = null;
   #untilMs = Number.NEGATIVE_INFINITY;
-  #doubt: string | null = null;
+  #warning: string | null = null;
   #cancelInspection: Cancel = () => undefined;
 
   constructor(options: QuorateMoverOptions) {
@@ -51,8 +51,8 @@ export class QuorateMover implements VirtualAddressMover {
     this.#links = [...new Set(addresses.map(({ interfaceName }) => interfaceName))].map(open);
     this.#assignments = addresses.flatMap((wanted) => {
       const link = this.#links.find(({ interfaceName }) => interfaceName === wanted.interfaceName);
-      const onTurn = () => void this.#inspect();
-      return link === undefined ? [] : [new AddressAssignment({ ...options, wanted, link, onTurn })];
+      const onUsabilityChange = () => void this.#inspect();
+      return link === undefined ? [] : [new AddressAssignment({ ...options, wanted, link, onUsabilityChange })];
     });
   }
 
@@ -85,9 +85,9 @@ export class QuorateMover implements VirtualAddressMover {
   async release(timeoutMs: number): Promise<VirtualAddressResult> {
     this.#request += 1;
     this.#claiming = null;
-    for (const assignment of this.#assignments) assignment.letGo();
-    const refusals = await Promise.all(this.#assignments.map((assignment) => assignment.remove(timeoutMs)));
-    const result = this.#resultOf(refusals);
+    for (const assignment of this.#assignments) assignment.abandon();
+    const failures = await Promise.all(this.#assignments.map((assignment) => assignment.remove(timeoutMs)));
+    const result = this.#resultOf(failures);
     // After a failed release, leave the watchdog armed as a second attempt.
     if (result.isDone) this.#arm();
     return result;
@@ -117,10 +117,10 @@ export class QuorateMover implements VirtualAddressMover {
         : assignment.renew(untilMs, timeoutMs),
     );
     this.#arm();
-    const refusals = await Promise.all(claims);
+    const failures = await Promise.all(claims);
     if (!isWanted()) return failed('they are to be released');
     this.#arm();
-    return this.#resultOf(refusals);
+    return this.#resultOf(failures);
   }
 
   async #inspect(): Promise<void> {
@@ -128,9 +128,9 @@ export class QuorateMover implements VirtualAddressMover {
       this.#assignments,
       await Promise.all(this.#assignments.map((assignment) => assignment.inspect(READ_TIMEOUT_MS))),
     );
-    if (text === this.#doubt) return;
-    this.#doubt = text;
-    this.#options.onDoubt(text);
+    if (text === this.#warning) return;
+    this.#warning = text;
+    this.#options.onWarning(text);
   }
 
   /** Arms the watchdog to remove the held addresses when the lease expires. */
@@ -138,22 +138,22 @@ export class QuorateMover implements VirtualAddressMover {
     const afterMs = this.#untilMs - this.#options.timers.nowMs() + GRACE_MS;
     for (const link of this.#links) {
       const assignments = this.#assignments.filter(({ wanted }) => wanted.interfaceName === link.interfaceName);
-      const copies = assignments.map(({ held }) => held).filter((copy) => copy !== null);
-      link.arm(copies, afterMs);
+      const bindings = assignments.map(({ held }) => held).filter((binding) => binding !== null);
+      link.arm(bindings, afterMs);
     }
   }
 
-  #resultOf(refusals: readonly FailureReason[]): VirtualAddressResult {
-    const text = textOf(this.#assignments, refusals);
+  #resultOf(failures: readonly FailureReason[]): VirtualAddressResult {
+    const text = textOf(this.#assignments, failures);
     return text === null ? { isDone: true } : failed(text);
   }
 }
 
 /** Joins the failures into one message; null if there are none. */
-function textOf(assignments: readonly AddressAssignment[], refusals: readonly FailureReason[]): string | null {
-  const texts = refusals.flatMap((refusal, place) => {
-    const wanted = assignments[place]?.wanted;
-    return refusal === null || wanted === undefined ? [] : [`${virtualAddressText(wanted)}: ${refusal}`];
+function textOf(assignments: readonly AddressAssignment[], failures: readonly FailureReason[]): string | null {
+  const texts = failures.flatMap((failure, index) => {
+    const wanted = assignments[index]?.wanted;
+    return failure === null || wanted === undefined ? [] : [`${virtualAddressText(wanted)}: ${failure}`];
   });
   return texts.length === 0 ? null : texts.join('; ');
 }

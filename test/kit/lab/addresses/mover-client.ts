@@ -57,9 +57,9 @@ export class MoverClient {
     return new Promise((resolve) => void this.#waiting.push(resolve));
   }
 
-  ask(question: MoverQuestion): Promise<unknown> {
+  ask(solicitationFrom: MoverQuestion): Promise<unknown> {
     const answer = this.next();
-    this.#child.stdin.write(`${JSON.stringify(question)}\n`);
+    this.#child.stdin.write(`${JSON.stringify(solicitationFrom)}\n`);
     return answer;
   }
 

@@ -1,6 +1,6 @@
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import { announcementsOf } from '../../../../src/host/virtual-address/own/listener.js';
+import { announcementsOf } from '../../../../src/host/virtual-address/own/frames.js';
 import { openNetworkLink } from '../../../../src/host/virtual-address/own/network-interface.js';
 import { QuorateMover } from '../../../../src/host/virtual-address/own/quorate-mover.js';
 import { createLog } from '../../../../src/platform/log.js';
@@ -15,12 +15,12 @@ const connections: Socket[] = [];
 const ENOUGH_CONNECTIONS = 200;
 const MAX_CONNECTIONS = 5000;
 const mover = new QuorateMover({
-  overridesStrangers: false,
+  overridesConflicts: false,
   ...plan,
   timers,
   log,
   onFinding: ({ kind, text }) => findings.push(`${kind}: ${text}`),
-  onDoubt: (text) => findings.push(`doubt: ${text}`),
+  onWarning: (text) => findings.push(`doubt: ${text}`),
 });
 await mover.start();
 answer({ isReady: true });
@@ -28,10 +28,10 @@ createInterface({ input: process.stdin }).on('line', (line) => {
   void carryOut(JSON.parse(line) as MoverQuestion).then(answer);
 });
 
-async function carryOut(question: MoverQuestion): Promise<unknown> {
-  switch (question.do) {
+async function carryOut(solicitationFrom: MoverQuestion): Promise<unknown> {
+  switch (solicitationFrom.do) {
     case 'claim':
-      return mover.claim(timers.nowMs() + question.forMs, 1000);
+      return mover.claim(timers.nowMs() + solicitationFrom.forMs, 1000);
     case 'release':
       return mover.release(1000);
     case 'report':
@@ -45,13 +45,13 @@ async function carryOut(question: MoverQuestion): Promise<unknown> {
         createServer((socket) => socket.on('error', () => undefined)).listen(7000, () => resolve(true)),
       );
     case 'flood':
-      return flood(question.address);
+      return flood(solicitationFrom.address);
     case 'left':
       return connections.filter((socket) => !socket.destroyed && !socket.connecting).length;
     case 'connect':
-      return idleConnection(question.address);
+      return idleConnection(solicitationFrom.address);
     case 'announce':
-      return announce(question.address);
+      return announce(solicitationFrom.address);
   }
 }
 

@@ -1,5 +1,5 @@
 import { bytesOf } from '../../../../src/platform/endpoint/ip-bytes.js';
-import { probeOf } from '../../../../src/host/virtual-address/own/listener.js';
+import { probeOf } from '../../../../src/host/virtual-address/own/frames.js';
 
 /** The MAC address and the IPv6 address of the host that asks. */
 export interface Asker {

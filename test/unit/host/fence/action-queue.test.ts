@@ -17,12 +17,12 @@ describe('the actions in the queue of a server', () => {
     queue = new ActionQueue();
   });
 
-  const ask = (name: string, patience: ActionRequest['patience'] = null): Promise<ActionResult> =>
-    queue.ask({
+  const submit = (name: string, deadline: ActionRequest['deadline'] = null): Promise<ActionResult> =>
+    queue.submit({
       name,
-      patience,
-      yields: name === 'unfence',
-      begin: (isWanted) => {
+      deadline,
+      isCancellable: name === 'unfence',
+      start: (isWanted) => {
         begun.push(name);
         isWantedOf.set(name, isWanted);
         return new Promise((resolve) => ends.set(name, (result = OK) => resolve(result)));
@@ -31,8 +31,8 @@ describe('the actions in the queue of a server', () => {
   const end = (name: string): void => ends.get(name)?.();
 
   it('are carried out at once, and one after the other', async () => {
-    const fenced = ask('fence');
-    const opened = ask('unfence');
+    const fenced = submit('fence');
+    const opened = submit('unfence');
     expect(begun).to.deep.equal(['fence']);
     end('fence');
     expect(await fenced).to.equal(OK);
@@ -42,16 +42,16 @@ describe('the actions in the queue of a server', () => {
   });
 
   it('run only once if two requests with the same name come at the same time', async () => {
-    const both = [ask('fence'), ask('fence')];
+    const both = [submit('fence'), submit('fence')];
     end('fence');
     expect(await Promise.all(both)).to.deep.equal([OK, OK]);
     expect(begun).to.deep.equal(['fence']);
   });
 
   it('are dropped if a later request contradicts them before they begin', async () => {
-    const fenced = ask('unfence');
-    const first = ask('fence');
-    const second = ask('unfence');
+    const fenced = submit('unfence');
+    const first = submit('fence');
+    const second = submit('unfence');
     expect(await first).to.deep.include({ isDone: false, reason: 'a later request took its place' });
     end('unfence');
     await fenced;
@@ -61,8 +61,8 @@ describe('the actions in the queue of a server', () => {
   });
 
   it('run once for all who requested them while they waited', async () => {
-    const first = ask('fence');
-    const others = [ask('unfence'), ask('unfence')];
+    const first = submit('fence');
+    const others = [submit('unfence'), submit('unfence')];
     end('fence');
     await first;
     end('unfence');
@@ -71,16 +71,16 @@ describe('the actions in the queue of a server', () => {
   });
 
   it('can see that a later request contradicts them', () => {
-    void ask('unfence');
+    void submit('unfence');
     expect(isWantedOf.get('unfence')?.()).to.equal(true);
-    void ask('fence');
+    void submit('fence');
     expect(isWantedOf.get('unfence')?.()).to.equal(false);
   });
 
   it('use the result of the running action when the opposite action was dropped', async () => {
-    const first = ask('fence');
-    const opened = ask('unfence');
-    const second = ask('fence');
+    const first = submit('fence');
+    const opened = submit('unfence');
+    const second = submit('fence');
     end('fence');
     expect(await Promise.all([first, second])).to.deep.equal([OK, OK]);
     expect(await opened).to.deep.include({ isDone: false });
@@ -88,8 +88,8 @@ describe('the actions in the queue of a server', () => {
   });
 
   it('begin before the former action has ended if they may not wait longer', async () => {
-    const opened = ask('unfence');
-    const fenced = ask('fence', () => Promise.resolve());
+    const opened = submit('unfence');
+    const fenced = submit('fence', () => Promise.resolve());
     await Promise.resolve();
     await Promise.resolve();
     expect(begun).to.deep.equal(['unfence', 'fence']);
@@ -101,27 +101,27 @@ describe('the actions in the queue of a server', () => {
   });
 
   it('that throw an error end with its text, and the next one begins', async () => {
-    const failing = queue.ask({
+    const failing = queue.submit({
       name: 'fence',
-      patience: null,
-      yields: false,
-      begin: () => Promise.reject(new Error('broken')),
+      deadline: null,
+      isCancellable: false,
+      start: () => Promise.reject(new Error('broken')),
     });
-    const next = ask('unfence');
+    const next = submit('unfence');
     expect(await failing).to.deep.equal({ isDone: false, reason: 'broken' });
     end('unfence');
     expect(await next).to.equal(OK);
   });
 
   it('are dropped when the queue is closed, except the running one', async () => {
-    const fenced = ask('fence');
-    const opened = ask('unfence');
+    const fenced = submit('fence');
+    const opened = submit('unfence');
     const closed = queue.close();
     expect(await opened).to.deep.include({ isDone: false });
     end('fence');
     await closed;
     expect(await fenced).to.equal(OK);
-    expect(await ask('fence')).to.deep.include({ isDone: false });
+    expect(await submit('fence')).to.deep.include({ isDone: false });
     expect(begun).to.deep.equal(['fence']);
   });
 });

@@ -127,11 +127,11 @@ describe('the escalation', () => {
 
   for (const [name, site, methods, isDone] of cases) {
     it(name, async () => {
-      const beganAtMs = systemTimers.nowMs();
+      const startedAtMs = systemTimers.nowMs();
       const climbed = await climb(site);
       expect(climbed.methods).to.deep.equal(methods);
       expect(climbed.result.isDone).to.equal(isDone);
-      expect(systemTimers.nowMs() - beganAtMs).to.be.below(130);
+      expect(systemTimers.nowMs() - startedAtMs).to.be.below(130);
       expect(lines).to.have.length(methods.length);
     });
   }

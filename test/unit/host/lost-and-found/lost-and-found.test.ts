@@ -44,17 +44,17 @@ describe('saving the history of a server', () => {
     const nowUnixMs = () => now;
     const space = { maxBytes: 10 ** 9, freeBytes: async () => freeBytes };
     const store = createLostStore({ directory, nowUnixMs, nowMs: () => now, log, ...space });
-    const options = { store, group: 'telemetry', keepMs: 3_600_000, timers, nowUnixMs, log };
+    const options = { store, group: 'telemetry', retentionMs: 3_600_000, timers, nowUnixMs, log };
     lostAndFound = new LostAndFound({ ...options, monitor: M(5) });
     elsewhere = new LostAndFound({ ...options, monitor: M(6) });
   });
   afterEach(() => rmSync(directory, { recursive: true }));
 
-  const keep = (
+  const save = (
     copy: Copy,
     { fenced = FENCED, isBlocked = false, by = lostAndFound, probe = SILENT }: Surroundings = {},
   ) =>
-    by.keep({
+    by.save({
       server: { ...serverOf(copy, fenced), probe },
       master: S(6),
       reference: REFERENCE,
@@ -74,7 +74,7 @@ describe('saving the history of a server', () => {
     lostAndFound.note(S(5), at(1005));
     now += 3000;
     lostAndFound.note(S(5), at(1017));
-    const result = await keep((order) => writeDump(order));
+    const result = await save((order) => writeDump(order));
     const [entry] = await lostAndFound.list();
     expect(result).to.deep.equal({
       isDone: true,
@@ -93,19 +93,19 @@ describe('saving the history of a server', () => {
   it('also reports the writes that it saw before the process restarted', async () => {
     lostAndFound.note(S(5), at(1009));
     const found = { position: at(0, 'fresh'), fork: null, writes: null, remarks: [] };
-    await keep(async (order) => ({ ...(await writeDump(order)), kind: 'copied', found }));
+    await save(async (order) => ({ ...(await writeDump(order)), kind: 'copied', found }));
     expect((await lostAndFound.list())[0]?.lost).to.deep.equal({ bytes: 9, writes: null, seconds: 0 });
   });
 
   it('leaves no files if there is nothing to save, or after a failure', async () => {
-    const nothing = await keep(async (order) => {
+    const nothing = await save(async (order) => {
       await writeDump(order);
       return { kind: 'nothing', why: 'only pings', position: null };
     });
     expect(nothing).to.deep.equal({ isDone: true, position: null });
-    const failed = await keep(async () => ({ kind: 'failed', reason: 'the server is busy' }));
+    const failed = await save(async () => ({ kind: 'failed', reason: 'the server is busy' }));
     expect(failed).to.deep.equal({ isDone: false, reason: 'the server is busy' });
-    const broken = await keep(async (order) => {
+    const broken = await save(async (order) => {
       await (await order.open('dump.rdb')).write(Buffer.from('x'));
       throw new Error('EIO: the disk is broken');
     });
@@ -115,7 +115,7 @@ describe('saving the history of a server', () => {
 
   it('copies nothing from a server that may still take writes', async () => {
     const refused = { isDone: false, reason: 'it answers nothing', server: 'silent' } as const;
-    const result = await keep(() => Promise.reject(new Error('it was copied')), { fenced: refused });
+    const result = await save(() => Promise.reject(new Error('it was copied')), { fenced: refused });
     expect(result).to.deep.equal({
       isDone: false,
       reason: 'it cannot be made to refuse writes: it answers nothing',
@@ -124,7 +124,7 @@ describe('saving the history of a server', () => {
 
   it('copies from a server that forbids its fence if its port is blocked', async () => {
     const fenced = { isDone: false, reason: 'it answers NOPERM', server: 'answers' } as const;
-    const result = await keep((order) => writeDump(order), { fenced, isBlocked: true });
+    const result = await save((order) => writeDump(order), { fenced, isBlocked: true });
     expect([result.isDone, (await lostAndFound.list()).length]).to.deep.equal([true, 1]);
   });
 
@@ -135,14 +135,14 @@ describe('saving the history of a server', () => {
       return writeDump(order, 20 * 1024 * 1024);
     };
     freeBytes = 33 * 1024 * 1024;
-    expect(await keep(async (order) => copy({ ...order, open: emptying(order) }))).to.have.property('isDone', false);
+    expect(await save(async (order) => copy({ ...order, open: emptying(order) }))).to.have.property('isDone', false);
     freeBytes = 33 * 1024 * 1024;
-    expect(await keep(copy))
+    expect(await save(copy))
       .to.have.property('reason')
       .that.contains('are free below');
     expect(copies).to.equal(1);
     freeBytes = 100 * 1024 * 1024;
-    expect(await keep(copy)).to.have.property('isDone', true);
+    expect(await save(copy)).to.have.property('isDone', true);
     expect(copies).to.equal(2);
   });
 
@@ -156,12 +156,12 @@ describe('saving the history of a server', () => {
       count -= 1;
       return COPIED;
     };
-    await Promise.all([keep(copy), keep(copy).then(() => (now += 1000))]);
+    await Promise.all([save(copy), save(copy).then(() => (now += 1000))]);
     expect(running).to.deep.equal([1, 1]);
   });
 
   it('stops in the middle of a copy when the monitor stops', async () => {
-    const result = await keep(async (order) => {
+    const result = await save(async (order) => {
       lostAndFound.close();
       return writeDump(order);
     });
@@ -169,7 +169,7 @@ describe('saving the history of a server', () => {
   });
 
   it('removes expired histories while the servers are probed', async () => {
-    await keep((order) => writeDump(order));
+    await save((order) => writeDump(order));
     now += 3_600_000;
     lostAndFound.note(S(5), at(1));
     expect(await lostAndFound.list()).to.deep.equal([]);
@@ -178,7 +178,7 @@ describe('saving the history of a server', () => {
   it('ends at once for an engine that has no lost writes to save', async () => {
     const server = plainServer(FENCED);
     const order = { master: S(6), reference: null, isBlocked: false, fenceTimeoutMs: 100, onProgress: () => undefined };
-    expect(await lostAndFound.keep({ server, ...order })).to.deep.equal({ isDone: true, position: null });
+    expect(await lostAndFound.save({ server, ...order })).to.deep.equal({ isDone: true, position: null });
   });
 
   describe('by a monitor on another host', () => {
@@ -189,12 +189,12 @@ describe('saving the history of a server', () => {
         order.mayCopyAll ? writeDump(order) : { kind: 'large', isUnderway: isUnderway() };
 
     it('copies the lost part at once', async () => {
-      expect(await keep((order) => writeDump(order), { by: elsewhere })).to.have.property('isDone', true);
+      expect(await save((order) => writeDump(order), { by: elsewhere })).to.have.property('isDone', true);
       expect(now).to.equal(NOW);
     });
 
     it('leaves the copy of all data to the local monitor, and makes it itself after ten seconds', async () => {
-      await keep(
+      await save(
         large(() => false),
         { by: elsewhere },
       );
@@ -203,7 +203,7 @@ describe('saving the history of a server', () => {
     });
 
     it('waits as long as another monitor copies the data', async () => {
-      await keep(
+      await save(
         large(() => now < NOW + 60_000),
         { by: elsewhere },
       );
@@ -217,7 +217,7 @@ describe('saving the history of a server', () => {
       };
       const follower = reportOf('replica', { position: REFERENCE, upstream: { ...LINKED, master: S(6) } });
       const probe = async () => (now < NOW + 5000 ? reportOf('master') : follower);
-      const result = await keep(copy, { by: elsewhere, probe });
+      const result = await save(copy, { by: elsewhere, probe });
       expect(result).to.deep.equal({ isDone: true, position: REFERENCE });
       expect(await lostAndFound.list()).to.deep.equal([]);
     });

@@ -3,7 +3,11 @@ import { createHash } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { createLostStore, NoRoom, type LostStoreOptions } from '../../../../src/host/lost-and-found/lost-store.js';
+import {
+  createLostStore,
+  NoSpaceError,
+  type LostStoreOptions,
+} from '../../../../src/host/lost-and-found/lost-store.js';
 import type { Manifest } from '../../../../src/host/lost-and-found/manifest.js';
 
 const NOW = Date.parse('2027-01-15T08:00:00.000Z');
@@ -40,7 +44,7 @@ describe('the store of lost histories', () => {
     });
 
   /** Saves one file with this number of bytes. */
-  async function keep(store: ReturnType<typeof open>, bytes: number, server = '10.0.0.5:6379'): Promise<string> {
+  async function save(store: ReturnType<typeof open>, bytes: number, server = '10.0.0.5:6379'): Promise<string> {
     const { id, draft } = await store.begin('telemetry', server);
     const sink = await draft.open('dump.rdb');
     await sink.write(Buffer.alloc(bytes, 'x'));
@@ -76,9 +80,9 @@ describe('the store of lost histories', () => {
   });
 
   it('saves files with their sizes and checksums, newest first, also for the next run', async () => {
-    await keep(open(), 10);
+    await save(open(), 10);
     now += 1000;
-    const id = await keep(open(), 20, '[fd00::5]:6379');
+    const id = await save(open(), 20, '[fd00::5]:6379');
     expect(id).to.equal('20270115T080001000Z-fd00-5-6379');
     const [newest, ...others] = await open().list('telemetry');
     expect(newest).to.deep.include({ id, server: '[fd00::5]:6379' });
@@ -109,7 +113,7 @@ describe('the store of lost histories', () => {
   });
 
   it('drops only existing histories, and never other files', async () => {
-    const id = await keep(open(), 10);
+    const id = await save(open(), 10);
     for (const name of ['..', '.', '', 'telemetry', `${id}/dump.rdb`]) {
       expect(await open().drop('telemetry', name), name).to.equal(false);
     }
@@ -121,7 +125,7 @@ describe('the store of lost histories', () => {
 
   it('removes nothing early because somebody moved the clock', async () => {
     const store = open();
-    await keep(store, 10);
+    await save(store, 10);
     now += 40 * DAY;
     setMs = 40 * DAY;
     await store.sweep({ isStart: false });
@@ -132,7 +136,7 @@ describe('the store of lost histories', () => {
   });
 
   it('removes expired histories, and logs that', async () => {
-    await keep(open(), 10);
+    await save(open(), 10);
     now += 30 * DAY - 1;
     await open().sweep({ isStart: false });
     expect(await open().list('telemetry')).to.have.length(1);
@@ -143,7 +147,7 @@ describe('the store of lost histories', () => {
   });
 
   it('does not touch files that it does not know', async () => {
-    await keep(open(), 10);
+    await save(open(), 10);
     const stranger = join(directory, 'telemetry', 'notes');
     mkdirSync(stranger);
     writeFileSync(join(stranger, 'manifest.json'), '{"format": 2}');
@@ -154,16 +158,16 @@ describe('the store of lost histories', () => {
   });
 
   it('refuses a history that is larger than max_bytes, or leaves too little space for the monitor itself', async () => {
-    expect(await open({ maxBytes: 20_000_000 }).makeRoom(20_000_000)).to.equal(null);
-    expect(await open({ maxBytes: 20_000_000 }).makeRoom(20_000_001)).to.contain('max_bytes allows 20 MB');
+    expect(await open({ maxBytes: 20_000_000 }).ensureSpace(20_000_000)).to.equal(null);
+    expect(await open({ maxBytes: 20_000_000 }).ensureSpace(20_000_001)).to.contain('max_bytes allows 20 MB');
     freeBytes = 32 * 1024 * 1024 + 100;
-    expect(await open().makeRoom(100)).to.equal(null);
-    expect(await open().makeRoom(101)).to.contain(`are free below ${directory}`);
+    expect(await open().ensureSpace(100)).to.equal(null);
+    expect(await open().ensureSpace(101)).to.contain(`are free below ${directory}`);
   });
 
   it('removes copies that are not known to contain lost writes to make space, and logs that', async () => {
-    const id = await keep(open({ maxBytes: 20_000_000 }), 15_000_000);
-    expect(await open({ maxBytes: 20_000_000 }).makeRoom(10_000_000)).to.equal(null);
+    const id = await save(open({ maxBytes: 20_000_000 }), 15_000_000);
+    expect(await open({ maxBytes: 20_000_000 }).ensureSpace(10_000_000)).to.equal(null);
     expect(await open().list('telemetry')).to.deep.equal([]);
     expect(log.lines).to.deep.equal([{ group: 'telemetry', id, server: '10.0.0.5:6379' }]);
   });
@@ -171,13 +175,13 @@ describe('the store of lost histories', () => {
   it('stops a copy in the middle when the disk becomes full', async () => {
     const { draft } = await open({ maxBytes: 100_000_000 }).begin('telemetry', '10.0.0.5:6379');
     const sink = await draft.open('dump.rdb');
-    const piece = Buffer.alloc(4 * 1024 * 1024);
-    await sink.write(piece);
+    const chunk = Buffer.alloc(4 * 1024 * 1024);
+    await sink.write(chunk);
     freeBytes = 0;
     let failure: unknown;
     for (let n = 0; n < 3 && failure === undefined; n++)
-      failure = await sink.write(piece).catch((error: unknown) => error);
-    expect(failure).to.be.instanceOf(NoRoom);
+      failure = await sink.write(chunk).catch((error: unknown) => error);
+    expect(failure).to.be.instanceOf(NoSpaceError);
     expect(draft.bytes()).to.be.at.most(12 * 1024 * 1024);
     await draft.discard();
   });

@@ -22,7 +22,7 @@ export function fakeHost(change: Partial<HostView> = {}): HostView {
     isOwnAddress: (host) => host === '10.0.0.5',
     interfaceNames: () => ['eth0', 'eth1'],
     inspectInterface: () => Promise.resolve(QUIET),
-    monitorBy: () => Promise.resolve(null),
+    runningMonitor: () => Promise.resolve(null),
     offers: () => false,
     findProcess: () => Promise.resolve(null),
     serverProcess: () => Promise.resolve(null),

@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { expect } from 'chai';
-import { announcementsOf, probeOf } from '../../../../src/host/virtual-address/own/listener.js';
+import { announcementsOf, probeOf } from '../../../../src/host/virtual-address/own/frames.js';
 import { inspectInterface } from '../../../../src/host/preflight/system-host.js';
 import { OWN_MAC, fakeLink, type FakeLink } from '../virtual-address/own/fake-link.js';
 

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { loadConfig } from '../../../../src/config/load.js';
 import { pathText } from '../../../../src/config/file/path.js';
 import type { HostView } from '../../../../src/host/preflight/host-view.js';
-import { findingsOf, groupsHere } from '../../../../src/host/preflight/preflight.js';
+import { findingsOf, localGroups } from '../../../../src/host/preflight/preflight.js';
 import { ALL_RIGHTS, NO_RIGHTS, QUIET, fakeHost, interfaceWith } from './fake-host.js';
 
 const around = { hostName: 'ts01', readReferencedFile: () => ({ text: '', isWorldAccessible: false }) };
@@ -24,8 +24,8 @@ ${more}`;
 async function tell(host: Partial<HostView>, given: Parameters<typeof configOf>[0] = {}): Promise<readonly string[]> {
   const findings = await findingsOf({ config: configOf(given), host: fakeHost(host) });
   return findings.map(
-    ({ isObstacle, path, problem, hint }) =>
-      `${isObstacle ? 'problem' : 'warning'} ${pathText(path.slice(2))}: ${problem}; ${hint}`,
+    ({ isBlocking, path, problem, hint }) =>
+      `${isBlocking ? 'problem' : 'warning'} ${pathText(path.slice(2))}: ${problem}; ${hint}`,
   );
 }
 
@@ -75,8 +75,8 @@ describe('the check of a host before a monitor runs there', () => {
   it('checks only groups with a server on this host, and nothing for another host', async () => {
     const host = fakeHost(looking({ state: 'missing' }));
     const elsewhere = configOf({ servers: '10.0.0.6, 10.0.0.7' });
-    expect(groupsHere({ config: configOf(), host })).to.have.length(1);
-    expect(groupsHere({ config: elsewhere, host })).to.deep.equal([]);
+    expect(localGroups({ config: configOf(), host })).to.have.length(1);
+    expect(localGroups({ config: elsewhere, host })).to.deep.equal([]);
     expect(await findingsOf({ config: elsewhere, host })).to.deep.equal([]);
     const other = fakeHost({ ...looking({ state: 'missing' }), isOwnAddress: () => false });
     expect(await findingsOf({ config: configOf(), host: other })).to.deep.equal([]);
@@ -156,14 +156,17 @@ describe('the check of a host before a monitor runs there', () => {
 
   it('names the rights that the running monitor lacks', async () => {
     const capabilities = ALL_RIGHTS & ~(1n << 13n);
-    const told = await tell({ monitorBy: () => Promise.resolve({ pid: 812, capabilities, owner: null }) });
+    const told = await tell({ runningMonitor: () => Promise.resolve({ pid: 812, capabilities, owner: null }) });
     expect(told).to.have.length(1);
     expect(told[0]).to.include(
       'problem virtual_addresses[0].address: the monitor here (process 812) lacks CAP_NET_RAW;',
     );
     expect(told[0]).to.include('cp /opt/quorate/conf/systemd/* /etc/systemd/system/');
     expect(
-      await tell({ monitorBy: () => Promise.resolve({ pid: 812, capabilities, owner: null }), offers: () => true }),
+      await tell({
+        runningMonitor: () => Promise.resolve({ pid: 812, capabilities, owner: null }),
+        offers: () => true,
+      }),
     ).to.be.empty;
   });
 
@@ -189,13 +192,15 @@ describe('the check of a host before a monitor runs there', () => {
     });
 
     it('reports that nobody could kill the server, but not if that is unknown', async () => {
-      const monitorBy: HostView['monitorBy'] = () =>
+      const runningMonitor: HostView['runningMonitor'] = () =>
         Promise.resolve({ pid: 812, capabilities: NO_RIGHTS, owner: null });
       const user = 'it runs as the user valkey, and quorate-process as redis';
       expect((await told(saying(`skipped ${user}`))).join()).to.include(`${LOOK}: ${user}; name its user as User=`);
-      expect((await told({ monitorBy })).join()).to.include(`${LOOK}: the monitor here (process 812) has no right to`);
+      expect((await told({ runningMonitor })).join()).to.include(
+        `${LOOK}: the monitor here (process 812) has no right to`,
+      );
       for (const fine of ['done 406', 'skipped nobody listens there', 'refused 10.0.0.5:6379 is new']) {
-        expect(await told({ ...saying(fine), monitorBy }), fine).to.deep.equal([]);
+        expect(await told({ ...saying(fine), runningMonitor }), fine).to.deep.equal([]);
       }
       expect(await told({})).to.deep.equal([]);
     });
@@ -214,7 +219,7 @@ describe('the check of a host before a monitor runs there', () => {
       ['an unknown user', running(406, null), false],
     ] as const) {
       it(`${isFine ? 'accepts' : 'warns of'} a server that runs as ${what} if the monitor has no rights`, async () => {
-        const warnings = await told({ monitorBy: running(812, '0 0 a'), serverProcess: server });
+        const warnings = await told({ runningMonitor: running(812, '0 0 a'), serverProcess: server });
         expect(warnings).to.have.length(isFine ? 0 : 1);
       });
     }

@@ -49,15 +49,15 @@ describe('this host', () => {
   it('finds the running monitor by its lock, and ignores a lock that was left behind', async () => {
     const own = await identify(process.pid);
     writeFileSync(at('lock'), `${JSON.stringify(own)}\n`);
-    expect(await host().monitorBy(at('lock'))).to.deep.include({
+    expect(await host().runningMonitor(at('lock'))).to.deep.include({
       pid: process.pid,
       capabilities: await readCapabilities('self'),
     });
     writeFileSync(at('lock'), `${JSON.stringify({ ...own, started: 'before/1' })}\n`);
-    expect(await host().monitorBy(at('lock'))).to.equal(null);
-    expect(await host().monitorBy(at('nothing'))).to.equal(null);
+    expect(await host().runningMonitor(at('lock'))).to.equal(null);
+    expect(await host().runningMonitor(at('nothing'))).to.equal(null);
     writeFileSync(at('lock'), 'something else');
-    expect(await host().monitorBy(at('lock'))).to.equal(null);
+    expect(await host().runningMonitor(at('lock'))).to.equal(null);
   });
 
   it('lists the missing capabilities, and none if the system does not tell', async () => {

@@ -34,24 +34,24 @@ function moverWith({ number = false, here = [], watchProblem }: Given = {}) {
     },
   };
   /** The orders to the guard, and its answer. */
-  const guard = { orders: [] as number[], answer: Promise.resolve<string | null>(null), isClosed: false };
-  const watch = { start: () => Promise.resolve(), problem: () => watchProblem ?? null, close: () => undefined };
+  const watchdog = { orders: [] as number[], answer: Promise.resolve<string | null>(null), isClosed: false };
+  const checker = { start: () => Promise.resolve(), problem: () => watchProblem ?? null, close: () => undefined };
   const mover: VirtualAddressMover = new KeepalivedMover({
     addresses: ADDRESSES,
     trackFile,
-    guard: {
-      order: (afterMs) => {
-        guard.orders.push(afterMs);
-        return guard.answer;
+    watchdog: {
+      arm: (afterMs) => {
+        watchdog.orders.push(afterMs);
+        return watchdog.answer;
       },
       close: async () => {
         expect(host.number).to.equal(false);
-        guard.isClosed = true;
+        watchdog.isClosed = true;
       },
     },
     advertMs: 100,
     isHere: (address) => host.here.has(address),
-    watch,
+    checker,
     timers,
     onFinding: (finding) => findings.push(finding),
   });
@@ -68,7 +68,7 @@ function moverWith({ number = false, here = [], watchProblem }: Given = {}) {
     expect(isOver, 'it ends').to.equal(true);
     return { result: await work, afterMs: timers.nowMs() - begin };
   };
-  return { timers, mover, findings, host, guard, end };
+  return { timers, mover, findings, host, watchdog, end };
 }
 
 describe('addresses that keepalived moves', () => {
@@ -193,30 +193,30 @@ describe('addresses that keepalived moves', () => {
   });
 
   it('are allowed only after the guard has confirmed the end of the right', async () => {
-    const { mover, host, guard, timers, end } = moverWith({ here: ALL });
+    const { mover, host, watchdog, timers, end } = moverWith({ here: ALL });
     let confirm: (problem: string | null) => void = () => undefined;
-    guard.answer = new Promise((resolve) => void (confirm = resolve));
+    watchdog.answer = new Promise((resolve) => void (confirm = resolve));
     timers.advance(100);
     const claiming = mover.claim(1100, 10);
     await settled();
-    expect([host.number, guard.orders]).to.deep.equal([false, [1040]]);
+    expect([host.number, watchdog.orders]).to.deep.equal([false, [1040]]);
     confirm(null);
     expect((await end(claiming)).result).to.deep.equal({ isDone: true });
     expect(host.number).to.equal(true);
   });
 
   it('are not allowed without a guard', async () => {
-    const { mover, host, guard, end } = moverWith({ here: ALL });
-    guard.answer = Promise.resolve('no guard');
+    const { mover, host, watchdog, end } = moverWith({ here: ALL });
+    watchdog.answer = Promise.resolve('no guard');
     expect((await end(mover.claim(1000, 10))).result).to.deep.equal({ isDone: false, reason: 'no guard' });
     expect(host.number).to.equal(false);
     expect((await mover.report())[0]?.problem).to.equal('no guard');
   });
 
   it('are not allowed if they are released before the guard has answered', async () => {
-    const { mover, host, guard, end } = moverWith();
+    const { mover, host, watchdog, end } = moverWith();
     let confirm: (problem: string | null) => void = () => undefined;
-    guard.answer = new Promise((resolve) => void (confirm = resolve));
+    watchdog.answer = new Promise((resolve) => void (confirm = resolve));
     const claiming = mover.claim(60_000, 10);
     await end(mover.release(1000));
     confirm(null);
@@ -225,12 +225,12 @@ describe('addresses that keepalived moves', () => {
   });
 
   it('are extended at the guard even before keepalived has added them', async () => {
-    const { mover, guard, timers } = moverWith();
+    const { mover, watchdog, timers } = moverWith();
     void mover.claim(1000, 10);
     await settled();
     timers.advance(100);
     void mover.claim(2000, 10);
-    expect(guard.orders).to.deep.equal([1040, 1940]);
+    expect(watchdog.orders).to.deep.equal([1040, 1940]);
   });
 
   it('get a new track file at the first claim, so that the guard of an earlier run does not remove it', async () => {
@@ -244,10 +244,10 @@ describe('addresses that keepalived moves', () => {
   });
 
   it('are forbidden when the monitor stops normally, and then the guard ends, too', async () => {
-    const { mover, host, guard, timers, end } = moverWith({ here: ALL });
+    const { mover, host, watchdog, timers, end } = moverWith({ here: ALL });
     await end(mover.claim(60_000, 10));
     await end(mover.close());
-    expect([host.number, guard.isClosed]).to.deep.equal([false, true]);
+    expect([host.number, watchdog.isClosed]).to.deep.equal([false, true]);
     expect(timers.waiting()).to.deep.equal([]);
   });
 

@@ -1,6 +1,6 @@
 import type {
   AddressChange,
-  Copy,
+  Binding,
   KernelAddress,
 } from '../../../../../src/host/virtual-address/netlink/address-message.js';
 import type { Kernel, KernelResult } from '../../../../../src/host/virtual-address/netlink/kernel.js';
@@ -13,7 +13,7 @@ export interface FakeLink extends NetworkLink {
   readonly neighbours: NeighbourEntry[];
   readonly frames: Buffer[];
   /** The latest order to the guard. */
-  armed: { readonly copies: readonly Copy[]; readonly afterMs: number } | null;
+  armed: { readonly copies: readonly Binding[]; readonly afterMs: number } | null;
   /** The requests to the kernel, in order. */
   readonly asked: string[];
   state: ReturnType<NetworkLink['readState']>;
@@ -40,9 +40,9 @@ export function fakeLink(interfaceName: string): FakeLink {
   const watchers = new Set<(change: AddressChange) => void>();
   const done = <T>(value: T): Promise<KernelResult<T>> => Promise.resolve({ isDone: true, value });
   const refused = (): Promise<KernelResult<null>> => Promise.resolve({ isDone: false, reason: link.refusal ?? '' });
-  const isSame = (a: Copy, b: Copy): boolean =>
+  const isSame = (a: Binding, b: Binding): boolean =>
     a.address === b.address && a.prefix === b.prefix && a.interfaceIndex === b.interfaceIndex;
-  const without = (copy: Copy): void => {
+  const without = (copy: Binding): void => {
     const place = link.addresses.findIndex((each) => isSame(each, copy));
     if (place >= 0) link.addresses.splice(place, 1);
   };

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { arpAnnouncements, arpProbe, arpQuestion, readArp } from '../../../../../src/host/virtual-address/own/arp.js';
+import { arpAnnouncements, arpProbe, arpRequest, readArp } from '../../../../../src/host/virtual-address/own/arp.js';
 import { addressOf, bytesOf, macBytes, macText } from '../../../../../src/platform/endpoint/ip-bytes.js';
-import { announcementsOf, holderIn, probeOf } from '../../../../../src/host/virtual-address/own/listener.js';
+import { announcementsOf, holderIn, probeOf } from '../../../../../src/host/virtual-address/own/frames.js';
 import {
   advertisement,
-  question,
+  solicitationFrom,
   readNeighbour,
   solicitation,
 } from '../../../../../src/host/virtual-address/own/neighbour.js';
@@ -46,7 +46,7 @@ describe('ARP frames', () => {
 
   it("can ask in the name of an address, directly at the other machine's MAC address if that is known", () => {
     const other = bytesOf('10.0.0.1');
-    const ask = (mac: Buffer | null) => arpQuestion(MAC, IP, { ip: other, mac }).toString('hex');
+    const ask = (mac: Buffer | null) => arpRequest(MAC, IP, { ip: other, mac }).toString('hex');
     const rest = '02000000000508060001080006040001' + '0200000000050a000064' + '0000000000000a000001';
     expect(ask(null)).to.equal(`ffffffffffff${rest}`);
     expect(ask(Buffer.from('020000000001', 'hex'))).to.equal(`020000000001${rest}`);
@@ -87,14 +87,18 @@ describe('neighbour messages of IPv6', () => {
 
   it('ask in the name of an address, and include its MAC address', () => {
     const router = bytesOf('fd00::1');
-    const frame = question(MAC, IP6, router);
+    const frame = solicitationFrom(MAC, IP6, router);
     expect(frame.subarray(0, 6).toString('hex')).to.equal('3333ff000001');
     expect(readNeighbour(frame)).to.deep.include({ isAdvertisement: false, sourceIp: IP6, targetIp: router });
     expect(frame.subarray(-8).toString('hex')).to.equal('0101020000000005');
   });
 
   it('have a valid checksum: the sum is all ones', () => {
-    for (const frame of [advertisement(MAC, IP6), solicitation(MAC, IP6), question(MAC, IP6, bytesOf('fd00::1'))]) {
+    for (const frame of [
+      advertisement(MAC, IP6),
+      solicitation(MAC, IP6),
+      solicitationFrom(MAC, IP6, bytesOf('fd00::1')),
+    ]) {
       const length = Buffer.alloc(8);
       length.writeUInt32BE(frame.length - 54);
       length.writeUInt32BE(58, 4);

@@ -1,7 +1,7 @@
 import { arpAnnouncements } from '../../../../../src/host/virtual-address/own/arp.js';
 import { bytesOf } from '../../../../../src/platform/endpoint/ip-bytes.js';
 import { QuorateMover } from '../../../../../src/host/virtual-address/own/quorate-mover.js';
-import { holderIn } from '../../../../../src/host/virtual-address/own/listener.js';
+import { holderIn } from '../../../../../src/host/virtual-address/own/frames.js';
 import { createLog } from '../../../../../src/platform/log.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
 import { fakeLink } from './fake-link.js';
@@ -13,7 +13,7 @@ export const STRANGER = Buffer.from('020000000009', 'hex');
 /** A mover on an interface that exists only in memory, with functions that let time pass. */
 export function moverWith(
   addresses = [{ address: ADDRESS, prefix: 32, interfaceName: 'eth0' }],
-  { overridesStrangers = false } = {},
+  { overridesConflicts = false } = {},
 ) {
   const timers = createManualTimers();
   const link = fakeLink('eth0');
@@ -23,11 +23,11 @@ export function moverWith(
   const mover = new QuorateMover({
     addresses,
     hosts: ['10.0.0.5', '10.0.0.6'],
-    overridesStrangers,
+    overridesConflicts,
     timers,
     log,
     onFinding: ({ kind, text }) => findings.push(`${kind}: ${text}`),
-    onDoubt: (text) => doubts.push(text),
+    onWarning: (text) => doubts.push(text),
     open: () => link,
   });
   /** Lets time pass until the promise is settled. */

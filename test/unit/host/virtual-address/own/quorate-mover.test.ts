@@ -158,7 +158,7 @@ describe('a virtual address that Quorate moves itself', () => {
   });
 
   it('is taken from an unknown machine if the operator allows it, and announced again', async () => {
-    const { mover, settled, link, timers, announced, findings } = moverWith(undefined, { overridesStrangers: true });
+    const { mover, settled, link, timers, announced, findings } = moverWith(undefined, { overridesConflicts: true });
     mover.prepare();
     timers.advance(5);
     link.hear(frameOf(STRANGER));

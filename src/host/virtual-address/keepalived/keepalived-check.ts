@@ -3,7 +3,7 @@
 import { errorCode, errorMessage } from '../../../platform/errors.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 
-export interface KeepalivedWatchOptions {
+export interface KeepalivedCheckOptions {
   /** The local keepalived.conf and its expected content; null if this host needs none. */
   readonly wanted: { readonly file: string; readonly text: string } | null;
   readonly pidFile: string;
@@ -16,7 +16,7 @@ export interface KeepalivedWatchOptions {
   readonly onChange: (problem: string | null) => void;
 }
 
-export interface KeepalivedWatch {
+export interface KeepalivedCheck {
   /** Resolves after the first check. */
   start(): Promise<void>;
   problem(): string | null;
@@ -27,7 +27,7 @@ const PERIOD_MS = 5000;
 const MAX_BYTES = 1024 * 1024;
 
 /** Polls, because an inotify watch would silently stop if the directory were removed. */
-export function createKeepalivedWatch(options: KeepalivedWatchOptions): KeepalivedWatch {
+export function createKeepalivedCheck(options: KeepalivedCheckOptions): KeepalivedCheck {
   const { wanted, timers, onChange } = options;
   let problem: string | null = null;
   let isClosed = false;
@@ -55,7 +55,7 @@ export function createKeepalivedWatch(options: KeepalivedWatchOptions): Keepaliv
 }
 
 /** The file is checked only while keepalived is running. */
-async function problemWith(options: KeepalivedWatchOptions, wanted: { file: string; text: string }) {
+async function problemWith(options: KeepalivedCheckOptions, wanted: { file: string; text: string }) {
   const { pidFile, isRunning, readText } = options;
   if (!(await isRunning(pidFile))) return deadText(pidFile);
   return await readText(wanted.file, MAX_BYTES).then(

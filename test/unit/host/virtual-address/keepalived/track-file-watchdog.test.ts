@@ -2,7 +2,10 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { openHoldGuard, type HoldGuard } from '../../../../../src/host/virtual-address/keepalived/track-file.js';
+import {
+  openTrackFileWatchdog,
+  type TrackFileWatchdog,
+} from '../../../../../src/host/virtual-address/keepalived/track-file.js';
 import { createLog } from '../../../../../src/platform/log.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
@@ -17,48 +20,48 @@ process.stdin.on('end', () => setTimeout(() => require('node:fs').writeFileSync(
 `;
 
 describe('the guard of a track file', () => {
-  const opened: HoldGuard[] = [];
+  const opened: TrackFileWatchdog[] = [];
 
   function open(script: string, trackFile = '/run/g.hold') {
     const timers = createManualTimers();
     const { log } = createLog({ level: 'error', name: 'test', onFault: () => undefined });
     const launcher = { name: 'quorate-hold', command: [process.execPath, '-e', script], socket: null } as const;
-    const guard = openHoldGuard({ trackFile, timers, log, launcher });
-    opened.push(guard);
-    return { guard, timers };
+    const watchdog = openTrackFileWatchdog({ trackFile, timers, log, launcher });
+    opened.push(watchdog);
+    return { watchdog, timers };
   }
 
-  afterEach(() => Promise.all(opened.splice(0).map((guard) => guard.close())));
+  afterEach(() => Promise.all(opened.splice(0).map((watchdog) => watchdog.close())));
 
   it('has accepted an order when it has repeated it', async () => {
-    const { guard } = open(ECHO);
-    expect(await Promise.all([guard.order(100), guard.order(200)])).to.deep.equal([null, null]);
+    const { watchdog } = open(ECHO);
+    expect(await Promise.all([watchdog.arm(100), watchdog.arm(200)])).to.deep.equal([null, null]);
   });
 
   it('is replaced when it does not answer', async () => {
-    const { guard, timers } = open(MUTE);
-    const orders = [guard.order(100), guard.order(200)];
+    const { watchdog, timers } = open(MUTE);
+    const orders = [watchdog.arm(100), watchdog.arm(200)];
     timers.advance(500);
     const text = 'quorate-hold does not answer';
     expect(await Promise.all(orders)).to.deep.equal([text, text]);
-    expect(await guard.order(300)).to.match(/^quorate-hold: (it exited with SIGKILL|its input is closed)$/);
+    expect(await watchdog.arm(300)).to.match(/^quorate-hold: (it exited with SIGKILL|its input is closed)$/);
   });
 
   it('has not accepted an order if it ended before it repeated it, and is started again for a later order', async () => {
-    const { guard, timers } = open(MORTAL);
-    const first = await guard.order(100);
+    const { watchdog, timers } = open(MORTAL);
+    const first = await watchdog.arm(100);
     expect(first).to.match(/^quorate-hold: by \d+$/);
-    expect(await guard.order(100)).to.equal(first);
+    expect(await watchdog.arm(100)).to.equal(first);
     timers.advance(500);
-    expect(await guard.order(100))
+    expect(await watchdog.arm(100))
       .to.match(/^quorate-hold: by \d+$/)
       .and.not.equal(first);
   });
 
   it('keeps running if it still has work after the end of the monitor', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'quorate-guard-'));
-    const { guard, timers } = open(BUSY, join(dir, 'g.hold'));
-    const closing = guard.close();
+    const { watchdog, timers } = open(BUSY, join(dir, 'g.hold'));
+    const closing = watchdog.close();
     timers.advance(500);
     await closing;
     expect(existsSync(join(dir, 'g.hold'))).to.equal(false);

@@ -1,8 +1,8 @@
 // Builds and interprets the frames for an address: ARP for IPv4, neighbour discovery for IPv6.
 
-import { arpAnnouncements, arpProbe, arpQuestion, readArp } from './arp.js';
+import { arpAnnouncements, arpProbe, arpRequest, readArp } from './arp.js';
 import { bytesOf, macText } from '../../../platform/endpoint/ip-bytes.js';
-import { advertisement, question, readNeighbour, solicitation } from './neighbour.js';
+import { advertisement, solicitationFrom, readNeighbour, solicitation } from './neighbour.js';
 
 /** A machine that sent a frame as the holder of an address. */
 export interface Holder {
@@ -33,7 +33,7 @@ export interface Introduction {
 /** A request from the virtual address to the gateway, which updates the gateway's neighbour table. */
 export function introductionOf({ address, mac, gateway, gatewayMac }: Introduction): Buffer {
   const [ip, other] = [bytesOf(address), bytesOf(gateway)];
-  return ip.length === 4 ? arpQuestion(mac, ip, { ip: other, mac: gatewayMac }) : question(mac, ip, other);
+  return ip.length === 4 ? arpRequest(mac, ip, { ip: other, mac: gatewayMac }) : solicitationFrom(mac, ip, other);
 }
 
 /** Null if the frame does not identify a holder. */

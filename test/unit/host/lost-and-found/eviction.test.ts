@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import type { Manifest } from '../../../../src/host/lost-and-found/manifest.js';
-import { planRoom, type RoomQuestion } from '../../../../src/host/lost-and-found/lost-store.js';
+import { planEviction, type SpaceRequest } from '../../../../src/host/lost-and-found/lost-store.js';
 
 const GB = 1_000_000_000;
 
 /** A history that was saved on that day, with this number of bytes known to be lost. */
-function kept(day: number, gigabytes: number, lost: number | null): Manifest {
+function saved(day: number, gigabytes: number, lost: number | null): Manifest {
   return {
     format: 1,
     id: `day-${day}`,
@@ -24,20 +24,20 @@ function kept(day: number, gigabytes: number, lost: number | null): Manifest {
 }
 
 describe('space for a lost history', () => {
-  const plan = (entries: readonly Manifest[], change: Partial<RoomQuestion> = {}) => {
-    const question = { entries, wanted: 4 * GB, written: 0, free: 100 * GB, directory: '/kept', maxBytes: 10 * GB };
-    const { reason, removable } = planRoom({ ...question, ...change });
+  const plan = (entries: readonly Manifest[], change: Partial<SpaceRequest> = {}) => {
+    const request = { entries, wanted: 4 * GB, written: 0, free: 100 * GB, directory: '/kept', maxBytes: 10 * GB };
+    const { reason, removable } = planEviction({ ...request, ...change });
     return { reason, removed: removable.map(({ id }) => id) };
   };
 
   it('is made for the third crash of a server with 4 GB: the oldest copy without known lost writes is removed', () => {
-    const entries = [kept(2, 4, null), kept(1, 4, null)];
+    const entries = [saved(2, 4, null), saved(1, 4, null)];
     expect(plan(entries)).to.deep.equal({ reason: null, removed: ['day-1'] });
   });
 
   it('is never made by removing known lost writes', () => {
-    expect(plan([kept(1, 4, 17), kept(2, 4, null)])).to.deep.equal({ reason: null, removed: ['day-2'] });
-    expect(plan([kept(1, 4, 17), kept(2, 4, 17)])).to.deep.equal({
+    expect(plan([saved(1, 4, 17), saved(2, 4, null)])).to.deep.equal({ reason: null, removed: ['day-2'] });
+    expect(plan([saved(1, 4, 17), saved(2, 4, 17)])).to.deep.equal({
       reason:
         '8000 MB are kept already, and lost_and_found.max_bytes allows 10000 MB: raise it, or remove some that `ts lost list` shows with `ts lost drop`',
       removed: [],
@@ -45,18 +45,18 @@ describe('space for a lost history', () => {
   });
 
   it('is not made if it would still not be enough', () => {
-    expect(plan([kept(1, 1, null), kept(2, 8, 17)]).removed).to.deep.equal([]);
-    expect(plan([kept(1, 1, null)], { wanted: 11 * GB }).removed).to.deep.equal([]);
+    expect(plan([saved(1, 1, null), saved(2, 8, 17)]).removed).to.deep.equal([]);
+    expect(plan([saved(1, 1, null)], { wanted: 11 * GB }).removed).to.deep.equal([]);
   });
 
   it('is always there for a small history, however much is saved already', () => {
-    expect(plan([kept(1, 10, 17)], { wanted: 8_000_000 })).to.deep.equal({ reason: null, removed: [] });
+    expect(plan([saved(1, 10, 17)], { wanted: 8_000_000 })).to.deep.equal({ reason: null, removed: [] });
   });
 
   it('is also made on a full disk', () => {
-    expect(plan([kept(1, 4, null)], { free: GB })).to.deep.equal({ reason: null, removed: ['day-1'] });
-    expect(plan([kept(1, 4, 17)], { free: GB }).reason).to.match(
-      /^1000 MB are free below \/kept, and 4034 MB are needed/,
+    expect(plan([saved(1, 4, null)], { free: GB })).to.deep.equal({ reason: null, removed: ['day-1'] });
+    expect(plan([saved(1, 4, 17)], { free: GB }).reason).to.match(
+      /^1000 MB are free below \/saved, and 4034 MB are needed/,
     );
   });
 });
