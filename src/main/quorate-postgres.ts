@@ -1,3 +1,5 @@
+// Entry point of `quorate-postgres`: opens the command sockets, drops root privileges, and runs one agent per group.
+
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
@@ -26,10 +28,9 @@ Without a group of PostgreSQL that has a server here, it ends at once.
 Exit codes: 0 stopped, or nothing to do; 1 could not start; 64 something is wrong in FILE; 70 a defect of Quorate.
 `;
 
-/** Then `postgres.stop` is killed: later it could stop a server that is in use again. The signal has as long again. */
+/** `postgres.stop` is then killed, lest it stop a server that is back in use. The fallback signal gets another 30 s. */
 const STOP_TIMEOUT_SECONDS = 30;
 
-/** The program `quorate-postgres`. */
 export async function runAgents(args: readonly string[]): Promise<void> {
   try {
     const file = configFileIn(args);
@@ -45,7 +46,7 @@ export async function runAgents(args: readonly string[]): Promise<void> {
   }
 }
 
-/** Null: the user wants help. */
+/** Null for `--help`. */
 function configFileIn(args: readonly string[]): string | null {
   const hint = 'Run: quorate-postgres --config /etc/quorate/quorate.yaml';
   try {
@@ -85,7 +86,7 @@ async function serve(config: MonitorConfig): Promise<void> {
   const directory = dirname(config.stateFile);
   if (!existsSync(directory)) log.info({ directory }, 'waiting for the monitor to make its directory');
   while (!existsSync(directory)) await pause(timers, 100);
-  // The owner of the data may not be able to read the files of this program later.
+  // Load the driver now: its files may be unreadable after dropping privileges.
   await import('pg');
   process.umask(0o077);
   const sockets = managed.map(({ group }) => agentSocket({ directory, group: group.name }));
@@ -125,7 +126,7 @@ function managedServersOf({ address, groups }: MonitorConfig): readonly ManagedS
   });
 }
 
-/** The socket is made with the rights of the monitor's user, so only that user and root can connect. */
+/** Creates the socket as the monitor's user, so that only that user and root can connect. */
 function listen(path: string, agent: () => Agent | undefined): void {
   const MAX_PATH_BYTES = 107;
   if (Buffer.byteLength(path) > MAX_PATH_BYTES)

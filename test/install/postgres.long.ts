@@ -85,7 +85,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   it('replace a master that is killed, and take it back as a standby', async () => {
     await site.follow(`${GUIDE}#The first failover`);
     expect((await master()).address).to.not.equal('10.0.0.6');
-    // Debian's start command looks only now and then whether the server answers.
+    // Debian's start command polls the server only occasionally.
     const unit = () => site.host('10.0.0.6').attempt('systemctl is-active postgresql@15-main');
     await waitFor('the unit of the server', async () => (await unit()).output === 'active\n');
   });

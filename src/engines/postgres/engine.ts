@@ -1,3 +1,5 @@
+// The engine for PostgreSQL 13 and later. It probes every server, and controls the local one through its agent.
+
 import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Engine, EngineServer, GroupNote } from '../contract/engine.js';
@@ -9,7 +11,6 @@ import { ClientCheck } from './sql/client-check.js';
 import { Prober } from './sql/prober.js';
 import { loginOf } from './sql/session.js';
 
-/** The engine for PostgreSQL 13 and later. It probes all servers, and changes the one on its host through the agent there. */
 export function createPostgresEngine(settings: PostgresGroup, caller: Caller): Engine {
   const { clientName, home, timers } = caller;
   const { postgres } = settings.engineKeys;
@@ -55,8 +56,8 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
 }
 
 /**
- * A server on another host. If its postmaster is killed, its port refuses while old sessions still commit. Only its own
- * monitor can prove that they have ended, so in a group that is led a refusal counts as silence here.
+ * If a postmaster is killed, its port refuses connections while existing sessions still commit. Only the local monitor
+ * can prove that they are gone, so in a led group a remote refusal counts as silence.
  */
 function farServer(server: ServerId, prober: Prober, isLed: boolean): Omit<EngineServer, 'onConnectionLost'> {
   const doubt = (result: ProbeResult): ProbeResult =>

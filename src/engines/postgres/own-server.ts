@@ -1,3 +1,5 @@
+// The server on the monitor's host. It is probed like any other, and controlled through its agent.
+
 import {
   MAX_CONCERNS,
   type ActionResult,
@@ -31,23 +33,22 @@ export interface OwnServerOptions {
   readonly onConnectionLost: (listener: () => void) => void;
 }
 
-/** How long the agent may take to tell its status, in ms. No probe waits for that. */
+/** Probes do not wait for the status request. */
 const STATUS_TIMEOUT_MS = 3000;
-/** During a change the server is probed every few ms. An agent that has no problem is asked only this often, in ms. */
+/** Minimum interval between status requests to a healthy agent. During a change, probes run every few ms. */
 const STATUS_GAP_MS = 200;
 
-/** The server on the monitor's own host. It is probed like the others, and changed by its agent. */
 export class OwnServer implements EngineServer {
   readonly server: ServerId;
   readonly onConnectionLost: OwnServerOptions['onConnectionLost'];
   readonly #options: OwnServerOptions;
-  /** What the agent said last, if that makes the server unfit. */
+  /** The fault in the agent's latest status, if any. */
   #fault: ProbeResult | null = null;
   #concerns: readonly Concern[] = [];
-  /** A new connection for each status would cost more than the question. */
+  /** Persistent, because connecting costs more than the request. */
   readonly #statusLink: AgentLink;
   #isAsking = false;
-  /** Whether the group has changed while a status was asked for. */
+  /** Whether the group changed during a status request. */
   #isNoteOwed = false;
   #askedAtMs = Number.NEGATIVE_INFINITY;
   #hasAnswered = false;
@@ -59,7 +60,7 @@ export class OwnServer implements EngineServer {
     this.onConnectionLost = options.onConnectionLost;
   }
 
-  /** Tells the agent of the group, and hears its status. This also shows the agent that its monitor lives. */
+  /** Sends the group to the agent and fetches its status. This doubles as the monitor's heartbeat. */
   tellAgent(): void {
     const { agent, group } = this.#options;
     this.#isNoteOwed = this.#isAsking;
@@ -124,7 +125,7 @@ export class OwnServer implements EngineServer {
     return this.#withPosition(await this.#act({ kind: 'hold', forMs }, timeoutMs), timeoutMs);
   }
 
-  /** No client is left to disconnect: the hold has ended all sessions. */
+  /** No clients need disconnecting: the hold terminated all sessions. */
   resume({ timeoutMs }: ResumeOptions): Promise<ActionResult> {
     return this.#act({ kind: 'resume' }, timeoutMs);
   }
@@ -142,7 +143,7 @@ export class OwnServer implements EngineServer {
     const { agent, prober } = this.#options;
     const untilMs = agent.timers.nowMs() + timeoutMs;
     const problem = this.#fault?.kind === 'faulty' && this.#fault.fault !== 'no-agent' ? this.#fault : null;
-    // Silence would count against a server that is not prepared yet, and could get it killed.
+    // A timeout would count against a server that is not prepared yet, and could get it killed.
     const result = this.#withConcerns(await prober.probe(depth, problem === null ? timeoutMs : timeoutMs / 2));
     this.#hasAnswered ||= result.kind === 'answered';
     if (result.kind === 'answered' && result.isNeverOpened === true && problem?.fault !== 'other-cluster')
@@ -166,13 +167,13 @@ export class OwnServer implements EngineServer {
 
   async #proveEnd(timeoutMs: number): Promise<ProbeResult> {
     const answer = await askAgent(this.#options.agent, { kind: 'ended' }, timeoutMs);
-    // Without the agent there is no proof. A server that has never answered may only not be prepared yet.
+    // Only the agent can prove an exit. A server that has never responded may simply not be prepared yet.
     if (answer.kind !== 'status') return (this.#hasAnswered ? null : faultIn(answer)) ?? { kind: 'silent' };
     if (answer.process === 'none') return faultIn(answer) ?? { kind: 'refused' };
     return faultIn(answer) ?? { kind: 'loading' };
   }
 
-  /** The agent restarts a fenced primary as a standby when another server is master. Only then are its data compared. */
+  /** The agent restarts a replaced, fenced primary as a standby. Its data must not be compared before that. */
   #isAboutToRestart({ isFenced, details }: Extract<ProbeResult, { kind: 'answered' }>): boolean {
     const master = this.#options.group()?.master ?? this.server;
     return master !== this.server && isFenced === true && details?.['flushed'] !== undefined && this.#fault === null;

@@ -1,11 +1,12 @@
+// PostgreSQL's entry in the engine registry.
+
 import type { LedKind } from '../contract/engine-kind.js';
 import { createPostgresEngine } from './engine.js';
 import { POSTGRES_KEYS, STANDBY_SILENCE_MS } from './host/keys.js';
 
-/** The agent looks twice a second, a standby answers once a second, and the fence takes time, too. */
+/** Covers the agent's 500 ms check interval, the standbys' 1 s reply interval, and the fence itself. */
 const FENCE_MARGIN_MS = 2000;
 
-/** What the rest of Quorate knows about PostgreSQL before it talks to a server. */
 export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   name: 'postgres',
   defaultPort: 5432,

@@ -1,3 +1,5 @@
+// `ts check replication` for PostgreSQL.
+
 import { randomBytes } from 'node:crypto';
 import type { ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
@@ -7,11 +9,11 @@ import type { ServerAccess, VerifyRequest, VerifyStep } from '../contract/engine
 import { using } from './host/connect.js';
 import { firstValue, loginOf, openSession, type Session } from './sql/session.js';
 
-/** How long one step may take, in ms. */
+/** Per step. */
 const TIMEOUT_MS = 10_000;
 const READ_ONLY = '25006';
 
-/** Creates a table on the master, looks for it on each standby, tries to create one there, and drops the first again. */
+/** Creates a table on the master, checks that each standby receives it and refuses writes, then drops it. */
 export async function verify(
   access: ServerAccess,
   { master, replicas, timers }: VerifyRequest,

@@ -31,7 +31,7 @@ describe('PostgreSQL behind a virtual address', () => {
   ] as const) {
     it(`takes writes at the same address after the master ${what}`, async () => {
       const address = { host: VIRTUAL_ADDRESS, port: POSTGRES_PORT };
-      // With two entries the writer gives up a connection that hangs.
+      // With two entries, the writer abandons a hung connection.
       await lab.writers.start('following', { on: CLIENT_HOST, servers: [address, address] });
       await lab.writers.acknowledged('following');
       const sinceMs = lab.noteLapse(master);

@@ -156,7 +156,7 @@ describe('a long transaction', () => {
     await holdUpReplay();
     await master.server.sql("select pg_logical_emit_message(true, 'much', repeat('x', 50000000))");
     const session = master.server.connect({ database: APP });
-    // Until the standbys have received all that, the move is refused for their lag.
+    // Until the standbys have received it all, the switchover is refused because of their lag.
     await waitFor('the refusal', async () => (await tsOn(master, 'switchover')).stderr.includes('did not catch up'));
     await session.query('insert into public.other values (2)').finally(() => session.close());
     for (const { server } of lab.others(master))

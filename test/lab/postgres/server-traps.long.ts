@@ -91,7 +91,7 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
     expect(await standby.ask({ kind: 'promote' })).to.deep.equal(DONE);
     // Reading ahead would meet the obstacle before the server admits sessions.
     appendFileSync(standby.files.configFile, `maintenance_io_concurrency = 0\nrestore_command = '${command}'\n`);
-    // Files that PostgreSQL has only prepared.
+    // Preallocated segments.
     for (let number = 100; number < 160; number += 1)
       writeFileSync(join(standby.files.dataDir, 'pg_wal', `000000010000000F00000${number}`), Buffer.alloc(8192));
     await standby.kill('SIGKILL');

@@ -57,7 +57,7 @@ describe('the end of the WAL', () => {
     master.server.signal('SIGKILL');
     await lab.shows(asked, new RegExp(`master (?!${master.address})\\d`));
     await lab.awaitSameRows(await lab.settle());
-    // One failover writes the table twice.
+    // One failover updates the group state twice.
     expect(await lab.table(asked)).to.include({ version: version + 2 });
   });
 

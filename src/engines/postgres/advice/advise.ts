@@ -19,7 +19,6 @@ import { leftRecoveryTargets, missingSettings } from '../host/wanted-settings.js
 import { readerOf } from '../sql/facts.js';
 import { firstValue, type Session } from '../sql/session.js';
 
-/** A server on this host. */
 export interface AdviceRequest {
   readonly settings: PostgresGroup;
   readonly server: ServerId;
@@ -27,10 +26,10 @@ export interface AdviceRequest {
   readonly timers: Timers;
 }
 
-/** It asks the other servers, too, and each of its databases. */
+/** Allows for queries to the other servers and to every local database. */
 const MIN_TIMEOUT_MS = 15_000;
 
-/** What the agent will change, and what stands in its way. Changes nothing. It needs the rights of root or of the owner. */
+/** Read-only. Returns nothing unless it runs as root or as the data directory's owner. */
 export async function adviseOn({
   settings: group,
   server,
@@ -102,7 +101,7 @@ async function ofDatabase(site: Site, { servers = [], voters = [] }: PostgresGro
   if (peers.length === 0 && others.size > 0)
     return [{ problem: `has another database than ${[...others.keys()].join(' and ')}`, hint: empty }];
   if (readPidFile(site) === null) return [{ problem: 'does not run', hint: `start it; or, ${empty}` }];
-  // With a full disk it may admit no session.
+  // A server with a full disk may reject connections.
   if (isDiskFull(site)) return [{ problem: 'has a disk that is nearly full', hint: `make room for ${dataDir}` }];
   return using(openLocal(site), async (session) => {
     const [own] = await session.query(
@@ -120,7 +119,7 @@ async function ofDatabase(site: Site, { servers = [], voters = [] }: PostgresGro
   });
 }
 
-/** What the agent will change on a server that runs. */
+/** The changes that the agent will make to a running server. */
 async function planOf(
   site: Site,
   session: Session,

@@ -1,3 +1,5 @@
+// Previews what replication does not carry over to a new master: unlogged tables, foreign slots and settings.
+
 import type { ServerId } from '../../../../sentinel/index.js';
 import { errorMessage } from '../../../platform/errors.js';
 import type { Caution, MasterChange } from '../../contract/engine.js';
@@ -7,20 +9,20 @@ import { askServer } from '../host/connect.js';
 import { listOf, type Login } from '../sql/session.js';
 import { differences, namesText, readSettings } from './differences.js';
 
-/** How a monitor reaches the agent of its host, and the servers. */
+/** How a monitor connects to its agent and to the servers. */
 export interface Access extends AgentPlace {
   readonly login: Login;
 }
 
 const AGENT_TIMEOUT_MS = 3000;
 
-/** What the WAL does not bring to a new master. Never rejects. */
+/** Never rejects. */
 export async function cautionsOf(access: Access, { from, to }: MasterChange): Promise<readonly Caution[]> {
   const [tables, others] = await Promise.all([ofTables(access), from === null ? [] : ofServers(access, from, to)]);
   return [...tables, ...others];
 }
 
-/** The role of the group may not enter the databases, so the agent looks. */
+/** Delegated to the agent, because the group's role may not connect to the application's databases. */
 async function ofTables(agent: AgentPlace): Promise<readonly Caution[]> {
   const answer = await askAgent(agent, { kind: 'unlogged' }, AGENT_TIMEOUT_MS);
   if (answer.kind !== 'tables')

@@ -1,16 +1,18 @@
+// Compares the settings of two servers.
+
 import type { Row, Session } from '../sql/session.js';
 
-/** Settings that belong to a host, or to the present role of its server. */
+/** Settings that are specific to a host, or to its server's current role. */
 const OWN_SETTINGS =
   '^(primary_|recovery_target|unix_socket_|synchronous_standby_names$|listen_addresses$|port$|cluster_name$)|_(file|directory|dir)$';
 
-/** The settings that should be the same on all servers. Their values may hold passwords: only compare them. */
+/** The settings that should match on all servers. Values may contain passwords: compare them, never print them. */
 export function readSettings(session: Session): Promise<readonly Row[]> {
   return session.query(`select name, setting, source in ('configuration file', 'command line') as is_set
     from pg_settings where name !~ '${OWN_SETTINGS}' order by name`);
 }
 
-/** The names of the settings that one of two servers has set, and that have another value on the other. */
+/** Names the settings that differ, and that at least one of the servers sets explicitly. */
 export function differences(one: readonly Row[], other: readonly Row[]): readonly string[] {
   const others = new Map(other.map((row) => [row['name'], row]));
   return one.flatMap(({ name, setting, is_set }) => {
@@ -22,7 +24,6 @@ export function differences(one: readonly Row[], other: readonly Row[]): readonl
 
 const MAX_NAMES = 20;
 
-/** A list for a sentence. */
 export function namesText(names: readonly string[]): string {
   return `${names.slice(0, MAX_NAMES).join(', ')}${names.length > MAX_NAMES ? ' and more' : ''}`;
 }

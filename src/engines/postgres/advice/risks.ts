@@ -1,3 +1,5 @@
+// Finds configuration that would cause problems during or after a failover, for `ts check config`.
+
 import { X509Certificate } from 'node:crypto';
 import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -11,7 +13,7 @@ import type { Site } from '../host/site.js';
 import { firstValue, listOf, literal, type Session } from '../sql/session.js';
 import { differences, namesText, readSettings } from './differences.js';
 
-/** What would go wrong at or after a failover. `peers` are the other servers with the same database that answer. */
+/** `peers` are the other reachable servers with the same system identifier. */
 export async function risksOf(site: Site, session: Session, peers: readonly ServerId[]): Promise<readonly Advice[]> {
   const found = [...(await hazardsOf(site, session)), ...(await ofUnlogged(site, session))];
   for (const [query, problem, hint] of site.settings.acknowledgements > 0 ? [...RISKS, UNCONFIRMED_COMMITS] : RISKS) {
@@ -36,7 +38,7 @@ const RISKS: readonly Risk[] = [
     'their consumers must then make new ones, and miss the changes in between',
   ],
   [
-    // The command itself may hold a password.
+    // Report the location only: the command may contain a password.
     "select coalesce(sourcefile || ', line ' || sourceline, source) from pg_settings where name = 'restore_command' and setting <> ''",
     'has a restore_command, which a change of master runs about ten times on each server while clients wait; it is set in',
     'remove it, unless it is fast: replication slots keep the WAL for the standbys',
@@ -63,7 +65,7 @@ const LINKED_WAL: Advice = {
   hint: 'leave room for it there, and move it again after a clone',
 };
 
-/** The own session has its own value, so the files and the settings of roles and databases are read. */
+/** Our session overrides `synchronous_commit`, so this reads the files and the per-role and per-database settings. */
 const UNCONFIRMED_COMMITS: Risk = [
   `select sourcefile from pg_file_settings where name = 'synchronous_commit' and applied and setting ~* '^(${NO_WAITING})$'
    union select concat_ws(' in ', 'role ' || nullif(setrole, 0)::regrole, 'database ' || datname)
@@ -80,7 +82,7 @@ async function ofUnlogged(site: Site, session: Session): Promise<readonly Advice
 }
 
 async function otherSettings(site: Site, peers: readonly ServerId[]): Promise<readonly Advice[]> {
-  // Both sides are read by the same role, because a role may have settings of its own.
+  // Use the same role on both sides, because settings can be overridden per role.
   const read = (server: ServerId) => askServer(site, server, readSettings).catch(() => []);
   const [own = [], ...others] = peers.length === 0 ? [] : await Promise.all([site.server, ...peers].map(read));
   const hint = 'settings are not replicated: set the same values on all servers, or a change of master changes them';
@@ -92,7 +94,7 @@ async function otherSettings(site: Site, peers: readonly ServerId[]): Promise<re
   });
 }
 
-/** The catalog of a standby is that of its master, but the files of an extension are not copied. */
+/** The catalog is replicated, but extension files are not. */
 async function missingExtensions(site: Site, session: Session): Promise<readonly Advice[]> {
   const query = 'select extname from pg_extension except select name from pg_available_extensions';
   const missing = await listInDatabases(site, session, query);
@@ -106,7 +108,7 @@ async function missingExtensions(site: Site, session: Session): Promise<readonly
       ];
 }
 
-/** A clone does not bring `pg_hba.conf` along if that is outside the data directory. */
+/** A clone does not copy a `pg_hba.conf` that is outside the data directory. */
 async function missingRules(site: Site, session: Session, peer: ServerId): Promise<readonly Advice[]> {
   const query = `select concat_ws(' ', type, array_to_string(database, ','), array_to_string(user_name, ','), address, netmask, auth_method)
     from pg_hba_file_rules() where auth_method <> 'reject' and user_name <> array[${literal(site.login.user)}] and user_name <> array[${literal(site.owner)}]`;
@@ -122,7 +124,7 @@ async function missingRules(site: Site, session: Session, peer: ServerId): Promi
       ];
 }
 
-/** Debian's own certificate is for no address at all. Nobody verifies that one. */
+/** Skips Debian's snakeoil certificate, which covers no address and which clients do not verify. */
 async function ofCertificate({ dataDir, virtualAddresses }: Site, session: Session): Promise<readonly Advice[]> {
   const file = firstValue(
     await session.query("select current_setting('ssl_cert_file') where current_setting('ssl')::bool"),

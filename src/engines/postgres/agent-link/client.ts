@@ -1,3 +1,5 @@
+// The monitor's client for the agent's Unix socket.
+
 import { connect, type Socket } from 'node:net';
 import { errorCode, errorMessage } from '../../../platform/errors.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
@@ -5,25 +7,24 @@ import type { CopyRequest, CopyResult, CopySink } from '../../contract/diverged-
 import { linesOf, onEachLine } from '../../../platform/lines.js';
 import { answerSchema, hostNowMs, type Answer, type AgentCommand } from './protocol.js';
 
-/** Where the agent is. */
 export interface AgentPlace {
   readonly socket: string;
   readonly timers: Timers;
 }
 
-/** No answer came. `late`: the time was over. `absent`: the agent does not run. */
+/** `absent`: the agent is not running. */
 export interface NoAnswer {
   readonly kind: 'late' | 'absent';
   readonly reason: string;
 }
 
-/** Sends one command on a connection of its own. The agent gives up a command whose connection ends. Never rejects. */
+/** Uses a dedicated connection; the agent abandons the command when it closes. Never rejects. */
 export function askAgent(agent: AgentPlace, command: AgentCommand, timeoutMs: number): Promise<Answer | NoAnswer> {
   const link = new AgentLink(agent);
   return link.ask(command, timeoutMs).finally(() => link.close());
 }
 
-/** A connection to the agent that is kept for the next command, and opened again when it has ended. */
+/** A persistent connection to the agent, which reconnects on demand. */
 export class AgentLink {
   readonly #agent: AgentPlace;
   #socket: Socket | null = null;
@@ -34,10 +35,10 @@ export class AgentLink {
     this.#agent = agent;
   }
 
-  /** One command at a time. After the first one, a command may be sent twice. Never rejects. */
+  /** One command at a time. Any but the first may be delivered twice. Never rejects. */
   async ask(command: AgentCommand, timeoutMs: number): Promise<Answer | NoAnswer> {
     const kept = this.#socket?.writable === true ? await this.#askOn(this.#socket, command, timeoutMs) : GONE;
-    // The end of a kept connection may be noticed late. Only a new one shows that no agent runs.
+    // A cached connection may be stale. Only a new one proves that the agent is down.
     return kept.kind === 'absent' && !this.#isClosed ? this.#askOn(this.#connect(), command, timeoutMs) : kept;
   }
 
@@ -87,7 +88,7 @@ function noAnswer(error: unknown): NoAnswer {
   return { kind: 'absent', reason };
 }
 
-/** For a command with many answers. The limit is for each of them. */
+/** The timeout applies to each response. */
 async function* answersTo(
   agent: AgentPlace,
   command: AgentCommand,
@@ -110,10 +111,10 @@ async function* answersTo(
   }
 }
 
-/** The agent reports its progress every few seconds, also while it reads. */
+/** The agent reports progress every few seconds, even while it is only reading. */
 const COPY_SILENCE_MS = 30_000;
 
-/** Lets the agent find what only its server has, and writes that into the files of the request. */
+/** Has the agent extract its server's diverged writes, and stores them in the request's files. */
 export async function copyThroughAgent(agent: AgentPlace, request: CopyRequest): Promise<CopyResult> {
   const sinks = new Map<string, CopySink>();
   for await (const answer of answersTo(agent, { kind: 'copy', master: request.master }, COPY_SILENCE_MS)) {

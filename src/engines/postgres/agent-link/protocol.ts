@@ -1,15 +1,17 @@
+// The protocol between a monitor and its agent: one JSON document per line, over a Unix socket.
+
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { MAX_MEMBERS, epoch, monitorId, serverId } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../platform/endpoint/host-port.js';
 import type { Home } from '../../contract/engine-kind.js';
 
-/** Where the agent of a group listens. Only the monitor and root may enter this directory. */
+/** Only the monitor and root have access to this directory. */
 export function agentSocket({ directory, group }: Pick<Home, 'directory' | 'group'>): string {
   return join(directory, `postgres-${group}.sock`);
 }
 
-/** A time that means the same in all processes of a host, in ms. */
+/** A monotonic clock shared by all processes on a host. */
 export function hostNowMs(): number {
   return Number(process.hrtime.bigint() / 1000n) / 1000;
 }
@@ -40,17 +42,17 @@ const commandSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('copy'), master: server }),
 ]);
 
-/** What a monitor wants of its agent. `ended`: the port refuses; see to it that no process of the server is left. */
+/** `ended`: the port refuses connections; ensure that no server process remains. */
 export type AgentCommand = z.output<typeof commandSchema>;
 
-/** The one line that a monitor sends on a connection. The times are those of `hostNowMs`. */
+/** Times are on the `hostNowMs` clock. */
 export const requestSchema = z.object({ command: commandSchema, sentAtMs: z.number(), untilMs: z.number() });
 
 export type Request = z.output<typeof requestSchema>;
 
 const problem = z.object({ fault: z.enum(['not-ready', 'other-cluster']), detail: z.string() });
 
-/** Why the agent cannot look after its server, and what the operator must do. */
+/** Why the agent cannot manage its server, and what the operator must do. */
 export type Problem = z.output<typeof problem>;
 
 const concern = z.object({ word: z.nullable(z.string()), text: z.nullable(z.string()) });
@@ -70,11 +72,11 @@ const found = z.object({
   tables: z.optional(z.readonly(z.array(table))),
 });
 
-/** The lines that the agent sends. The last one is of the first six kinds. */
+/** `bytes` and `progress` are intermediate responses; any other kind completes the command. */
 export const answerSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('done') }),
   z.object({ kind: z.literal('failed'), reason: z.string() }),
-  /** `process`: `none` only when no process of the server is left. `restarts`: the agent has stopped it for a moment. */
+  /** `process` is `none` only if no server process remains, and `restarts` if the agent stopped it temporarily. */
   z.object({
     kind: z.literal('status'),
     process: z.enum(['runs', 'restarts', 'none']),
@@ -90,5 +92,4 @@ export const answerSchema = z.discriminatedUnion('kind', [
 
 export type Answer = z.output<typeof answerSchema>;
 
-/** What the agent knows of its server. */
 export type AgentStatus = Extract<Answer, { readonly kind: 'status' }>;

@@ -1,3 +1,5 @@
+// The agent for one group's local server: executes the monitor's commands, and runs the watchdog and the reconciler.
+
 import type { CoreConfig } from '../../../../sentinel/index.js';
 import { errorMessage } from '../../../platform/errors.js';
 import type { GroupNote } from '../../contract/engine.js';
@@ -26,26 +28,25 @@ export interface AgentOptions extends PostmasterOptions {
 
 const WATCHDOG_INTERVAL_MS = 500;
 const RECONCILE_INTERVAL_MS = 1000;
-/** While the server is being started or prepared, both look more often. */
+/** Both loops use this interval while the server is starting or being prepared. */
 const EAGER_MS = 50;
-/** A postmaster that has closed its port is gone within this time, in ms. */
+/** How long a postmaster may take to exit after closing its port. */
 const EXIT_MS = 20;
 
-/** Looks after the server of one group on this host, and does to it what its monitor asks for. */
 export class Agent {
   readonly #context: AgentContext;
   readonly #watchdog: Watchdog;
   readonly #reconciler: Reconciler;
   readonly #inTurn = createMutex();
   readonly #listed: Listed;
-  /** As the monitor has told it, and the part of that which is trusted. */
+  /** The group as the monitor reported it. `#group` is the trusted subset. */
   #told: GroupNote;
   #group: GroupNote;
   #heardAtMs: number | null = null;
-  /** How many commands have changed whom the server follows. */
+  /** Incremented before and after each command that changes the server's upstream. */
   #changes = 0;
   #fenceSentAtMs = 0;
-  /** The master that has another database. */
+  /** A master that turned out to have a different system identifier. */
   #stranger: GroupNote['master'] = null;
   #isDetaching = false;
   #isClosed = false;
@@ -86,16 +87,16 @@ export class Agent {
       changer: () => this.#changer(),
     });
     void this.#repeat(WATCHDOG_INTERVAL_MS, () => watchdog.look());
-    // Only the monitor knows the present members.
+    // Only the monitor knows the current members.
     void this.#repeat(RECONCILE_INTERVAL_MS, async () =>
       this.#heardAtMs === null ? undefined : this.#reconciler.run(),
     );
   }
 
-  /** Never rejects. @returns the last answer */
+  /** Returns the final response. Never rejects. */
   async handle({ command, sentAtMs }: Request, call: Call): Promise<Answer> {
     try {
-      // Each action has a connection of its own, so one that was sent before a fence may be read after it.
+      // Commands use separate connections, so one sent before a fence may arrive after it.
       if (command.kind === 'fence' || command.kind === 'stop')
         this.#fenceSentAtMs = Math.max(sentAtMs, this.#fenceSentAtMs);
       else if (call.leftMs() <= 0 || (command.kind === 'unfence' && sentAtMs < this.#fenceSentAtMs))
@@ -108,7 +109,7 @@ export class Agent {
     }
   }
 
-  /** The server goes on as it is. */
+  /** Leaves the server running. */
   close(): void {
     this.#isClosed = true;
     this.#context.rejoin.close();
@@ -121,7 +122,7 @@ export class Agent {
     if (command.kind === 'ended') return this.#proveEnd();
     if ('master' in command) demandTrusted(command.master, site.server, this.#listed);
     if (rejoin.lacksData() && command.kind === 'follow') return rejoin.follow(command.master);
-    // A server whose files were removed goes on, and its sessions still commit.
+    // A server keeps running, and committing, after its files are deleted.
     if (contentOf(site) === 'nothing' && ['fence', 'stop'].includes(command.kind)) return postmaster.kill();
     if (rejoin.lacksData() && ['fence', 'dismiss', 'resume'].includes(command.kind)) return undefined;
     if (rejoin.lacksData() || !isAdopted(site)) throw new Error('does not have the database of the group');
@@ -172,7 +173,7 @@ export class Agent {
     return this.#status('runs');
   }
 
-  /** This is done again with each status, for as long as the failover lasts. */
+  /** Repeated with each status request while the failover lasts. */
   async #detach(): Promise<void> {
     const { site, log, sessions, rejoin } = this.#context;
     if (this.#group.detachment === undefined || this.#isDetaching || rejoin.lacksData() || !isAdopted(site)) return;
@@ -187,7 +188,7 @@ export class Agent {
     this.#isDetaching = false;
   }
 
-  /** After the postmaster was killed, its children go on, and still commit. */
+  /** The children of a killed postmaster keep running, and can still commit. */
   async #proveEnd(): Promise<AgentStatus> {
     const { site, postmaster, rejoin } = this.#context;
     if (postmaster.isRestarting || rejoin.lacksData() || !isAdopted(site)) return this.#status('restarts');

@@ -1,3 +1,5 @@
+// The agent's replication commands: promote, detach, follow, and copy diverged writes.
+
 import type { ServerId } from '../../../../sentinel/index.js';
 import type { Answer, AgentCommand } from '../agent-link/protocol.js';
 import { DETACHED, followedBy, hasReadOwnWal, isPaused, isReplaying, senderOf, type Facts } from '../sql/facts.js';
@@ -13,7 +15,7 @@ import type { LeftMs } from './server/writes.js';
 import type { AgentContext } from './maintenance/context.js';
 import { syncNamesOf } from './maintenance/standbys.js';
 
-/** One command of the monitor, while it is carried out. */
+/** A command in progress. */
 export interface Call {
   readonly leftMs: LeftMs;
   /** Aborts when the monitor has closed the connection. */
@@ -21,7 +23,7 @@ export interface Call {
   readonly send: (answer: Answer) => Promise<void>;
 }
 
-/** The master has another database than this server. */
+/** The master has a different system identifier. */
 export class OtherCluster extends Error {
   readonly master: ServerId;
 
@@ -31,7 +33,7 @@ export class OtherCluster extends Error {
   }
 }
 
-/** Makes a standby follow nobody. It does not fork, and takes no write, before it is opened. */
+/** Clears a standby's upstream. It neither forks nor accepts writes until it is unfenced. */
 export async function promote(context: AgentContext, call: Call): Promise<void> {
   const { site, sessions } = context;
   const facts = await awaitFacts(context, call);
@@ -40,24 +42,24 @@ export async function promote(context: AgentContext, call: Call): Promise<void> 
   const sync = site.settings.acknowledgements === 0 ? {} : { synchronous_standby_names: syncNamesOf(context) };
   await sessions.set({ ...sync, primary_conninfo: '' });
   await endReceiver(context, call.leftMs() / 2);
-  // So the replay goes on while the monitors write the table. The opening tries this again.
+  // Lets replay proceed while the monitors commit the group state. Unfencing retries this.
   if (isReplaying(facts)) void endReaders(sessions).catch(() => undefined);
 }
 
-/** A WAL receiver that does not end within this time is killed, in ms. */
+/** A WAL receiver that takes longer to exit is killed. */
 const RECEIVER_MS = 1000;
 
-/** Resolves when the server acknowledges nothing more to the lost master. Only `follow` and `promote` end that. */
+/** Resolves when the server no longer acknowledges WAL to the lost master. Only `follow` and `promote` undo this. */
 export async function detach(context: AgentContext, lost: ServerId): Promise<void> {
   const { site, sessions } = context;
   const facts = await sessions.facts();
   const isFollowing = followedBy(facts) === lost;
   if (isFollowing) await sessions.set({ primary_conninfo: `${conninfoTo(site, lost)} ${DETACHED}` });
-  // While the replay is held up, the receiver stays with its former master, whatever the setting says.
+  // While replay is blocked, the receiver stays connected to its previous master regardless of the setting.
   if (isFollowing || senderOf(facts) === lost) await endReceiver(context, RECEIVER_MS);
 }
 
-/** Makes the server a standby of `master`. WAL that the master lacks is undone only with `mayDiscard`. */
+/** Makes the server a standby of `master`. Diverged WAL is discarded only with `mayDiscard`. */
 export async function follow(
   context: AgentContext,
   { master, mayDiscard, isSuccessor = false }: Omit<Extract<AgentCommand, { kind: 'follow' }>, 'kind'>,
@@ -69,7 +71,7 @@ export async function follow(
   const facts = await awaitFacts(context, call);
   if (writes.isPrimary(facts)) {
     await writes.fence();
-    // It takes no write any more. If the shutdown takes too long, the successor goes on without it, and a rewind follows.
+    // Writes have stopped. If the shutdown is slow, the successor proceeds, and this server is rewound later.
     return within({
       timers: site.timers,
       timeoutMs: 0.8 * call.leftMs(),
@@ -85,17 +87,17 @@ export async function follow(
     if (fork.bytes > 0)
       return rejoin.begin(master, timeline === theirs.line[0].number ? 'cloning' : 'rewinding', timeline);
   }
-  // A standby connects to another server only when it has replayed all that it has.
+  // A standby switches its upstream only after replaying all the WAL that it has.
   const noDelay = isSuccessor && facts.has_apply_delay ? { recovery_min_apply_delay: '0' } : {};
   await sessions.set({ ...linkTo(site, master), ...noDelay });
   if (isSuccessor && isPaused(facts)) await sessions.quick().query('select pg_wal_replay_resume()');
-  // While a reader holds up the replay, the standby does not connect to its new master, whose commits may wait for it.
+  // A reader that blocks replay delays the connection to the new master, whose commits may be waiting for it.
   if (isReplaying(facts)) void endReaders(sessions).catch(() => undefined);
 }
 
 const PROGRESS_MS = 2000;
 
-/** Sends what only this server has. It must be a standby, so that nothing changes meanwhile. */
+/** Streams the server's diverged writes. It must be a standby, so that they cannot change. */
 export async function copy(context: AgentContext, master: ServerId, { signal, send }: Call): Promise<Answer> {
   const { site, sessions, hbaFence } = context;
   let percent = 0;
@@ -108,13 +110,13 @@ export async function copy(context: AgentContext, master: ServerId, { signal, se
     if (context.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby yet');
     await awaitReplay(context, signal);
     const isLocked = endsOnOwnTimeline(site) && firstValue(await sessions.slow().query(HAS_LOCKS)) === 't';
-    // A server that is only behind must not add to its WAL.
+    // A server that is merely behind must not write WAL.
     if (isLocked && (await compareOrRefuse(context, master)).fork.bytes > 0) {
       await endCrashedTransactions(context);
       await awaitReplay(context, signal);
     }
     if (context.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby any more');
-    // A former primary is still closed, also for the sessions that read its rows.
+    // A former primary's HBA fence would also reject the sessions that read its rows.
     await hbaFence.find();
     if (hbaFence.isClosed) await hbaFence.open();
     const { own, fork, isUndecided } = await compareOrRefuse(context, master);
@@ -125,10 +127,10 @@ export async function copy(context: AgentContext, master: ServerId, { signal, se
   }
 }
 
-/** Whether the replay holds a lock that keeps readers from a table. */
+/** Whether replay holds a lock that blocks readers. */
 const HAS_LOCKS = "select exists (select from pg_locks where locktype = 'relation' and mode = 'AccessExclusiveLock')";
 
-/** Commits that are replayed after the copy would be rewound without being kept. */
+/** Commits replayed after the copy would be rewound without being saved. */
 async function awaitReplay({ site, postmaster, sessions }: AgentContext, signal: AbortSignal): Promise<void> {
   const isDone = (facts: Facts): boolean => hasReadOwnWal(facts) && !isReplaying(facts);
   while (postmaster.isRestarting || !isDone(await sessions.facts())) {

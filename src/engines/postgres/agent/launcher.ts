@@ -1,11 +1,13 @@
+// Runs `postgres.start` and `postgres.stop` after the agent has dropped its privileges.
+
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { packageFile } from '../../../platform/files/package-file.js';
 
 /**
- * Prepares to run the operator's command that starts or stops the server; null if there is none. A shell waits for that with
- * the present rights, so the agent can give up its own. The shell can do nothing else, and ends with the agent.
+ * Spawns a shell that retains the current privileges, can run only this command, and exits with the agent. Returns a
+ * function that triggers it; null if no command is configured.
  */
 export function prepareCommand(
   command: readonly string[],

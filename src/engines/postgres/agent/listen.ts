@@ -1,3 +1,5 @@
+// The agent's end of the command socket.
+
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { onEachLine } from '../../../platform/lines.js';
@@ -6,7 +8,7 @@ import type { Agent } from './agent.js';
 
 const MAX_CONNECTIONS = 200;
 
-/** A server that gives each command to the agent. The caller lets it listen. */
+/** The caller must call `listen`. */
 export function commandServer(agent: () => Agent | undefined): Server {
   const server = createServer((socket) => {
     const control = new AbortController();
@@ -24,7 +26,7 @@ export function commandServer(agent: () => Agent | undefined): Server {
 
 interface Connection {
   readonly socket: Socket;
-  /** Aborts when it has ended. */
+  /** Aborts when the socket closes. */
   readonly signal: AbortSignal;
 }
 
@@ -39,7 +41,6 @@ async function answer(agent: Agent, { socket, signal }: Connection, line: string
   await send(await agent.handle(request, { leftMs, signal, send }));
 }
 
-/** Whether a program listens at this socket file. */
 export async function isListenedAt(path: string): Promise<boolean> {
   const socket = connect(path);
   return once(socket, 'connect')

@@ -1,11 +1,12 @@
+// Restricts the agent to the members in root's configuration file. A server executes whatever it copies, so the
+// unprivileged monitor must not be able to choose another source.
+
 import type { Concern, ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import type { GroupNote } from '../../contract/engine.js';
 
-/** The members in root's configuration file. The server runs whatever it copies, so it copies from no other. */
 export type Listed = Pick<GroupNote, 'servers' | 'voters'>;
 
-/** What the monitor has told, without the members that root has not listed. */
 export function trustedPart(told: GroupNote, listed: Listed): GroupNote {
   const isListed = (server: ServerId | null): boolean => server !== null && listed.servers.includes(server);
   const hosts = [...listed.servers, ...listed.voters].map(hostIn);
@@ -17,13 +18,13 @@ export function trustedPart(told: GroupNote, listed: Listed): GroupNote {
   };
 }
 
-/** Throws unless this server may get data from that one. The monitor could listen at the port of its own server. */
+/** Also rejects the local server as a source, because the monitor could listen on its port. */
 export function demandTrusted(master: ServerId, own: ServerId, listed: Listed): void {
   if (master === own) throw new Error('cannot follow itself');
   if (!listed.servers.includes(master)) throw new Error(`does not accept ${master}. ${remedy(own)}`);
 }
 
-/** What root has to do for members that were added; null if all are listed. */
+/** Advice for root about unlisted members; null if there are none. */
 export function unlistedConcern(told: GroupNote, own: ServerId, listed: Listed): Concern | null {
   const { servers, voters } = trustedPart(told, listed);
   const unlisted = [

@@ -8,7 +8,7 @@ import type { ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { within } from '../../../platform/timers.js';
 
-/** A session of the superuser, through the socket file of the server. Throws when the server has none. */
+/** A superuser session over the Unix socket. Throws if the server has none. */
 export function openLocal(site: Site, more: Pick<SessionOptions, 'database' | 'isReplication'> = {}): Session {
   const found = readPidFile(site);
   if (found === null) throw new Error('it does not run');
@@ -37,7 +37,7 @@ export async function using<T>(session: Session, use: (session: Session) => Prom
 
 const TIMEOUT_MS = 3000;
 
-/** Asks a server over the network, with the role of the group. Rejects if that fails or takes too long. */
+/** Connects over the network as the group's role. Rejects on failure or timeout. */
 export function askServer<T>(
   { login, timers }: Pick<Site, 'login' | 'timers'>,
   server: ServerId,
@@ -48,7 +48,7 @@ export function askServer<T>(
   return using(session, () => within({ timers, timeoutMs: TIMEOUT_MS, work: ask(session), onTimeout }));
 }
 
-/** The system identifier of each of these servers that lets the role of the group in. */
+/** Omits the local server, and those to which the group's role cannot connect. */
 export async function systemIdsOf(site: Site, servers: readonly ServerId[]): Promise<ReadonlyMap<ServerId, string>> {
   const asked = servers
     .filter((server) => server !== site.server)

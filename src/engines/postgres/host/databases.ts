@@ -1,8 +1,10 @@
+// Queries that span the local server's databases.
+
 import { listOf, type Session } from '../sql/session.js';
 import { openLocal, using } from './connect.js';
 import type { Site } from './site.js';
 
-/** The different values that the query gives in the databases of the server. */
+/** The query's distinct values across the first 100 databases. */
 export async function listInDatabases(site: Site, session: Session, query: string): Promise<readonly string[]> {
   const found = new Set<string>();
   for (const database of await listOf(
@@ -14,7 +16,7 @@ export async function listInDatabases(site: Site, session: Session, query: strin
   return [...found];
 }
 
-/** As `database.schema.table`, at most 100 of each database. A standby knows them, too, although it has none of their rows. */
+/** As `database.schema.table`, at most 100 per database. Also works on a standby, which has their catalog entries. */
 export function unloggedTables(site: Site, session: Session): Promise<readonly string[]> {
   const query = `select current_database() || '.' || oid::regclass from pg_class
     where relpersistence = 'u' and relkind = 'r' order by 1 limit 100`;

@@ -1,9 +1,11 @@
+// Finds problems that endanger a server even without a failover, and that only the operator can fix. They appear as
+// notes and in `ts check config`.
+
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import type { Advice } from '../../contract/engine.js';
 import { listOf, literal, type Session } from '../sql/session.js';
 import { SLOT_PREFIX, type Site } from './site.js';
 
-/** What harms a server even without a failover, and only its operator can end. The table and `ts check config` show it. */
 export async function hazardsOf(site: Site, session: Session): Promise<readonly Advice[]> {
   const slots = await listOf(session, `${FOREIGN_SLOTS} and ${KEPT_BYTES} > ${MAX_WAL_BYTES} order by 1`);
   const isUndercut = site.login.tls === null && (await listOf(session, tlsOnlyQuery(site))).length > 0;
@@ -13,11 +15,11 @@ export async function hazardsOf(site: Site, session: Session): Promise<readonly 
 /** SQL for the names of the slots that belong to other programs. */
 export const FOREIGN_SLOTS = `select slot_name from pg_replication_slots where not temporary and not starts_with(slot_name, '${SLOT_PREFIX}')`;
 
-/** SQL for the WAL that a row of `pg_replication_slots` keeps. */
+/** SQL for the WAL that a `pg_replication_slots` row retains. */
 export const KEPT_BYTES =
   '(case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_lsn() end - restart_lsn)';
 
-/** SQL for the WAL that the server keeps anyway. */
+/** SQL for the WAL that the server retains regardless of slots. */
 export const MAX_WAL_BYTES = "pg_size_bytes(current_setting('max_wal_size'))";
 
 function keepsWal(slot: string): Advice {
@@ -34,7 +36,7 @@ function undercutsTls({ login }: Site): Advice {
   };
 }
 
-/** Has a row if the operator's own rules admit clients from the address of this member only with TLS. */
+/** Returns a row if the operator's rules require TLS for clients at this member's address. */
 function tlsOnlyQuery({ server, login }: Site): string {
   const [member, user] = [`${literal(splitAddress(server).host)}::inet`, literal(login.user)];
   return `with rules as (select * from pg_hba_file_rules() with ordinality

@@ -1,3 +1,5 @@
+// Generates and edits Quorate's block at the top of pg_hba.conf.
+
 import {
   chmodSync,
   closeSync,
@@ -18,14 +20,14 @@ import type { Site } from './site.js';
 const BEGIN = '# BEGIN Quorate. It rewrites these lines; put your own below them.';
 const END = '# END Quorate';
 const FENCE = ['local all all reject', 'host all all all reject'];
-/** No such role exists. The server asks it for a password only while the fence is in force. */
+/** A nonexistent role. The server requests its password only while the fence is in effect. */
 export const FENCE_TEST_USER = 'quorate_fence_test';
 const BLOCK = /^# BEGIN Quorate.*?^# END Quorate\n/ms;
 
-/** The rules that let the agent, the monitors and the standbys in. `members` have the form `host:port`. */
+/** The rules that admit the agent, the monitors and the standbys. `members` are `host:port`. */
 export function rulesOf({ owner, login, settings }: Site, members: readonly string[]): readonly string[] {
   const hosts = members.map((member) => splitAddress(member).host).filter((host) => isIP(host) !== 0);
-  // On one machine all connections come from its first loopback address.
+  // Connections between loopback addresses originate from 127.0.0.1.
   const sources = new Set(hosts.some(isLoopback) ? [...hosts, '127.0.0.1'] : hosts);
   const networks = [
     ...[...sources].toSorted().map((host) => `${host}/${isIP(host) === 4 ? 32 : 128}`),
@@ -41,7 +43,6 @@ export function rulesOf({ owner, login, settings }: Site, members: readonly stri
   ];
 }
 
-/** Whether the file refuses all clients. */
 export function isHbaClosed(file: string): boolean {
   return blockIn(file).includes(`\n ${FENCE[0]}`);
 }
@@ -52,9 +53,8 @@ export function hasRules(file: string, rules: readonly string[]): boolean {
 }
 
 /**
- * Makes the file begin with the rules. If `isClosed`, two of them refuse all clients. To open or close, only
- * three characters are changed in place: that works on a full disk, waits for no disk, and can never leave half a file.
- * @returns whether the file was changed
+ * Puts the rules at the top of the file, and returns whether it changed. Toggling the fence overwrites three characters
+ * in place, which works on a full disk, needs no fsync, and cannot leave a partial file.
  */
 export function writeHba(file: string, rules: readonly string[], isClosed: boolean): boolean {
   const [text, block] = [readFileSync(file, 'latin1'), blockOf(rules, isClosed)];
@@ -73,11 +73,11 @@ function blockIn(file: string): string {
   return BLOCK.exec(readFileSync(file, 'latin1'))?.[0] ?? '';
 }
 
-/** An editor empties the file before it writes. What it writes then would go into a file that is gone. */
+/** Editors truncate a file before writing it. Replacing it at that moment would lose their output. */
 function replace(file: string, found: string, text: string): void {
   const temporary = `${file}.quorate`;
   writeFileSync(temporary, text, { encoding: 'latin1', mode: 0o600 });
-  // The umask of the agent would narrow a mode that is given at the creation.
+  // A mode passed at creation would be masked by the agent's umask.
   chmodSync(temporary, statSync(file).mode);
   withFile(temporary, 'r', fsyncSync);
   if (found === '' || readFileSync(file, 'latin1') !== found) throw new Error(`somebody is writing ${file}`);

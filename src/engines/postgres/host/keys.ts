@@ -1,3 +1,5 @@
+// The configuration keys of a group with `engine: postgres`.
+
 import { isIP } from 'node:net';
 import * as z from 'zod/mini';
 import { optional, optionalList, required, withDefault } from '../../../platform/values/key.js';
@@ -26,7 +28,7 @@ const network: Kind<string> = {
       : { problem: 'is not a network', hint: 'an address and a prefix length, as in 10.0.0.0/24' },
 };
 
-/** With one wrong network in `pg_hba.conf`, PostgreSQL does not start. */
+/** A single invalid network in `pg_hba.conf` prevents PostgreSQL from starting. */
 function isNetwork(input: string): boolean {
   const [, address = '', bits] = /^([\da-fA-F:.]+)\/(\d{1,3})$/.exec(input) ?? [];
   return isIP(address) !== 0 && Number(bits) <= (isIP(address) === 4 ? 32 : 128);
@@ -79,19 +81,15 @@ const postgres = z.strictObject({
   ),
 });
 
-/** The keys of a group with `engine: postgres`. */
 export const POSTGRES_KEYS = { postgres: z.optional(postgres) };
 
-/** A group of PostgreSQL, as its engine gets it. */
 export type PostgresGroup = EngineSettings<typeof POSTGRES_KEYS>;
 
-/** The values below `postgres:`. */
 export type PostgresSettings = z.output<typeof postgres>;
 
-/** A master without a monitor is fenced by its agent when too few standbys have answered for this long, in ms. */
+/** The agent fences a master that has no monitor when too few standbys have replied for this long. */
 export const STANDBY_SILENCE_MS = 5000;
 
-/** Whether a group of any engine is one of PostgreSQL. */
 export function isPostgresGroup<T extends EngineSettings & { readonly engine: string }>(
   group: T,
 ): group is T & PostgresGroup {

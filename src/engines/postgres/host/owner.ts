@@ -1,20 +1,21 @@
+// Looks up, and acts as, the operating system user that owns the data directory.
+
 import { execFileSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { AppError } from '../../../platform/errors.js';
 import type { PostgresSettings } from './keys.js';
 import { workDirOf } from './site.js';
 
-/** A user of the system. */
 export interface Owner {
   readonly name: string;
   readonly uid: number;
   readonly gid: number;
 }
 
-/** The user as whom PostgreSQL runs. Throws AppError E_STATE_UNREADABLE when the data directory does not tell. */
+/** Throws E_STATE_UNREADABLE if the data directory is missing or owned by root. */
 export function ownerOf(settings: PostgresSettings): Owner {
   const { data_dir: dataDir } = settings;
-  // The data directory is missing for a moment while a clone takes its place.
+  // The data directory is briefly missing while a clone replaces it.
   const found =
     statSync(dataDir, { throwIfNoEntry: false }) ?? statSync(workDirOf(settings), { throwIfNoEntry: false });
   if (found?.isDirectory() !== true || found.uid === 0) {
@@ -26,13 +27,13 @@ export function ownerOf(settings: PostgresSettings): Owner {
   return userNamed(String(found.uid));
 }
 
-/** The user with this name or number. Throws if there is none. */
+/** Accepts a name or a UID. Throws if there is no such user. */
 export function userNamed(key: string): Owner {
   const [name = '', , uid, gid] = execFileSync('/usr/bin/getent', ['passwd', key], { encoding: 'utf8' }).split(':');
   return { name, uid: Number(uid), gid: Number(gid) };
 }
 
-/** Runs a function with the rights of another user, if this process is root. It must not wait for anything. */
+/** Switches the effective UID for the call, if this process is root. `run` must be synchronous. */
 export function asUser<T>(uid: number, run: () => T): T {
   if (process.geteuid?.() !== 0) return run();
   process.seteuid?.(uid);

@@ -1,8 +1,10 @@
+// Generates the SQL that creates the group's role and grants its privileges.
+
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 import * as z from 'zod/mini';
 import { firstValue, identifier, literal, type Login, type Session } from '../sql/session.js';
 
-/** What `pg_rewind` reads with, and what `ts check config` compares. */
+/** Needed by `pg_rewind` and `ts check config`. */
 const FUNCTIONS = [
   'pg_ls_dir(text, boolean, boolean)',
   'pg_stat_file(text, boolean)',
@@ -10,17 +12,17 @@ const FUNCTIONS = [
   'pg_read_binary_file(text, bigint, bigint, boolean)',
   'pg_hba_file_rules()',
 ];
-/** What a clone needs to go on where it was. They have other names before version 15. */
+/** Needed to resume a clone. They were renamed in version 15. */
 const BACKUP_FUNCTIONS = {
   old: ['pg_start_backup(text, boolean, boolean)', 'pg_stop_backup(boolean, boolean)'],
   present: ['pg_backup_start(text, boolean)', 'pg_backup_stop(boolean)'],
 };
-/** The password of a role without this comment is the operator's business. */
+/** Marks a role whose password the agent manages. */
 const COMMENT = 'made by Quorate';
 
 const shape = z.nullable(z.object({ is_ours: z.boolean(), has_rights: z.boolean(), verifier: z.string() }));
 
-/** The statements that the role of the group still needs; empty when it is complete. It is no superuser. */
+/** The statements still needed to set up the role, which is not a superuser. */
 export async function missingRole(session: Session, { user, password }: Login): Promise<readonly string[]> {
   const isOld = Number(firstValue(await session.query('show server_version_num'))) < 150_000;
   const functions = [...FUNCTIONS, ...BACKUP_FUNCTIONS[isOld ? 'old' : 'present']];
@@ -54,7 +56,7 @@ function grantsFor(role: string, functions: readonly string[]): readonly string[
 
 const ITERATIONS = 4096;
 
-/** What the server stores for SCRAM (RFC 5803). It is computed here, so that the password is in no log of statements. */
+/** A SCRAM verifier (RFC 5803). Computing it here keeps the password out of the statement log. */
 function verifierOf(password: string, salt: Buffer): string {
   const salted = pbkdf2Sync(password.normalize('NFKC'), salt, ITERATIONS, 32, 'sha256');
   const keyOf = (name: string): Buffer => createHmac('sha256', salted).update(name).digest();

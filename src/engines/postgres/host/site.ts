@@ -1,26 +1,26 @@
+// Describes the local PostgreSQL installation: its paths, owner, credentials and settings.
+
 import { join } from 'node:path';
 import type { ServerId } from '../../../../sentinel/index.js';
 import type { Timers } from '../../../platform/timers.js';
 import type { PostgresGroup, PostgresSettings } from './keys.js';
 import { loginOf, type Login } from '../sql/session.js';
 
-/** The server of this host: where its files are, and what its configuration asks for. */
 export interface Site {
   readonly server: ServerId;
   readonly settings: PostgresSettings;
   readonly dataDir: string;
-  /** Beside the data directory, so that no copy takes it along: passwords, markers, and a clone that is not whole yet. */
+  /** Holds credentials, markers and partial clones. It is outside the data directory, so that copies exclude it. */
   readonly workDir: string;
-  /** The user who owns the data. The superuser of PostgreSQL has the same name. */
+  /** The operating system user that owns the data. The database superuser has the same name. */
   readonly owner: string;
   readonly login: Login;
   readonly virtualAddresses: readonly string[];
   readonly timers: Timers;
-  /** For a process of root: runs a function as the owner. */
+  /** In a root process, runs a function as the owner. */
   readonly asOwner?: (run: () => void) => void;
 }
 
-/** The site of a group that has the key `postgres`. */
 export function siteOf(
   group: PostgresGroup,
   settings: PostgresSettings,
@@ -36,17 +36,15 @@ export function siteOf(
   };
 }
 
-/** See `Site.workDir`. */
 export function workDirOf({ data_dir }: PostgresSettings): string {
   return `${data_dir}.quorate`;
 }
 
-/** The path of a program of PostgreSQL. */
 export function programOf({ settings }: Site, name: string): string {
   return join(settings.bin_dir, name);
 }
 
-/** The name of the slot that keeps WAL for a server. */
+/** The replication slot that retains WAL for a server. */
 export function slotOf(server: ServerId): string {
   return `${SLOT_PREFIX}${server.replace(/[^a-z0-9]/g, '_')}`;
 }
@@ -54,5 +52,5 @@ export function slotOf(server: ServerId): string {
 /** All slots with this prefix belong to Quorate. */
 export const SLOT_PREFIX = 'quorate_';
 
-/** Such a slot may keep so many times `max_wal_size`. */
+/** The WAL that such a slot may retain, as a multiple of `max_wal_size`. */
 export const SLOT_WAL_FACTOR = 4;

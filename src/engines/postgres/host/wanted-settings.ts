@@ -1,3 +1,5 @@
+// The PostgreSQL settings that Quorate requires, and the changes needed to reach them.
+
 import * as z from 'zod/mini';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { NO_RECOVERY_TARGET } from '../sql/facts.js';
@@ -5,14 +7,12 @@ import type { Session } from '../sql/session.js';
 import { SLOT_PREFIX, SLOT_WAL_FACTOR, type Site } from './site.js';
 import { isBeingRestored } from './data-directory.js';
 
-/** A setting that must change. */
 export interface Change {
   readonly name: string;
   readonly value: string;
   readonly needsRestart: boolean;
-  /** What it is good for. */
   readonly why: string;
-  /** Its line is removed from postgresql.auto.conf. An empty recovery target there would spoil a later restore. */
+  /** Remove the line from postgresql.auto.conf, where an empty recovery target would break a later restore. */
   readonly isReset?: boolean;
 }
 
@@ -26,7 +26,7 @@ const QUERY = `select json_build_object(
   'settings', (select json_object_agg(name, json_build_object('value', setting, 'context', context, 'source', source))
                from pg_settings where name ~ '^(wal_|max_|hot_standby$|listen_addresses|data_checksums|full_page|restart_after)'))`;
 
-/** The settings that the server lacks for a group of so many hosts. Values that are already good enough stay. */
+/** Values that are already sufficient for a group of `hosts` hosts are left alone. */
 export async function missingSettings(site: Site, session: Session, hosts: number): Promise<readonly Change[]> {
   const { settings, has_other_slots: hasOtherSlots } = await session.json(QUERY, shape);
   const now = (name: string): string => settings[name]?.value ?? '';
@@ -90,13 +90,13 @@ const targetsSchema = z.object({
   in_own_files: z.array(z.string()),
 });
 
-/** Of two lines for one setting the later one counts. */
+/** The last entry for a setting wins. */
 const TARGETS_QUERY = `select json_build_object('is_standby', pg_is_in_recovery(),
   'in_force', (select json_object_agg(name, current_setting(name)) from unnest('{${Object.keys(NO_RECOVERY_TARGET).join()}}'::text[]) as name),
   'in_files', (select coalesce(json_object_agg(lower(name), setting order by seqno), '{}') from pg_file_settings where name ~* '^recovery_target'),
   'in_own_files', (select coalesce(json_agg(lower(name)), '[]') from pg_file_settings where name ~* '^recovery_target' and sourcefile !~ 'postgresql.auto.conf$'))`;
 
-/** The recovery targets that a restore has left. A primary needs no restart: they count only at its next start. */
+/** Clears the recovery targets left by a restore. A primary needs no restart: it ignores them until its next start. */
 export async function leftRecoveryTargets(site: Site, session: Session): Promise<readonly Change[]> {
   const {
     is_standby: isStandby,
@@ -113,7 +113,7 @@ export async function leftRecoveryTargets(site: Site, session: Session): Promise
   });
 }
 
-/** Whether the server listens at its own address. A virtual address is not there at its start, so that needs all addresses. */
+/** A virtual address is not yet assigned when the server starts, so it requires a wildcard. */
 export function listensWell({ server, virtualAddresses }: Site, listenAddresses: string): boolean {
   const listed = listenAddresses.split(',').map((each) => each.trim());
   const hasAll = (host: string): boolean =>

@@ -1,3 +1,6 @@
+// Periodically logs in to an unfenced primary as a client would. Probes cannot test this, because they reuse a
+// replication connection. Nothing is written, so an idle server stays idle.
+
 import * as z from 'zod/mini';
 import type { Concern, ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
@@ -11,13 +14,13 @@ export interface ClientCheckOptions {
   readonly timers: Timers;
 }
 
-/** Time between two checks, and the limit of one, in ms. */
+/** Both the interval and the timeout of a check. */
 const PERIOD_MS = 5000;
-/** Time until the next check after one that has found nothing, in ms. A login costs as much as a second of probes. */
+/** The interval after a clean check. A login costs as much as a second of probes. */
 const QUIET_PERIOD_MS = 10_000;
 const TOO_MANY_CONNECTIONS = '53300';
 const WRONG_PASSWORD = '28P01';
-/** PostgreSQL gives out no transaction ID when only three million are left. */
+/** PostgreSQL stops assigning transaction IDs when three million are left. */
 const MAX_XID_AGE = 2 ** 31 - 1 - 3_000_000;
 
 const shape = z.object({
@@ -27,11 +30,10 @@ const shape = z.object({
   awaited_lsn: z.nullable(z.string()),
 });
 
-/** What a session sees that has just logged in to a primary. */
 export type ClientFacts = z.output<typeof shape>;
 
 /**
- * A setting of the database `postgres` or of the role does not concern other clients. One database among others may be
+ * Overrides for the `postgres` database or for our role do not affect other clients, and an individual database may be
  * read-only on purpose.
  */
 const QUERY = `set search_path = pg_catalog; select json_build_object(
@@ -45,24 +47,20 @@ const QUERY = `set search_path = pg_catalog; select json_build_object(
   'awaited_lsn', (select pg_current_wal_flush_lsn() from pg_stat_get_activity(null)
                   where wait_event ~* '^wal(write|sync|insert|bufmapping)$' limit 1))`;
 
-/**
- * Logs in to an open primary from time to time, as a client does. Probes cannot tell whether that works: they keep their
- * connection, and it is one for replication. Nothing is written, so an idle server stays idle.
- */
 export class ClientCheck {
-  /** What the latest check has found. */
+  /** The result of the latest check. */
   concern: Concern | null = null;
   readonly #options: ClientCheckOptions;
   #dueAtMs: number | null = null;
   #before: ClientFacts | null = null;
-  /** Counts the interruptions: a check that began before one does not count. */
+  /** Incremented to invalidate a check in progress. */
   #round = 0;
 
   constructor(options: ClientCheckOptions) {
     this.#options = options;
   }
 
-  /** Call it with each report. It never waits. The first check comes a period after the opening: clients come first. */
+  /** Call it with each report; it never blocks. The first check is delayed by one interval, to let clients in first. */
   note(isOpenPrimary: boolean): void {
     const nowMs = this.#options.timers.nowMs();
     if (!isOpenPrimary) {
@@ -89,7 +87,7 @@ export class ClientCheck {
   }
 }
 
-/** Why a client that has logged in could not write; null if nothing speaks against it. */
+/** Why a connected client could not write; null if there is no known reason. */
 export function writeConcern(server: ServerId, facts: ClientFacts, before: ClientFacts | null): Concern | null {
   if (facts.is_read_only) {
     const text = `${server} has default_transaction_read_only = on, so clients cannot write. Set it to off, and reload the server.`;
@@ -114,6 +112,6 @@ function loginConcern(server: ServerId, error: unknown): Concern {
       ? 'all connections are in use. End idle sessions, or raise max_connections.'
       : `${errorMessage(error).slice(0, 300)}. See the log of the server.`;
   const text = `A new client cannot log in to ${server}: ${advice}`;
-  // Other clients have other passwords.
+  // A wrong password does not affect other clients.
   return { word: 'no new connections', text, ...(errorCode(error) === WRONG_PASSWORD ? {} : { stopsWrites: true }) };
 }

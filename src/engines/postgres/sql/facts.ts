@@ -7,8 +7,8 @@ import type { Session } from './session.js';
 import { lineOf, offsetOf, type WalPlace } from './timeline.js';
 
 /**
- * The settings that end a recovery before the end of the WAL, each with the value that switches it off. A restore leaves
- * them behind. A primary ignores them, but a standby goes on receiving and acknowledging WAL that it will never replay.
+ * The settings that stop recovery early, each with the value that disables it. A restore leaves them behind. A primary
+ * ignores them, but a standby keeps receiving and acknowledging WAL that it will never replay.
  */
 export const NO_RECOVERY_TARGET: Readonly<Record<string, string>> = {
   recovery_target: '',
@@ -19,15 +19,18 @@ export const NO_RECOVERY_TARGET: Readonly<Record<string, string>> = {
   recovery_target_timeline: 'latest',
 };
 
-/** SQL for the name of such a setting that is in force; null if there is none. */
+/** SQL for the name of the target in effect, or null. */
 const RECOVERY_TARGET_IN_FORCE = `case ${Object.entries(NO_RECOVERY_TARGET)
   .map(([name, off]) => `when current_setting('${name}', true) <> '${off}' then '${name}'`)
   .join(' ')} end`;
 
-/** How the name of the agent's session begins. The words after it tell every monitor what SQL cannot: see `agentName`. */
+/** Prefix of the agent's `application_name`. */
 export const AGENT_NAME = 'quorate-postgres';
 
-/** What the agent says of its server. */
+/**
+ * State that only the agent knows. `open`, `opening` and `closed` stand for unfenced, unfencing and fenced. Flags must
+ * be short: PostgreSQL truncates `application_name` to 63 bytes.
+ */
 export type AgentWord =
   | 'open'
   | 'opening'
@@ -38,12 +41,11 @@ export type AgentWord =
   | 'unfit'
   | `detached-${number}`;
 
-/** The `application_name` of the agent's session. It needs no disk, and it ends with the agent. */
+/** Flags are published in `application_name`, which needs no disk and disappears with the agent. */
 export function agentName(words: readonly AgentWord[]): string {
   return [AGENT_NAME, ...words].join(' ');
 }
 
-/** Whether the agent of the server says this word. */
 export function agentSays({ agent }: Facts, word: AgentWord): boolean {
   return agent?.split(' ').includes(word) === true;
 }
@@ -55,12 +57,11 @@ export function detachedInEpoch({ agent }: Facts): number | null {
 }
 
 /**
- * With this in `primary_conninfo` a standby cannot connect, because it is no address. It still names its master, so it
- * stays a replica for the monitors, and the setting outlasts every restart.
+ * An invalid address in `primary_conninfo` prevents a standby from connecting, even after a restart. The setting still
+ * names its master, so the monitors continue to see a replica.
  */
 export const DETACHED = 'hostaddr=detached-for-a-failover';
 
-/** Whether a standby is kept from the server that it follows. */
 export function isDetached({ conninfo }: Pick<Facts, 'conninfo'>): boolean {
   return conninfo.endsWith(DETACHED);
 }
@@ -78,7 +79,7 @@ const factsSchema = z.object({
   replayed: text,
   replay_age: number,
   startup_wait: text,
-  /** The setting that ends the recovery of a standby early. */
+  /** The name of the recovery target in effect on a standby. */
   recovery_target: text,
   has_apply_delay: z.boolean(),
   agent: text,
@@ -88,10 +89,9 @@ const factsSchema = z.object({
   slots: z.array(z.object({ name: z.string(), type: z.string(), active: z.boolean(), restart: text, status: text })),
 });
 
-/** What a server says of its role and its replication. */
 export type Facts = z.output<typeof factsSchema>;
 
-/** Only a superuser on the server's own host counts as the agent. Connections of monitors are senders that never start. */
+/** Only a local superuser session counts as the agent. Monitors appear as WAL senders that never start streaming. */
 const FACTS_QUERY = `select json_build_object(
   'version', current_setting('server_version_num')::int,
   'started', extract(epoch from pg_postmaster_start_time())::text,
@@ -120,10 +120,9 @@ const FACTS_QUERY = `select json_build_object(
               'restart', restart_lsn, 'status', to_jsonb(s) ->> 'wal_status') order by slot_name), '[]')
             from pg_replication_slots s where not temporary))`;
 
-/** The functions that read one server through one session. */
 export interface Reader {
   facts(): Promise<Facts>;
-  /** Needs a connection for replication. On a standby the offset includes WAL that is not replayed yet. */
+  /** Requires a replication connection. On a standby, the offset includes WAL that is not replayed yet. */
   place(): Promise<WalPlace>;
 }
 
@@ -147,8 +146,8 @@ export function readerOf(session: Session): Reader {
 }
 
 /**
- * The place of a server that is still on the timeline of an earlier place of the same session. This saves a round trip.
- * Null if the facts do not show it: SQL does not tell the timeline of a standby that receives nothing.
+ * Saves a round trip if the timeline is unchanged since an earlier location from the same session. Null if the facts do
+ * not confirm that: SQL does not expose the timeline of a standby that is not streaming.
  */
 export function placeSince(earlier: WalPlace | null, { wal_end: end }: Facts): WalPlace | null {
   return earlier !== null && end?.timeline === earlier.line[0].number
@@ -156,12 +155,12 @@ export function placeSince(earlier: WalPlace | null, { wal_end: end }: Facts): W
     : null;
 }
 
-/** The text of a history file of the server. */
+/** The contents of a timeline history file. */
 export async function historyOf(session: Session, timeline: number): Promise<string> {
   return (await session.query(`TIMELINE_HISTORY ${timeline}`))[0]?.['content'] ?? '';
 }
 
-/** The server that a standby is told to follow; null on a primary, and on a standby that follows nobody. */
+/** The upstream in `primary_conninfo`; null on a primary, or if there is none. */
 export function followedBy({ is_standby, conninfo }: Pick<Facts, 'is_standby' | 'conninfo'>): ServerId | null {
   if (!is_standby || conninfo === '') return null;
   const valueOf = (key: string) => new RegExp(`(?:^|\\s)${key}\\s*=\\s*'?([^\\s']+)`).exec(conninfo)?.[1];
@@ -169,32 +168,32 @@ export function followedBy({ is_standby, conninfo }: Pick<Facts, 'is_standby' | 
   return serverId(readAddress(id) === null ? 'unknown:5432' : id);
 }
 
-/** Whether a standby receives WAL from the server that it is told to follow. */
+/** Whether a standby is receiving WAL from its configured upstream. */
 export function isStreaming(facts: Facts): boolean {
   return facts.sender !== null && senderOf(facts) === followedBy(facts);
 }
 
-/** `host:port` of the server from which a standby receives WAL at this moment; null if there is none. */
+/** The `host:port` from which a standby is currently receiving WAL, if any. */
 export function senderOf({ sender }: Facts): string | null {
   return sender === null ? null : joinAddress(sender.host, sender.port);
 }
 
-/** Whether a standby has replayed all WAL that it found at its start. Until then it has more than it reports. */
+/** Whether a standby has replayed the WAL that it found at startup. Until then it under-reports its position. */
 export function hasReadOwnWal(facts: Facts): boolean {
   const isWaiting = facts.startup_wait === 'RecoveryRetrieveRetryInterval' || agentSays(facts, 'replayed');
   return !facts.is_standby || facts.received !== null || isWaiting;
 }
 
-/** Whether a standby has WAL that it is still to replay. The last record that it has received may be incomplete. */
+/** Whether a standby has WAL left to replay, other than an incomplete last record. */
 export function isReplaying({ received, replayed, startup_wait }: Facts): boolean {
   if (received === null || replayed === null || offsetOf(replayed) >= offsetOf(received)) return false;
   return startup_wait !== 'RecoveryWalStream' && startup_wait !== 'RecoveryRetrieveRetryInterval';
 }
 
-/** With more WAL left to replay, a promotion could outlast the lease. So it is not begun yet. */
+/** With a larger backlog, promotion could outlast the lease, so it is postponed. */
 const MAX_BACKLOG_BYTES = 32 * 1024 * 1024;
 
-/** Whether a standby has so much WAL to replay that it cannot be promoted at once, or WAL that it holds back. */
+/** Whether a standby has too much WAL to replay for an immediate promotion, or is holding WAL back. */
 export function hasBacklog(facts: Facts): boolean {
   const { received, replayed, startup_wait: wait } = facts;
   if (wait === 'RecoveryRetrieveRetryInterval') return false;

@@ -1,3 +1,5 @@
+// Probes a server over a persistent replication connection, and classifies failures.
+
 import type { ProbeResult, ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { errorCode, errorMessage } from '../../../platform/errors.js';
@@ -15,7 +17,6 @@ export interface ProberOptions {
   readonly clientName: string;
   readonly acknowledgements: number;
   readonly waitsWhenAlone: boolean;
-  /** Whether the server is on another host. */
   readonly isFar: boolean;
   readonly timers: Timers;
   readonly onLost: () => void;
@@ -24,19 +25,19 @@ export interface ProberOptions {
 interface Link {
   readonly session: Session;
   readonly reader: Reader;
-  /** The place in the last report that has come through it; null before the first. */
+  /** From the latest report on this connection. */
   place: WalPlace | null;
 }
 
-/** The shortest time between two startup probes of a server that is well, in ms. Each costs it a process. */
+/** Minimum interval between startup probes of a healthy server. Each forks a process. */
 const STARTUP_PROBE_GAP_MS = 1000;
-/** A standby on another host is probed so many times less often: the monitor beside it probes it, too. */
+/** Lengthens that interval for a remote standby, which its local monitor also probes. */
 const FAR_STANDBY_FACTOR = 3;
 const OLDEST_VERSION = 130_000;
-/** A server that ends closes its connections before its port. So only the second or third try is refused. */
+/** An exiting server closes its connections before its port, so only the second or third attempt is refused. */
 const TRIES = 3;
 
-/** Probes one server over the network. Here `refused` only says that its port refuses: its processes may still commit. */
+/** Here `refused` describes only the port: backends may still be committing. */
 export class Prober {
   readonly #options: ProberOptions;
   readonly #startupProbes = new Set<StartupProbe>();
@@ -117,7 +118,7 @@ export class Prober {
     if (facts.version < OLDEST_VERSION) return faulty('too-old', 'it is older than PostgreSQL 13');
     if (agentSays(facts, 'opening')) return { kind: 'loading' };
     if (link.place === null && !hasReadOwnWal(facts)) {
-      // A master that cannot get on must count as down in the end.
+      // A master that makes no progress must eventually count as down.
       const concern = followedBy(facts) === null ? null : replayConcern(server, facts);
       return concern === null ? { kind: 'loading' } : faulty('not-ready', concern.text);
     }
@@ -155,7 +156,7 @@ interface Attempt {
   startupProbe: StartupProbe | null;
 }
 
-/** Null when the connection has ended: another try shows why. */
+/** Null if the connection was closed: a retry reveals why. */
 function resultOf(error: unknown): ProbeResult | null {
   const code = errorCode(error);
   if (code === 'ECONNREFUSED') return { kind: 'refused' };
@@ -168,7 +169,7 @@ function resultOf(error: unknown): ProbeResult | null {
   return faulty(['28000', '42501'].includes(code) ? 'no-permission' : 'not-ready', errorMessage(error));
 }
 
-/** The driver gives no code to this error. */
+/** The driver's error has no code. */
 function isWrongTls(error: unknown): ProbeResult | null {
   return errorMessage(error).includes('SSL')
     ? faulty('tls-error', `${errorMessage(error)}: set ssl = on there, or remove groups[].tls`)

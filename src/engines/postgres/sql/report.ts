@@ -24,7 +24,6 @@ import {
 } from './facts.js';
 import { lsnOf, offsetOf, positionOf, type WalPlace } from './timeline.js';
 
-/** What a report is made of. */
 export interface Reading {
   readonly server: ServerId;
   readonly facts: Facts;
@@ -32,11 +31,11 @@ export interface Reading {
   readonly acknowledgements: number;
   /** Whether `when_alone` lets commits wait. */
   readonly waitsWhenAlone: boolean;
-  /** For how long the server has not been seen to receive WAL, in ms. */
+  /** Time since the server was last seen receiving WAL. */
   readonly downMs: number;
 }
 
-/** A standby that follows nobody counts as a fenced master: one command opens it, and it has not forked yet. */
+/** A standby without an upstream counts as a fenced master: it has not forked yet, and one command unfences it. */
 export function reportOf(reading: Reading): ServerReport {
   const { facts, place, downMs } = reading;
   const master = followedBy(facts);
@@ -66,7 +65,7 @@ export function reportOf(reading: Reading): ServerReport {
   };
 }
 
-/** What the server is good for in a failover. */
+/** The server's eligibility as a successor or witness. */
 function failoverFactsOf({ server, facts }: Reading): Partial<ServerReport> {
   const [epoch, concern] = [detachedInEpoch(facts), replayConcern(server, facts)];
   return {
@@ -78,7 +77,7 @@ function failoverFactsOf({ server, facts }: Reading): Partial<ServerReport> {
   };
 }
 
-/** A WAL sender reads a new setting a moment later than other sessions, so its own state counts, too. */
+/** A WAL sender applies a new setting slightly later than other sessions, so its own state also counts. */
 function acknowledgersOf({ sync_names, standbys }: Facts): readonly ServerId[] {
   const named = [...sync_names.matchAll(/"([^"]+)"/g)].map(([, name = '']) => name);
   const counted = standbys.filter(({ sync_state }) => sync_state !== 'async').map(({ name }) => name);

@@ -1,3 +1,5 @@
+// A thin wrapper around the `pg` driver, with SQL quoting.
+
 import { Socket } from 'node:net';
 import type { Client as PgClient, ClientConfig, Connection } from 'pg';
 import type * as z from 'zod/mini';
@@ -5,23 +7,23 @@ import type { Address } from '../../../platform/endpoint/host-port.js';
 import { createMutex } from '../../../platform/mutex.js';
 import type { ServerAccess, Tls } from '../../contract/engine-kind.js';
 
-/** One row of an answer; every value is text. */
+/** All values are in text format. */
 export type Row = Readonly<Record<string, string | null>>;
 
-/** A connection to PostgreSQL. It is made at once, and never made again. */
+/** Connects immediately, and never reconnects. */
 export interface Session {
-  /** Rejects when the connection could not be made. */
+  /** Rejects if the connection fails. */
   readonly ready: Promise<void>;
-  /** Runs one statement after the other. Rejects with the error of the server or of the socket. */
+  /** Queries are serialized. Rejects with the server's or the socket's error. */
   query(sql: string): Promise<readonly Row[]>;
-  /** Runs a query whose only value is JSON of this shape. */
+  /** Runs a query that returns a single JSON value, and validates it. */
   json<T>(sql: string, shape: z.ZodMiniType<T>): Promise<T>;
-  /** Resolves when the process of this session has answered. It runs no statement, so the server logs and counts none. */
+  /** A round trip to the backend without a statement, so nothing is logged or counted. */
   ping(): Promise<void>;
-  /** Runs `COPY ... TO STDOUT`, and gives all that it has sent. */
+  /** Runs `COPY ... TO STDOUT`, and returns its output. */
   copyOut(sql: string): Promise<Buffer>;
   isOpen(): boolean;
-  /** Queries that are under way are rejected. */
+  /** Rejects pending queries. */
   close(): void;
 }
 
@@ -30,34 +32,33 @@ export interface Login {
   readonly user: string;
   readonly password: string;
   readonly tls: Tls | null;
-  /** The address from which it connects, which `pg_hba.conf` must admit. Absent: the kernel chooses. */
+  /** The source address, which `pg_hba.conf` must admit. By default the kernel chooses. */
   readonly localAddress?: string | undefined;
 }
 
 export interface SessionOptions extends Address, Login {
   readonly name: string;
   readonly database?: string;
-  /** Such a connection also takes commands of replication. It is not refused when clients have used up `max_connections`. */
+  /** Also accepts replication commands, and is exempt from `max_connections`. */
   readonly isReplication?: boolean;
-  /** Settings for this connection, as `-c name=value`. Null: none at all, for programs that only resemble PostgreSQL. */
+  /** Extra settings, as `-c name=value`. Null also omits the defaults, as PgBouncer requires. */
   readonly settings?: string | null;
-  /** Wraps the moment in which the socket is connected. */
+  /** Wraps the socket's `connect` call, for peer authentication. */
   readonly asUser?: ((connect: () => void) => void) | undefined;
-  /** The other side has closed the connection. */
+  /** Called when the server closes the connection. */
   readonly onLost?: () => void;
 }
 
-/** The login of a group. */
 export function loginOf({ auth, tls }: ServerAccess): Login {
   return { user: auth?.user ?? 'quorate', password: auth?.password ?? '', tls };
 }
 
-/** The server ends a connection whose other end has vanished, and so frees its place. Users cannot replace our functions. */
+/** Keepalives free the connection slot of a dead peer. The `search_path` stops users from shadowing functions. */
 const SETTINGS =
   '-c tcp_keepalives_idle=5 -c tcp_keepalives_interval=2 -c tcp_keepalives_count=3 -c tcp_user_timeout=15000 ' +
   '-c search_path=pg_catalog -c statement_timeout=0 -c default_transaction_read_only=off -c synchronous_commit=local';
 
-/** Begins to connect. The driver is loaded only now: most monitors never need it. */
+/** Loads the driver lazily, because most monitors never need it. */
 export function openSession(options: SessionOptions): Session {
   const socket = socketFrom(options.localAddress);
   const inTurn = createMutex();
@@ -65,7 +66,7 @@ export function openSession(options: SessionOptions): Session {
   const connecting = import('pg').then(async ({ Client }) => {
     if (!isOpen) throw new Error('the connection was closed');
     const client = new Client(configOf(options, socket));
-    // The query that is under way gets the error, too.
+    // The pending query also receives the error.
     client.on('error', () => undefined);
     await new Promise<void>((resolve, reject) => {
       const connect = (): void => void client.connect().then(() => resolve(), reject);
@@ -80,7 +81,7 @@ export function openSession(options: SessionOptions): Session {
   });
   const close = (): void => {
     isOpen = false;
-    // Without this last message the server would log a lost client.
+    // Without a Terminate message, the server would log a lost connection.
     void connecting.then((client) => client.end()).catch(() => undefined);
     void Promise.resolve().then(() => socket.destroySoon());
     if (socket.connecting) socket.destroy();
@@ -108,7 +109,7 @@ function socketFrom(localAddress: string | undefined): Socket {
   return Object.assign(socket, { connect: (port: number, host: string) => connect({ port, host, localAddress }) });
 }
 
-/** The server answers the message Sync with ReadyForQuery. */
+/** The server responds to Sync with ReadyForQuery. */
 function ping(client: PgClient): Promise<void> {
   return new Promise((resolve, reject) => {
     const submit = (connection: Connection): void => connection.sync();
@@ -118,7 +119,7 @@ function ping(client: PgClient): Promise<void> {
 
 async function copyOut(client: PgClient, sql: string): Promise<Buffer> {
   const chunks: Buffer[] = [];
-  // The driver uses the memory of a chunk again.
+  // The driver reuses the chunk's buffer.
   const keep = ({ chunk }: { chunk: Buffer }): void => void chunks.push(Buffer.from(chunk));
   client.connection.on('copyData', keep);
   await client.query(sql).finally(() => client.connection.off('copyData', keep));
@@ -137,7 +138,7 @@ function configOf(options: SessionOptions, socket: Socket): ClientConfig & { rep
     application_name: name,
     ssl: tls === null ? false : { ...pem, host, rejectUnauthorized: tls.isVerified },
     stream: () => socket,
-    // A query may take long, and the server may forget the connection meanwhile.
+    // Detects a connection that the server has lost during a long query.
     keepAlive: true,
     keepAliveInitialDelayMillis: 5000,
     types: { getTypeParser: () => (value: string) => value },
@@ -151,12 +152,12 @@ export function firstValue(rows: readonly Row[]): string | null {
   return Object.values(rows[0] ?? {})[0] ?? null;
 }
 
-/** A text as a constant of SQL, whatever `standard_conforming_strings` is. */
+/** Quotes a string literal, independently of `standard_conforming_strings`. */
 export function literal(value: string): string {
   return `E'${value.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
 }
 
-/** A name as an identifier of SQL. */
+/** Quotes an SQL identifier. */
 export function identifier(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }

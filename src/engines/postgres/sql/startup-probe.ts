@@ -1,3 +1,5 @@
+// Tests that a postmaster accepts new connections, and encodes the notice that the agent sends in its place.
+
 import { connect } from 'node:net';
 import {
   healthyReport,
@@ -8,17 +10,16 @@ import {
 } from '../../../../sentinel/index.js';
 import { readAddress, type Address } from '../../../platform/endpoint/host-port.js';
 
-/** A connection that is ended at once. */
 export interface StartupProbe {
-  /** What the other side has said. */
+  /** Everything that the peer sent. */
   readonly said: Promise<string>;
-  /** Makes `said` reject. */
+  /** Makes `reply` reject. */
   giveUp(): void;
 }
 
 /**
- * A postmaster that works closes such a connection without a word, and logs nothing. This finds a postmaster that hangs,
- * and a port that is closed, while old sessions still answer.
+ * Connects and immediately half-closes. A healthy postmaster closes silently and logs nothing. This detects a hung
+ * postmaster or a blocked port while existing sessions still respond.
  */
 export function probeStartup(address: Address): StartupProbe {
   const socket = connect(address, () => socket.end());
@@ -34,14 +35,14 @@ export function probeStartup(address: Address): StartupProbe {
   return { said, giveUp: () => void socket.destroy(new Error('the startup probe was aborted')) };
 }
 
-/** A copy that is under way. */
+/** A clone or rewind in progress. */
 export interface Copy extends CopyProgress {
   readonly master: ServerId;
 }
 
 const NO_DATA = 'this server has no data yet';
 
-/** What the agent says at the port of a server that has no usable data: the error that clients know from a start. */
+/** An ErrorResponse with SQLSTATE 57P03, which clients also get from a server that is starting up. */
 export function noDataNotice(copy: Copy | null): Buffer {
   const text = copy === null ? NO_DATA : `${NO_DATA}: ${copy.method} from ${copy.master}, ${copy.percent} %`;
   const fields = Buffer.from(`SFATAL\0VFATAL\0C57P03\0M${text}\0\0`);
@@ -50,7 +51,7 @@ export function noDataNotice(copy: Copy | null): Buffer {
   return Buffer.concat([head, fields]);
 }
 
-/** The report of a server that has said this; null for other words. Before its copy begins it follows nobody else. */
+/** Parses a `noDataNotice`; null for any other reply. Until its copy starts, the server is its own upstream. */
 export function noDataReport(server: ServerId, said: string): ServerReport | null {
   if (!said.includes(NO_DATA)) return null;
   const [, method, from = '', percent = '0'] = /: (cloning|rewinding) from (\S+), (\d{1,3}) %/.exec(said) ?? [];

@@ -1,20 +1,21 @@
+// Timelines, LSNs and WAL file names, and their conversion to the core's positions.
+
 import { MAX_ANCESTORS, type Position } from '../../../../sentinel/index.js';
 
-/** A timeline, and the place in the WAL where it begins. The first one begins at 0. */
+/** `begin` is the WAL offset at which it forked; 0 for the first timeline. */
 export interface Timeline {
   readonly number: number;
   readonly begin: number;
 }
 
-/** How far a server is in the WAL of its cluster. */
 export interface WalPlace {
   readonly systemId: string;
-  /** The present timeline first, then its ancestors. */
+  /** The current timeline, followed by its ancestors. */
   readonly line: readonly [Timeline, ...Timeline[]];
   readonly offset: number;
 }
 
-/** The line of a timeline, from the text of its history file. Each row names an ancestor, and where that one ends. */
+/** Parses a history file. Each row names an ancestor and the LSN at which it ends. */
 export function lineOf(number: number, history: string): WalPlace['line'] {
   const rows = [...history.matchAll(/^\s*(\d+)\s+([\dA-F]+\/[\dA-F]+)/gim)];
   const ends = rows.map(([, , lsn = '']) => offsetOf(lsn));
@@ -22,10 +23,7 @@ export function lineOf(number: number, history: string): WalPlace['line'] {
   return [{ number, begin: ends.at(-1) ?? 0 }, ...ancestors.toReversed()];
 }
 
-/**
- * The place as the core compares it. Two promotions can give the same number to their timelines, so the name of a history
- * also says where it begins.
- */
+/** Two promotions can choose the same timeline number, so the lineage also includes the fork offset. */
 export function positionOf({ systemId, line, offset }: WalPlace, maxAncestors = MAX_ANCESTORS): Position {
   const nameOf = ({ number, begin }: Timeline): string => `${systemId}/${number}@${begin.toString(16)}`;
   const ancestors = line
@@ -45,7 +43,6 @@ export function lsnOf(offset: number): string {
   return `${Math.floor(offset / 2 ** 32).toString(16)}/${(offset % 2 ** 32).toString(16)}`.toUpperCase();
 }
 
-/** The name of the history file of a timeline. */
 export function historyName(timeline: number): string {
   return `${hex(timeline)}.history`;
 }

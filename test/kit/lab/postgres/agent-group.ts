@@ -18,7 +18,7 @@ export class AgentGroup {
     this.hosts = [at(addresses[0]), at(addresses[1]), at(addresses[2])];
   }
 
-  /** Gives the first host a database, runs `sql` in it, and opens it through its agent. */
+  /** Creates a database on the first host, runs `sql` in it, and unfences it through its agent. */
   async startMaster(sql = ''): Promise<AgentHost> {
     const [host] = this.hosts;
     await copyDatabase(host);
@@ -33,7 +33,7 @@ export class AgentGroup {
     return host;
   }
 
-  /** Tells an empty host to follow a master. The clone has only begun then. */
+  /** Makes an empty host follow a master. Does not wait for the clone. */
   async beginClone(host: AgentHost, master: Pick<AgentHost, 'id'>): Promise<AgentHost> {
     await host.startAgent();
     expect(await host.ask({ kind: 'follow', master: master.id, mayDiscard: false })).to.deep.equal({ kind: 'done' });
@@ -54,7 +54,7 @@ export class AgentGroup {
   }
 }
 
-/** Makes a new database with small files of WAL. */
+/** Creates a database with small WAL segments. */
 export async function initDatabase({ files }: AgentHost): Promise<void> {
   await files.run(['initdb', '--no-sync', '--no-locale', '--encoding=UTF8', '--wal-segsize=1', '-D', files.dataDir]);
 }
@@ -72,7 +72,7 @@ async function copyDatabase(host: AgentHost): Promise<void> {
   template = dir;
 }
 
-/** The hook that ends the groups of each test. @returns the function that makes a group */
+/** Returns a factory for groups, which are closed after each test. */
 export function useAgentGroups(): (...given: ConstructorParameters<typeof AgentGroup>) => AgentGroup {
   const groups: AgentGroup[] = [];
   afterEach(() => Promise.all(groups.splice(0).map((group) => group.close())));

@@ -29,16 +29,15 @@ const GROUP = 'main';
 
 /** What a test changes on all hosts. */
 export interface HostOptions {
-  /** More keys of the group, and more keys below `postgres`. */
+  /** Extra keys for the group, and under `postgres`. */
   readonly group?: Readonly<Record<string, unknown>>;
   readonly postgres?: Readonly<Record<string, unknown>>;
   /** More lines of postgresql.conf. */
   readonly lines?: readonly string[];
-  /** Lines of a shell that run before a program of PostgreSQL, by its name. They can change its arguments. */
+  /** Shell code to run before the named PostgreSQL program. It can change the arguments. */
   readonly before?: Readonly<Record<string, string>>;
 }
 
-/** Where a host is, and in which group. */
 export interface HostPlace {
   readonly address: string;
   readonly dir: string;
@@ -68,7 +67,7 @@ export class AgentHost implements ContractServer {
     this.#configure(options);
   }
 
-  /** Starts the agent, and tells it of the group as a monitor would. */
+  /** Starts the agent, and sends it the group as a monitor would. */
   async startAgent(): Promise<void> {
     this.#agent = await startProcess({ launch: this.files.agentLaunch(AGENT), timers });
     const tell = () => this.ask({ kind: 'status', group: this.#note });
@@ -76,7 +75,6 @@ export class AgentHost implements ContractServer {
     await waitFor('the agent', async () => (await tell()).kind === 'status');
   }
 
-  /** Tells the agent of another table. */
   async tell(change: Partial<GroupNote>): Promise<void> {
     this.#note = { ...this.#note, ...change };
     await this.ask({ kind: 'status', group: this.#note });
@@ -146,7 +144,7 @@ export class AgentHost implements ContractServer {
     if (name === 'SIGKILL') await waitFor('the end', () => (this.files.signal(name), this.files.pids().length === 0));
   }
 
-  /** The agent starts a server again that has crashed. */
+  /** Relies on the agent to restart the crashed server. */
   async restart(): Promise<void> {
     await this.kill('SIGKILL');
     await this.answers();
@@ -165,7 +163,7 @@ export class AgentHost implements ContractServer {
     );
   }
 
-  /** It asks as the superuser: a server that is held or fenced lets no client in, not even to read. */
+  /** Queries as the superuser, because a held or fenced server rejects even readers. */
   async has(key: string): Promise<boolean> {
     return (await this.files.sql(`select from public.keys where key = '${key}'`)).length > 0;
   }

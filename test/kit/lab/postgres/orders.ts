@@ -8,7 +8,7 @@ export async function promote(host: AgentHost): Promise<void> {
   expect([await host.ask({ kind: 'promote' }), await host.ask({ kind: 'unfence' })]).to.deep.equal([DONE, DONE]);
 }
 
-/** Lets both take a write, and then rewinds the former master. */
+/** Writes to both servers, then rewinds the former master. */
 export async function forkAndRewind(master: AgentHost, standby: AgentHost): Promise<void> {
   const follow = (mayDiscard: boolean) => master.ask({ kind: 'follow', master: standby.id, mayDiscard });
   await promote(standby);

@@ -28,7 +28,7 @@ export type { Files };
 export const CLIENT_HOST = 4;
 
 export interface PostgresLabOptions {
-  /** More keys of the group, and more keys below `postgres`. */
+  /** Extra keys for the group, and under `postgres`. */
   readonly group?: Readonly<Record<string, unknown>>;
   readonly postgres?: Readonly<Record<string, unknown>>;
   /** More lines of postgresql.conf. */
@@ -159,7 +159,7 @@ export class PostgresLab {
     await waitUntil({ what: `a table with ${pattern}`, timeoutMs, timers, missing });
   }
 
-  /** Waits until all monitors find all well, and name the same master. */
+  /** Waits until all monitors report `ok` and agree on the master. */
   async settle(timeoutMs = 60_000): Promise<PostgresLabHost> {
     const missing = async (): Promise<string | null> => {
       const tables = await Promise.all(this.hosts.map((host) => this.table(host)));
@@ -197,14 +197,14 @@ export class PostgresLab {
     return fromMs;
   }
 
-  /** Cuts a host off from all others. @returns the time */
+  /** Partitions a host from all others, and returns the time. */
   cutOff(host: Files): number {
     const fromMs = this.noteLapse(host);
     this.network.cut(between([host.number], [...this.others(host).map(({ number }) => number), CLIENT_HOST]));
     return fromMs;
   }
 
-  /** Ends all processes of a host, and its link. */
+  /** Kills all processes of a host, and takes its link down. */
   async crash(host: PostgresLabHost): Promise<void> {
     this.noteLapse(host);
     this.network.setLink(host.number, 'down');
@@ -218,7 +218,7 @@ export class PostgresLab {
     this.#remedies.push(remedy);
   }
 
-  /** Ends every fault. The agents start their servers. */
+  /** Clears every fault. The agents restart their servers. */
   async repair(): Promise<void> {
     for (const remedy of this.#remedies.splice(0)) await remedy();
     this.network.cut([]);
@@ -235,7 +235,7 @@ export class PostgresLab {
     this.#lapses = this.#lapses.map((lapse) => ({ ...lapse, toMs: Math.min(lapse.toMs, sharedNowMs()) }));
   }
 
-  /** Ends the writers, and compares their logs with the rows on all servers and in lost-and-found. The group must be well. */
+  /** Stops the writers, and compares their logs with all servers and lost and found. The group must be healthy. */
   async report(): Promise<RowReport> {
     await this.writers.stop();
     const master = await this.settle();

@@ -22,7 +22,7 @@ export async function rowReport(
     rows.map(({ client, value }) => `${client},${value}`),
     names,
   );
-  // The last write of a client may have been under way when it was ended.
+  // A client's last write may have been in flight when it was stopped.
   const phantoms = [...survivors].flatMap(([name, values]) => {
     const last = writes.filter(({ client }) => client === name).reduce((most, { value }) => Math.max(most, value), -1);
     return [...values].filter((value) => value > last + 1);

@@ -13,7 +13,7 @@ import {
 
 const TIMEOUT_MS = 180_000;
 
-/** The hooks of a suite with one lab for all tests. The group is well before each test, and faults end after it. */
+/** Shares one lab across a suite. The group is healthy before each test, and faults are cleared after it. */
 export function usePostgresLab(
   options: PostgresLabOptions,
   take: (lab: PostgresLab, master: PostgresLabHost) => void,
@@ -38,7 +38,7 @@ export function usePostgresLab(
   after(() => lab?.close());
 }
 
-/** Waits until the writer that looks for the master has found another one. @returns that host, and when it answered */
+/** Waits until the following writer has found a new master. Returns that host and the elapsed time. */
 export async function replaced(
   lab: PostgresLab,
   old: Files,
@@ -52,7 +52,7 @@ export async function replaced(
   return { next: lab.hosts.find(({ name }) => name === server) as PostgresLabHost, afterMs: endedMs - sinceMs };
 }
 
-/** Ends the faults. Fails if two servers took writes, if a lost row was not kept, or if the servers differ. */
+/** Clears the faults. Fails if two servers accepted writes, a lost row was not saved, or the servers differ. */
 export async function expectSound(lab: PostgresLab): Promise<SetReport> {
   await lab.repair();
   await lab.settle();

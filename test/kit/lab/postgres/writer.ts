@@ -3,7 +3,6 @@ import { writeRows, type RowWriterOptions } from '../../../../tools/local-hosts/
 import { systemTimers } from '../../../../src/platform/timers.js';
 import { sharedNowMs } from '../clients/client-plan.js';
 
-/** What the lab tells a writer. */
 export type WriterPlan = Omit<RowWriterOptions, 'timers' | 'onRow'> & { readonly logFile: string };
 
 // Writes rows all the time, and logs the outcome of each in the form that `readHistory` reads.

@@ -8,7 +8,6 @@ import { readHistory, type Write } from '../writes/write-history.js';
 import { waitFor } from '../../wait-for.js';
 import type { WriterPlan } from './writer.js';
 
-/** Where a writer runs, and to whom it writes. */
 export interface WriterOrder {
   readonly on: number;
   readonly servers: readonly Address[];
@@ -16,7 +15,7 @@ export interface WriterOrder {
   readonly everyMs?: number;
 }
 
-/** If an answer is later, a writer with several servers looks for another one. */
+/** After this timeout, a writer with several servers tries another. */
 const PATIENCE_MS = 500;
 
 /** The clients of a lab. The rows of each have a key of their own. */

@@ -23,7 +23,7 @@ export function sampleSite(change: Partial<Site> = {}): Site {
   return { server: P(1), settings: settingsOf(), owner: 'postgres', login, timers, ...places, ...change };
 }
 
-/** The hook that removes the directories of each test. @returns the function that makes a site with empty ones */
+/** Returns a factory for sites with empty directories, which are removed after each test. */
 export function useSites(): (change?: Partial<Site>) => Site {
   const tops: string[] = [];
   afterEach(() => tops.splice(0).forEach((top) => rmSync(top, { recursive: true })));
@@ -36,7 +36,7 @@ export function useSites(): (change?: Partial<Site>) => Site {
   };
 }
 
-/** An open primary without standbys. */
+/** An unfenced primary without standbys. */
 export function factsOf(change: Partial<Facts> = {}): Facts {
   const ofStandby = {
     conninfo: '',

@@ -21,7 +21,7 @@ const GOOD = {
   wal_retrieve_retry_interval: '1000',
 };
 
-/** What a server of three hosts lacks, as `name=value`; with `!` where that needs a restart. */
+/** The changes for a group of three hosts, as `name=value`; `!` marks those that need a restart. */
 async function missing(values: object, { source = 'default', hasOtherSlots = false } = {}): Promise<readonly string[]> {
   const rows = Object.entries({ ...GOOD, ...values }).map(([name, value]) => {
     return [name, { value, source, context: name === 'max_wal_senders' ? 'postmaster' : 'sighup' }];

@@ -1,3 +1,5 @@
+// Reads a master's files over SQL during a non-exclusive base backup.
+
 import { createHash } from 'node:crypto';
 import * as z from 'zod/mini';
 import { slotOf, type Site } from '../../host/site.js';
@@ -5,10 +7,10 @@ import { firstValue, literal, type Session } from '../../sql/session.js';
 import { lsnOf, offsetOf } from '../../sql/timeline.js';
 import { within } from '../../../../platform/timers.js';
 
-/** A backup that the master has begun. It lasts as long as the session. */
+/** A backup in progress. It is aborted when the session closes. */
 export interface Backup {
   readonly timeline: number;
-  /** Where its WAL begins. */
+  /** The starting WAL offset. */
   readonly offset: number;
   readonly segmentBytes: number;
   /** The permissions of the master's directories. */
@@ -16,7 +18,7 @@ export interface Backup {
   readonly majorVersion: number;
 }
 
-/** A part of a file. The path is relative to the data directory. */
+/** A byte range of a file. The path is relative to the data directory. */
 export interface Piece {
   readonly path: string;
   readonly offset: number;
@@ -24,9 +26,9 @@ export interface Piece {
 }
 
 const ANSWER_MS = 60_000;
-/** A backup begins with a checkpoint. */
+/** Starting a backup waits for a checkpoint. */
 const CHECKPOINT_MS = 3_600_000;
-/** `COPY` in binary format sends a header of 19 bytes, the number of values in 2, and the length of the value in 4. */
+/** Binary `COPY` sends a 19-byte header, a 2-byte field count and a 4-byte field length. */
 const LENGTH_AT = 21;
 const VALUE_AT = 25;
 
@@ -34,10 +36,10 @@ const entriesSchema = z.array(
   z.object({ name: z.string().check(z.regex(/^(?!\.\.?$)[^/]+$/)), size: z.number(), isdir: z.boolean() }),
 );
 
-/** A file or a directory of the master. */
+/** A directory entry on the master. */
 export type Entry = z.output<typeof entriesSchema>[number];
 
-/** Reads the files of a master by SQL, between the start and the end of a backup. Every question has a timeout. */
+/** Every query has a timeout. */
 export class BackupSource {
   readonly #site: Site;
   readonly #session: Session;
@@ -68,14 +70,14 @@ export class BackupSource {
     };
   }
 
-  /** @returns where its WAL ends, and the text of `backup_label` */
+  /** Returns the ending WAL offset and the contents of `backup_label`. */
   async end({ majorVersion }: Backup): Promise<{ readonly offset: number; readonly label: string }> {
     const stop = majorVersion < 15 ? 'pg_stop_backup(false, false)' : 'pg_backup_stop(false)';
     const [{ lsn, labelfile } = {}] = await this.#inTime(this.#session.query(`select lsn, labelfile from ${stop}`));
     return { offset: offsetOf(lsn ?? ''), label: labelfile ?? '' };
   }
 
-  /** Empty for a directory that has vanished. Links are followed. */
+  /** Follows symbolic links. Empty if the directory no longer exists. */
   list(directory: string): Promise<readonly Entry[]> {
     const query = `select coalesce(json_agg(json_build_object('name', name, 'size', size, 'isdir', isdir)), '[]')
       from pg_ls_dir(${literal(directory)}, true, false) as name, pg_stat_file(${literal(`${directory}/`)} || name, true)
@@ -83,7 +85,7 @@ export class BackupSource {
     return this.#inTime(this.#session.json(query, entriesSchema));
   }
 
-  /** If the master has the same bytes as `known`, it does not send them, and `known` itself is returned. Null: no such file. */
+  /** Returns `known` itself, without a transfer, if the master has the same bytes; null if the file is missing. */
   async read({ path, offset, length }: Piece, known: Buffer): Promise<Buffer | null> {
     const hash = createHash('sha256').update(known).digest('hex');
     const value =
@@ -99,12 +101,12 @@ export class BackupSource {
     return sentBytes < 0 ? known : sent.subarray(VALUE_AT, VALUE_AT + sentBytes);
   }
 
-  /** How far the master has its WAL on disk. */
+  /** The master's WAL flush offset. */
   async flushed(): Promise<number> {
     return offsetOf(firstValue(await this.#inTime(this.#session.query('select pg_current_wal_flush_lsn()'))) ?? '');
   }
 
-  /** Lets the master remove the WAL before this offset, as far as this server is concerned. */
+  /** Advances this server's slot, so that the master can recycle earlier WAL. */
   async release(offset: number): Promise<void> {
     const lsn = literal(lsnOf(offset));
     await this.#inTime(

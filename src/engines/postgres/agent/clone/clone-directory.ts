@@ -1,3 +1,5 @@
+// The staging directory of a clone, and the tablespace directories that it may write to.
+
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -7,8 +9,8 @@ import type { Session } from '../../sql/session.js';
 import { flush, replaceFile } from '../server/files.js';
 
 /**
- * The links in a data directory, such as `pg_tblspc/16384`, and where the files of each are, such as
- * `/srv/fast/PG_15_202209061`. The link leads to the directory above that, which servers of other versions may share.
+ * Maps each link, such as `pg_tblspc/16384`, to its files, such as `/srv/fast/PG_15_202209061`. The link points to the
+ * parent directory, which servers of other versions may share.
  */
 export type Tablespaces = ReadonlyMap<string, string>;
 
@@ -16,14 +18,13 @@ const TABLESPACES = `select 'pg_tblspc/' || name as link, format('%s/PG_%s_%s', 
     current_setting('server_version_num')::int / 10000, catalog_version_no) as directory
   from pg_ls_dir('pg_tblspc', true, false) as name, pg_control_system() where name ~ '^[0-9]+$'`;
 
-/** Where a clone is until it is whole. */
 export function cloneDir({ workDir }: Site): string {
   return join(workDir, 'clone');
 }
 
 /**
- * Tablespaces lie outside of the clone directory, at the same paths as on the master. A clone writes only into those that it
- * has found empty, and remembers them for its next attempt. Throws if one has other files.
+ * Tablespaces are outside the clone directory, at the same paths as on the master. A clone claims only those that it
+ * finds empty, and records them for its next attempt. Throws if one contains other files.
  */
 export async function claimTablespaces(site: Site, master: Session): Promise<Tablespaces> {
   const rows = await master.query(TABLESPACES);
@@ -40,20 +41,20 @@ export async function claimTablespaces(site: Site, master: Session): Promise<Tab
   return tablespaces;
 }
 
-/** From now on no clone may write into the tablespaces. Their files stay. */
+/** Drops the claims, but leaves the files. */
 export async function releaseTablespaces(site: Site): Promise<void> {
   if (!existsSync(claimsFile(site))) return;
   await rm(claimsFile(site));
   await flush(site.workDir);
 }
 
-/** Removes a clone that is not whole, with its tablespaces. */
+/** Removes an incomplete clone, including its tablespaces. */
 export async function discardClone(site: Site): Promise<void> {
   for (const directory of [...claimedBy(site), cloneDir(site)]) await rm(directory, { recursive: true, force: true });
   await releaseTablespaces(site);
 }
 
-/** A claim does not count for a tablespace that the data directory uses: an operator may have restored a backup since. */
+/** Ignores claims on tablespaces that the data directory uses: an operator may have restored a backup since. */
 function claimedBy(site: Site): readonly string[] {
   const links = join(site.dataDir, 'pg_tblspc');
   const inUse = namesIn(links).map((name) => resolved(join(links, name)));

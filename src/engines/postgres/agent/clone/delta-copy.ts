@@ -1,3 +1,5 @@
+// Takes a base backup that transfers only what differs from the files already on this host.
+
 import { constants } from 'node:fs';
 import { chmod, lstat, mkdir, open, readdir, rm, statfs, symlink, writeFile, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -16,13 +18,13 @@ export interface DeltaCopyOptions {
   readonly onPercent: (percent: number) => void;
 }
 
-/** How much of the data came over the network, and how much was on this host already. WAL is not counted. */
+/** Excludes WAL. */
 export interface Amounts {
   fetchedBytes: number;
   reusedBytes: number;
 }
 
-/** The master has written WAL faster than it was copied. */
+/** The master recycled WAL before it could be copied. */
 export class WalRemoved extends Error {}
 
 interface File {
@@ -31,24 +33,24 @@ interface File {
 }
 
 const PIECE_BYTES = 1024 * 1024;
-/** The WAL is fetched this often, before the master removes it, in ms. */
+/** How often WAL is fetched, to stay ahead of the master's recycling. */
 const WAL_MS = 1000;
-/** Room for so many files of WAL must be left. */
+/** Free space to leave, in WAL segments. */
 const SPARE_SEGMENTS = 4;
 
-/** What the manual of PostgreSQL leaves out of a base backup: the content of these directories, and these names. */
+/** What the PostgreSQL manual excludes from a base backup: the contents of these directories, and the names below. */
 const EMPTY_DIRECTORY = /^pg_(?:wal|replslot|dynshmem|notify|serial|snapshots|stat_tmp|subtrans)$/;
 const LEFT_OUT =
   /^(?:pgsql_tmp|pg_internal\.init|\.s\.PGSQL\.|(?:postmaster\.(?:pid|opts)|backup_(?:label|manifest)|tablespace_map)$)/;
 
 /**
- * Makes the clone directory a base backup of the master, whatever it holds now. Nothing in it is trusted: each piece is
- * compared with the master's by its checksum, and fetched if it differs. A piece that it lacks is first sought in the old data.
+ * Turns the clone directory into a base backup, whatever it contains. Each chunk is compared with the master's by
+ * checksum, and fetched if it differs. A missing chunk is first looked up in the old data directory.
  */
 export class DeltaCopy {
   readonly #options: DeltaCopyOptions;
   readonly #root: string;
-  /** The first file of WAL that is not copied yet begins here. */
+  /** Start of the next WAL segment to copy. */
   #walOffset: number;
   #walAtMs = 0;
 
@@ -59,7 +61,7 @@ export class DeltaCopy {
     this.#walOffset = backup.offset - (backup.offset % backup.segmentBytes);
   }
 
-  /** The files are not flushed. */
+  /** Does not fsync the files. */
   async run(): Promise<Amounts> {
     const { site, source, backup, onPercent } = this.#options;
     const files = await this.#matchDirectory('.');
@@ -82,7 +84,7 @@ export class DeltaCopy {
     return amounts;
   }
 
-  /** Makes the master's directories, and removes what it does not have. @returns its files */
+  /** Mirrors the master's directory tree, removes extraneous entries, and returns the master's files. */
   async #matchDirectory(path: string): Promise<readonly File[]> {
     const { backup, tablespaces } = this.#options;
     const [own, tablespace] = [join(this.#root, path), tablespaces.get(path)];
@@ -107,13 +109,13 @@ export class DeltaCopy {
   async #entriesOf(path: string): Promise<readonly Entry[]> {
     const { source, tablespaces } = this.#options;
     if (EMPTY_DIRECTORY.test(path)) return [];
-    // The replay of the WAL makes a tablespace that has come since the backup began.
+    // WAL replay recreates any tablespace that was added after the backup started.
     const isCopied = (name: string) =>
       path === 'pg_tblspc' ? tablespaces.has(join(path, name)) : !LEFT_OUT.test(name);
     return (await source.list(path)).filter(({ name }) => isCopied(name));
   }
 
-  /** A full disk would also keep the old data from starting, and the monitor from saving its votes. */
+  /** A full disk would also prevent the server from starting on its old data, and the monitor from saving votes. */
   async #demandRoom(files: readonly File[]): Promise<void> {
     const { site, backup } = this.#options;
     let neededBytes = SPARE_SEGMENTS * backup.segmentBytes;
@@ -125,7 +127,7 @@ export class DeltaCopy {
     throw new Error(`the disk of ${site.workDir} lacks ${sizeText(neededBytes - bavail * bsize)}: make room${orEmpty}`);
   }
 
-  /** Tells of each piece. If the file grows, shrinks or vanishes meanwhile, the WAL has that change, too. */
+  /** Yields once per chunk. WAL replay covers a file that grows, shrinks or is deleted during the copy. */
   async *#copyFile({ path, size }: File): AsyncGenerator<{ readonly bytes: number; readonly isFetched: boolean }> {
     const { site, source, backup } = this.#options;
     const target = await open(join(this.#root, path), constants.O_RDWR | constants.O_CREAT);
@@ -150,13 +152,13 @@ export class DeltaCopy {
     }
   }
 
-  /** Copies the files of WAL that end at or before this offset. */
+  /** Copies the WAL segments that end at or before this offset. */
   async #copyWalBefore(offset: number): Promise<void> {
     const { site, source, backup } = this.#options;
     const { timeline, segmentBytes } = backup;
     for (; this.#walOffset + segmentBytes <= offset; this.#walOffset += segmentBytes)
       await this.#copyWalFile(segmentName(timeline, this.#walOffset, segmentBytes), segmentBytes);
-    // A standby may ask for the last file again.
+    // A standby may request the last segment again.
     await source.release(Math.max(0, this.#walOffset - segmentBytes));
     this.#walAtMs = site.timers.nowMs();
   }
@@ -165,19 +167,19 @@ export class DeltaCopy {
     let copiedBytes = 0;
     for await (const { bytes } of this.#copyFile({ path: join('pg_wal', name), size })) copiedBytes += bytes;
     if (copiedBytes < size) throw new WalRemoved(`the master has removed its WAL file ${name} too early`);
-    // The master sends it to the archive.
+    // Archiving it is the master's job.
     await writeFile(join(this.#root, 'pg_wal', 'archive_status', `${name}.done`), '');
   }
 }
 
-/** What cannot be read is fetched. */
+/** Ignores read errors: the chunk is then fetched. */
 async function readPiece(file: FileHandle, offset: number, length: number): Promise<Buffer> {
   const buffer = Buffer.allocUnsafe(length);
   const { bytesRead } = await file.read(buffer, 0, length, offset).catch(() => ({ bytesRead: 0 }));
   return buffer.subarray(0, bytesRead);
 }
 
-/** On a disk that is nearly full, a write takes only some of the bytes. */
+/** Handles short writes, which occur on a nearly full disk. */
 async function writePiece(file: FileHandle, offset: number, bytes: Buffer): Promise<void> {
   for (let done = 0; done < bytes.length; )
     done += (await file.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;

@@ -1,3 +1,5 @@
+// Fetches a base backup from the master, with `pg_basebackup` or as a delta copy.
+
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import type { ServerId } from '../../../../../sentinel/index.js';
@@ -14,7 +16,7 @@ import { BackupSource } from './backup-source.js';
 import { claimTablespaces, cloneDir, discardClone } from './clone-directory.js';
 import { DeltaCopy, WalRemoved, type Amounts } from './delta-copy.js';
 
-/** A copy of the data of a master to this host. The server here is down. */
+/** A copy from a master to this host, while the local server is down. */
 export interface Transfer {
   readonly site: Site;
   readonly log: Log;
@@ -23,22 +25,22 @@ export interface Transfer {
   readonly onPercent: (percent: number) => void;
 }
 
-/** Under the name of its server, a clone that is not whole yet would count as a synchronous standby. */
+/** Under its server's name, an incomplete clone would count as a synchronous standby. */
 const COPY_NAME = 'quorate-copy';
 
-/** SQLSTATEs that another attempt does not repair: a missing right, a file name in another encoding, a loop of links. */
+/** SQLSTATEs that a retry cannot fix: a missing privilege, a file name in another encoding, a symbolic link loop. */
 const LASTING_ERROR = /^(?:42...|22...|XX000)$/;
-/** `pg_basebackup` keeps up with more WAL, because it has a connection for that alone. */
+/** Then fall back to `pg_basebackup`, which sustains a higher WAL rate by streaming on a second connection. */
 const MAX_TRIES = 3;
 
-/** How the programs of PostgreSQL connect to the master for a copy. */
+/** The connection string for `pg_basebackup` and `pg_rewind`. */
 export function sourceOf({ site, master }: Transfer): string {
   return `${conninfoTo(site, master)} application_name=${COPY_NAME}`;
 }
 
 /**
- * Resolves when the clone directory holds a base backup of the master, with its WAL, on disk. `pg_basebackup` can only begin
- * from nothing. So if this host has old data, or a part of a clone, only the differences are fetched.
+ * Resolves when the clone directory holds a durable base backup, including its WAL. `pg_basebackup` cannot resume, so a
+ * host with old data or a partial clone uses a delta copy.
  */
 export async function fetchClone(transfer: Transfer): Promise<void> {
   const { site } = transfer;
@@ -48,13 +50,13 @@ export async function fetchClone(transfer: Transfer): Promise<void> {
   } catch (error) {
     if (!/no space left on device|quota exceeded/i.test(errorMessage(error))) throw error;
     await discardClone(site);
-    // With this directory the next attempt counts the room first, and does not fill the disk again.
+    // Makes the next attempt a delta copy, which checks for free space first.
     await mkdir(cloneDir(site));
     throw error;
   }
 }
 
-/** False if this way does not work with this master. The clone directory is gone then. */
+/** Returns false, and removes the clone directory, if a delta copy is not possible from this master. */
 async function tryDifferences(transfer: Transfer): Promise<boolean> {
   const { site, log, master } = transfer;
   for (let tries = 1; ; tries += 1) {

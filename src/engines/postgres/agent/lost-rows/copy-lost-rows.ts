@@ -1,3 +1,5 @@
+// Exports a diverged server's writes for lost and found: rows as CSV and SQL, and the raw WAL.
+
 import { createReadStream } from 'node:fs';
 import { basename } from 'node:path';
 import { createGzip } from 'node:zlib';
@@ -11,7 +13,6 @@ import { positionOf, type WalPlace } from '../../sql/timeline.js';
 import { readCommitted, type ChangedRelation, type Committed } from './read-wal.js';
 import { connectLines, csvLine, describeTable, insertLine, rowsOf, sequenceLines, type Table } from './table-rows.js';
 
-/** A standby with WAL that its master lacks, and where the copy goes. */
 export interface LostRowsRequest {
   readonly site: Site;
   readonly own: WalPlace;
@@ -22,11 +23,11 @@ export interface LostRowsRequest {
   readonly onPercent: (percent: number) => void;
 }
 
-/** More tables would not fit into the manifest. Their rows are only in the WAL. */
+/** Bounds the size of the manifest. Rows of further tables are only in the WAL. */
 const MAX_TABLES = 1000;
 const PIECE_BYTES = 256 * 1024;
 
-/** Sends the rows that were committed after the fork, and the WAL itself. @returns the last answer */
+/** Sends everything committed after the fork, and returns the final response. */
 export async function copyLostRows(request: LostRowsRequest): Promise<Answer> {
   const { site, own, fork, signal, onPercent } = request;
   const position = positionOf(own);
@@ -103,7 +104,7 @@ interface TableRequest {
   readonly table: Table;
   readonly relation: ChangedRelation;
   readonly xids: ReadonlySet<number>;
-  /** It makes the names of the files unique. */
+  /** Makes the file names unique. */
   readonly number: number;
 }
 

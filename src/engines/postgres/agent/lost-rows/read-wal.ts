@@ -1,3 +1,5 @@
+// Uses `pg_waldump` to find the transactions committed after a fork, and the pages that they changed.
+
 import { existsSync } from 'node:fs';
 import { mkdir, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -5,32 +7,30 @@ import type { Site } from '../../host/site.js';
 import { lsnOf, offsetOf, segmentName, type WalPlace } from '../../sql/timeline.js';
 import { readControl, runProgram } from '../server/run-program.js';
 
-/** What was committed in the WAL of a server after a fork. */
 export interface Committed {
   readonly commits: number;
-  /** Those of the transactions and of their subtransactions. */
+  /** Includes subtransactions. */
   readonly xids: ReadonlySet<number>;
   readonly relations: readonly ChangedRelation[];
-  /** False if a transaction may have begun in WAL that is gone. */
+  /** False if a transaction may have started in WAL that was already recycled. */
   readonly isWhole: boolean;
-  /** The files with this WAL. */
+  /** The WAL segments since the fork. */
   readonly files: readonly string[];
 }
 
-/** A table that these transactions have changed, by the numbers of its file. */
 export interface ChangedRelation {
   readonly tablespace: number;
   readonly database: number;
   readonly filenode: number;
-  /** The pages into which they have put rows. */
+  /** The pages with inserted or updated rows. */
   readonly blocks: Set<number>;
   deleted: number;
 }
 
-/** How many files of WAL before the fork are searched for the beginning of a transaction. */
+/** How many segments before the fork are searched for the start of a transaction. */
 const MAX_EARLIER_FILES = 256;
 
-/** Reads the WAL of a server that does not change any more. */
+/** The server's WAL must not change during the call. */
 export async function readCommitted(
   site: Site,
   place: WalPlace,
@@ -59,14 +59,14 @@ export async function readCommitted(
   return { commits, xids, relations: [...relations.values()], isWhole: start !== null, files: wal.files };
 }
 
-/** The transactions that a line of `pg_waldump` commits. */
+/** The transaction IDs that a `pg_waldump` line commits. */
 export function committedIn(line: string): readonly number[] {
   const [, own, prepared] = /tx: +(\d+),.*? desc: COMMIT(?:_PREPARED (\d+):)? /.exec(line) ?? [];
   const subtransactions = /; subxacts:((?: \d+)+)/.exec(line)?.[1]?.trim().split(' ') ?? [];
   return own === undefined ? [] : [prepared ?? own, ...subtransactions].map(Number);
 }
 
-/** Notes the page or the deletion in a line of `pg_waldump`, if it is of one of these transactions. */
+/** Records the page or deletion in a `pg_waldump` line, if it belongs to one of `xids`. */
 export function noteChange(relations: Map<string, ChangedRelation>, xids: ReadonlySet<number>, line: string): void {
   const change =
     /tx: +(\d+),.*? desc: (INSERT|MULTI_INSERT|UPDATE|HOT_UPDATE|DELETE)\b.*?blkref #0: rel (\d+\/\d+\/\d+) blk (\d+)/.exec(
@@ -90,9 +90,9 @@ interface Search {
 
 type Dump = (kind: string, from: number, to: number, onLine: (line: string) => void) => Promise<unknown>;
 
-/** A place before the fork at which none of the transactions had begun; null when the WAL shows none. */
+/** An offset before the fork at which none of the transactions had started; null if the WAL has none. */
 async function findStart(dump: Dump, { xids, fork, from, segmentBytes }: Search): Promise<number | null> {
-  // Transaction numbers wrap around.
+  // Transaction IDs wrap around.
   const oldest = [...xids].reduce((a, b) => (((a - b) | 0) < 0 ? a : b));
   let start: number | null = null;
   const look = (line: string): void => {
@@ -108,13 +108,13 @@ async function findStart(dump: Dump, { xids, fork, from, segmentBytes }: Search)
 
 interface LinkedWal {
   readonly directory: string;
-  /** Where the first file begins. */
+  /** Start of the first segment. */
   readonly from: number;
-  /** The files from the fork on. */
+  /** The segments since the fork. */
   readonly files: readonly string[];
 }
 
-/** `pg_waldump` reads only one timeline. So the files of all timelines of the server get names of the first one. */
+/** `pg_waldump` reads a single timeline, so the segments of all timelines are linked under timeline 1 names. */
 async function linkWal(
   site: Site,
   { place, fork, segmentBytes }: { place: WalPlace; fork: number; segmentBytes: number },

@@ -1,3 +1,5 @@
+// Reads the rows that given transactions wrote to a table, and formats them as CSV and SQL.
+
 import * as z from 'zod/mini';
 import { identifier, type Session } from '../../sql/session.js';
 import type { ChangedRelation } from './read-wal.js';
@@ -14,13 +16,15 @@ const tableSchema = z.nullable(
   }),
 );
 
-/** A table, with its name as SQL wants it. `columns` lacks those that are computed. */
+/** `name` is quoted for SQL. `columns` excludes generated columns. */
 export type Table = NonNullable<z.output<typeof tableSchema>>;
 
 /** One row; null is NULL. */
 export type Values = readonly (string | null)[];
 
-/** Null if the file is gone. The storage of large values is no table: they come with their rows. */
+/**
+ * Null if the relation's file no longer exists. `is_table` is false for TOAST tables, which are read with their rows.
+ */
 export function describeTable(session: Session, { tablespace, filenode }: ChangedRelation): Promise<Table | null> {
   return session.json(
     `select json_build_object('name', c.oid::regclass::text, 'is_catalog', relnamespace = 'pg_catalog'::regnamespace,
@@ -44,7 +48,7 @@ export function describeTable(session: Session, { tablespace, filenode }: Change
 
 const BLOCKS_AT_ONCE = 32;
 
-/** The rows that these transactions have left in the table, in pieces. Only the changed pages are read. */
+/** Yields the transactions' live rows in batches. Reads only the changed pages. */
 export async function* rowsOf(
   session: Session,
   table: Table,
@@ -65,7 +69,7 @@ export async function* rowsOf(
   }
 }
 
-/** A line as `COPY ... CSV` writes it: NULL is nothing, and an empty text is in quotes. */
+/** Follows `COPY ... CSV`: NULL is an empty field, and an empty string is quoted. */
 export function csvLine(values: Values): string {
   const field = (value: string): string =>
     /^$|^\\\.$|[",\r\n]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value;
@@ -73,8 +77,8 @@ export function csvLine(values: Values): string {
 }
 
 /**
- * The first lines of a file of SQL. The owner of a database chooses its name, and a superuser runs the file: so psql must
- * take the name neither for a connection string nor for a second command.
+ * The header of an SQL file. A database's owner chooses its name and a superuser runs the file, so psql must not
+ * interpret the name as a connection string or as another command.
  */
 export function connectLines(database: string): string {
   const conninfo = `dbname='${database.replace(/['\\]/g, '\\$&')}'`;
@@ -82,13 +86,13 @@ export function connectLines(database: string): string {
   return `\\connect -reuse-previous=on '${argument}'\nSET client_encoding = 'UTF8';\nSET standard_conforming_strings = on;\n`;
 }
 
-/** A statement that adds the row, unless the table has one with its key: that one may be newer. */
+/** Skips the row on a key conflict, because the existing row may be newer. */
 export function insertLine({ name, columns }: Pick<Table, 'name' | 'columns'>, values: Values): string {
   const constants = values.map((value) => (value === null ? 'NULL' : `'${value.replaceAll("'", "''")}'`));
   return `INSERT INTO ${name} (${columns.map(identifier).join(', ')}) OVERRIDING SYSTEM VALUE VALUES (${constants.join(', ')}) ON CONFLICT DO NOTHING;\n`;
 }
 
-/** Statements that move the sequences of a table past its keys, and never back. Otherwise later inserts would fail. */
+/** Advances the table's sequences past its highest keys, so that later inserts succeed. Never moves them back. */
 export function sequenceLines({ name, serials }: Table): string {
   const lines = serials.map(({ column, sequence }) => {
     const [key, named] = [`max(${identifier(column)})`, `'${sequence.replaceAll("'", "''")}'`];

@@ -12,8 +12,8 @@ import type { AgentContext } from './context.js';
 import type { ServerId } from '../../../../../sentinel/index.js';
 
 /**
- * Takes the database for that of the group if another server has the same one, or if it is the first of the group.
- * @returns why not; null when it is adopted
+ * Adopts the database if another server has the same system identifier, or if it is the group's first. Returns null on
+ * success.
  */
 export async function adopt(context: AgentContext): Promise<Problem | null> {
   const { site, log, group, postmaster } = context;
@@ -46,18 +46,15 @@ async function whyNotFirst({ site, postmaster, sessions, group }: AgentContext):
   return `it has a database of its own. If that is the data of the group, name this server first in servers. Otherwise ${orClone}`;
 }
 
-/** What to do when the agent cannot log in. */
 export function loginAdvice({ owner }: Site, reason: string): string {
   return `its agent cannot log in (${reason}). It needs a superuser ${owner}, and this first line in pg_hba.conf: local all ${owner} peer`;
 }
 
-/** The problem of a database that is not a copy of the one on `other`. */
 export function otherCluster({ dataDir }: Site, other: ServerId): Problem {
   const detail = `its database is not a copy of that of ${other} (another system identifier). If you do not need it, stop the server and empty ${dataDir}: then it is cloned`;
   return { fault: 'other-cluster', detail };
 }
 
-/** The problem of a data directory with files that are no database. */
 function notEmpty({ dataDir }: Site): Problem {
   return {
     fault: 'not-ready',

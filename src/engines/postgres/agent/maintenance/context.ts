@@ -1,3 +1,5 @@
+// The dependencies shared by the agent's commands and maintenance tasks.
+
 import type { GroupNote } from '../../../contract/engine.js';
 import type { Site } from '../../host/site.js';
 import type { Log } from '../../../../platform/log.js';
@@ -7,7 +9,6 @@ import type { Postmaster } from '../server/postmaster.js';
 import type { Sessions } from '../server/sessions.js';
 import type { Writes } from '../server/writes.js';
 
-/** Everything with which the agent works on its server. */
 export interface AgentContext {
   readonly site: Site;
   readonly log: Log;
@@ -16,11 +17,10 @@ export interface AgentContext {
   readonly hbaFence: HbaFence;
   readonly writes: Writes;
   readonly rejoin: Rejoin;
-  /** As the monitor has told it last, without members that root has not listed; before that, as in the configuration. */
+  /** The trusted subset of the monitor's latest report; initially, the configured members. */
   readonly group: () => GroupNote;
 }
 
-/** How many hosts the group has. */
 export function hostsOf({ servers, voters }: GroupNote): number {
   return Math.max(servers.length, voters.length);
 }

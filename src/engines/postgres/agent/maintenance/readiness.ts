@@ -1,3 +1,5 @@
+// Checks in advance that the local server can be promoted, fenced and rewound.
+
 import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
@@ -6,7 +8,6 @@ import { hazardsOf } from '../../host/hazards.js';
 import { programOf, type Site } from '../../host/site.js';
 import { firstValue, type Session } from '../../sql/session.js';
 
-/** What a failover would lack on this host. */
 export interface Readiness {
   /** Whether a promotion would fail. */
   readonly isUnfit: boolean;
@@ -27,7 +28,7 @@ const QUERY = `select json_build_object('hba_file', current_setting('hba_file'),
 
 const FIRST_MISTAKE = 'select min(line_number) from pg_hba_file_rules where type is null';
 
-/** Verifies what a promotion, a fence and a rewind need, long before they are due. It changes nothing. */
+/** Read-only. */
 export async function readinessOf(site: Site, session: Session): Promise<Readiness> {
   const { server, owner, dataDir, workDir, settings } = site;
   const found = await session.json(QUERY, shape);

@@ -1,3 +1,5 @@
+// Prepares the local server for its group, and corrects drift once a second: role, settings, slots and replication.
+
 import type { Concern } from '../../../../../sentinel/index.js';
 import { errorMessage } from '../../../../platform/errors.js';
 import type { Problem } from '../../agent-link/protocol.js';
@@ -20,31 +22,30 @@ import type { Watchdog } from './watchdog.js';
 export interface ReconcilerOptions extends AgentContext {
   readonly watchdog: Watchdog;
   readonly leaseMs: number;
-  /** Makes a function that runs a change, unless the monitor has given a command since this call. */
+  /** Returns a function that applies a change, unless the monitor has sent a command since this call. */
   readonly changer: () => Following['change'];
 }
 
-/** The problem of a server from its adoption until it can be reached. */
+/** Reported from adoption until the server is reachable. */
 export const PREPARING: Problem = { fault: 'not-ready', detail: 'its agent is preparing it' };
 
-/** Time between two checks of what seldom changes, in ms. */
+/** Interval for checking state that rarely changes. */
 const SELDOM_MS = 10_000;
 const STALLED_MS = 3000;
-/** For so long after a copy no client relies on the server, and it is restarted without asking, in ms. */
+/** No client relies on a server this soon after a clone or rewind, so it is restarted without `allow_restart`. */
 const FRESH_MS = 60_000;
 
-/** What the agent does once a second: it prepares the server for the group, and keeps it so. */
 export class Reconciler {
   /** Why the server is not part of the group yet; null when it is. */
   problem: Problem | null = null;
   readiness: Readiness = { isUnfit: false, concerns: [] };
   readonly #options: ReconcilerOptions;
   #verified = { started: '', atMs: 0 };
-  /** The values in force of the settings that wait for a restart. */
+  /** The effective values of the settings that are pending a restart. */
   readonly #former = new Map<string, string>();
-  /** The settings with which the server did not start. */
+  /** Settings that were reverted because the server failed to start. */
   readonly #undone = new Set<string>();
-  /** The run of the server, and the members, for which it was last prepared. */
+  /** The postmaster, role and member count for which the server was last prepared. */
   #prepared = { key: '', atMs: 0 };
   #comparedAtMs = 0;
   #replay = { lsn: '', sinceMs: 0 };
@@ -55,7 +56,6 @@ export class Reconciler {
     this.#options = options;
   }
 
-  /** What the operator must repair. */
   concerns(): readonly Concern[] {
     if (this.#undone.size === 0) return this.readiness.concerns;
     const text = `${this.#options.site.server} did not start with new values of ${[...this.#undone].join(', ')}, so it has the former ones again. See the log of the server. To try again, restart quorate-postgres.`;
@@ -75,19 +75,19 @@ export class Reconciler {
     const facts = await sessions.facts();
     await this.#verify(facts);
     const own = facts.is_standby ? null : facts.wal_end;
-    // The first fails on a full disk, the second until the settings are right. The other tasks go on then.
+    // Failures are deferred: the first step fails on a full disk, the second until the settings are in effect.
     const noteFailure = own === null ? null : await noteOwnTimeline(site, own.timeline).then(() => null, errorMessage);
     const failure = (await keepSlots(this.#options, facts).then(() => null, errorMessage)) ?? noteFailure;
     await this.#prepare(facts, change);
     if (postmaster.isRestarting) return;
-    // After a crash a master must come back as a standby of nobody.
+    // After a crash, a master must restart as a standby without an upstream.
     if (!facts.is_standby && facts.conninfo !== '') await change(() => sessions.set({ primary_conninfo: '' }));
     await this.#keepSync(facts, change);
     await this.#keepFollowing(facts, change);
     if (failure !== null) throw new Error(failure);
   }
 
-  /** What is wrong is looked at each time, so that a repair shows at once. */
+  /** Rechecks on every run while there are concerns, so that a fix shows immediately. */
   async #verify({ started }: Facts): Promise<void> {
     const { site, sessions } = this.#options;
     const isFresh = started === this.#verified.started && site.timers.nowMs() - this.#verified.atMs < SELDOM_MS;
@@ -96,7 +96,7 @@ export class Reconciler {
     this.#verified = { started, atMs: site.timers.nowMs() };
   }
 
-  /** The server has worked before the agent changed it. */
+  /** Restores the values with which the server last ran. */
   async #undoSettings(): Promise<void> {
     const { site, log } = this.#options;
     if (this.#former.size === 0) return;
@@ -119,7 +119,7 @@ export class Reconciler {
     }
     const pending = await this.#writeSettings(facts);
     const isNew = writes.words().includes('never-opened');
-    // A master with a recovery target cannot be opened.
+    // A master with a recovery target cannot be unfenced.
     const mayRestart =
       (facts.recovery_target !== null && followedBy(facts) === null) ||
       (site.settings.allow_restart && (isNew || followedBy(facts) !== null)) ||
@@ -137,7 +137,7 @@ export class Reconciler {
     this.#prepared = { key, atMs: site.timers.nowMs() };
   }
 
-  /** @returns the names of those that wait for a restart */
+  /** Returns the names of the settings that are pending a restart. */
   async #writeSettings(facts: Facts): Promise<string> {
     const { site, log, sessions, group } = this.#options;
     const missing = await missingSettings(site, sessions.slow(), hostsOf(group()));

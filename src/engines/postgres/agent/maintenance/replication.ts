@@ -15,17 +15,17 @@ import type { AgentContext } from './context.js';
 import { KEPT_BYTES, MAX_WAL_BYTES } from '../../host/hazards.js';
 import { SLOT_PREFIX, SLOT_WAL_FACTOR, slotOf } from '../../host/site.js';
 
-/** A standby that is told to follow the master of the table. */
+/** A standby that is configured to follow the group's master. */
 export interface Following {
   readonly master: ServerId;
   readonly facts: Facts;
-  /** Whether it has not replayed anything for some seconds. */
+  /** Whether replay has made no progress for several seconds. */
   readonly isStalled: boolean;
-  /** Runs a change, unless the monitor has given a command meanwhile. */
+  /** Applies a change, unless the monitor has sent a command in the meantime. */
   readonly change: (work: () => Promise<void> | void) => Promise<void>;
 }
 
-/** Finds out why a standby does not get on, and repairs that. */
+/** Diagnoses and repairs a standby that makes no progress. */
 export async function repairReplication(
   context: AgentContext,
   { master, facts, isStalled, change }: Following,
@@ -35,7 +35,7 @@ export async function repairReplication(
   const { fork, masterFacts } = comparison;
   if (fork === null) return;
   if (fork.bytes > 0) {
-    // Now it counts as a fenced master. So the monitor keeps what only it has, and then allows the rewind.
+    // Without an upstream it reports as a fenced master, so the monitor saves its diverged writes before a rewind.
     log.warn({ master, bytes: fork.bytes }, 'this standby has WAL that the master lacks');
     return change(() => sessions.set({ primary_conninfo: '' }));
   }
@@ -56,7 +56,7 @@ export async function repairReplication(
   await change(() => rejoin.begin(master, 'cloning', null));
 }
 
-/** A standby stops its replay when the master raises one of these settings above its own. */
+/** A standby pauses replay when the master raises one of these settings above the local value. */
 async function lacksSettings({ site, sessions }: AgentContext, facts: Facts): Promise<boolean> {
   if (!isPaused(facts)) return false;
   const control = await readControl(site);
@@ -66,7 +66,7 @@ async function lacksSettings({ site, sessions }: AgentContext, facts: Facts): Pr
   return firstValue(await sessions.slow().query(`select ${lacks.join(' or ')}`)) === 't';
 }
 
-/** It has the history of a later timeline from a master that is gone, and never fetches that number again. */
+/** Detects a history file from a former master's later timeline. PostgreSQL never refetches that number. */
 async function knowsOtherTimeline({ site }: AgentContext, master: ServerId, { own }: Comparison): Promise<boolean> {
   const later = timelinesIn(site).withHistory.filter((timeline) => timeline > own.line[0].number);
   return askServer(site, master, async (session) => {
@@ -94,7 +94,7 @@ function hasWalFor({ site }: AgentContext, master: ServerId, { own }: Comparison
   });
 }
 
-/** Every server has a slot for each other one. So a new master still has the WAL that the slowest standby needs. */
+/** Every server has a slot for every other, so a new master retains the WAL that the slowest standby needs. */
 export async function keepSlots(context: AgentContext, facts: Facts): Promise<void> {
   const { site, sessions, group } = context;
   const wanted = group()
@@ -111,7 +111,7 @@ export async function keepSlots(context: AgentContext, facts: Facts): Promise<vo
   }
 }
 
-/** `max_slot_wal_keep_size` would limit the slots of other programs, too. So beside those the agent keeps the limit itself. */
+/** `max_slot_wal_keep_size` would also limit foreign slots, so where they exist the agent enforces the limit itself. */
 async function overgrownSlots({ log, sessions }: AgentContext, facts: Facts): Promise<readonly string[]> {
   if (facts.slots.every(({ name }) => name.startsWith(SLOT_PREFIX))) return [];
   const slots = await listOf(
@@ -123,10 +123,10 @@ async function overgrownSlots({ log, sessions }: AgentContext, facts: Facts): Pr
   return slots;
 }
 
-/** Moves the slots of a standby to where those of its master are. */
+/** Advances a standby's slots to match the master's. */
 async function advanceSlots({ sessions }: AgentContext, facts: Facts, master: Facts): Promise<void> {
   const idle = `from pg_replication_slots where starts_with(slot_name, '${SLOT_PREFIX}') and not active`;
-  // A slot from the time as a master may still hold back the cleaning of rows. It is made again.
+  // A slot left from a time as master may still hold back vacuum. It is recreated on the next run.
   await sessions.slow().query(`select pg_drop_replication_slot(slot_name) ${idle} and xmin is not null`);
   for (const { name, restart } of facts.slots.filter((slot) => slot.name.startsWith(SLOT_PREFIX))) {
     const wanted = master.slots.find((slot) => slot.name === name)?.restart ?? facts.replayed;

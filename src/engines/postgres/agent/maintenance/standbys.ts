@@ -1,10 +1,12 @@
+// Tracks a primary's standbys, and computes `synchronous_standby_names`.
+
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Facts } from '../../sql/facts.js';
 import { NO_STANDBY } from '../server/writes.js';
 import type { AgentContext } from './context.js';
 
-/** Remembers when each standby last answered the primary. A connection stays for a while after the other end has gone. */
+/** Records each standby's last reply, because a connection can outlive its peer. */
 export class StandbyTracker {
   readonly #heard = new Map<string, { readonly replyTime: string | null; readonly atMs: number }>();
   #primarySinceMs: number;
@@ -20,14 +22,14 @@ export class StandbyTracker {
     }
   }
 
-  /** When so many of these servers had last answered; not before the server became a primary. */
+  /** The latest time since which `count` of these servers have replied; no earlier than the promotion. */
   lastEnoughAtMs(servers: readonly string[], count: number): number {
     const times = servers.map((server) => this.#heard.get(server)?.atMs ?? 0).toSorted((a, b) => b - a);
     return count === 0 ? Number.POSITIVE_INFINITY : Math.max(this.#primarySinceMs, times[count - 1] ?? 0);
   }
 }
 
-/** The value of `synchronous_standby_names` that the configuration asks for. */
+/** The value of `synchronous_standby_names` that the configuration implies. */
 export function syncNamesOf({ site, group }: Pick<AgentContext, 'site' | 'group'>): string {
   const { servers, leaving } = group();
   const others = servers.filter((server) => server !== site.server && server !== leaving).toSorted();
@@ -37,7 +39,7 @@ export function syncNamesOf({ site, group }: Pick<AgentContext, 'site' | 'group'
     : `ANY ${acknowledgements} (${others.map((server) => `"${server}"`).join(', ')})`;
 }
 
-/** Records whether the server has waited for standbys since the configuration asks for that, and returns it. */
+/** Persists and returns whether synchronous replication has been active since it was configured. */
 export function noteWaiting(context: Pick<AgentContext, 'site' | 'group'>, facts: Facts): boolean {
   const marker = join(context.site.workDir, 'synchronous');
   const [isWanted, isNoted] = [syncNamesOf(context) !== '', existsSync(marker)];
@@ -47,9 +49,10 @@ export function noteWaiting(context: Pick<AgentContext, 'site' | 'group'>, facts
 }
 
 /**
- * The value for this moment. A primary begins to wait for standbys only when it has them, so the first clones stop no write.
- * `isLongAlone`: it has lacked them for longer than a lease lasts, so it is not merely cut off. `hasWaited`: it has had the
- * setting before, so an empty one was reset by somebody else.
+ * The value to apply now. A primary starts waiting for standbys only once it has them, so the initial clones do not
+ * block writes.
+ * `isLongAlone`: standbys have been missing for longer than a lease, so the primary is not merely partitioned.
+ * `hasWaited`: the setting was active before, so an empty value means that it was reset externally.
  */
 export function syncNamesNow(
   context: Pick<AgentContext, 'site' | 'group'>,
@@ -57,7 +60,7 @@ export function syncNamesNow(
   { isLongAlone, hasWaited }: { isLongAlone: boolean; hasWaited: boolean },
 ): string {
   const { acknowledgements, when_alone: whenAlone } = context.site.settings;
-  // On a primary only its opening ends that.
+  // On a primary, only unfencing clears this value.
   if (facts.sync_names === NO_STANDBY) return facts.is_standby ? syncNamesOf(context) : NO_STANDBY;
   if (acknowledgements === 0) return /^ANY \d+ \(".+:\d+"\)$/.test(facts.sync_names) ? '' : facts.sync_names;
   if (facts.is_standby || (hasWaited && whenAlone === 'wait')) return syncNamesOf(context);

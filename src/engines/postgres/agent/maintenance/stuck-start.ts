@@ -1,3 +1,6 @@
+// Recovers a standby that rejects connections until it receives more WAL. The monitor's commands cannot, because they
+// all need a session.
+
 import type { ServerId } from '../../../../../sentinel/index.js';
 import type { PidFile } from '../../host/data-directory.js';
 import { askServer } from '../../host/connect.js';
@@ -12,17 +15,16 @@ import { SERVER_PROGRAMS, isInState, processesIn, signal, titleOf } from '../ser
 import { readControl, readSetting } from '../server/run-program.js';
 import type { AgentContext } from './context.js';
 
-/** A replay that has slept for this long waits for more WAL, in ms. With a `restore_command` it may wait for that. */
+/** Replay that sleeps this long is waiting for WAL. A `restore_command` gets more time. */
 const STUCK_MS = { usual: 1500, restoring: 15_000 };
-/** After each recovery that has not helped the wait is twice as long, up to this, in ms. */
+/** Cap on the exponential backoff after unsuccessful recoveries. */
 const MAX_STUCK_MS = 60_000;
 
-/** Helps a standby that admits no session before it gets more WAL. No command can do that, because all need a session. */
 export class StuckStart {
   readonly #context: AgentContext;
-  /** Since when the replay has slept at every look; null if it has not. */
+  /** Since when every check has found replay asleep. */
   #sinceMs: number | null = null;
-  /** How many recoveries were tried since the server last admitted sessions. */
+  /** Attempts since the server last accepted connections. */
   #recoveries = 0;
 
   constructor(context: AgentContext) {
@@ -64,7 +66,7 @@ export class StuckStart {
     return running?.identity === identity && this.#isWaiting(running);
   }
 
-  /** Its former master may be gone for good. PostgreSQL does not follow a master that lacks some of its WAL. */
+  /** The previous master may never return. This is safe: PostgreSQL refuses to follow a master it has diverged from. */
   async #followMaster(running: PidFile): Promise<void> {
     const { site, log, group } = this.#context;
     const { master } = group();
@@ -75,7 +77,7 @@ export class StuckStart {
   }
 }
 
-/** Whether another server has WAL which this one has lost of its last timeline, as after a return to a snapshot of its disk. */
+/** Whether another server has more WAL of this server's last timeline, as after restoring a disk snapshot. */
 async function isBehindOthers(site: Site, servers: readonly ServerId[]): Promise<boolean> {
   const timeline = Math.max(...timelinesIn(site).withWal);
   const known = offsetOf((await readControl(site))('Minimum recovery ending location'));

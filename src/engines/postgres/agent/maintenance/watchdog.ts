@@ -1,3 +1,6 @@
+// The agent's fast loop: restarts a crashed server, verifies the fence, publishes status flags, and fences a master
+// that has lost its monitor and standbys.
+
 import { errorCode, errorMessage } from '../../../../platform/errors.js';
 import { isDiskFull } from '../../host/data-directory.js';
 import { STANDBY_SILENCE_MS } from '../../host/keys.js';
@@ -11,9 +14,9 @@ import { StandbyTracker } from './standbys.js';
 import { StuckStart } from './stuck-start.js';
 
 export interface WatchdogOptions extends AgentContext {
-  /** When the monitor last spoke. */
+  /** Time of the monitor's last status request. */
   readonly heardAtMs: () => number;
-  /** Whether the monitor has told the present members. */
+  /** Whether the monitor has reported the current members. */
   readonly isGroupKnown: () => boolean;
   /** Whether a promotion would fail. */
   readonly isUnfit: () => boolean;
@@ -21,17 +24,17 @@ export interface WatchdogOptions extends AgentContext {
   readonly minStandbys: number | null;
 }
 
-/** A monitor asks at least every two seconds. */
+/** A monitor polls at least every two seconds. */
 const MONITOR_SILENCE_MS = 3000;
-/** How long the server may take to answer, or to be fenced without a monitor, in ms. */
+/** Timeout for querying the server, and for fencing it without a monitor. */
 const ANSWER_MS = 400;
-/** A primary that stays fenced is restarted as a standby after this time, so that clients can read again, in ms. */
+/** A primary that stays fenced this long is restarted as a standby, so that clients can read again. */
 const FENCED_MS = 10_000;
 
-/** What the agent does twice a second. It asks no other host, and waits for nothing long. */
+/** Runs twice a second. It must not contact other hosts or block for long. */
 export class Watchdog {
   readonly standbys: StandbyTracker;
-  /** The latest answer of the server; null while it does not run. */
+  /** Null while the server is down. */
   facts: Facts | null = null;
   /** Why the agent cannot log in; null when it can. */
   loginFailure: string | null = null;
@@ -39,9 +42,9 @@ export class Watchdog {
   readonly #told = new WeakMap<Session, string>();
   readonly #stuckStart: StuckStart;
   #isAsking = false;
-  /** The session with the run of the server that has replayed all its own WAL. */
+  /** Identifies, by its session, the postmaster that has replayed all local WAL. */
   #replayed: Session | null = null;
-  /** The session with the run of the server that was detached, and the epoch of that failover. */
+  /** Identifies, by its session, the postmaster that was detached for this epoch's failover. */
   #detached: { readonly session: Session; readonly epoch: number } | null = null;
 
   constructor(options: WatchdogOptions) {
@@ -67,7 +70,7 @@ export class Watchdog {
     await this.#guard();
   }
 
-  /** Tells the monitors whether the server is open, through the name of the agent's session. */
+  /** Publishes the status flags to all monitors, through the session's `application_name`. */
   async tell(): Promise<void> {
     const { site, sessions, writes, group } = this.#options;
     const session = sessions.quick();
@@ -83,7 +86,7 @@ export class Watchdog {
     await session.query(`set application_name = ${literal(name)}`);
   }
 
-  /** Tells the successor's monitor that the position of this server is final. */
+  /** Notifies the successor's monitor that this server's position is final. */
   tellDetached(session: Session, epoch: number): Promise<void> {
     this.#detached = { session, epoch };
     return this.tell();
@@ -117,7 +120,7 @@ export class Watchdog {
     }
   }
 
-  /** With a slow `restore_command` a standby never sleeps between its tries, and so never shows that it has read all. */
+  /** With a slow `restore_command`, a standby never shows the retry wait event that signals the end of local WAL. */
   async #noteReplay(facts: Facts): Promise<void> {
     const { site, sessions } = this.#options;
     const session = sessions.quick();
@@ -135,7 +138,7 @@ export class Watchdog {
     if (fencedMs !== null && (isReplaced || fencedMs > FENCED_MS)) await writes.demote(null);
   }
 
-  /** Without its monitor and without standbys a master may have been replaced. */
+  /** A master that has lost both its monitor and its standbys may have been replaced. */
   async #guard(): Promise<void> {
     const { site, log, postmaster, writes, group, minStandbys } = this.#options;
     const { servers } = group();

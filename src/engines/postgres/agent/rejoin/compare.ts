@@ -1,3 +1,5 @@
+// Determines whether, and where, the local server's WAL diverges from a master's.
+
 import { forkOf, type Fork, type ServerId } from '../../../../../sentinel/index.js';
 import { openLocal, using, askServer } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
@@ -5,31 +7,29 @@ import { readerOf, type Facts } from '../../sql/facts.js';
 import type { Session } from '../../sql/session.js';
 import { offsetOf, positionOf, type WalPlace } from '../../sql/timeline.js';
 
-/** The server of this host beside a master. */
 export interface Comparison {
-  /** What it has replayed. WAL that it has only received does not keep it from following. */
+  /** The replay location. WAL that was received but not replayed does not prevent following. */
   readonly own: WalPlace;
   readonly master: WalPlace;
   readonly masterFacts: Facts;
-  /** Null for another cluster. With `bytes` above 0 the server cannot follow as it is. */
+  /** Null for a different cluster. If `bytes` is positive, the server needs a rewind or a clone. */
   readonly fork: Fork | null;
-  /** The server is ahead of a master that has not forked yet. It has WAL of its own as soon as that one is opened. */
+  /** The server is ahead of a master that has not forked yet, and will diverge once that master is unfenced. */
   readonly isUndecided: boolean;
 }
 
-/** Compares all timelines of both, however many there are. */
+/** Compares the full timeline histories, without the ancestor limit of reports. */
 export async function compareWith(site: Site, server: ServerId): Promise<Comparison> {
   const own = await using(openLocal(site, { isReplication: true }), read);
   return compare(own, await askServer(site, server, read));
 }
 
-/** What one server says. */
 export interface Reading {
   readonly facts: Facts;
   readonly place: WalPlace;
 }
 
-/** The master must have been read later than the own server. */
+/** The master must have been read after the local server. */
 export function compare(own: Reading, master: Reading): Comparison {
   const { is_standby: isStandby, replayed } = own.facts;
   const place = isStandby && replayed !== null ? { ...own.place, offset: offsetOf(replayed) } : own.place;
@@ -38,7 +38,7 @@ export function compare(own: Reading, master: Reading): Comparison {
   return { own: place, master: master.place, masterFacts: master.facts, fork, isUndecided };
 }
 
-/** The facts must belong to the same timeline as the place. */
+/** Retries until the facts and the location belong to the same timeline. */
 export async function read(session: Session): Promise<Reading> {
   const reader = readerOf(session);
   for (;;) {

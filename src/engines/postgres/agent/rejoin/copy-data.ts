@@ -1,3 +1,5 @@
+// Replaces the data directory by a rewind or a clone. Marker files make both safe to interrupt.
+
 import { existsSync } from 'node:fs';
 import { cp, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -9,38 +11,38 @@ import { flush, linkTo, replaceFile, setOffline, startsAsStandby } from '../serv
 import { killAll } from '../server/processes.js';
 import { runProgram } from '../server/run-program.js';
 
-/** While this file exists, the data are half rewound or given up, and the server must not run. */
+/** While this file exists, the data is partly rewound or abandoned, and the server must not run. */
 export function unusableMarker({ workDir }: Site): string {
   return join(workDir, 'unusable');
 }
 
-/** The file with the system identifier of the database that the agent looks after. */
+/** Contains the system identifier of the adopted database. */
 export function adoptionFile({ workDir }: Site): string {
   return join(workDir, 'system-id');
 }
 
-/** Whether the data directory holds the database of the group. The agent changes nothing of any other. */
+/** Whether the data directory holds the group's database. The agent never modifies any other. */
 export function isAdopted(site: Site): boolean {
   try {
     return contentOf(site) === 'database' && readOrEmpty(adoptionFile(site)) === systemIdOf(site);
   } catch {
-    // Somebody is filling or emptying the directory.
+    // Another process is filling or emptying the directory.
     return false;
   }
 }
 
-/** Whether the data are half rewound or given up. The marker does not count for a database that came later. */
+/** The marker does not apply to a different database that was put there later. */
 export function isUnusable(site: Site): boolean {
   return existsSync(unusableMarker(site)) && isAdopted(site);
 }
 
-/** Throws if somebody has put files into the data directory since the job began. `hadData`: those of the group. */
+/** Throws if foreign files have appeared in the data directory. `hadData`: it was adopted when the job started. */
 export function demandReplaceable(site: Site, hadData: boolean): void {
   if (contentOf(site) !== 'nothing' && !(hadData && isAdopted(site)))
     throw new Error(`somebody has put other files into ${site.dataDir}`);
 }
 
-/** Saves the settings of this host, and marks the data as unusable. */
+/** Saves the local configuration files, and marks the data as unusable. */
 export async function giveUpData(site: Site): Promise<void> {
   if (existsSync(unusableMarker(site))) return;
   await saveOwnFiles(site);
@@ -50,7 +52,7 @@ export async function giveUpData(site: Site): Promise<void> {
   );
 }
 
-/** Undoes what the master does not have. After a failure only a clone helps. */
+/** After a failure, only a clone can restore the data. */
 export async function rewind(transfer: Transfer): Promise<void> {
   const { site } = transfer;
   await endLeftPrograms(site);
@@ -68,7 +70,7 @@ export async function rewind(transfer: Transfer): Promise<void> {
   await rm(unusableMarker(site));
 }
 
-/** Copies everything beside the data directory. Only a copy that is whole takes its place. */
+/** Copies into a staging directory, which replaces the data directory only when complete. */
 export async function clone(transfer: Transfer, hadData: boolean): Promise<void> {
   const { site } = transfer;
   const copy = { ...site, dataDir: cloneDir(site) };
@@ -83,7 +85,7 @@ export async function clone(transfer: Transfer, hadData: boolean): Promise<void>
   await replaceFile(adoptionFile(site), systemIdOf(copy));
   await releaseTablespaces(site);
   if (!wasEmpty) await rename(site.dataDir, old);
-  // This fails if somebody has put files there meanwhile.
+  // Fails if files have appeared in the meantime.
   else if (existsSync(site.dataDir)) await rmdir(site.dataDir);
   await rename(copy.dataDir, site.dataDir);
   await flush(dirname(site.dataDir));
@@ -91,9 +93,9 @@ export async function clone(transfer: Transfer, hadData: boolean): Promise<void>
   await rm(old, { recursive: true, force: true });
 }
 
-/** Removes what an interrupted clone has left. Only for a server that works with the data that it has. */
+/** Cleans up after an interrupted clone. Call it only when the server is healthy on its current data. */
 export async function removeLeftovers(site: Site): Promise<void> {
-  // The operator may have other plans for the tablespaces by now.
+  // Release first: the operator may have reused the tablespace directories.
   await releaseTablespaces(site);
   await discardClone(site);
   await rm(oldDir(site), { recursive: true, force: true });
@@ -103,7 +105,7 @@ function oldDir({ workDir }: Site): string {
   return join(workDir, 'old');
 }
 
-/** A copy brings the master's own settings along, and the lock of its socket if that is among its data. */
+/** A copy includes the master's configuration files, and its socket lock if that is in the data directory. */
 async function makeStandby({ site, master }: Transfer, target: Site): Promise<void> {
   const saved = savedFiles(site);
   for (const name of await readdir(saved).catch(() => [])) {

@@ -1,3 +1,5 @@
+// Listens on the port of a server without usable data, so that clients and monitors learn why it is unavailable.
+
 import { createServer, type Server } from 'node:net';
 import { splitAddress } from '../../../../platform/endpoint/host-port.js';
 import type { Site } from '../../host/site.js';
@@ -6,7 +8,6 @@ import { noDataNotice, type Copy } from '../../sql/startup-probe.js';
 const MAX_CONNECTIONS = 100;
 const LINGER_MS = 1000;
 
-/** Answers at the port of a server that has no usable data, so that clients and monitors learn why. */
 export class Placeholder {
   readonly #site: Site;
   readonly #copy: () => Copy | null;
@@ -17,7 +18,7 @@ export class Placeholder {
     this.#copy = copy;
   }
 
-  /** Does nothing while it is open. If the port is in use, the next call tries again. */
+  /** Idempotent. If the port is in use, the next call retries. */
   open(): void {
     if (this.#server !== null) return;
     const server = createServer((socket) => {

@@ -1,3 +1,5 @@
+// Resynchronizes the local server with a master in the background: by a rewind if possible, otherwise by a clone.
+
 import type { CopyProgress, ServerId } from '../../../../../sentinel/index.js';
 import { errorMessage } from '../../../../platform/errors.js';
 import { contentOf } from '../../host/data-directory.js';
@@ -30,11 +32,10 @@ interface Job {
 
 const MAX_RETRY_MS = 30_000;
 
-/** Gives the server the data of a master: by a rewind if that is possible, else by a clone. */
 export class Rejoin {
-  /** Why the last attempt has failed; null when none has. */
+  /** Why the last attempt failed, if it did. */
   failure: string | null = null;
-  /** When the server last got new data. */
+  /** When the last rewind or clone finished. */
   endedAtMs = Number.NEGATIVE_INFINITY;
   readonly #options: RejoinOptions;
   readonly #placeholder: Placeholder;
@@ -46,20 +47,20 @@ export class Rejoin {
     this.#placeholder = new Placeholder(options.site, () => this.#job?.copy ?? null);
   }
 
-  /** Whether the server cannot run: it has no data, or they are being replaced. */
+  /** Whether the data is missing or being replaced, so that the server cannot run. */
   lacksData(): boolean {
     const { site } = this.#options;
     return this.#job !== null || contentOf(site) === 'nothing' || isUnusable(site);
   }
 
-  /** Keeps a server without usable data down, and answers in its place. */
+  /** Keeps a server without usable data down, and runs the placeholder instead. */
   async tend(): Promise<void> {
     if (!this.lacksData()) return this.#placeholder.close();
     if (this.#job === null && contentOf(this.#options.site) === 'database') await this.#options.postmaster.kill();
     if (this.lacksData()) this.#placeholder.open();
   }
 
-  /** Makes a server that lacks data follow. If a job for another master has not changed the data yet, they stay. */
+  /** For a server without usable data. If a job for another master has not touched the data yet, it is just aborted. */
   follow(master: ServerId): void {
     const { site } = this.#options;
     if (this.#job?.copy.master === master) return;
@@ -67,7 +68,7 @@ export class Rejoin {
     else this.begin(master, 'cloning', null);
   }
 
-  /** `timeline`: the one that the server has replayed last, if it has WAL that the master lacks. */
+  /** `timeline` is the last one replayed if the server has diverged; otherwise null. */
   begin(master: ServerId, method: CopyProgress['method'], timeline: number | null): void {
     const { site, log, postmaster } = this.#options;
     const job = { copy: { master, method, percent: 0 }, control: new AbortController() };
@@ -77,7 +78,7 @@ export class Rejoin {
       await this.#run(job, timeline).catch((error: unknown) =>
         log.warn({ master, reason: errorMessage(error) }, 'the copy is given up'),
       );
-      // If this fails, the start does, too, and tells why.
+      // If this fails, so does the start, which reports the reason.
       if (this.#job === job && isAdopted(site)) await fitSettings(site).catch(() => undefined);
       if (this.#job !== job) return;
       this.#job = null;
@@ -90,7 +91,7 @@ export class Rejoin {
     });
   }
 
-  /** The server works, so a clone that was interrupted will not go on. This frees its room. */
+  /** Frees the space of an interrupted clone, which a healthy server will not resume. */
   tidy(): Promise<void> {
     return this.#job === null ? this.#inTurn(() => removeLeftovers(this.#options.site)) : Promise.resolve();
   }
@@ -127,7 +128,7 @@ export class Rejoin {
       const failure = await clone(cloning, hadData).then(() => null, errorMessage);
       if (failure === null) return log.info({ master }, 'the server is cloned');
       log.warn({ master, reason: failure }, 'the clone has failed');
-      // The first failures are normal: the master may not have made the slot yet.
+      // Early failures are expected: the master may not have created the slot yet.
       if (retryMs >= 2000) this.failure = failure;
       for (let waitedMs = 0; waitedMs < retryMs && !job.control.signal.aborted; waitedMs += 250)
         await pause(site.timers, 250);
@@ -140,7 +141,7 @@ export class Rejoin {
   }
 }
 
-/** Rejects when the master does not answer. */
+/** Rejects if the master is unreachable. */
 async function awaitCheckpoint({ site, master, signal }: Transfer): Promise<void> {
   for (;;) {
     signal.throwIfAborted();
@@ -156,7 +157,7 @@ async function awaitCheckpoint({ site, master, signal }: Transfer): Promise<void
   }
 }
 
-/** Before version 16, `pg_rewind` takes the timeline of the last checkpoint for the present one. */
+/** Before version 16, `pg_rewind` assumes that the last checkpoint's timeline is the current one. */
 async function rewindIfSafe(transfer: Transfer, timeline: number): Promise<void> {
   const control = await readControl(transfer.site);
   if (Number(control("Latest checkpoint's TimeLineID")) !== timeline)

@@ -1,3 +1,6 @@
+// Aborts the transactions that a crash left open. A crashed primary restarts as a standby, which considers them still
+// running: it holds their locks, and rejects all connections if one had more than 64 subtransactions.
+
 import { rmSync } from 'node:fs';
 import { standbySignal } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
@@ -8,9 +11,7 @@ import type { Postmaster } from './postmaster.js';
 import { placeOptions, runProgram } from './run-program.js';
 
 /**
- * A primary that has crashed comes back as a standby, for which its open transactions are still running. It holds their
- * locks, and admits no session at all if one of them had more than 64 subtransactions. This ends them, by a recovery
- * without clients. That writes a checkpoint, after which the server needs a rewind: so it is done only where needed.
+ * Runs crash recovery in single-user mode. That writes a checkpoint and forces a rewind, so use it only when necessary.
  * Resolves when the server is down.
  */
 export function endCrashedTransactions(context: {
@@ -20,7 +21,7 @@ export function endCrashedTransactions(context: {
 }): Promise<void> {
   const { site, postmaster, hbaFence } = context;
   const whileDown = async (): Promise<void> => {
-    // Without `standby.signal` a start by somebody else would make a primary.
+    // Without `standby.signal`, an external start would bring up a primary.
     await hbaFence.findWhileDown();
     await hbaFence.closeOnDisk();
     try {

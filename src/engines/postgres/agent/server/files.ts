@@ -1,3 +1,5 @@
+// The files that the agent maintains for a server: standby signal, settings, credentials and timeline histories.
+
 import { closeSync, existsSync, fsync, openSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -9,9 +11,9 @@ import { historyName } from '../../sql/timeline.js';
 import { DurableFile } from '../../../../platform/files/durable-file.js';
 import { nodeFileSystem } from '../../../../platform/files/file-system.js';
 
-/** Waits until a file or a directory is on disk. */
+/** Fsyncs a file or a directory. */
 export async function flush(path: string): Promise<void> {
-  // Each call that goes to another thread can wait for a processor. So only the slow one does.
+  // Each thread pool call may have to wait for a CPU, so only the fsync is asynchronous.
   const handle = openSync(path, 'r');
   try {
     await promisify(fsync)(handle);
@@ -20,17 +22,17 @@ export async function flush(path: string): Promise<void> {
   }
 }
 
-/** Replaces a file as a whole. */
+/** Atomic and durable. */
 export function replaceFile(file: string, text: string): Promise<void> {
   return new DurableFile({ fs: nodeFileSystem, file }).replace(text);
 }
 
-/** This file exists while a primary is as the agent has found it: no monitor has opened or fenced it yet. */
+/** Exists from the adoption of a running primary until a monitor first fences or unfences it. */
 export function asFoundMarker({ workDir }: Site): string {
   return join(workDir, 'as-found');
 }
 
-/** From now on every start makes a standby, which takes no write until a lease allows it. */
+/** Makes every future start bring up a standby, which accepts no writes until it has a lease. */
 export async function startsAsStandby(site: Site): Promise<void> {
   const file = standbySignal(site);
   rmSync(asFoundMarker(site), { force: true });
@@ -39,13 +41,13 @@ export async function startsAsStandby(site: Site): Promise<void> {
   await flush(dirname(file));
 }
 
-/** Whether `standby.signal` was there when the postmaster started. It writes its options down before it looks. */
+/** Whether `standby.signal` predates `postmaster.opts`, which the postmaster writes before checking for the signal. */
 export function wasStartedAsStandby(site: Site): boolean {
   const writtenMs = (file: string): number => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? Number.NaN;
   return writtenMs(standbySignal(site)) < writtenMs(join(site.dataDir, 'postmaster.opts'));
 }
 
-/** Sets parameters of a server that does not run, as `ALTER SYSTEM` would. Null resets one. */
+/** The equivalent of `ALTER SYSTEM` without a session. Null resets a parameter. */
 export async function setOffline({ dataDir }: Site, values: Readonly<Record<string, string | null>>): Promise<void> {
   if (Object.keys(values).length === 0) return;
   const file = join(dataDir, 'postgresql.auto.conf');
@@ -58,7 +60,7 @@ export async function setOffline({ dataDir }: Site, values: Readonly<Record<stri
   await replaceFile(file, `${[...kept, ...added].join('\n')}\n`);
 }
 
-/** Writes what libpq reads from files. So the password is in no setting, which other roles could read. */
+/** Writes libpq's credential files, which keep the password out of settings that other roles can read. */
 export async function writeLogin({ workDir, login }: Site): Promise<void> {
   const { password, tls } = login;
   const texts = {
@@ -73,12 +75,12 @@ export async function writeLogin({ workDir, login }: Site): Promise<void> {
   }
 }
 
-/** The settings with which this server follows a master; with null it follows nobody. */
+/** The settings for replicating from `master`, or from no upstream. */
 export function linkTo(site: Site, master: ServerId | null): Readonly<Record<string, string>> {
   return { primary_slot_name: slotOf(site.server), primary_conninfo: master === null ? '' : conninfoTo(site, master) };
 }
 
-/** How this server connects to another one. Both ends notice within seconds when the other has vanished. */
+/** Keepalives and timeouts let both ends detect a dead peer within seconds. */
 export function conninfoTo(site: Site, master: ServerId): string {
   const values = {
     ...splitAddress(master),
@@ -106,7 +108,7 @@ function tlsValues({ workDir, login: { tls } }: Site): Readonly<Record<string, s
   return { ...own, ...(tls.isVerified ? { sslmode: 'verify-full', sslrootcert } : { sslmode: 'require' }) };
 }
 
-/** The timelines of the files in `pg_wal`: those with WAL, and those with a history. */
+/** The timelines that have segments in `pg_wal`, and those that have history files. */
 export function timelinesIn({ dataDir }: Pick<Site, 'dataDir'>): {
   readonly withWal: readonly number[];
   readonly withHistory: readonly number[];
@@ -117,23 +119,20 @@ export function timelinesIn({ dataDir }: Pick<Site, 'dataDir'>): {
   return { withWal: numbersOf(/^[\dA-F]{24}$/), withHistory: numbersOf(/^[\dA-F]{8}\.history$/) };
 }
 
-/** The paths of the files with the WAL of a timeline. */
 export function segmentsOf({ dataDir }: Site, timeline: number): readonly string[] {
   const form = new RegExp(`^${historyName(timeline).slice(0, 8)}[\\dA-F]{16}$`);
   const directory = join(dataDir, 'pg_wal');
   return readdirSync(directory).flatMap((name) => (form.test(name) ? join(directory, name) : []));
 }
 
-/** The path of a history file. */
 export function historyFile({ dataDir }: Site, timeline: number): string {
   return join(dataDir, 'pg_wal', historyName(timeline));
 }
 
 /**
- * Makes the next promotion take a timeline that no other server can take: each has its own remainder. Two standbys that
- * are promoted from the same master would otherwise get the same number, and PostgreSQL would mix their histories.
- * It is also above `highestSeen`, because a recovery from the archive follows the highest number.
- * @returns that timeline, and the numbers that are skipped
+ * Steers the next promotion to a timeline that no other server can choose: each has its own residue modulo the number
+ * of servers. Otherwise two standbys of one master could get the same number, and PostgreSQL would confuse their
+ * histories. The timeline is also above `highestSeen`, because archive recovery follows the highest number.
  */
 export function reserveTimelines(
   site: Site,
@@ -148,15 +147,15 @@ export function reserveTimelines(
   for (; next <= highest || next % servers.length !== place; next += 1) {
     if (!withHistory.includes(next)) skipped.push(next);
   }
-  // No server is ever before 0/1, so none follows such a timeline.
+  // Every server is past 0/1, so none can follow such a timeline.
   for (const timeline of skipped) writeFileSync(historyFile(site, timeline), '1\t0/1\tnever used\n', { mode: 0o600 });
   return { next, skipped };
 }
 
-/** A standby does not start if it knows a later timeline that it cannot follow. It fetches again those that it can. */
+/** A standby fails to start if it knows a later timeline that it cannot follow. It refetches those that it can. */
 export function forgetLaterTimelines(site: Site, reached: number): void {
   const { withWal, withHistory } = timelinesIn(site);
-  // A promotion copies the last file of WAL before it writes the history, and may crash in between.
+  // A promotion copies the last WAL segment before it writes the history file, and may crash in between.
   const unborn = withWal.filter((timeline) => timeline > reached && !withHistory.includes(timeline));
   for (const timeline of unborn) removeSegments(site, timeline);
   const own = Math.max(reached, ...withWal.filter((timeline) => !unborn.includes(timeline)));

@@ -21,17 +21,14 @@ export interface HbaFenceOptions {
   readonly members: () => readonly string[];
 }
 
-/** Which sessions are ended at this moment, as a condition of SQL; throws to give up. */
+/** Returns an SQL condition that selects the sessions to terminate now. Throws to abort. */
 export type Ending = (waitedMs: number) => string;
 
 const MAX_TRIES = 3;
 
 const processesSchema = z.array(z.object({ pid: z.number(), is_client: z.boolean() }));
 
-/**
- * Keeps clients out through `pg_hba.conf`. That is the only fence which no client can get around, and which ends without
- * a restart.
- */
+/** `pg_hba.conf` is the only fence that clients cannot bypass and that can be lifted without a restart. */
 export class HbaFence {
   readonly #options: HbaFenceOptions;
   #file: string | null = null;
@@ -41,27 +38,27 @@ export class HbaFence {
     this.#options = options;
   }
 
-  /** Whether the file refuses clients. The server may not have read it yet. */
+  /** Whether the file rejects clients. The server may not have reloaded it yet. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
-  /** Must be called before all else. It finds the file, and whether an earlier agent has left it closed. */
+  /** Must be called first. Locates the file, and detects a fence left by a previous agent. */
   async find(): Promise<void> {
     if (this.#file === null) this.#use(firstValue(await this.#options.sessions.quick().query('show hba_file')) ?? '');
   }
 
-  /** The same without a session. */
+  /** Like `find`, without a session. */
   async findWhileDown(): Promise<void> {
     if (this.#file === null) this.#use(await readSetting(this.#options.site, 'hba_file'));
   }
 
-  /** Writes the rules again if the members have changed, or somebody has replaced the file. */
+  /** Rewrites the rules if the members have changed or the file was replaced. */
   async repair(): Promise<void> {
     if (this.#write(this.#isClosed)) await this.#options.sessions.reload();
   }
 
-  /** It stays closed if the server does not read the file. */
+  /** The fence stays enabled if the server fails to load the file. */
   async open(): Promise<void> {
     this.#write(false);
     await this.#options.sessions.reload();
@@ -71,13 +68,13 @@ export class HbaFence {
     throw new Error(`cannot be opened, because it does not read ${this.#file}: see its log`);
   }
 
-  /** Closes it for the next start of the server. The running one is not told. */
+  /** Takes effect at the next start; the running server is not reloaded. */
   async closeOnDisk(): Promise<void> {
     this.#write(true);
     await flush(this.#file ?? '');
   }
 
-  /** Resolves when no client is left, and none can come. */
+  /** Resolves when no client is connected and none can connect. */
   async close(ending: Ending): Promise<void> {
     const { site, sessions } = this.#options;
     this.#write(true);
@@ -85,14 +82,14 @@ export class HbaFence {
       await sessions.reload();
       const isInForce = await isFenceInForce(site);
       if (!isInForce) await this.#refuseMistakes('closed');
-      // The test also fails while clients have taken all connections.
+      // The test login also fails while clients occupy all connection slots.
       await this.dismiss(ending);
       if (isInForce) return;
       if (tries === MAX_TRIES) throw new Error(`cannot be closed, because it does not read ${this.#file}: see its log`);
     }
   }
 
-  /** Whether the server still uses the rules of the fence, and has no client that these rules would have refused. */
+  /** Whether the fence is still in effect, and no client has slipped past it. */
   async isTight(): Promise<boolean> {
     const { site, sessions } = this.#options;
     if (!(await isFenceInForce(site))) return false;
@@ -102,14 +99,14 @@ export class HbaFence {
     return firstValue(await sessions.quick().query(query)) === 'f';
   }
 
-  /** Whether background workers may write, such as those of a subscription. They come again, and pass no HBA fence. */
+  /** Whether background workers, such as a subscription's, may write. They respawn, and bypass `pg_hba.conf`. */
   async hasWorkers(): Promise<boolean> {
     const query = `select exists (select from pg_subscription where subenabled) or exists (select from pg_stat_get_activity(null)
       where datid is not null and backend_type not in ('client backend', 'autovacuum worker', 'parallel worker', 'walsender'))`;
     return firstValue(await this.#options.sessions.quick().query(query)) === 't';
   }
 
-  /** Ends the sessions that exist now. If the HBA fence is open, later ones stay. */
+  /** Terminates the existing sessions. Unless the fence is enabled, clients can reconnect. */
   async dismiss(ending: Ending): Promise<void> {
     const { dataDir, timers } = this.#options.site;
     const beganAtMs = timers.nowMs();
@@ -127,7 +124,7 @@ export class HbaFence {
     }
   }
 
-  /** @returns whether each process that the server knows is a client */
+  /** Maps each process in `pg_stat_activity` to whether it is a client. */
   async #endSessions(pids: readonly number[], condition: string): Promise<ReadonlyMap<number, boolean>> {
     const { site, sessions } = this.#options;
     const isOurs = `(usename = ${literal(site.login.user)} and datname = 'postgres' or usename = ${literal(site.owner)} and starts_with(application_name, '${AGENT_NAME}'))`;
@@ -161,7 +158,7 @@ export class HbaFence {
   }
 }
 
-/** A client that has connected but not logged in is not in `pg_stat_activity`. The old rules would still let it in. */
+/** A client that has not authenticated yet is missing from `pg_stat_activity`, and the old rules still apply to it. */
 function isLoggingIn(pid: number, site: Site): boolean {
   const ours = [site.login.user, site.owner].map((user) => `${user} postgres `);
   const title = titleOf(pid).replace(/^postgres: (?:\S+: )?/, '');
@@ -171,12 +168,12 @@ function isLoggingIn(pid: number, site: Site): boolean {
 }
 
 const PROTOCOL_3 = 196_608;
-/** The message AuthenticationCleartextPassword. */
+/** An AuthenticationCleartextPassword message. */
 const PASSWORD_REQUEST = Buffer.from('R\0\0\0\x08\0\0\0\x03');
 
 /**
- * Whether the running server uses the rules of the fence. The file cannot tell: after a reload that has failed the
- * server keeps its old rules, even if the file is right by now. This begins a login and drops it, which is not logged.
+ * Tests the running server rather than the file, because a failed reload leaves the old rules in effect even if the
+ * file is valid by now. Starts a login and abandons it, which the server does not log.
  */
 function isFenceInForce(site: Site): Promise<boolean> {
   const found = readPidFile(site);

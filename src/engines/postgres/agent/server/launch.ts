@@ -1,3 +1,5 @@
+// Prepares a data directory for startup, and starts the server with `pg_ctl`.
+
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { splitAddress } from '../../../../platform/endpoint/host-port.js';
@@ -12,7 +14,7 @@ import { isInState } from './processes.js';
 import { settlePromotion } from './promotion.js';
 import { placeOptions, readControl, readSetting, runProgram } from './run-program.js';
 
-/** A standby does not start with less of these than its master has. Setting -> label in the control file. */
+/** Settings that must be at least as high on a standby as on its master, with their `pg_controldata` labels. */
 export const MASTERS_LIMITS = {
   max_connections: 'max_connections setting',
   max_worker_processes: 'max_worker_processes setting',
@@ -21,19 +23,19 @@ export const MASTERS_LIMITS = {
   max_locks_per_transaction: 'max_locks_per_xact setting',
 };
 
-/** Removes what would keep the server from starting. No process of it runs. */
+/** Removes obstacles to startup. No server process may be running. */
 export async function clearTheWay(site: Site): Promise<void> {
-  // PostgreSQL takes a zombie for a running server. Zombies stay where the first process of a container collects none.
+  // PostgreSQL mistakes a zombie for a running server. Zombies persist in containers whose init does not reap them.
   const found = readPidFile(site);
   if (found !== null && isInState(found.pid, 'zombie')) {
     rmSync(join(found.socketDir, `.s.PGSQL.${found.port}.lock`), { force: true });
     rmSync(join(site.dataDir, 'postmaster.pid'), { force: true });
   }
-  // A start on a full disk leaves this file empty, and then every later start fails.
+  // A start on a full disk leaves this file empty, which makes every later start fail.
   if (found === null) rmSync(join(site.dataDir, 'postmaster.pid'), { force: true });
   if (existsSync(asFoundMarker(site))) return;
   await clearRecoveryTargets(site);
-  // A backup may lack the file, and a promotion removes it.
+  // The file may be missing from a backup, and a promotion removes it.
   await startsAsStandby(site);
   const control = await readControl(site);
   const timelines = ["Latest checkpoint's TimeLineID", "Min recovery ending loc's timeline"].map((label) =>
@@ -46,7 +48,7 @@ export async function clearTheWay(site: Site): Promise<void> {
   forgetLaterTimelines(site, reached);
 }
 
-/** Rejects for a restore that an operator has begun: as a standby the server would not end it as it was meant. */
+/** Rejects during an operator's restore, which would not finish as intended in standby mode. */
 async function clearRecoveryTargets(site: Site): Promise<void> {
   const values = await recoveryTargetsIn(site);
   if (values.length > 0 && isBeingRestored(site))
@@ -54,21 +56,21 @@ async function clearRecoveryTargets(site: Site): Promise<void> {
       `it has recovery.signal and a recovery target. To finish that restore, start the server yourself. To give it up, remove ${join(site.dataDir, 'recovery.signal')}`,
     );
   if (values.length === 0) return;
-  // An empty value would spoil a later restore, so it only overrides a line in the operator's own files.
+  // An empty value would break a later restore, so it is used only to override the operator's own files.
   await setOffline(site, Object.fromEntries(values.map(([name]) => [name, null])));
   await setOffline(site, Object.fromEntries(await recoveryTargetsIn(site)));
 }
 
-/** The targets that are set, each with the value that switches it off. */
+/** The targets that are set, each with the value that disables it. */
 async function recoveryTargetsIn(site: Site): Promise<readonly (readonly [string, string])[]> {
-  // If the files cannot be read, the start fails, too, and tells why.
+  // If the files are unreadable, the start fails too, and reports the reason.
   const read = Object.entries(NO_RECOVERY_TARGET).map(async ([name, off]) =>
     (await readSetting(site, name).catch(() => off)) === off ? [] : [[name, off] as const],
   );
   return (await Promise.all(read)).flat();
 }
 
-/** Fits the settings of a standby that is down to this host, and to its master. They may have been copied with the data. */
+/** Adapts a stopped standby's settings, which may have been copied with the data, to this host and to its master. */
 export async function fitSettings(site: Site): Promise<void> {
   if (!existsSync(standbySignal(site))) return;
   const control = await readControl(site);

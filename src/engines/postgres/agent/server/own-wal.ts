@@ -1,3 +1,5 @@
+// Inspects the local WAL files, and records which timeline this server wrote as a primary.
+
 import { rmSync, writeFileSync } from 'node:fs';
 import { mkdtemp, open, rm, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -8,7 +10,6 @@ import { lineOf, lsnOf, offsetOf } from '../../sql/timeline.js';
 import { flush, historyFile, removeSegments, segmentsOf, timelinesIn } from './files.js';
 import { runProgram } from './run-program.js';
 
-/** Notes that this server writes the timeline as a primary. */
 export async function noteOwnTimeline(site: Site, timeline: number): Promise<void> {
   if (readOrEmpty(markerOf(site)) === String(timeline)) return;
   writeFileSync(markerOf(site), String(timeline));
@@ -16,24 +17,24 @@ export async function noteOwnTimeline(site: Site, timeline: number): Promise<voi
   await flush(site.workDir);
 }
 
-/** For a server that gets the data of another one. */
+/** Call it before a rewind or a clone. */
 export async function forgetOwnTimeline(site: Site): Promise<void> {
   rmSync(markerOf(site), { force: true });
   await flush(site.workDir);
 }
 
-/** Whether the WAL of the server ends on the timeline that it wrote as a primary. Only then may it add to that WAL. */
+/** Only if this holds may the server append to its WAL. */
 export function endsOnOwnTimeline(site: Site): boolean {
   return readOrEmpty(markerOf(site)) === String(Math.max(...timelinesIn(site).withWal));
 }
 
 const END_OF_WAL = /could not find (?:a valid record|file)|error in WAL record/;
 
-/** Whether the server's own files have the records that these options of `pg_waldump` name. Rejects if it cannot tell. */
+/** Whether the local WAL has the records that the `pg_waldump` options in `range` select. Rejects if unknown. */
 export async function isInOwnWal(site: Site, timeline: number, range: readonly string[]): Promise<boolean> {
   const directory = await mkdtemp(join(site.workDir, 'own-wal-'));
   try {
-    // `pg_waldump` takes the size of a segment from any file, and fails if that one was only prepared.
+    // `pg_waldump` reads the segment size from an arbitrary file, and fails on a preallocated one.
     for (const file of segmentsOf(site, timeline))
       if (await isWritten(file)) await symlink(file, join(directory, basename(file)));
     await runProgram(site, ['pg_waldump', '--quiet', '-p', directory, '-t', String(timeline), ...range]);
@@ -46,7 +47,7 @@ export async function isInOwnWal(site: Site, timeline: number, range: readonly s
   }
 }
 
-/** Whether the server's own files have a complete record after this place. Rejects if it cannot tell. */
+/** Whether the local WAL has a complete record after `lsn`. Rejects if unknown. */
 export async function hasWalAfter(site: Site, lsn: string): Promise<boolean> {
   const timeline = Math.max(...timelinesIn(site).withWal);
   const [{ begin }] = lineOf(timeline, readOrEmpty(historyFile(site, timeline)));
@@ -54,9 +55,9 @@ export async function hasWalAfter(site: Site, lsn: string): Promise<boolean> {
 }
 
 /**
- * A standby receives the first file of a new timeline from its beginning. After a crash in between, PostgreSQL prefers
- * that incomplete file to the whole one of the old timeline, and may not find its checkpoint. So the file is removed if it
- * has no record of the new timeline. `reached` is the timeline in the control file. Rejects if it cannot tell.
+ * A standby streams a new timeline's first segment from its start. After a crash midway, PostgreSQL prefers that
+ * partial segment to the old timeline's complete one, and may miss its checkpoint. The segment is therefore removed
+ * unless it has a record of the new timeline; rejects if that is unknown. `reached` is the control file's timeline.
  */
 export async function removeUnfinishedSwitch(site: Site, reached: number): Promise<void> {
   const timeline = Math.max(...timelinesIn(site).withWal);

@@ -1,3 +1,5 @@
+// Pauses and resumes PgBouncer around a switchover.
+
 import { joinAddress } from '../../../../platform/endpoint/host-port.js';
 import { isOwnAddress, ownInterfaces } from '../../../../platform/endpoint/own-address.js';
 import { errorMessage } from '../../../../platform/errors.js';
@@ -13,16 +15,18 @@ interface Means {
   readonly log: Log;
 }
 
-/** Lets the clients of each PgBouncer wait. It answers when their transactions have ended. Never rejects. */
+/** PgBouncer responds once its clients' transactions have finished. Never rejects. */
 export function pausePoolers(means: Means, timeoutMs: number): Promise<void> {
   return tellAll(means, 'PAUSE', timeoutMs);
 }
 
 const RESUME_TIMEOUT_MS = 3000;
-/** The neighbours need a moment to learn where an address is now, in ms. */
+/** Time for neighbouring hosts to learn that an address has moved. */
 const ANNOUNCE_MS = 5;
 
-/** Lets them go on. If a PgBouncer found no server at its first attempt, it would wait for many seconds. Never rejects. */
+/**
+ * Can wait for the virtual addresses: PgBouncer backs off for many seconds after a failed connection. Never rejects.
+ */
 export async function resumePoolers(means: Means, { awaitsAddresses }: { awaitsAddresses: boolean }): Promise<void> {
   const { settings, timers, virtualAddresses } = means.site;
   if (settings.pgbouncer.length === 0) return;

@@ -1,3 +1,5 @@
+// Starts, stops and supervises the local server's processes.
+
 import { errorMessage } from '../../../../platform/errors.js';
 import { readPidFile, type PidFile } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
@@ -10,47 +12,45 @@ import { readControl } from './run-program.js';
 export interface PostmasterOptions {
   readonly site: Site;
   readonly log: Log;
-  /** The operator's command; null for `pg_ctl`. It may return at once, or only when the server ends. */
+  /** `postgres.start`; null for `pg_ctl`. It may return immediately, or stay in the foreground. */
   readonly startCommand: (() => Promise<void>) | null;
-  /** The operator's command for a clean shutdown; null for a signal. It ends within a limit. */
+  /** `postgres.stop`, with a timeout; null to send a signal. */
   readonly stopCommand: (() => Promise<void>) | null;
 }
 
-/** A crashed master is started again only after this time, in ms: its replacement needs the machine first. */
+/** Delay before restarting a crashed server, so that it does not compete with the failover for resources. */
 const RESTART_AFTER_MS = 1000;
-/** The same after a planned stop, in ms. */
+/** The delay after a planned stop. */
 const REST_MS = 200;
 const MAX_RETRY_MS = 30_000;
-/** A shutdown that takes longer is ended by force, in ms. */
+/** A server that takes longer to shut down is killed. */
 const SHUTDOWN_TIMEOUT_MS = 60_000;
 
-/** What is done around a restart. */
 export interface Restart {
   /** The shutdown waits for this. */
   readonly before?: Promise<unknown>;
   readonly whileDown?: () => Promise<void>;
-  /** There is no time for the operator's command. */
+  /** Skips `postgres.stop`. */
   readonly isUrgent?: boolean;
 }
 
 type State =
-  /** `isWanted`: it is started even if it was shut down cleanly. Otherwise an operator has stopped it on purpose. */
+  /** `isWanted`: start it even after a clean shutdown, which otherwise means that an operator stopped it. */
   | { readonly kind: 'down'; readonly startAtMs: number; readonly isWanted: boolean }
-  /** Until it answers. `isPlanned`: the agent has stopped it before. */
+  /** Until it responds. `isPlanned`: the agent had stopped it. */
   | { readonly kind: 'starting'; readonly isPlanned: boolean }
   | { readonly kind: 'up' }
   /** Until the next start. */
   | { readonly kind: 'stopped' };
 
-/** Starts and stops the processes of the server. */
 export class Postmaster {
-  /** Why the last start has failed; null after one that has succeeded. */
+  /** Why the last start failed; null after a successful one. */
   failure: string | null = null;
   readonly #options: PostmasterOptions;
   #state: State = { kind: 'down', startAtMs: 0, isWanted: true };
   /** How many start commands have not returned yet. */
   #launches = 0;
-  /** Resolves when the latest stop command has ended. */
+  /** Resolves when the latest stop command has exited. */
   #stopping: Promise<void> = Promise.resolve();
   #retryMs = RESTART_AFTER_MS;
 
@@ -58,7 +58,7 @@ export class Postmaster {
     this.#options = options;
   }
 
-  /** Whether the agent has stopped the server on purpose, and it does not answer again yet. */
+  /** Whether the agent stopped the server deliberately, and it has not responded since. */
   get isRestarting(): boolean {
     return this.#state.kind === 'stopped' || (this.#state.kind === 'starting' && this.#state.isPlanned);
   }
@@ -72,14 +72,14 @@ export class Postmaster {
     return this.#state.kind === 'starting';
   }
 
-  /** Null when no postmaster runs. Its children may still run then. */
+  /** Null if no postmaster is running, although its children may be. */
   running(): PidFile | null {
     const { site } = this.#options;
     const found = readPidFile(site);
     return found !== null && worksIn(found.pid, site.dataDir, SERVER_PROGRAMS) ? found : null;
   }
 
-  /** Kills the children of a postmaster that has ended. False if a new one runs: it has no PID file at first. */
+  /** Kills a dead postmaster's children. Returns false if a new postmaster is starting and has no PID file yet. */
   async endOrphans(): Promise<boolean> {
     const titles = processesIn(this.#options.site.dataDir, SERVER_PROGRAMS).map(titleOf);
     if (titles.some((title) => title !== '' && !title.startsWith('postgres: '))) return false;
@@ -87,7 +87,6 @@ export class Postmaster {
     return true;
   }
 
-  /** The server has answered. */
   noteAnswer(): void {
     if (this.#state.kind === 'stopped') return;
     this.#state = { kind: 'up' };
@@ -95,7 +94,7 @@ export class Postmaster {
     this.#retryMs = RESTART_AFTER_MS;
   }
 
-  /** For a server without a postmaster: ends what is left of it, and starts it again if it has crashed. */
+  /** Call it when no postmaster is running. Kills leftover processes, and restarts the server if it crashed. */
   async revive(): Promise<void> {
     const { site } = this.#options;
     if (this.#state.kind === 'starting' && this.#launches === 0) this.#fail('it has ended at once; see its log');
@@ -111,7 +110,7 @@ export class Postmaster {
     else this.#state = { ...state, startAtMs: site.timers.nowMs() + MAX_RETRY_MS };
   }
 
-  /** Begins a start. */
+  /** Does not wait for the server. */
   start(): void {
     const { site, log } = this.#options;
     const state = { kind: 'starting', isPlanned: this.#state.kind !== 'down' || this.#state.startAtMs === 0 } as const;
@@ -130,7 +129,7 @@ export class Postmaster {
     this.#state = state;
     await before;
     await this.#shutDown(isUrgent);
-    // With a full disk this fails. The server is started all the same.
+    // This fails on a full disk. Start the server anyway.
     const work = whileDown?.().catch((err: unknown) => log.warn({ err }, 'the work before the next start has failed'));
     void Promise.all([work, pause(site.timers, REST_MS)]).then(() =>
       this.#state === state ? this.start() : undefined,
@@ -145,7 +144,7 @@ export class Postmaster {
     await this.kill();
   }
 
-  /** Ends a `stop` without a start. The server is started when it has the data of the group again. */
+  /** Cancels a `stop` without starting. The server starts once it has the group's data again. */
   release(): void {
     this.#state = { kind: 'down', startAtMs: 0, isWanted: true };
   }
@@ -156,7 +155,7 @@ export class Postmaster {
     return killAll(dataDir, SERVER_PROGRAMS, timers);
   }
 
-  /** A primary sends all its WAL to the standbys that are connected before it ends. */
+  /** Before it exits, a primary sends its remaining WAL to the connected standbys. */
   async #shutDown(isUrgent: boolean): Promise<void> {
     const { site, log } = this.#options;
     const untilMs = site.timers.nowMs() + SHUTDOWN_TIMEOUT_MS;
@@ -171,7 +170,7 @@ export class Postmaster {
     }
   }
 
-  /** @returns a function that tells whether the command has ended. A server that still runs then gets the signal. */
+  /** Returns a test for whether the command has exited. A server that is still running then is signalled. */
   #runStopCommand(): () => boolean {
     const { site, log, stopCommand } = this.#options;
     if (stopCommand === null || (this.running() === null && this.#launches === 0)) return () => true;

@@ -1,19 +1,20 @@
+// Finds and signals PostgreSQL processes through /proc.
+
 import { existsSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { readOrEmpty } from '../../host/data-directory.js';
 import { pause, type Timers } from '../../../../platform/timers.js';
 
-/** The names of the processes of a server. */
 export const SERVER_PROGRAMS = ['postgres', 'postmaster'];
 
-/** The processes of these programs that work in a directory. Every process of a server works in its data directory. */
+/** Selects by working directory, which for every server process is the data directory. */
 export function processesIn(directory: string, programs: readonly string[]): readonly number[] {
   const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
   return pids.filter((pid) => worksIn(pid, directory, programs));
 }
 
-/** Whether this process is one of them. A zombie is not. */
+/** False for a zombie. */
 export function worksIn(pid: number, directory: string, programs: readonly string[]): boolean {
-  // This first test is fast, and fails for the processes of other users.
+  // The first test is cheap, and excludes other users' processes.
   if (!existsSync(`/proc/${pid}/cwd`) || !programs.includes(readOrEmpty(`/proc/${pid}/comm`).trim())) return false;
   try {
     if (readlinkSync(`/proc/${pid}/cwd`) === `${directory} (deleted)`) return true;
@@ -31,12 +32,12 @@ export function titleOf(pid: number): string {
 
 const STATES = { zombie: 'Z', sleeping: 'S' };
 
-/** A zombie has ended, but its parent has not noticed. A sleeping process neither computes nor waits for the disk. */
+/** `sleeping` is interruptible sleep: neither running nor waiting for the disk. */
 export function isInState(pid: number, state: keyof typeof STATES): boolean {
   return readOrEmpty(`/proc/${pid}/stat`).includes(`) ${STATES[state]} `);
 }
 
-/** @returns false when the process has ended meanwhile */
+/** Returns false if the process has already exited. */
 export function signal(pid: number, name: NodeJS.Signals): boolean {
   try {
     return pid > 1 && process.kill(pid, name);
@@ -45,7 +46,7 @@ export function signal(pid: number, name: NodeJS.Signals): boolean {
   }
 }
 
-/** Kills until none is left: one may have been forked after the list was made. */
+/** Repeats until none is left, because a process may fork after the scan. */
 export async function killAll(directory: string, programs: readonly string[], timers: Timers): Promise<void> {
   for (let round = 0; ; round += 1) {
     const pids = processesIn(directory, programs);

@@ -15,40 +15,39 @@ import type { HbaFence } from './hba-fence.js';
 import { signal } from './processes.js';
 import type { Sessions } from './sessions.js';
 
-/** What a promotion needs. */
 export interface Promotion {
   readonly site: Site;
   readonly sessions: Sessions;
   readonly hbaFence: HbaFence;
   readonly running: PidFile;
-  /** What the server has said a moment ago. */
+  /** Must be recent. */
   readonly facts: Facts;
   readonly servers: readonly ServerId[];
   /** The highest one that the monitors have seen. */
   readonly highestTimeline: number;
-  /** Throws when the promotion is not wanted any more. */
+  /** Throws if the promotion was cancelled. */
   readonly demandWanted: () => void;
 }
 
-/** A reader can hold up the replay, and so the promotion, by `max_standby_streaming_delay`. No row if none does. */
+/** A reader can delay replay, and thus promotion, by `max_standby_streaming_delay`. Returns no row if none does. */
 const END_READERS = `select (select count(pg_terminate_backend(pid)) from pg_stat_get_activity(null)
     where backend_type = 'client backend' and xact_start is not null and pid <> pg_backend_pid())
   from pg_stat_get_activity(null) where backend_type = 'startup'
   and (wait_event like 'RecoveryConflict%' or wait_event_type in ('Lock', 'BufferPin'))`;
 
 /**
- * Makes a primary of a standby that follows nobody. PostgreSQL removes `standby.signal` then. Until the caller has put it
- * back, a start would make an open primary: so the HBA fence is closed on disk before.
+ * The standby must have no upstream. PostgreSQL removes `standby.signal`, and until the caller restores it a restart
+ * would bring up a writable primary, so the HBA fence is enabled on disk first.
  */
 export async function promoteStandby(promotion: Promotion): Promise<void> {
   const { site, sessions, hbaFence, running, servers, highestTimeline, demandWanted } = promotion;
   demandWholeReplay(promotion.facts);
   if (isPaused(promotion.facts)) await sessions.quick().query('select pg_wal_replay_resume()');
-  // Only the promotion ends a delay. PostgreSQL then replays all that it has received.
+  // Only promotion overrides an apply delay. PostgreSQL then replays everything it has received.
   for (let { facts } = promotion; hasBacklog(facts) && !facts.has_apply_delay; facts = await sessions.facts())
     await pushReplay(promotion, 20);
   demandWanted();
-  // An earlier attempt may have taken too long. PostgreSQL is then still working on it, and has chosen its timeline.
+  // After a timed-out attempt, PostgreSQL is still promoting and has already chosen its timeline.
   if (!wasPromoted(site, running)) {
     removeUnloggedContent(site);
     const { next, skipped } = reserveTimelines(site, servers, highestTimeline);
@@ -61,8 +60,8 @@ export async function promoteStandby(promotion: Promotion): Promise<void> {
     await (looks % 10 === 0 ? pushReplay(promotion, 0) : pause(site.timers, Math.min(50, 2 + looks / 10)));
   }
   const skipped = readOrEmpty(markerOf(site)).split(' ').slice(2).map(Number);
-  // Standbys ask for the history of every number, and so does a recovery from the archive. An earlier master has archived
-  // those up to its own timeline, and a second file of the same name would stop the archiver.
+  // Standbys and archive recovery request the history file of every number. A previous master has archived those up to
+  // its own timeline, and a duplicate name would stall the archiver.
   for (const timeline of skipped.filter((each) => each > highestTimeline))
     writeFileSync(`${historyFile(site, timeline).replace(/[^/]+$/, 'archive_status/$&')}.ready`, '');
   void Promise.all(skipped.map((timeline) => flush(historyFile(site, timeline)))).catch(() => undefined);
@@ -75,8 +74,8 @@ export function demandWholeReplay(facts: Facts): void {
 }
 
 /**
- * Ends the process that receives WAL. PostgreSQL does not end it while a reader holds up the replay, and a promotion would
- * wait for ever for one that hangs. If it has to be killed, the server recovers as after a crash, and this rejects.
+ * Terminates the WAL receiver. PostgreSQL does not while a reader blocks replay, and a hung receiver would block
+ * promotion forever. If it must be killed, the server goes through crash recovery, and this rejects.
  */
 export async function endReceiver(
   { site, sessions }: Pick<Promotion, 'site' | 'sessions'>,
@@ -95,14 +94,14 @@ export async function endReceiver(
 
 const RECEIVER = "select pid from pg_stat_get_activity(null) where backend_type = 'walreceiver'";
 
-/** Whether this run of the server was told to end its recovery. That cannot be taken back. */
+/** Whether promotion was requested from this postmaster. That is irreversible. */
 export function wasPromoted(site: Site, running: PidFile): boolean {
   return readOrEmpty(markerOf(site)).split(' ')[0] === running.identity;
 }
 
 /**
- * For a server that has crashed in this run, perhaps in its promotion or just after it. `reached` is the timeline in its
- * control file. PostgreSQL writes that before it admits a write, so a later timeline has none and is given up.
+ * Cleans up after a crash during or just after promotion. `reached` is the control file's timeline. PostgreSQL updates
+ * it before accepting writes, so a later timeline has none and is discarded.
  */
 export async function settlePromotion(site: Site, crashed: PidFile, reached: number): Promise<void> {
   if (!wasPromoted(site, crashed)) return;
@@ -112,7 +111,7 @@ export async function settlePromotion(site: Site, crashed: PidFile, reached: num
   else await noteOwnTimeline(site, reached).catch(() => undefined);
 }
 
-/** Writes all changed pages. Until that has happened on a new master, `pg_rewind` takes it for the old one. */
+/** Until a new master has checkpointed, `pg_rewind` sees its old timeline. */
 export async function checkpoint(site: Site): Promise<void> {
   await using(openLocal(site), (session) => session.query('checkpoint'));
 }
@@ -123,9 +122,9 @@ async function pushReplay({ site, sessions, demandWanted }: Promotion, waitMs: n
   await endReaders(sessions);
 }
 
-/** Ends the transactions of clients, if one of them holds up the replay. */
+/** Terminates client transactions if any of them blocks replay. */
 export async function endReaders(sessions: Sessions): Promise<void> {
-  // The process that replays sleeps for up to a second, also if the reader has ended meanwhile. The signal wakes it.
+  // The startup process sleeps for up to a second even after the reader is gone. The reload signal wakes it.
   if (firstValue(await sessions.quick().query(END_READERS)) !== null) await sessions.quick().query(WAKE_REPLAY);
 }
 
@@ -136,15 +135,15 @@ function markerOf({ workDir }: Site): string {
 }
 
 /**
- * Removes the content of unlogged tables and indexes from a standby, as PostgreSQL does at each start. A copy of the master
- * brings it along if such an index was being built, and a promotion crashes on it.
+ * Resets a standby's unlogged relations, as PostgreSQL does at startup. A copy taken while an unlogged index was being
+ * built includes its contents, which crash the promotion.
  */
 function removeUnloggedContent({ dataDir }: Site): void {
   const version = `PG_${readOrEmpty(join(dataDir, 'PG_VERSION')).trim()}_`;
   const tablespaces = pathsIn(join(dataDir, 'pg_tblspc')).flatMap((link) => pathsIn(link, version));
   for (const database of [join(dataDir, 'base'), ...tablespaces].flatMap((directory) => pathsIn(directory))) {
     const names = namesIfThere(database);
-    // Only an unlogged relation has such a file. It is the empty form, of which the promotion makes the others.
+    // Only unlogged relations have an init fork, from which promotion recreates the other forks.
     const unlogged = new Set(names.filter((name) => name.endsWith('_init')).map((name) => Number.parseInt(name, 10)));
     if (unlogged.size === 0) continue;
     for (const name of names.filter((each) => unlogged.has(Number.parseInt(each, 10)) && !each.includes('_init')))

@@ -1,3 +1,5 @@
+// Runs PostgreSQL's command-line programs.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -6,14 +8,14 @@ import { programOf, type Site } from '../../host/site.js';
 export interface ProgramOptions {
   /** Kills the program. */
   readonly signal?: AbortSignal;
-  /** Gets each line of its output, which is not collected then. */
+  /** Streams stdout instead of collecting it. */
   readonly onLine?: (line: string) => void;
   readonly onPercent?: (percent: number) => void;
 }
 
 const COMPLAINT_LINES = 3;
 
-/** Runs a program of PostgreSQL, in English. Resolves with its output; rejects with its last complaints. */
+/** Uses the C locale. Resolves with stdout; rejects with the last lines of stderr. */
 export async function runProgram(
   site: Site,
   [name = '', ...args]: readonly string[],
@@ -40,14 +42,14 @@ export async function runProgram(
   return lines.join('\n');
 }
 
-/** The fields of the control file, by the labels of `pg_controldata`. */
+/** Returns a lookup by `pg_controldata` label. */
 export async function readControl(site: Site): Promise<(label: string) => string> {
   const text = await runProgram(site, ['pg_controldata', site.dataDir]);
   const fields = new Map([...text.matchAll(/^([^:\n]+): +(.*)$/gm)].map(([, label, value]) => [label, value]));
   return (label) => fields.get(label) ?? '';
 }
 
-/** The value that the files of the server give to a setting. It needs no session. */
+/** Reads the configuration files, so it needs no session. */
 export function readSetting(site: Site, name: string): Promise<string> {
   return runProgram(site, ['postgres', '-C', name, ...placeOptions(site)]);
 }

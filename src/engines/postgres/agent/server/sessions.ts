@@ -1,10 +1,11 @@
+// The agent's two sessions with the local server. Both reconnect on demand.
+
 import { openLocal } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { readerOf, type Facts, type Reader } from '../../sql/facts.js';
 import { firstValue, literal, type Session } from '../../sql/session.js';
 import { pause } from '../../../../platform/timers.js';
 
-/** The two sessions of the agent with its server. Each is opened again when it has ended. */
 export class Sessions {
   readonly #site: Site;
   #quick: { readonly session: Session; readonly reader: Reader } | null = null;
@@ -29,7 +30,7 @@ export class Sessions {
     return this.#quickOne().reader.facts();
   }
 
-  /** Changes settings that need no restart, and resolves when they are in force. */
+  /** For settings that need no restart. Resolves when they are in effect. */
   async set(values: Readonly<Record<string, string>>): Promise<void> {
     const session = this.slow();
     let isChanged = false;
@@ -41,7 +42,7 @@ export class Sessions {
     if (isChanged) await this.reload();
   }
 
-  /** Resolves when the postmaster has read its files again. It never does if it hangs. */
+  /** Resolves when the postmaster has reloaded its configuration; never, if it hangs. */
   async reload(): Promise<void> {
     const session = this.quick();
     const before = firstValue(await session.query('select pg_conf_load_time(), pg_reload_conf()'));

@@ -1,3 +1,5 @@
+// Controls whether the local server accepts writes: fence, unfence, hold and demote.
+
 import { existsSync } from 'node:fs';
 import type { ServerId } from '../../../../../sentinel/index.js';
 import { errorMessage } from '../../../../platform/errors.js';
@@ -23,35 +25,35 @@ export interface WritesOptions {
   readonly servers: () => readonly ServerId[];
 }
 
-/** How long the monitor still waits for a command, in ms; 0 when it has given up. */
+/** Time until the command's deadline; 0 once the monitor has abandoned it. */
 export type LeftMs = () => number;
 
-/** A transaction that has not written gets this long in a switchover, in ms. Then it counts as a reader, and is ended. */
+/** In a switchover, a transaction that has not written by then is treated as a reader and terminated. */
 const READER_MS = 500;
 
-/** After this time the monitors are told that a promotion is under way. Otherwise they would give the server up, in ms. */
+/** A slower promotion is reported as in progress, so that the monitors do not abandon the server. */
 const SLOW_OPENING_MS = 300;
 
 const CALM_MS = 500;
 
-/** No standby has this name. As `synchronous_standby_names` it keeps every commit from being acknowledged. */
+/** Matches no standby, so as `synchronous_standby_names` it blocks the acknowledgement of commits. */
 export const NO_STANDBY = 'quorate_fence';
 
-/** Decides whether the server takes writes. A fence overtakes everything else that is under way. */
+/** A fence preempts any other operation in progress. */
 export class Writes {
   readonly #options: WritesOptions;
-  /** How often a fence, and how often an opening has begun. Each gives up when the other one comes. */
+  /** Counts of started operations. A fence and an unfence each abort when the other starts. */
   #fences = 0;
   #openings = 0;
   #openingsUnderway = 0;
-  /** When the first attempt began that has not succeeded yet; null if there is none. */
+  /** Start of the first attempt that has not succeeded yet. */
   #openingSinceMs: number | null = null;
-  /** The run of a primary that has no client and admits none, and since when. */
+  /** The postmaster that is verified to have no clients and to reject new ones. */
   #fenced: { readonly identity: string; readonly sinceMs: number } | null = null;
   #cancelHold: Cancel | null = null;
-  /** The run of the server whose clients the present hold has ended; null until it has. */
+  /** The postmaster whose clients the current hold has drained; null until then. */
   #drained: string | null = null;
-  /** Ends when `NO_STANDBY` is written, or could not be. */
+  /** Resolves when the attempt to set `NO_STANDBY` has finished. */
   #sealing: Promise<void> = Promise.resolve();
 
   constructor(options: WritesOptions) {
@@ -64,7 +66,7 @@ export class Writes {
     return !facts.is_standby || (running !== null && wasPromoted(this.#options.site, running));
   }
 
-  /** For how long this primary has been fenced, in ms; null if it is not. */
+  /** How long this primary has been fenced; null if it is not. */
   fencedMs(): number | null {
     const { postmaster, site } = this.#options;
     return this.#fenced !== null && this.#fenced.identity === postmaster.running()?.identity
@@ -72,7 +74,7 @@ export class Writes {
       : null;
   }
 
-  /** Whether the HBA fence is closed although nothing is under way that will open it or prove it closed. */
+  /** Whether the HBA fence is enabled, but no operation in progress will disable or verify it. */
   isLeftClosed(): boolean {
     return (
       this.#options.hbaFence.isClosed &&
@@ -82,12 +84,12 @@ export class Writes {
     );
   }
 
-  /** Whether an earlier agent has made the commits wait for a fence. Only an opening ends that, and it needs a fence before. */
+  /** Whether a previous agent left `NO_STANDBY` set. Only an unfence clears it, which must follow a fence. */
   isLeftSealed(facts: Facts): boolean {
     return facts.sync_names === NO_STANDBY && this.#openings === 0 && this.fencedMs() === null;
   }
 
-  /** What the monitors are told. A hold is no fence: they would end it. */
+  /** A hold is not reported as a fence, because the monitors would unfence the server. */
   words(): readonly AgentWord[] {
     const { hbaFence, site } = this.#options;
     if (this.fencedMs() !== null) return ['closed'];
@@ -97,7 +99,7 @@ export class Writes {
     return existsSync(asFoundMarker(site)) ? ['open', 'never-opened'] : ['open'];
   }
 
-  /** Resolves when no write can be acknowledged any more. */
+  /** Resolves when writes can no longer be acknowledged. */
   async fence(): Promise<void> {
     const { site, log, postmaster, sessions, hbaFence } = this.#options;
     const openings = this.#openings;
@@ -105,11 +107,11 @@ export class Writes {
       this.#fenced = { identity: this.#drained, sinceMs: site.timers.nowMs() };
     this.interrupt();
     const running = postmaster.running();
-    // In this mode the server has no clients, and it does not start with `standby.signal`.
+    // Single-user mode has no clients, and refuses to start with `standby.signal`.
     if (running?.status === 'single') return;
     void startsAsStandby(site).catch((err: unknown) => log.warn({ err }, 'standby.signal cannot be written'));
     if (running === null) return postmaster.kill();
-    // A recovery can take minutes, and the server admits no session until then.
+    // Recovery can take minutes, during which the server rejects connections.
     const isRecovering = running.status === 'standby' || (running.status === 'starting' && wasStartedAsStandby(site));
     if (this.fencedMs() !== null || (isRecovering && !wasPromoted(site, running))) return;
     await hbaFence.find();
@@ -127,8 +129,8 @@ export class Writes {
   }
 
   /**
-   * Proves a fence or a hold again, and restores it. Other programs replace `pg_hba.conf`, and clients can come in until
-   * the next look. So the commits of a fenced primary are also made to wait.
+   * Verifies a fence or a hold, and restores it if necessary. If another program replaces `pg_hba.conf`, clients can
+   * connect until the next check, so a fenced primary's commits are also made to wait.
    */
   async verify(facts: Facts): Promise<void> {
     const { site, log, sessions, hbaFence } = this.#options;
@@ -136,7 +138,7 @@ export class Writes {
     const isWanted = (): boolean => openings === this.#openings && this.#isShut();
     if (!isWanted()) return;
     if (this.fencedMs() !== null && facts.sync_names === '') {
-      // On a full disk this fails, and the HBA fence is all that there is.
+      // This fails on a full disk, which leaves only the HBA fence.
       this.#sealing = this.#sealing
         .then(() => (isWanted() ? sessions.set({ synchronous_standby_names: NO_STANDBY }) : undefined))
         .catch(() => undefined);
@@ -157,7 +159,7 @@ export class Writes {
     });
   }
 
-  /** Whether a fence or a hold has ended all sessions, and nothing is about to admit clients again. */
+  /** Whether a fence or a hold has terminated all sessions, and nothing is about to readmit clients. */
   #isShut(): boolean {
     const isHeld = this.#cancelHold !== null && this.#drained !== null;
     return (
@@ -165,7 +167,7 @@ export class Writes {
     );
   }
 
-  /** Gives up an opening that is under way, and forgets a hold without ending it. */
+  /** Aborts an unfence in progress, and forgets a hold without resuming writes. */
   interrupt(): void {
     this.#fences += 1;
     this.#openingSinceMs = null;
@@ -173,7 +175,7 @@ export class Writes {
     this.#cancelHold = null;
   }
 
-  /** Lets a master take writes. A hold goes on. A promotion takes a timeline above `highestTimeline`. */
+  /** Has no effect during a hold. A promotion chooses a timeline above `highestTimeline`. */
   async unfence(leftMs: LeftMs, highestTimeline: number): Promise<void> {
     if (this.#cancelHold !== null) return;
     this.#openings += 1;
@@ -187,13 +189,13 @@ export class Writes {
     }
   }
 
-  /** Lets the transactions of a primary end, and admits no client for `forMs`. */
+  /** Lets a primary's transactions finish, and rejects clients for `forMs`. */
   async hold(forMs: number, leftMs: LeftMs): Promise<void> {
     const { site, hbaFence, sessions } = this.#options;
     const demandWanted = this.#demanding(leftMs);
     await hbaFence.find();
     if ((await sessions.facts()).is_standby || this.fencedMs() !== null) return;
-    // After this the shutdown has little to write. No client notices if it takes too long.
+    // A checkpoint now shortens the shutdown. Clients are unaffected if it times out.
     const onTimeout = (): Promise<void> =>
       Promise.reject(new Error('is still writing a checkpoint: try again, or raise action_timeout'));
     await within({
@@ -216,7 +218,7 @@ export class Writes {
     }
   }
 
-  /** Ends a hold. */
+  /** Releases a hold. */
   async resume(): Promise<void> {
     if (this.#cancelHold === null) return;
     this.#cancelHold();
@@ -225,16 +227,16 @@ export class Writes {
     void resumePoolers(this.#options, { awaitsAddresses: true });
   }
 
-  /** Shuts a fenced primary down, and starts it as a standby. `successor` gets its last WAL. Resolves when it is down. */
+  /** Restarts a fenced primary as a standby. `successor` receives its final WAL. Resolves when it is down. */
   async demote(successor: ServerId | null, { isUrgent = false } = {}): Promise<void> {
     const { site, postmaster, sessions } = this.#options;
     this.interrupt();
-    // The shutdown waits for every standby, also for one that has vanished.
+    // The shutdown would wait for every standby, including unreachable ones.
     const others = `select pg_terminate_backend(pid) from pg_stat_replication where state <> 'startup' and application_name <> ${literal(successor ?? '')}`;
     await postmaster.restart({
       isUrgent,
       before: Promise.allSettled([startsAsStandby(site), sessions.quick().query(others)]),
-      // After a promotion by hand it still names its former master. It must follow nobody before their WAL is compared.
+      // A manual promotion leaves the old `primary_conninfo`, which must not be used before the WAL is compared.
       whileDown: () => setOffline(site, linkTo(site, successor)),
     });
   }
@@ -266,7 +268,7 @@ export class Writes {
     await hbaFence.open();
     void resumePoolers(this.#options, { awaitsAddresses: true });
     if (!wasPromoted(site, running)) return;
-    // The clients that have waited come first.
+    // Serve the waiting clients first.
     site.timers.after(
       CALM_MS,
       () => void checkpoint(site).catch((err: unknown) => log.warn({ err }, 'the checkpoint has failed')),
@@ -291,7 +293,7 @@ export class Writes {
     });
   }
 
-  /** A function that throws once the command is not wanted any more. Until then it gives the run of the server. */
+  /** Returns a function that yields the running postmaster, or throws once the command is cancelled. */
   #demanding(leftMs: LeftMs): () => PidFile {
     const { postmaster } = this.#options;
     const fences = this.#fences;
