@@ -15,7 +15,7 @@ import { AppError, EXIT, errorMessage } from '../platform/errors.js';
 import { createLog } from '../platform/log.js';
 import { pause, systemTimers as timers } from '../platform/timers.js';
 import { Agent } from '../engines/postgres/agent/agent.js';
-import { isListenedAt, commandServer } from '../engines/postgres/agent/listen.js';
+import { isSocketInUse, commandServer } from '../engines/postgres/agent/listen.js';
 import { prepareCommand } from '../engines/postgres/agent/launcher.js';
 import { writeLogin } from '../engines/postgres/agent/server/files.js';
 
@@ -91,9 +91,9 @@ async function serve(config: MonitorConfig): Promise<void> {
   process.umask(0o077);
   const sockets = managed.map(({ group }) => agentSocket({ directory, group: group.name }));
   for (const socket of sockets)
-    if (await isListenedAt(socket)) throw new AppError('E_STATE_LOCKED', `another agent listens at ${socket}`);
+    if (await isSocketInUse(socket)) throw new AppError('E_STATE_LOCKED', `another agent listens at ${socket}`);
   const agents: Agent[] = [];
-  for (const [place, socket] of sockets.entries()) listen(socket, () => agents[place]);
+  for (const [index, socket] of sockets.entries()) listen(socket, () => agents[index]);
   const prepared = managed.map(({ group, site }) => ({
     site,
     config: group,

@@ -59,7 +59,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     await waitFor('another master', async () => (await master().catch(() => old)) !== old, 60_000);
   }
 
-  async function moveTo({ address }: Pick<DebianHost, 'address'>): Promise<void> {
+  async function switchTo({ address }: Pick<DebianHost, 'address'>): Promise<void> {
     const others = site.hosts.map((host) => host.address).filter((each) => each !== address);
     await site.host(address).run(`ts add server ${address} ${others.join(' ')}`);
     await settle();
@@ -200,7 +200,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
       await settle();
       await host.run(`kill -KILL ${PID} && sleep 2`);
       await settle();
-      await moveTo(host);
+      await switchTo(host);
       await host.run('ts switchover');
       await settle();
       if (stop !== '[]') await host.run(`journalctl -u ${unit} --since -60s | grep 'Stopping '`);
@@ -226,7 +226,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   });
 
   it('keep their master when Quorate is switched off as the guide says', async () => {
-    await moveTo({ address: '10.0.0.5' });
+    await switchTo({ address: '10.0.0.5' });
     isSupervised = false;
     await site.host('10.0.0.5').run("ts pause --for 10m --reason 'without Quorate'");
     for (const host of site.hosts) await host.run('systemctl disable --now quorated quorate-postgres && sleep 5');

@@ -6,7 +6,7 @@ import type { Engine, EngineServer, GroupNote } from '../contract/engine.js';
 import type { Caller } from '../contract/engine-kind.js';
 import { agentSocket } from './agent-link/protocol.js';
 import type { PostgresGroup } from './host/keys.js';
-import { OwnServer } from './own-server.js';
+import { LocalServer } from './local-server.js';
 import { ClientCheck } from './sql/client-check.js';
 import { Prober } from './sql/prober.js';
 import { loginOf } from './sql/session.js';
@@ -16,30 +16,30 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
   const { postgres } = settings.engineKeys;
   const acknowledgements = postgres?.acknowledgements ?? 0;
   let group: GroupNote | null = null;
-  let own: OwnServer | null = null;
+  let local: LocalServer | null = null;
   const attach = (server: ServerId): EngineServer => {
     const listeners = new Set<() => void>();
     const onLost = (): void => listeners.forEach((listener) => listener());
-    const isFar = home?.address !== splitAddress(server).host;
+    const isRemote = home?.address !== splitAddress(server).host;
     const prober = new Prober({
       server,
       login: { ...loginOf(settings), localAddress: caller.localAddress },
       clientName,
       acknowledgements,
       waitsWhenAlone: postgres?.when_alone === 'wait',
-      isFar,
+      isRemote,
       timers,
       onLost,
     });
     const onConnectionLost = (listener: () => void): void => void listeners.add(listener);
-    if (home === undefined || isFar) {
+    if (home === undefined || isRemote) {
       const advise = async (timeoutMs: number) =>
         (await import('./advice/advise.js')).adviseOn({ settings, server, timeoutMs, timers });
-      return { ...farServer(server, prober, home !== undefined), onConnectionLost, advise };
+      return { ...remoteServer(server, prober, home !== undefined), onConnectionLost, advise };
     }
     const agent = { socket: agentSocket(home), timers };
     const clientCheck = new ClientCheck({ server, login: loginOf(settings), timers });
-    return (own = new OwnServer({ server, prober, clientCheck, agent, group: () => group, onConnectionLost }));
+    return (local = new LocalServer({ server, prober, clientCheck, agent, group: () => group, onConnectionLost }));
   };
   return {
     attach,
@@ -50,7 +50,7 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
     },
     noteGroup: (note) => {
       group = note;
-      own?.tellAgent();
+      local?.pollAgent();
     },
   };
 }
@@ -59,15 +59,15 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
  * If a postmaster is killed, its port refuses connections while existing sessions still commit. Only the local monitor
  * can prove that they are gone, so in a led group a remote refusal counts as silence.
  */
-function farServer(server: ServerId, prober: Prober, isLed: boolean): Omit<EngineServer, 'onConnectionLost'> {
-  const doubt = (result: ProbeResult): ProbeResult =>
+function remoteServer(server: ServerId, prober: Prober, isLed: boolean): Omit<EngineServer, 'onConnectionLost'> {
+  const distrustRefusal = (result: ProbeResult): ProbeResult =>
     isLed && result.kind === 'refused' ? { kind: 'silent' } : result;
   const failure = { isDone: false, reason: `${server} can be changed only by the monitor on its host` } as const;
   const refuse = (): Promise<ActionResult> => Promise.resolve(failure);
   return {
     server,
-    probe: (timeoutMs) => prober.probe('report', timeoutMs).then(doubt),
-    pulse: (timeoutMs) => prober.probe('pulse', timeoutMs).then(doubt),
+    probe: (timeoutMs) => prober.probe('report', timeoutMs).then(distrustRefusal),
+    pulse: (timeoutMs) => prober.probe('pulse', timeoutMs).then(distrustRefusal),
     promote: refuse,
     fence: () => Promise.resolve({ ...failure, server: 'answers' }),
     dismiss: refuse,

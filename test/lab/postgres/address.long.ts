@@ -15,7 +15,7 @@ describe('PostgreSQL behind a virtual address', () => {
     const names = ['following', 'second', 'third'];
     for (const name of names) await lab.writers.start(name, { on: CLIENT_HOST, servers: [PGBOUNCER] });
     for (const name of names) await lab.writers.acknowledged(name);
-    for (let moves = 0; moves < 3; moves += 1) {
+    for (let switchovers = 0; switchovers < 3; switchovers += 1) {
       const sinceMs = sharedNowMs();
       expect((await tsOn(master, 'switchover')).code).to.equal(0);
       await replaced(lab, master, sinceMs);
@@ -25,7 +25,7 @@ describe('PostgreSQL behind a virtual address', () => {
     expect([acknowledged, lost]).to.deep.equal([total, []]);
   });
 
-  for (const [what, befall] of [
+  for (const [what, inject] of [
     ['is killed', () => master.server.signal('SIGKILL')],
     ['is cut off', () => void lab.cutOff(master)],
   ] as const) {
@@ -35,7 +35,7 @@ describe('PostgreSQL behind a virtual address', () => {
       await lab.writers.start('following', { on: CLIENT_HOST, servers: [address, address] });
       await lab.writers.acknowledged('following');
       const sinceMs = lab.noteLapse(master);
-      befall();
+      inject();
       await replaced(lab, master, sinceMs);
       await expectSound(lab);
     });
@@ -50,10 +50,10 @@ describe('PostgreSQL behind a virtual address', () => {
 
   it('is found by libpq in a list of hosts', async () => {
     const conninfo = `host=${lab.hosts.map(({ address }) => address).join(',')} user=app dbname=app target_session_attrs=read-write`;
-    const said = await master.server.run(
+    const output = await master.server.run(
       ['psql', '-XAtc', 'show lab.server', conninfo],
       ['ip', ...lab.network.inside(CLIENT_HOST)],
     );
-    expect(said.trim()).to.equal(master.name);
+    expect(output.trim()).to.equal(master.name);
   });
 });

@@ -25,7 +25,7 @@ import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { useAgentGroups } from '../../kit/lab/postgres/agent-group.js';
-import { DONE, forkAndRewind, promote } from '../../kit/lab/postgres/orders.js';
+import { DONE, forkAndRewind, promote } from '../../kit/lab/postgres/commands.js';
 import { copyInto } from '../../kit/servers/copy-bed.js';
 
 describe('the agent', () => {
@@ -36,7 +36,7 @@ describe('the agent', () => {
     const [master, second] = await group.startPair();
     const third = await group.beginClone(group.hosts[2], master);
     await third.answers();
-    const follow = () => third.ask({ kind: 'follow', master: second.id, mayDiscard: false });
+    const follow = () => third.send({ kind: 'follow', master: second.id, mayDiscard: false });
     expect(await follow()).to.deep.equal(DONE);
     await master.close();
     await promote(second);
@@ -49,14 +49,14 @@ describe('the agent', () => {
 
   it('keeps a witness from the lost master across restarts, until it is told to follow after the failover', async () => {
     const [master, witness] = await groupOf().startPair();
-    const follow = () => witness.ask({ kind: 'follow', master: master.id, mayDiscard: false });
-    await witness.tell({ detachment: { master: master.id, epoch: epoch(4) } });
+    const follow = () => witness.send({ kind: 'follow', master: master.id, mayDiscard: false });
+    await witness.updateGroup({ detachment: { master: master.id, epoch: epoch(4) } });
     const { position } = await witness.reports('its detachment', ({ detachedInEpoch }) => detachedInEpoch === 4);
     expect(await master.write('later')).to.equal(true);
     expect(await follow()).to.include({ kind: 'failed' });
     await witness.killAgent();
     await witness.kill('SIGKILL');
-    await witness.tell({ detachment: undefined });
+    await witness.updateGroup({ detachment: undefined });
     await witness.startAgent();
     const after = await witness.reports('a try to connect', ({ upstream }) => (upstream?.downMs ?? 0) > 1200);
     expect([after.position, after.upstream?.isDetached]).to.deep.equal([position, true]);
@@ -71,16 +71,16 @@ describe('the agent', () => {
     await empty.startAgent();
     const otherPort = serverId(master.id.replace(/:\d+$/, ':6543'));
     const servers = [...group.hosts.map(({ id }) => id), otherPort];
-    for (const host of [master, empty]) await host.tell({ servers, voters: [monitorId('192.0.2.7:26379')] });
+    for (const host of [master, empty]) await host.updateGroup({ servers, voters: [monitorId('192.0.2.7:26379')] });
     for (const command of [{ kind: 'follow', mayDiscard: true }, { kind: 'copy' }] as const) {
       for (const host of [master, empty]) {
-        expect(JSON.stringify(await host.ask({ ...command, master: otherPort }))).to.match(/does not accept.*As root/);
-        expect(await host.ask({ ...command, master: host.id })).to.include({ reason: 'cannot follow itself' });
+        expect(JSON.stringify(await host.send({ ...command, master: otherPort }))).to.match(/does not accept.*As root/);
+        expect(await host.send({ ...command, master: host.id })).to.include({ reason: 'cannot follow itself' });
       }
     }
     const { concerns } = await master.reports('the members', (report) => report.concerns !== undefined);
     expect(concerns?.[0]?.text).to.match(/192\.0\.2\.7.*systemctl restart quorate-postgres/);
-    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    expect(await master.send({ kind: 'fence' })).to.deep.equal(DONE);
     expect(readFileSync(master.files.hbaFile, 'utf8')).not.to.include('192.0.2.7');
   });
 
@@ -89,8 +89,8 @@ describe('the agent', () => {
     const [, standby] = await groupOf({ lines }).startPair();
     // The history of a master that this standby has never followed.
     writeFileSync(join(standby.files.home, '00000007.history'), '1\t0/9000000\tno recovery target specified\n');
-    await standby.ask({ kind: 'promote' });
-    expect(await standby.ask({ kind: 'unfence', highestTimeline: 7 })).to.deep.equal(DONE);
+    await standby.send({ kind: 'promote' });
+    expect(await standby.send({ kind: 'unfence', highestTimeline: 7 })).to.deep.equal(DONE);
     const { timeline = 0 } = await standby.reports('its opening', ({ isFenced }) => isFenced === false);
     expect(timeline).to.be.within(8, 10);
     const histories = [8, 9, 10].filter((each) => each <= timeline).map(historyName);
@@ -104,11 +104,11 @@ describe('the agent', () => {
     await standby.restartAgent({});
     const { concerns } = await standby.reports('the file', (report) => report.concerns !== undefined);
     expect(concerns?.[0]?.text).to.include(`cannot write ${standby.files.hbaFile}`);
-    const far = master.attach(standby.id);
-    const isUnpromotable = async () => answered(await far.probe(5000)).isUnpromotable === true;
+    const remote = master.attach(standby.id);
+    const isUnpromotable = async () => answered(await remote.probe(5000)).isUnpromotable === true;
     await waitFor('the mark', isUnpromotable);
     chmodSync(standby.files.hbaFile, 0o600);
-    await waitFor('its end', async () => !(await isUnpromotable())).finally(() => void far.close());
+    await waitFor('its end', async () => !(await isUnpromotable())).finally(() => void remote.close());
   });
 
   it('gives a server its former settings back if it does not start with the new ones', async () => {
@@ -143,7 +143,7 @@ describe('the agent', () => {
       const stop = `${script}; code=$?; test -e "$0"/postmaster.pid && echo runs >>${calls} || echo down >>${calls}; exit $code`;
       await master.restartAgent({ postgres: { stop: ['sh', '-c', stop, dataDir] } });
       await master.write('last');
-      expect(await master.ask({ kind: 'follow', master: standby.id, mayDiscard: false })).to.deep.equal(DONE);
+      expect(await master.send({ kind: 'follow', master: standby.id, mayDiscard: false })).to.deep.equal(DONE);
       await promote(standby);
       await standby.write('new');
       await waitFor('the write of the new master', () => master.has('new'));
@@ -158,7 +158,7 @@ describe('the agent', () => {
     await master.restartAgent({ postgres: { stop: ['sleep', '20'] } });
     await master.files.sql("create subscription s connection 'port=1' publication p with (connect = false)");
     await master.files.sql('alter subscription s enable');
-    expect(await master.ask({ kind: 'fence' }))
+    expect(await master.send({ kind: 'fence' }))
       .to.have.property('kind')
       .that.is.oneOf(['done', 'status']);
     expect(master.agentLog()).to.include('stopping the server');
@@ -180,8 +180,8 @@ describe('the agent', () => {
     const editor = setInterval(() => writeSync(handle, (turns += 1) % 2 === 0 ? '#' : ' ', at), 1);
     try {
       for (let fences = 0; fences < 20; ) {
-        await waitFor('a write', () => master.ask({ kind: 'unfence' }).then(() => master.write('open')));
-        if ((await master.ask({ kind: 'fence' })).kind !== 'done') continue;
+        await waitFor('a write', () => master.send({ kind: 'unfence' }).then(() => master.write('open')));
+        if ((await master.send({ kind: 'fence' })).kind !== 'done') continue;
         fences += 1;
         expect(await master.write('fenced'), `a write after fence ${fences}`).to.equal(false);
       }
@@ -193,14 +193,14 @@ describe('the agent', () => {
 
   it('does not say that a server is open while a mistake in pg_hba.conf keeps it closed', async () => {
     const master = await groupOf().startMaster();
-    await master.ask({ kind: 'fence' });
+    await master.send({ kind: 'fence' });
     appendFileSync(master.files.hbaFile, 'nonsense\n');
-    expect(JSON.stringify(await master.ask({ kind: 'unfence' }))).to.match(/cannot be opened.* a mistake in line/);
+    expect(JSON.stringify(await master.send({ kind: 'unfence' }))).to.match(/cannot be opened.* a mistake in line/);
   });
 
   it('acknowledges no write when pg_hba.conf is replaced under a fence, and ends the sessions that came in', async () => {
     const master = await groupOf().startMaster();
-    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    expect(await master.send({ kind: 'fence' })).to.deep.equal(DONE);
     const waits = "select where current_setting('synchronous_standby_names') <> ''";
     await waitFor('commits to wait', async () => (await master.files.sql(waits)).length > 0);
     master.signalAgent('SIGSTOP');
@@ -215,12 +215,12 @@ describe('the agent', () => {
     expect(await Promise.all(writes)).not.to.include(true);
     expect(await master.write('fenced')).to.equal(false);
     expect(master.agentLog()).to.include('the fence was undone').and.not.include('stopping the server');
-    expect([await master.ask({ kind: 'unfence' }), await master.write('open')]).to.deep.equal([DONE, true]);
+    expect([await master.send({ kind: 'unfence' }), await master.write('open')]).to.deep.equal([DONE, true]);
   });
 
   it('does not call a server open whose commits still wait for the fence of the agent before it', async () => {
     const master = await groupOf().startMaster();
-    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    expect(await master.send({ kind: 'fence' })).to.deep.equal(DONE);
     const waits = "select where current_setting('synchronous_standby_names') <> ''";
     await waitFor('commits to wait', async () => (await master.files.sql(waits)).length > 0);
     await master.killAgent();
@@ -228,7 +228,7 @@ describe('the agent', () => {
     await master.files.sql('select pg_reload_conf()');
     await master.startAgent();
     await master.reports('its fence', ({ isFenced }) => isFenced === true);
-    expect([await master.ask({ kind: 'unfence' }), await master.write('open')]).to.deep.equal([DONE, true]);
+    expect([await master.send({ kind: 'unfence' }), await master.write('open')]).to.deep.equal([DONE, true]);
   });
 
   it('fences a server whose clients have taken all its connections', async () => {
@@ -236,20 +236,20 @@ describe('the agent', () => {
     const clients = Array.from({ length: 12 }, () => master.connect('postgres', 'template1'));
     await Promise.allSettled(clients.map(({ ready }) => ready));
     expect(await master.write('full')).to.equal(false);
-    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    expect(await master.send({ kind: 'fence' })).to.deep.equal(DONE);
     expect(await master.write('fenced')).to.equal(false);
     for (const client of clients) client.close();
   });
 
   it('does not say that there is nothing to keep before the new master has forked', async () => {
     const [master, standby] = await groupOf().startPair();
-    await standby.ask({ kind: 'promote' });
+    await standby.send({ kind: 'promote' });
     await master.write('lost');
     await master.restart();
     const copy = (server = master.attach()) =>
       copyInto(new Map(), server, { master: standby.id }).finally(() => void server.close());
     expect(await copy()).to.include({ kind: 'failed' });
-    await standby.ask({ kind: 'unfence' });
+    await standby.send({ kind: 'unfence' });
     expect(await copy()).to.include({ kind: 'copied' });
   });
 
@@ -264,10 +264,10 @@ describe('the agent', () => {
   it('lets writes fail from a hold until resume, also after a second hold', async () => {
     const master = await groupOf().startMaster();
     for (const key of ['held', 'held twice']) {
-      expect(await master.ask({ kind: 'hold', forMs: 30_000 })).to.deep.equal(DONE);
+      expect(await master.send({ kind: 'hold', forMs: 30_000 })).to.deep.equal(DONE);
       expect([await master.write(key), await master.has(key)]).to.deep.equal([false, false]);
     }
-    expect(await master.ask({ kind: 'resume' })).to.deep.equal(DONE);
+    expect(await master.send({ kind: 'resume' })).to.deep.equal(DONE);
     expect(await master.write('after')).to.equal(true);
   });
 
@@ -302,7 +302,7 @@ describe('the agent', () => {
   it('kills all processes of a server that hangs', async () => {
     const master = await groupOf().startMaster();
     await master.kill('SIGSTOP');
-    expect(await master.ask({ kind: 'stop' })).to.deep.equal(DONE);
+    expect(await master.send({ kind: 'stop' })).to.deep.equal(DONE);
     expect(master.files.pids()).to.deep.equal([]);
   });
 
@@ -311,7 +311,7 @@ describe('the agent', () => {
     await master.files.sql(`create database ${APP}`);
     const session = master.connect('quorate', APP);
     await session.ready;
-    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    expect(await master.send({ kind: 'fence' })).to.deep.equal(DONE);
     const outcome = await session.query('select txid_current()').then(() => 'it writes', String);
     session.close();
     expect(outcome).to.not.equal('it writes');
@@ -320,7 +320,7 @@ describe('the agent', () => {
   it('fences a server with a rule for TLS that it does not use', async () => {
     const master = await groupOf().startMaster();
     appendFileSync(master.files.hbaFile, 'hostssl all all all scram-sha-256\n');
-    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    expect(await master.send({ kind: 'fence' })).to.deep.equal(DONE);
     expect(await master.write('fenced')).to.equal(false);
   });
 
@@ -328,24 +328,24 @@ describe('the agent', () => {
     const master = await groupOf({ lines: ["restore_command = 'sleep 3; false'"] }).startMaster();
     await master.kill('SIGKILL');
     await waitFor('the next start', () => master.files.pids().length > 1);
-    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    expect(await master.send({ kind: 'fence' })).to.deep.equal(DONE);
   });
 
   it('fences a server that the agent before it has left in the middle of its promotion', async () => {
     const [, standby] = await groupOf({ lines: ["recovery_end_command = 'sleep 1'"] }).startPair();
-    await standby.ask({ kind: 'promote' });
-    const opening = standby.ask({ kind: 'unfence' });
+    await standby.send({ kind: 'promote' });
+    const unfencing = standby.send({ kind: 'unfence' });
     await waitFor('the promotion', () => readFileSync(standby.files.logFile, 'utf8').includes('selected new timeline'));
     await standby.killAgent();
-    expect((await opening).kind).to.equal('absent');
+    expect((await unfencing).kind).to.equal('absent');
     await standby.startAgent();
-    expect(await standby.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    expect(await standby.send({ kind: 'fence' })).to.deep.equal(DONE);
     await waitFor('its end', async () => (await standby.files.sql('select where pg_is_in_recovery()')).length === 0);
     expect(await standby.write('fenced')).to.equal(false);
     // PostgreSQL has removed standby.signal after the fence.
     await standby.restart();
     expect(await standby.files.sql('select where pg_is_in_recovery()')).to.have.length(1);
-    expect(await standby.ask({ kind: 'unfence' })).to.deep.equal(DONE);
+    expect(await standby.send({ kind: 'unfence' })).to.deep.equal(DONE);
     expect(await standby.write('opened')).to.equal(true);
   });
 });
@@ -367,7 +367,7 @@ describe('PostgreSQL with a slot of another program', () => {
     expect(await large()).to.deep.equal([{ slot_name: 'barman' }]);
     expect(await master.checkConfig()).to.include('keeps more WAL than max_wal_size for the replication slot barman');
     await waitFor('a note for the table', async () =>
-      JSON.stringify(await master.ask({ kind: 'status', group: null })).includes('replication slot barman'),
+      JSON.stringify(await master.send({ kind: 'status', group: null })).includes('replication slot barman'),
     );
   });
 });
@@ -393,10 +393,10 @@ describe('PostgreSQL with tls', () => {
 
   it('is probed, cloned, followed and rewound through TLS', async () => {
     const [master, standby] = await tlsGroup().startPair();
-    const far = standby.attach(master.id);
-    expect(answered(await far.probe(5000)).replicas).to.deep.equal([standby.id]);
+    const remote = standby.attach(master.id);
+    expect(answered(await remote.probe(5000)).replicas).to.deep.equal([standby.id]);
     const ours = "select distinct ssl from pg_stat_ssl join pg_stat_activity using (pid) where usename = 'quorate'";
-    expect(await master.files.sql(ours).finally(() => void far.close())).to.deep.equal([{ ssl: 't' }]);
+    expect(await master.files.sql(ours).finally(() => void remote.close())).to.deep.equal([{ ssl: 't' }]);
     await forkAndRewind(master, standby);
   });
 
@@ -424,8 +424,8 @@ describe('PostgreSQL with tls', () => {
     const group = tlsGroup();
     const third = await group.beginClone(group.hosts[2], await group.startMaster());
     await waitFor('the start', () => third.files.sql('select').then(() => true));
-    const far = group.hosts[0].attach(third.id);
-    const result = await far.probe(5000).finally(() => void far.close());
+    const remote = group.hosts[0].attach(third.id);
+    const result = await remote.probe(5000).finally(() => void remote.close());
     expect(result).to.deep.include({ kind: 'faulty', fault: 'tls-error' });
     expect(JSON.stringify(result)).to.include('not valid for this address');
   });

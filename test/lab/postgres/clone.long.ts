@@ -114,7 +114,7 @@ describe('a clone of PostgreSQL', () => {
     await successor.answers();
     await master.close();
     for (const kind of ['promote', 'unfence'] as const)
-      expect(await successor.ask({ kind })).to.deep.equal({ kind: 'done' });
+      expect(await successor.send({ kind })).to.deep.equal({ kind: 'done' });
     await group.beginClone(standby, successor);
     await expectSameData(successor, standby);
     expect(amountOf(standby, 'reusedBytes')).to.be.above(38 * MB);
@@ -150,8 +150,8 @@ describe('a clone of PostgreSQL', () => {
       master.files.signal(signal);
       expect(readdirSync(standby.files.dataDir)).to.deep.equal([]);
       for (const kind of ['promote', 'unfence'] as const)
-        expect(await successor.ask({ kind })).to.deep.equal({ kind: 'done' });
-      await standby.ask({ kind: 'follow', master: successor.id, mayDiscard: false });
+        expect(await successor.send({ kind })).to.deep.equal({ kind: 'done' });
+      await standby.send({ kind: 'follow', master: successor.id, mayDiscard: false });
       await expectSameData(successor, standby);
       expect(amountOf(standby, 'reusedBytes')).to.be.above(MB);
       master.files.signal('SIGKILL');
@@ -172,7 +172,7 @@ describe('a clone of PostgreSQL', () => {
     await master.startAgent();
     await master.answers();
     for (const kind of ['promote', 'unfence'] as const)
-      expect(await master.ask({ kind })).to.deep.equal({ kind: 'done' });
+      expect(await master.send({ kind })).to.deep.equal({ kind: 'done' });
     const standby = await group.beginClone(group.hosts[1], master);
     await expectSameData(master, standby);
     const target = await linkWal(standby);
@@ -201,7 +201,7 @@ describe('a clone of PostgreSQL', () => {
     writeFileSync(inWorkDir(standby, 'unusable'), '');
     symlinkSync('.', join(master.files.dataDir, 'pg_twophase', 'loop'));
     await standby.startAgent();
-    await standby.ask({ kind: 'follow', master: master.id, mayDiscard: false });
+    await standby.send({ kind: 'follow', master: master.id, mayDiscard: false });
     await standby.answers();
     expect(standby.agentLog()).to.include('the clone cannot use the data on this host');
   });
@@ -220,7 +220,7 @@ describe('a clone of PostgreSQL', () => {
     await waitFor('the last row', () => standby.has('last'));
     await master.close();
     for (const kind of ['promote', 'unfence'] as const)
-      expect(await standby.ask({ kind })).to.deep.equal({ kind: 'done' });
+      expect(await standby.send({ kind })).to.deep.equal({ kind: 'done' });
     expect(await standby.write('next')).to.equal(true);
   });
 

@@ -97,22 +97,22 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
 
   it('lose nothing in a switchover, and need no rewind', async () => {
     await lab.startWriters(master, { isHostile: true });
-    const said = await agentLogDuring(master, async () => {
+    const output = await agentLogDuring(master, async () => {
       const sinceMs = sharedNowMs();
       expect((await tsOn(master, 'switchover')).code).to.equal(0);
       await replaced(lab, master, sinceMs);
       expect((await expectSound(lab)).lost).to.deep.equal([]);
     });
-    expect(said).not.to.match(/rewound|cloned/);
+    expect(output).not.to.match(/rewound|cloned/);
   });
 
   it('replace a master that is cut off, keep its rows, and rewind it', async () => {
     await lab.startWriters(master, { isHostile: true });
-    const said = await agentLogDuring(master, async () => {
+    const output = await agentLogDuring(master, async () => {
       await replaced(lab, master, lab.cutOff(master));
       expect((await expectSound(lab)).lost).to.have.length.above(0);
     });
-    expect(said).to.include('the server is rewound');
+    expect(output).to.include('the server is rewound');
     const [{ id, tables }] = JSON.parse((await tsOn(master, 'lost', 'list', '--json')).stdout).lost;
     expect((await tsOn(master, 'lost', 'show', id)).stdout).to.match(
       new RegExp(`^app +public.writes +${tables[0].rows} +0$`, 'm'),

@@ -16,13 +16,13 @@ const EXCEPTIONS: Readonly<Record<string, string>> = {
 
 let group: AgentGroup | null = null;
 /** Without a host it only probes, as for a group that is watched. */
-const farEngine = () => postgresKind.open({ auth: null, tls: null, engineKeys: { postgres: undefined } }, CALLER);
+const remoteEngine = () => postgresKind.open({ auth: null, tls: null, engineKeys: { postgres: undefined } }, CALLER);
 const CALLER = { clientName: 'quorate-test', timers };
 
 const fixture: EngineFixture = {
   createEngine: () => ({
-    ...farEngine(),
-    attach: (server) => group?.hosts.find(({ id }) => id === server)?.attach() ?? farEngine().attach(server),
+    ...remoteEngine(),
+    attach: (server) => group?.hosts.find(({ id }) => id === server)?.attach() ?? remoteEngine().attach(server),
   }),
   startMaster: () => (group = new AgentGroup()).startMaster(),
   startReplica: async (master) => {

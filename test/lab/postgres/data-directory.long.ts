@@ -10,7 +10,7 @@ describe('the agent and the data directory', () => {
   const inWorkDir = ({ files }: AgentHost, name: string): string => join(`${files.dataDir}.quorate`, name);
   const controlOf = ({ files }: AgentHost): Buffer => readFileSync(join(files.dataDir, 'global', 'pg_control'));
   const problemOf = async (host: AgentHost): Promise<string> => {
-    const status = await host.ask({ kind: 'status', group: null });
+    const status = await host.send({ kind: 'status', group: null });
     return status.kind === 'status' ? (status.problem?.detail ?? '') : status.kind;
   };
   const empty = ({ files: { dataDir } }: AgentHost): void => {
@@ -29,7 +29,7 @@ describe('the agent and the data directory', () => {
     await waitFor('the problem', async () => (await problemOf(second)).includes('another system identifier'));
     expect(second.files.pids()).to.deep.equal([]);
     empty(second);
-    await second.ask({ kind: 'follow', master: first.id, mayDiscard: false });
+    await second.send({ kind: 'follow', master: first.id, mayDiscard: false });
     await second.answers();
   });
 
@@ -41,7 +41,7 @@ describe('the agent and the data directory', () => {
     await initDatabase(standby);
     await standby.files.start();
     await standby.startAgent();
-    const answer = await standby.ask({ kind: 'follow', master: master.id, mayDiscard: false });
+    const answer = await standby.send({ kind: 'follow', master: master.id, mayDiscard: false });
     expect(answer).to.deep.equal({ kind: 'failed', reason: 'does not have the database of the group' });
     await waitFor('the problem', async () => (await problemOf(standby)).includes('another system identifier'));
     expect(await standby.files.sql('select 1 as one')).to.deep.equal([{ one: '1' }]);
@@ -50,17 +50,17 @@ describe('the agent and the data directory', () => {
   it('leaves a standby of another cluster as it is, and says so', async () => {
     const group = groupOf();
     const master = await group.startMaster();
-    const [, stranger, standby] = group.hosts;
-    await initDatabase(stranger);
-    writeFileSync(stranger.files.hbaFile, 'local all,replication all peer\n');
-    await stranger.files.start();
+    const [, foreign, standby] = group.hosts;
+    await initDatabase(foreign);
+    writeFileSync(foreign.files.hbaFile, 'local all,replication all peer\n');
+    await foreign.files.start();
     await standby.files.run([
       'pg_basebackup',
       '-R',
       '-c',
       'fast',
       '-h',
-      stranger.files.home,
+      foreign.files.home,
       '-D',
       standby.files.dataDir,
     ]);
@@ -72,7 +72,7 @@ describe('the agent and the data directory', () => {
     const before = settings();
     await standby.startAgent();
     await waitFor('the problem', async () => (await problemOf(standby)).includes('another system identifier'));
-    expect(await standby.ask({ kind: 'follow', master: master.id, mayDiscard: true })).to.include({ kind: 'failed' });
+    expect(await standby.send({ kind: 'follow', master: master.id, mayDiscard: true })).to.include({ kind: 'failed' });
     expect(settings()).to.deep.equal(before);
     expect(await standby.files.sql('select status from pg_stat_wal_receiver')).to.deep.equal([{ status: 'streaming' }]);
   });
@@ -92,7 +92,7 @@ describe('the agent and the data directory', () => {
     const insert = () => session.query("insert into public.keys values ('a')").then(() => 'acknowledged', String);
     expect([await insert(), await insert()]).to.deep.equal(['acknowledged', 'acknowledged']);
     empty(master);
-    expect(await master.ask({ kind: 'fence' })).to.deep.equal({ kind: 'done' });
+    expect(await master.send({ kind: 'fence' })).to.deep.equal({ kind: 'done' });
     expect(await insert().finally(() => session.close())).to.not.equal('acknowledged');
   });
 });

@@ -21,10 +21,10 @@ describe('a master of PostgreSQL, with a client that tries to get around the fen
     ['a firewall closes its port', () => closePort(lab, master)],
     ['its host loses power', () => lab.crash(master)],
   ];
-  for (const [what, befall] of faults) {
+  for (const [what, inject] of faults) {
     it(`is replaced, and comes back as a standby, when ${what}`, async () => {
       const sinceMs = lab.noteLapse(master);
-      await befall();
+      await inject();
       const { next } = await replaced(lab, master, sinceMs);
       await expectSound(lab);
       expect((await lab.master()).name).to.equal(next.name);

@@ -108,12 +108,12 @@ describe('a long transaction', () => {
     const [stuck, other] = lab.others(master);
     await lab.crash(master);
     stuck.server.signal('SIGKILL');
-    const said = await agentLogDuring(stuck, async () => {
+    const output = await agentLogDuring(stuck, async () => {
       await lab.shows(other, /--accept-loss 1/);
       expect(await tsOn(other, 'failover', '--accept-loss', '1')).to.include({ code: 0 });
       await lab.shows(other, new RegExp(`master ${other.address};.* ${stuck.address} ok`));
     });
-    expect(said).to.include('so it follows the present one');
+    expect(output).to.include('so it follows the present one');
     await expectSound(lab);
   });
 

@@ -10,7 +10,7 @@ import { answered } from '../../kit/contract/engine-contract.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { useAgentGroups } from '../../kit/lab/postgres/agent-group.js';
 import type { AgentHost } from '../../kit/lab/postgres/agent-host.js';
-import { DONE, forkAndRewind, promote } from '../../kit/lab/postgres/orders.js';
+import { DONE, forkAndRewind, promote } from '../../kit/lab/postgres/commands.js';
 
 async function reportOf(host: AgentHost) {
   const server = host.attach();
@@ -66,7 +66,7 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
     expect(await standby.files.sql('select from pg_control_checkpoint() where timeline_id = 1')).to.have.length(1);
     expect((await reportOf(standby)).details?.['timeline']).to.be.above(1);
     await master.restart();
-    expect(await master.ask({ kind: 'follow', master: standby.id, mayDiscard: true })).to.deep.equal(DONE);
+    expect(await master.send({ kind: 'follow', master: standby.id, mayDiscard: true })).to.deep.equal(DONE);
     await pause(systemTimers, 2000);
     expect(master.agentLog()).not.to.match(/rewound|cloned/);
     process.kill(Number(pid), 'SIGCONT');
@@ -88,7 +88,7 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
     const obstacle = join(standby.files.home, 'obstacle');
     writeFileSync(obstacle, '');
     const command = `sleep 0.1; while test %f = ${file} -a -e ${obstacle}; do sleep 0.1; done; false`;
-    expect(await standby.ask({ kind: 'promote' })).to.deep.equal(DONE);
+    expect(await standby.send({ kind: 'promote' })).to.deep.equal(DONE);
     // Reading ahead would meet the obstacle before the server admits sessions.
     appendFileSync(standby.files.configFile, `maintenance_io_concurrency = 0\nrestore_command = '${command}'\n`);
     // Preallocated segments.
@@ -98,7 +98,7 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
     await waitFor('the replay', () => standby.has('second'));
     const server = standby.attach();
     try {
-      for (let looks = 0; looks < 14; looks += 1) {
+      for (let polls = 0; polls < 14; polls += 1) {
         expect((await server.probe(5000)).kind).not.to.equal('answered');
         await pause(systemTimers, 500);
       }
@@ -142,7 +142,7 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
       await waitFor('the WAL', async () => (await files.sql(hasAll)).length > 0);
     await paused.reports('its pause', ({ concerns }) => concerns?.[0]?.word === 'replay paused');
     await targeted.reports('its target', ({ isUnpromotable }) => isUnpromotable === true);
-    expect(JSON.stringify(await targeted.ask({ kind: 'promote' }))).to.include('has recovery_target_name set');
+    expect(JSON.stringify(await targeted.send({ kind: 'promote' }))).to.include('has recovery_target_name set');
     await targeted.restart();
     const left = "select from pg_file_settings where name like 'recovery_target%'";
     expect(await targeted.files.sql(left), 'lines that would spoil a later restore').to.deep.equal([]);
@@ -179,8 +179,8 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
         stdio: 'ignore',
       });
       await waitFor('the tracer', () => /TracerPid:\s*[1-9]/.test(readFileSync(`/proc/${pid}/status`, 'utf8')));
-      await standby.ask({ kind: 'promote' });
-      const opening = standby.ask({ kind: 'unfence' });
+      await standby.send({ kind: 'promote' });
+      const unfencing = standby.send({ kind: 'unfence' });
       await waitFor('the fork', () => forks().length > 0);
       await pause(systemTimers, 300);
       expect(forks().map((timeline) => timelinesIn(standby.files).withHistory.includes(timeline))).to.deep.equal([
@@ -188,7 +188,7 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
       ]);
       await standby.restart();
       tracer.kill();
-      expect(await opening).to.include({ kind: 'failed' });
+      expect(await unfencing).to.include({ kind: 'failed' });
       expect(readdirSync(wal).filter((name) => /^0000000[2-4]/.test(name))).to.deep.equal([]);
       await promote(standby);
       expect([await standby.has('last'), await standby.write('next')]).to.deep.equal([true, true]);

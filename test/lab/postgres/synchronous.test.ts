@@ -29,10 +29,10 @@ describe('PostgreSQL with acknowledgements: 1', () => {
     ['hangs', () => master.server.signal('SIGSTOP')],
     ['is cut off', () => lab.cutOff(master)],
   ];
-  for (const [what, befall] of faults) {
+  for (const [what, inject] of faults) {
     it(`loses no acknowledged write when the master ${what}`, async () => {
       const sinceMs = sharedNowMs();
-      await befall();
+      await inject();
       await replaced(lab, master, sinceMs);
       expect((await expectSound(lab)).lost).to.deep.equal([]);
     });

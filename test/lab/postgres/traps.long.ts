@@ -89,8 +89,8 @@ describe('the traps of PostgreSQL', () => {
     await writable(second);
     await second.server.sql("insert into public.writes select 'other', generate_series(1, 50)", APP);
     expect(await timelineOf(second)).not.to.equal(ofFirst);
-    const said = await agentLogDuring(first, () => lab.repair().then(() => lab.settle()));
-    expect(said).to.include('the server is rewound');
+    const output = await agentLogDuring(first, () => lab.repair().then(() => lab.settle()));
+    expect(output).to.include('the server is rewound');
     await lab.awaitSameRows(second);
     expect(await valueOf(first, "select string_agg(distinct client, ',') from public.writes")).to.equal('other');
     expect((await tsOn(first, 'lost', 'list')).stdout).to.include(`${first.address}-5432`);
@@ -248,8 +248,8 @@ describe('the traps of PostgreSQL', () => {
     for (let files = 0; files < 18; files += 1)
       await master.server.sql(`insert into public.writes values ('wal', ${files}); select pg_switch_wal()`, APP);
     await master.server.sql('checkpoint');
-    const said = await agentLogDuring(away, () => away.server.start(away.inside).then(() => lab.settle()));
-    expect(said).to.include('no longer has the WAL');
+    const output = await agentLogDuring(away, () => away.server.start(away.inside).then(() => lab.settle()));
+    expect(output).to.include('no longer has the WAL');
     await lab.awaitSameRows(master);
   });
 

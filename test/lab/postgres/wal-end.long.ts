@@ -1,7 +1,7 @@
 import { chownSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { placeSince, readerOf } from '../../../src/engines/postgres/sql/facts.js';
+import { locationSince, readerOf } from '../../../src/engines/postgres/sql/facts.js';
 import { historyName, offsetOf, segmentName } from '../../../src/engines/postgres/sql/timeline.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -52,13 +52,13 @@ describe('the end of the WAL', () => {
 
   it('may be an incomplete record of more than max_lag: a promotion drops it, and the new master stays', async () => {
     await sendPartOfRecord(5_000_000);
-    const [asked] = lab.others(master);
-    const { version } = await lab.table(asked);
+    const [observer] = lab.others(master);
+    const { version } = await lab.table(observer);
     master.server.signal('SIGKILL');
-    await lab.shows(asked, new RegExp(`master (?!${master.address})\\d`));
+    await lab.shows(observer, new RegExp(`master (?!${master.address})\\d`));
     await lab.awaitSameRows(await lab.settle());
     // One failover updates the group state twice.
-    expect(await lab.table(asked)).to.include({ version: version + 2 });
+    expect(await lab.table(observer)).to.include({ version: version + 2 });
   });
 
   it('may be such a record when all servers crash: the group does not wait for one that has it', async () => {
@@ -84,20 +84,20 @@ describe('the end of the WAL', () => {
     const sessions = lab.others(master).map(({ server }) => server.connect({ isReplication: true }));
     try {
       const readers = sessions.map(readerOf);
-      const before = await Promise.all(readers.map((reader) => reader.place()));
+      const before = await Promise.all(readers.map((reader) => reader.location()));
       expect((await tsOn(master, 'switchover')).code).to.equal(0);
       master = await lab.settle();
       for (const [number, reader] of readers.entries()) {
-        expect(placeSince(before[number] ?? null, await reader.facts())).to.equal(null);
-        const earlier = await reader.place();
+        expect(locationSince(before[number] ?? null, await reader.facts())).to.equal(null);
+        const earlier = await reader.location();
         await sendPartOfRecord(100_000);
-        const [least, told, most] = [
-          await reader.place(),
-          placeSince(earlier, await reader.facts()),
-          await reader.place(),
+        const [min, derived, max] = [
+          await reader.location(),
+          locationSince(earlier, await reader.facts()),
+          await reader.location(),
         ];
-        expect(told?.line).to.deep.equal(most.line);
-        expect(told?.offset).to.be.within(least.offset, most.offset).and.above(earlier.offset);
+        expect(derived?.ancestry).to.deep.equal(max.ancestry);
+        expect(derived?.offset).to.be.within(min.offset, max.offset).and.above(earlier.offset);
       }
     } finally {
       for (const session of sessions) session.close();

@@ -15,7 +15,7 @@ import type { PostgresGroup } from '../host/keys.js';
 import { risksOf } from './risks.js';
 import { hasRules, rulesOf } from '../host/hba.js';
 import { missingRole } from '../host/role.js';
-import { leftRecoveryTargets, missingSettings } from '../host/wanted-settings.js';
+import { leftoverRecoveryTargets, missingSettings } from '../host/required-settings.js';
 import { readerOf } from '../sql/facts.js';
 import { firstValue, type Session } from '../sql/session.js';
 
@@ -104,10 +104,10 @@ async function ofDatabase(site: Site, { servers = [], voters = [] }: PostgresGro
   // A server with a full disk may reject connections.
   if (isDiskFull(site)) return [{ problem: 'has a disk that is nearly full', hint: `make room for ${dataDir}` }];
   return using(openLocal(site), async (session) => {
-    const [own] = await session.query(
+    const [local] = await session.query(
       'select pg_is_in_recovery() or exists (select from pg_stat_replication) as is_known',
     );
-    const isLeftAlone = peers.length === 0 && servers[0] !== site.server && own?.['is_known'] === 'f';
+    const isLeftAlone = peers.length === 0 && servers[0] !== site.server && local?.['is_known'] === 'f';
     if (isLeftAlone)
       return [
         {
@@ -131,9 +131,9 @@ async function planOf(
   const isMissing = (server: ServerId): boolean =>
     server !== site.server && !facts.slots.some(({ name }) => name === slotOf(server));
   const slots = servers.filter(isMissing).map(slotOf);
-  const lacksRole = !facts.is_standby && (await missingRole(session, site.login)).length > 0;
+  const isRoleMissing = !facts.is_standby && (await missingRole(session, site.login)).length > 0;
   const problems = [
-    ...(lacksRole
+    ...(isRoleMissing
       ? [
           `will get the role ${site.login.user}, with REPLICATION, pg_monitor, the functions of pg_rewind and the schema quorate in the database postgres`,
         ]
@@ -147,7 +147,7 @@ async function planOf(
     ? 'it is restarted for that, unless Quorate already leads it as the master'
     : 'restart it afterwards, or set postgres.allow_restart';
   const missing = await missingSettings(site, session, Math.max(servers.length, voters.length));
-  const settings = [...missing, ...(await leftRecoveryTargets(site, session))].map(
+  const settings = [...missing, ...(await leftoverRecoveryTargets(site, session))].map(
     ({ name, value, why, needsRestart }) => ({
       problem: `will get ${name} = ${value || "''"} (${why})`,
       hint: needsRestart ? restart : '',

@@ -3,14 +3,14 @@
 import type { ServerId } from '../../../../sentinel/index.js';
 import { errorMessage } from '../../../platform/errors.js';
 import type { Caution, MasterChange } from '../../contract/engine.js';
-import { askAgent, type AgentPlace } from '../agent-link/client.js';
+import { sendCommand, type AgentEndpoint } from '../agent-link/client.js';
 import { FOREIGN_SLOTS } from '../host/hazards.js';
-import { askServer } from '../host/connect.js';
+import { queryServer } from '../host/connect.js';
 import { listOf, type Login } from '../sql/session.js';
 import { differences, namesText, readSettings } from './differences.js';
 
 /** How a monitor connects to its agent and to the servers. */
-export interface Access extends AgentPlace {
+export interface Access extends AgentEndpoint {
   readonly login: Login;
 }
 
@@ -23,27 +23,27 @@ export async function cautionsOf(access: Access, { from, to }: MasterChange): Pr
 }
 
 /** Delegated to the agent, because the group's role may not connect to the application's databases. */
-async function ofTables(agent: AgentPlace): Promise<readonly Caution[]> {
-  const answer = await askAgent(agent, { kind: 'unlogged' }, AGENT_TIMEOUT_MS);
-  if (answer.kind !== 'tables')
+async function ofTables(agent: AgentEndpoint): Promise<readonly Caution[]> {
+  const response = await sendCommand(agent, { kind: 'unlogged' }, AGENT_TIMEOUT_MS);
+  if (response.kind !== 'tables')
     return [
       {
         isLoss: true,
         text: 'Unlogged tables would be emptied; ts check config on a server names them, if there are any.',
       },
     ];
-  return answer.names.length === 0
+  return response.names.length === 0
     ? []
-    : [{ isLoss: true, text: `These unlogged tables would be emptied: ${namesText(answer.names)}.` }];
+    : [{ isLoss: true, text: `These unlogged tables would be emptied: ${namesText(response.names)}.` }];
 }
 
 async function ofServers(access: Access, from: ServerId, to: ServerId): Promise<readonly Caution[]> {
   try {
     const [[slots, old], next] = await Promise.all([
-      askServer(access, from, (session) =>
+      queryServer(access, from, (session) =>
         Promise.all([listOf(session, `${FOREIGN_SLOTS} order by 1`), readSettings(session)]),
       ),
-      askServer(access, to, readSettings),
+      queryServer(access, to, readSettings),
     ]);
     const found = [
       [slots, `These replication slots would stay on ${from}, and keep WAL there until you drop them`],

@@ -3,13 +3,13 @@
 import type { Row, Session } from '../sql/session.js';
 
 /** Settings that are specific to a host, or to its server's current role. */
-const OWN_SETTINGS =
+const HOST_SETTINGS =
   '^(primary_|recovery_target|unix_socket_|synchronous_standby_names$|listen_addresses$|port$|cluster_name$)|_(file|directory|dir)$';
 
 /** The settings that should match on all servers. Values may contain passwords: compare them, never print them. */
 export function readSettings(session: Session): Promise<readonly Row[]> {
   return session.query(`select name, setting, source in ('configuration file', 'command line') as is_set
-    from pg_settings where name !~ '${OWN_SETTINGS}' order by name`);
+    from pg_settings where name !~ '${HOST_SETTINGS}' order by name`);
 }
 
 /** Names the settings that differ, and that at least one of the servers sets explicitly. */

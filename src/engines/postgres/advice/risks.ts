@@ -8,7 +8,7 @@ import type { Advice } from '../../contract/engine.js';
 import { readOrEmpty } from '../host/data-directory.js';
 import { listInDatabases, unloggedTables } from '../host/databases.js';
 import { hazardsOf } from '../host/hazards.js';
-import { askServer } from '../host/connect.js';
+import { queryServer } from '../host/connect.js';
 import type { Site } from '../host/site.js';
 import { firstValue, listOf, literal, type Session } from '../sql/session.js';
 import { differences, namesText, readSettings } from './differences.js';
@@ -83,14 +83,14 @@ async function ofUnlogged(site: Site, session: Session): Promise<readonly Advice
 
 async function otherSettings(site: Site, peers: readonly ServerId[]): Promise<readonly Advice[]> {
   // Use the same role on both sides, because settings can be overridden per role.
-  const read = (server: ServerId) => askServer(site, server, readSettings).catch(() => []);
-  const [own = [], ...others] = peers.length === 0 ? [] : await Promise.all([site.server, ...peers].map(read));
+  const read = (server: ServerId) => queryServer(site, server, readSettings).catch(() => []);
+  const [local = [], ...others] = peers.length === 0 ? [] : await Promise.all([site.server, ...peers].map(read));
   const hint = 'settings are not replicated: set the same values on all servers, or a change of master changes them';
-  return others.flatMap((other, place) => {
-    const names = differences(own, other);
+  return others.flatMap((other, index) => {
+    const names = differences(local, other);
     return names.length === 0
       ? []
-      : { problem: `has other values than ${peers[place]} for: ${namesText(names)}`, hint };
+      : { problem: `has other values than ${peers[index]} for: ${namesText(names)}`, hint };
   });
 }
 
@@ -112,8 +112,10 @@ async function missingExtensions(site: Site, session: Session): Promise<readonly
 async function missingRules(site: Site, session: Session, peer: ServerId): Promise<readonly Advice[]> {
   const query = `select concat_ws(' ', type, array_to_string(database, ','), array_to_string(user_name, ','), address, netmask, auth_method)
     from pg_hba_file_rules() where auth_method <> 'reject' and user_name <> array[${literal(site.login.user)}] and user_name <> array[${literal(site.owner)}]`;
-  const own = await listOf(session, query);
-  const missing = (await askServer(site, peer, (other) => listOf(other, query))).filter((rule) => !own.includes(rule));
+  const local = await listOf(session, query);
+  const missing = (await queryServer(site, peer, (other) => listOf(other, query))).filter(
+    (rule) => !local.includes(rule),
+  );
   return missing.length === 0
     ? []
     : [

@@ -48,7 +48,7 @@ export type AgentCommand = z.output<typeof commandSchema>;
 /** Times are on the `hostNowMs` clock. */
 export const requestSchema = z.object({ command: commandSchema, sentAtMs: z.number(), untilMs: z.number() });
 
-export type Request = z.output<typeof requestSchema>;
+export type AgentRequest = z.output<typeof requestSchema>;
 
 const problem = z.object({ fault: z.enum(['not-ready', 'other-cluster']), detail: z.string() });
 
@@ -73,7 +73,7 @@ const found = z.object({
 });
 
 /** `bytes` and `progress` are intermediate responses; any other kind completes the command. */
-export const answerSchema = z.discriminatedUnion('kind', [
+export const responseSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('done') }),
   z.object({ kind: z.literal('failed'), reason: z.string() }),
   /** `process` is `none` only if no server process remains, and `restarts` if the agent stopped it temporarily. */
@@ -90,6 +90,6 @@ export const answerSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('progress'), percent: count }),
 ]);
 
-export type Answer = z.output<typeof answerSchema>;
+export type AgentResponse = z.output<typeof responseSchema>;
 
-export type AgentStatus = Extract<Answer, { readonly kind: 'status' }>;
+export type AgentStatus = Extract<AgentResponse, { readonly kind: 'status' }>;

@@ -3,7 +3,7 @@
 import type { CoreConfig } from '../../../../sentinel/index.js';
 import { errorMessage } from '../../../platform/errors.js';
 import type { GroupNote } from '../../contract/engine.js';
-import type { AgentStatus, Answer, AgentCommand, Problem, Request } from '../agent-link/protocol.js';
+import type { AgentStatus, AgentResponse, AgentCommand, Problem, AgentRequest } from '../agent-link/protocol.js';
 import { contentOf } from '../host/data-directory.js';
 import { unloggedTables } from '../host/databases.js';
 import { openLocal, using } from '../host/connect.js';
@@ -17,7 +17,7 @@ import { HbaFence } from './server/hba-fence.js';
 import { Postmaster, type PostmasterOptions } from './server/postmaster.js';
 import { Sessions } from './server/sessions.js';
 import { Writes } from './server/writes.js';
-import { demandTrusted, trustedPart, unlistedConcern, type Listed } from './trust.js';
+import { requireTrusted, trustedPart, unlistedConcern, type Listed } from './trust.js';
 import { Reconciler, PREPARING } from './maintenance/reconciler.js';
 import type { AgentContext } from './maintenance/context.js';
 import { Watchdog } from './maintenance/watchdog.js';
@@ -29,7 +29,7 @@ export interface AgentOptions extends PostmasterOptions {
 const WATCHDOG_INTERVAL_MS = 500;
 const RECONCILE_INTERVAL_MS = 1000;
 /** Both loops use this interval while the server is starting or being prepared. */
-const EAGER_MS = 50;
+const FAST_INTERVAL_MS = 50;
 /** How long a postmaster may take to exit after closing its port. */
 const EXIT_MS = 20;
 
@@ -37,17 +37,17 @@ export class Agent {
   readonly #context: AgentContext;
   readonly #watchdog: Watchdog;
   readonly #reconciler: Reconciler;
-  readonly #inTurn = createMutex();
+  readonly #withLock = createMutex();
   readonly #listed: Listed;
   /** The group as the monitor reported it. `#group` is the trusted subset. */
-  #told: GroupNote;
+  #reported: GroupNote;
   #group: GroupNote;
-  #heardAtMs: number | null = null;
+  #lastContactAtMs: number | null = null;
   /** Incremented before and after each command that changes the server's upstream. */
   #changes = 0;
   #fenceSentAtMs = 0;
   /** A master that turned out to have a different system identifier. */
-  #stranger: GroupNote['master'] = null;
+  #foreignMaster: GroupNote['master'] = null;
   #isDetaching = false;
   #isClosed = false;
 
@@ -55,12 +55,12 @@ export class Agent {
     const { site, log, config } = options;
     const startedAtMs = site.timers.nowMs();
     this.#group = { servers: config.servers, voters: config.voters, master: null };
-    this.#told = this.#group;
+    this.#reported = this.#group;
     this.#listed = config;
     const group = (): GroupNote => this.#group;
     const [postmaster, sessions] = [new Postmaster(options), new Sessions(site)];
     const hbaFence = new HbaFence({ site, sessions, members: () => [...group().servers, ...group().voters] });
-    const writes = new Writes({ site, log, postmaster, sessions, hbaFence, servers: () => this.#told.servers });
+    const writes = new Writes({ site, log, postmaster, sessions, hbaFence, servers: () => this.#reported.servers });
     const context = {
       site,
       log,
@@ -73,8 +73,8 @@ export class Agent {
     };
     const watchdog = new Watchdog({
       ...context,
-      isGroupKnown: () => this.#heardAtMs !== null,
-      heardAtMs: () => this.#heardAtMs ?? startedAtMs,
+      isGroupKnown: () => this.#lastContactAtMs !== null,
+      lastContactAtMs: () => this.#lastContactAtMs ?? startedAtMs,
       isUnfit: () => this.#reconciler.readiness.isUnfit,
       minStandbys: config.minHealthyReplicas,
     });
@@ -86,24 +86,24 @@ export class Agent {
       leaseMs: config.lease?.lengthMs ?? 0,
       changer: () => this.#changer(),
     });
-    void this.#repeat(WATCHDOG_INTERVAL_MS, () => watchdog.look());
+    void this.#repeat(WATCHDOG_INTERVAL_MS, () => watchdog.check());
     // Only the monitor knows the current members.
     void this.#repeat(RECONCILE_INTERVAL_MS, async () =>
-      this.#heardAtMs === null ? undefined : this.#reconciler.run(),
+      this.#lastContactAtMs === null ? undefined : this.#reconciler.run(),
     );
   }
 
   /** Returns the final response. Never rejects. */
-  async handle({ command, sentAtMs }: Request, call: Call): Promise<Answer> {
+  async handle({ command, sentAtMs }: AgentRequest, call: Call): Promise<AgentResponse> {
     try {
       // Commands use separate connections, so one sent before a fence may arrive after it.
       if (command.kind === 'fence' || command.kind === 'stop')
         this.#fenceSentAtMs = Math.max(sentAtMs, this.#fenceSentAtMs);
       else if (call.leftMs() <= 0 || (command.kind === 'unfence' && sentAtMs < this.#fenceSentAtMs))
         throw new Error('got the command too late');
-      return (await this.#carryOut(command, call)) ?? { kind: 'done' };
+      return (await this.#execute(command, call)) ?? { kind: 'done' };
     } catch (error) {
-      if (error instanceof OtherCluster) this.#stranger = error.master;
+      if (error instanceof OtherCluster) this.#foreignMaster = error.master;
       this.#context.log.warn({ command: command.kind, reason: errorMessage(error) }, 'a command has failed');
       return { kind: 'failed', reason: errorMessage(error).slice(0, 500) };
     }
@@ -116,26 +116,26 @@ export class Agent {
     this.#context.sessions.close();
   }
 
-  async #carryOut(command: AgentCommand, call: Call): Promise<Answer | void> {
+  async #execute(command: AgentCommand, call: Call): Promise<AgentResponse | void> {
     const { site, rejoin, postmaster } = this.#context;
-    if (command.kind === 'status') return this.#hear(command.group);
-    if (command.kind === 'ended') return this.#proveEnd();
-    if ('master' in command) demandTrusted(command.master, site.server, this.#listed);
-    if (rejoin.lacksData() && command.kind === 'follow') return rejoin.follow(command.master);
+    if (command.kind === 'status') return this.#onStatusRequest(command.group);
+    if (command.kind === 'ended') return this.#confirmExit();
+    if ('master' in command) requireTrusted(command.master, site.server, this.#listed);
+    if (rejoin.isDataUnavailable() && command.kind === 'follow') return rejoin.follow(command.master);
     // A server keeps running, and committing, after its files are deleted.
     if (contentOf(site) === 'nothing' && ['fence', 'stop'].includes(command.kind)) return postmaster.kill();
-    if (rejoin.lacksData() && ['fence', 'dismiss', 'resume'].includes(command.kind)) return undefined;
-    if (rejoin.lacksData() || !isAdopted(site)) throw new Error('does not have the database of the group');
+    if (rejoin.isDataUnavailable() && ['fence', 'dismiss', 'resume'].includes(command.kind)) return undefined;
+    if (rejoin.isDataUnavailable() || !isAdopted(site)) throw new Error('does not have the database of the group');
     return this.#act(command, call);
   }
 
-  async #act(command: AgentCommand, call: Call): Promise<Answer | void> {
+  async #act(command: AgentCommand, call: Call): Promise<AgentResponse | void> {
     const { site, postmaster, hbaFence, writes } = this.#context;
     switch (command.kind) {
       case 'fence':
         await writes.fence();
         if (postmaster.running() === null) return this.#status('none');
-        return void this.#watchdog.tell().catch(() => undefined);
+        return void this.#watchdog.publishFlags().catch(() => undefined);
       case 'stop':
         writes.interrupt();
         return postmaster.kill();
@@ -162,13 +162,13 @@ export class Agent {
 
   async #unfence({ leftMs }: Call, highestTimeline = 0): Promise<void> {
     await this.#context.writes.unfence(leftMs, highestTimeline);
-    await this.#watchdog.tell();
+    await this.#watchdog.publishFlags();
   }
 
-  #hear(group: GroupNote | null): AgentStatus {
-    this.#heardAtMs = this.#context.site.timers.nowMs();
-    this.#told = group ?? this.#told;
-    this.#group = trustedPart(this.#told, this.#listed);
+  #onStatusRequest(group: GroupNote | null): AgentStatus {
+    this.#lastContactAtMs = this.#context.site.timers.nowMs();
+    this.#reported = group ?? this.#reported;
+    this.#group = trustedPart(this.#reported, this.#listed);
     void this.#detach();
     return this.#status('runs');
   }
@@ -176,31 +176,32 @@ export class Agent {
   /** Repeated with each status request while the failover lasts. */
   async #detach(): Promise<void> {
     const { site, log, sessions, rejoin } = this.#context;
-    if (this.#group.detachment === undefined || this.#isDetaching || rejoin.lacksData() || !isAdopted(site)) return;
+    if (this.#group.detachment === undefined || this.#isDetaching || rejoin.isDataUnavailable() || !isAdopted(site))
+      return;
     this.#isDetaching = true;
-    await this.#inTurn(async () => {
+    await this.#withLock(async () => {
       const { detachment } = this.#group;
       if (detachment === undefined || this.#watchdog.facts === null) return;
       const session = sessions.quick();
       await detach(this.#context, detachment.master);
-      await this.#watchdog.tellDetached(session, detachment.epoch);
+      await this.#watchdog.publishDetached(session, detachment.epoch);
     }).catch((error: unknown) => log.warn({ reason: errorMessage(error) }, 'the server cannot be detached'));
     this.#isDetaching = false;
   }
 
   /** The children of a killed postmaster keep running, and can still commit. */
-  async #proveEnd(): Promise<AgentStatus> {
+  async #confirmExit(): Promise<AgentStatus> {
     const { site, postmaster, rejoin } = this.#context;
-    if (postmaster.isRestarting || rejoin.lacksData() || !isAdopted(site)) return this.#status('restarts');
+    if (postmaster.isRestarting || rejoin.isDataUnavailable() || !isAdopted(site)) return this.#status('restarts');
     for (let waitedMs = 0; postmaster.running() !== null; waitedMs += 2) {
       if (waitedMs >= EXIT_MS) return this.#status('runs');
       await pause(site.timers, 2);
     }
-    return this.#status((await postmaster.endOrphans()) ? 'none' : 'runs');
+    return this.#status((await postmaster.killOrphans()) ? 'none' : 'runs');
   }
 
   #status(process: AgentStatus['process']): AgentStatus {
-    const unlisted = unlistedConcern(this.#told, this.#context.site.server, this.#listed);
+    const unlisted = unlistedConcern(this.#reported, this.#context.site.server, this.#listed);
     const concerns = [...this.#reconciler.concerns(), ...(unlisted === null ? [] : [unlisted])];
     return { kind: 'status', process, problem: this.#problem(), concerns };
   }
@@ -208,9 +209,11 @@ export class Agent {
   #problem(): Problem | null {
     const { site, postmaster, rejoin } = this.#context;
     const notReady = (detail: string): Problem => ({ fault: 'not-ready', detail });
-    if (rejoin.lacksData()) return rejoin.failure === null ? null : notReady(`it cannot be cloned: ${rejoin.failure}`);
+    if (rejoin.isDataUnavailable())
+      return rejoin.failure === null ? null : notReady(`it cannot be cloned: ${rejoin.failure}`);
     if (!isAdopted(site)) return this.#reconciler.problem ?? notReady('its agent is looking at it');
-    if (this.#stranger !== null && this.#stranger === this.#group.master) return otherCluster(site, this.#stranger);
+    if (this.#foreignMaster !== null && this.#foreignMaster === this.#group.master)
+      return otherCluster(site, this.#foreignMaster);
     if (postmaster.failure !== null) return notReady(`it does not start: ${postmaster.failure}`);
     return this.#watchdog.loginFailure === null
       ? this.#reconciler.problem
@@ -219,26 +222,26 @@ export class Agent {
 
   #change(work: () => Promise<void>): Promise<void> {
     this.#changes += 1;
-    return this.#inTurn(work).finally(() => void (this.#changes += 1));
+    return this.#withLock(work).finally(() => void (this.#changes += 1));
   }
 
   #changer(): (work: () => Promise<void> | void) => Promise<void> {
     const changes = this.#changes;
-    return (work) => this.#inTurn(async () => (changes === this.#changes ? work() : undefined));
+    return (work) => this.#withLock(async () => (changes === this.#changes ? work() : undefined));
   }
 
   async #repeat(periodMs: number, work: () => Promise<void>): Promise<void> {
     const { site, log, postmaster, rejoin } = this.#context;
-    let told = '';
+    let lastLogged = '';
     while (!this.#isClosed) {
       const reason = await work().then(() => '', errorMessage);
-      if (reason !== told && reason !== '')
+      if (reason !== lastLogged && reason !== '')
         log.warn({ server: site.server, reason }, 'the server cannot be looked after');
-      told = reason;
-      if (rejoin.lacksData()) this.#stranger = null;
-      await pause(site.timers, EAGER_MS);
+      lastLogged = reason;
+      if (rejoin.isDataUnavailable()) this.#foreignMaster = null;
+      await pause(site.timers, FAST_INTERVAL_MS);
       const isEager = postmaster.isStarting || this.#reconciler.problem === PREPARING;
-      if (!isEager) await pause(site.timers, periodMs - EAGER_MS);
+      if (!isEager) await pause(site.timers, periodMs - FAST_INTERVAL_MS);
     }
   }
 }

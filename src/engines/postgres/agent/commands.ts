@@ -1,16 +1,24 @@
 // The agent's replication commands: promote, detach, follow, and copy diverged writes.
 
 import type { ServerId } from '../../../../sentinel/index.js';
-import type { Answer, AgentCommand } from '../agent-link/protocol.js';
-import { DETACHED, followedBy, hasReadOwnWal, isPaused, isReplaying, senderOf, type Facts } from '../sql/facts.js';
+import type { AgentResponse, AgentCommand } from '../agent-link/protocol.js';
+import {
+  DETACHED,
+  followedBy,
+  hasReplayedLocalWal,
+  isPaused,
+  isReplaying,
+  senderOf,
+  type Facts,
+} from '../sql/facts.js';
 import { firstValue } from '../sql/session.js';
 import { within, pause } from '../../../platform/timers.js';
 import { copyLostRows } from './lost-rows/copy-lost-rows.js';
 import { compareWith, type Comparison } from './rejoin/compare.js';
-import { endCrashedTransactions } from './server/crash-recovery.js';
+import { abortCrashedTransactions } from './server/crash-recovery.js';
 import { conninfoTo, linkTo } from './server/files.js';
-import { endsOnOwnTimeline } from './server/own-wal.js';
-import { demandWholeReplay, endReaders, endReceiver } from './server/promotion.js';
+import { endsOnOwnTimeline } from './server/local-wal.js';
+import { requireFullReplay, terminateReaders, terminateReceiver } from './server/promotion.js';
 import type { LeftMs } from './server/writes.js';
 import type { AgentContext } from './maintenance/context.js';
 import { syncNamesOf } from './maintenance/standbys.js';
@@ -20,7 +28,7 @@ export interface Call {
   readonly leftMs: LeftMs;
   /** Aborts when the monitor has closed the connection. */
   readonly signal: AbortSignal;
-  readonly send: (answer: Answer) => Promise<void>;
+  readonly send: (response: AgentResponse) => Promise<void>;
 }
 
 /** The master has a different system identifier. */
@@ -38,12 +46,12 @@ export async function promote(context: AgentContext, call: Call): Promise<void> 
   const { site, sessions } = context;
   const facts = await awaitFacts(context, call);
   if (!facts.is_standby) return;
-  demandWholeReplay(facts);
+  requireFullReplay(facts);
   const sync = site.settings.acknowledgements === 0 ? {} : { synchronous_standby_names: syncNamesOf(context) };
   await sessions.set({ ...sync, primary_conninfo: '' });
-  await endReceiver(context, call.leftMs() / 2);
+  await terminateReceiver(context, call.leftMs() / 2);
   // Lets replay proceed while the monitors commit the group state. Unfencing retries this.
-  if (isReplaying(facts)) void endReaders(sessions).catch(() => undefined);
+  if (isReplaying(facts)) void terminateReaders(sessions).catch(() => undefined);
 }
 
 /** A WAL receiver that takes longer to exit is killed. */
@@ -56,7 +64,7 @@ export async function detach(context: AgentContext, lost: ServerId): Promise<voi
   const isFollowing = followedBy(facts) === lost;
   if (isFollowing) await sessions.set({ primary_conninfo: `${conninfoTo(site, lost)} ${DETACHED}` });
   // While replay is blocked, the receiver stays connected to its previous master regardless of the setting.
-  if (isFollowing || senderOf(facts) === lost) await endReceiver(context, RECEIVER_MS);
+  if (isFollowing || senderOf(facts) === lost) await terminateReceiver(context, RECEIVER_MS);
 }
 
 /** Makes the server a standby of `master`. Diverged WAL is discarded only with `mayDiscard`. */
@@ -66,7 +74,7 @@ export async function follow(
   call: Call,
 ): Promise<void> {
   const { site, sessions, writes, rejoin, group } = context;
-  if (rejoin.lacksData()) return rejoin.follow(master);
+  if (rejoin.isDataUnavailable()) return rejoin.follow(master);
   if (master === group().detachment?.master) throw new Error(`is a witness of the failover that replaces ${master}`);
   const facts = await awaitFacts(context, call);
   if (writes.isPrimary(facts)) {
@@ -81,47 +89,47 @@ export async function follow(
   }
   const followed = followedBy(facts);
   if (mayDiscard || followed === null || !group().servers.includes(followed)) {
-    const { own, master: theirs, fork } = await compareOrRefuse(context, master);
-    const timeline = own.line[0].number;
+    const { local, master: theirs, fork } = await compareOrRefuse(context, master);
+    const timeline = local.ancestry[0].number;
     if (fork.bytes > 0 && !mayDiscard) throw new Error(`has WAL that ${master} lacks`);
     if (fork.bytes > 0)
-      return rejoin.begin(master, timeline === theirs.line[0].number ? 'cloning' : 'rewinding', timeline);
+      return rejoin.begin(master, timeline === theirs.ancestry[0].number ? 'cloning' : 'rewinding', timeline);
   }
   // A standby switches its upstream only after replaying all the WAL that it has.
   const noDelay = isSuccessor && facts.has_apply_delay ? { recovery_min_apply_delay: '0' } : {};
   await sessions.set({ ...linkTo(site, master), ...noDelay });
   if (isSuccessor && isPaused(facts)) await sessions.quick().query('select pg_wal_replay_resume()');
   // A reader that blocks replay delays the connection to the new master, whose commits may be waiting for it.
-  if (isReplaying(facts)) void endReaders(sessions).catch(() => undefined);
+  if (isReplaying(facts)) void terminateReaders(sessions).catch(() => undefined);
 }
 
 const PROGRESS_MS = 2000;
 
 /** Streams the server's diverged writes. It must be a standby, so that they cannot change. */
-export async function copy(context: AgentContext, master: ServerId, { signal, send }: Call): Promise<Answer> {
+export async function copy(context: AgentContext, master: ServerId, { signal, send }: Call): Promise<AgentResponse> {
   const { site, sessions, hbaFence } = context;
   let percent = 0;
-  const tell = (): void => {
-    cancel = site.timers.after(PROGRESS_MS, tell);
+  const reportProgress = (): void => {
+    cancel = site.timers.after(PROGRESS_MS, reportProgress);
     void send({ kind: 'progress', percent }).catch(() => undefined);
   };
-  let cancel = site.timers.after(PROGRESS_MS, tell);
+  let cancel = site.timers.after(PROGRESS_MS, reportProgress);
   try {
     if (context.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby yet');
     await awaitReplay(context, signal);
     const isLocked = endsOnOwnTimeline(site) && firstValue(await sessions.slow().query(HAS_LOCKS)) === 't';
     // A server that is merely behind must not write WAL.
     if (isLocked && (await compareOrRefuse(context, master)).fork.bytes > 0) {
-      await endCrashedTransactions(context);
+      await abortCrashedTransactions(context);
       await awaitReplay(context, signal);
     }
     if (context.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby any more');
     // A former primary's HBA fence would also reject the sessions that read its rows.
     await hbaFence.find();
-    if (hbaFence.isClosed) await hbaFence.open();
-    const { own, fork, isUndecided } = await compareOrRefuse(context, master);
+    if (hbaFence.isEnabled) await hbaFence.disable();
+    const { local, fork, isUndecided } = await compareOrRefuse(context, master);
     if (isUndecided) throw new Error(`is ahead of ${master}, which has not been opened yet`);
-    return await copyLostRows({ site, own, fork, signal, send, onPercent: (value) => void (percent = value) });
+    return await copyLostRows({ site, local, fork, signal, send, onPercent: (value) => void (percent = value) });
   } finally {
     cancel();
   }
@@ -132,7 +140,7 @@ const HAS_LOCKS = "select exists (select from pg_locks where locktype = 'relatio
 
 /** Commits replayed after the copy would be rewound without being saved. */
 async function awaitReplay({ site, postmaster, sessions }: AgentContext, signal: AbortSignal): Promise<void> {
-  const isDone = (facts: Facts): boolean => hasReadOwnWal(facts) && !isReplaying(facts);
+  const isDone = (facts: Facts): boolean => hasReplayedLocalWal(facts) && !isReplaying(facts);
   while (postmaster.isRestarting || !isDone(await sessions.facts())) {
     signal.throwIfAborted();
     await pause(site.timers, 100);
@@ -155,7 +163,7 @@ async function awaitFacts({ site, postmaster, sessions }: AgentContext, { leftMs
   for (;;) {
     if (leftMs() <= 0) throw new Error('was too slow');
     const facts = await sessions.facts();
-    if (!wasRestarting || hasReadOwnWal(facts)) return facts;
+    if (!wasRestarting || hasReplayedLocalWal(facts)) return facts;
     await pause(site.timers, 10);
   }
 }

@@ -14,8 +14,8 @@ export function prepareCommand(
   timeoutSeconds: number | null = null,
 ): (() => Promise<void>) | null {
   if (command.length === 0) return null;
-  const limit = timeoutSeconds === null ? [] : ['timeout', '--signal=KILL', String(timeoutSeconds)];
-  const shell = spawn('/bin/sh', [fileURLToPath(packageFile('bin/quorate-launcher')), ...limit, ...command], {
+  const timeout = timeoutSeconds === null ? [] : ['timeout', '--signal=KILL', String(timeoutSeconds)];
+  const shell = spawn('/bin/sh', [fileURLToPath(packageFile('bin/quorate-launcher')), ...timeout, ...command], {
     cwd: '/',
     stdio: ['pipe', 'pipe', 'inherit'],
   });
@@ -27,7 +27,7 @@ export function prepareCommand(
     const code = line.done === true ? 'an unknown code' : line.value;
     if (code !== '0')
       throw new Error(
-        `${[...limit, ...command].join(' ')} ended with ${code}; see the logs of the server and of quorate-postgres`,
+        `${[...timeout, ...command].join(' ')} ended with ${code}; see the logs of the server and of quorate-postgres`,
       );
   };
 }

@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { onEachLine } from '../../../platform/lines.js';
-import { hostNowMs, requestSchema, type Answer } from '../agent-link/protocol.js';
+import { hostNowMs, requestSchema, type AgentResponse } from '../agent-link/protocol.js';
 import type { Agent } from './agent.js';
 
 const MAX_CONNECTIONS = 200;
@@ -16,7 +16,7 @@ export function commandServer(agent: () => Agent | undefined): Server {
     onEachLine(socket, (line) => {
       const found = agent();
       if (found === undefined) socket.destroy();
-      else answer(found, { socket, signal: control.signal }, line).catch(() => socket.destroy());
+      else respond(found, { socket, signal: control.signal }, line).catch(() => socket.destroy());
     });
     socket.on('error', () => socket.destroy());
   });
@@ -30,9 +30,9 @@ interface Connection {
   readonly signal: AbortSignal;
 }
 
-async function answer(agent: Agent, { socket, signal }: Connection, line: string): Promise<void> {
+async function respond(agent: Agent, { socket, signal }: Connection, line: string): Promise<void> {
   const request = requestSchema.parse(JSON.parse(line));
-  const send = (each: Answer): Promise<void> =>
+  const send = (each: AgentResponse): Promise<void> =>
     new Promise(
       (resolve, reject) =>
         void socket.write(`${JSON.stringify(each)}\n`, (error) => (error ? reject(error) : resolve())),
@@ -41,7 +41,7 @@ async function answer(agent: Agent, { socket, signal }: Connection, line: string
   await send(await agent.handle(request, { leftMs, signal, send }));
 }
 
-export async function isListenedAt(path: string): Promise<boolean> {
+export async function isSocketInUse(path: string): Promise<boolean> {
   const socket = connect(path);
   return once(socket, 'connect')
     .then(

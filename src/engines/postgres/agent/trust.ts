@@ -7,39 +7,39 @@ import type { GroupNote } from '../../contract/engine.js';
 
 export type Listed = Pick<GroupNote, 'servers' | 'voters'>;
 
-export function trustedPart(told: GroupNote, listed: Listed): GroupNote {
+export function trustedPart(reported: GroupNote, listed: Listed): GroupNote {
   const isListed = (server: ServerId | null): boolean => server !== null && listed.servers.includes(server);
   const hosts = [...listed.servers, ...listed.voters].map(hostIn);
   return {
-    ...told,
-    servers: told.servers.filter(isListed),
-    voters: told.voters.filter((voter) => hosts.includes(hostIn(voter))),
-    master: isListed(told.master) ? told.master : null,
+    ...reported,
+    servers: reported.servers.filter(isListed),
+    voters: reported.voters.filter((voter) => hosts.includes(hostIn(voter))),
+    master: isListed(reported.master) ? reported.master : null,
   };
 }
 
 /** Also rejects the local server as a source, because the monitor could listen on its port. */
-export function demandTrusted(master: ServerId, own: ServerId, listed: Listed): void {
-  if (master === own) throw new Error('cannot follow itself');
-  if (!listed.servers.includes(master)) throw new Error(`does not accept ${master}. ${remedy(own)}`);
+export function requireTrusted(master: ServerId, local: ServerId, listed: Listed): void {
+  if (master === local) throw new Error('cannot follow itself');
+  if (!listed.servers.includes(master)) throw new Error(`does not accept ${master}. ${remedy(local)}`);
 }
 
 /** Advice for root about unlisted members; null if there are none. */
-export function unlistedConcern(told: GroupNote, own: ServerId, listed: Listed): Concern | null {
-  const { servers, voters } = trustedPart(told, listed);
+export function unlistedConcern(reported: GroupNote, local: ServerId, listed: Listed): Concern | null {
+  const { servers, voters } = trustedPart(reported, listed);
   const unlisted = [
-    ...told.servers.filter((server) => !servers.includes(server)),
-    ...told.voters.filter((voter) => !voters.includes(voter)),
+    ...reported.servers.filter((server) => !servers.includes(server)),
+    ...reported.voters.filter((voter) => !voters.includes(voter)),
   ];
   if (unlisted.length === 0) return null;
   const hosts = [...new Set(unlisted.map(hostIn))].slice(0, MAX_NAMED).join(', ');
-  return { word: null, text: `The agent of ${own} does not accept the member ${hosts}. ${remedy(own)}` };
+  return { word: null, text: `The agent of ${local} does not accept the member ${hosts}. ${remedy(local)}` };
 }
 
 const MAX_NAMED = 5;
 
-function remedy(own: ServerId): string {
-  return `As root on ${hostIn(own)}, add it to quorate.yaml (peers, and servers unless it is an arbiter), and run: systemctl restart quorate-postgres`;
+function remedy(local: ServerId): string {
+  return `As root on ${hostIn(local)}, add it to quorate.yaml (peers, and servers unless it is an arbiter), and run: systemctl restart quorate-postgres`;
 }
 
 function hostIn(member: string): string {

@@ -38,23 +38,23 @@ export async function using<T>(session: Session, use: (session: Session) => Prom
 const TIMEOUT_MS = 3000;
 
 /** Connects over the network as the group's role. Rejects on failure or timeout. */
-export function askServer<T>(
+export function queryServer<T>(
   { login, timers }: Pick<Site, 'login' | 'timers'>,
   server: ServerId,
-  ask: (session: Session) => Promise<T>,
+  query: (session: Session) => Promise<T>,
 ): Promise<T> {
   const session = openSession({ ...splitAddress(server), ...login, name: AGENT_NAME, isReplication: true });
   const onTimeout = (): Promise<T> => Promise.reject(new Error(`${server} does not answer`));
-  return using(session, () => within({ timers, timeoutMs: TIMEOUT_MS, work: ask(session), onTimeout }));
+  return using(session, () => within({ timers, timeoutMs: TIMEOUT_MS, work: query(session), onTimeout }));
 }
 
 /** Omits the local server, and those to which the group's role cannot connect. */
 export async function systemIdsOf(site: Site, servers: readonly ServerId[]): Promise<ReadonlyMap<ServerId, string>> {
-  const asked = servers
+  const queries = servers
     .filter((server) => server !== site.server)
     .map(async (server) => {
-      const [row] = await askServer(site, server, (session) => session.query('IDENTIFY_SYSTEM')).catch(() => []);
+      const [row] = await queryServer(site, server, (session) => session.query('IDENTIFY_SYSTEM')).catch(() => []);
       return row === undefined ? [] : [[server, row['systemid'] ?? ''] as const];
     });
-  return new Map((await Promise.all(asked)).flat());
+  return new Map((await Promise.all(queries)).flat());
 }

@@ -7,22 +7,22 @@ import { listOf, literal, type Session } from '../sql/session.js';
 import { SLOT_PREFIX, type Site } from './site.js';
 
 export async function hazardsOf(site: Site, session: Session): Promise<readonly Advice[]> {
-  const slots = await listOf(session, `${FOREIGN_SLOTS} and ${KEPT_BYTES} > ${MAX_WAL_BYTES} order by 1`);
+  const slots = await listOf(session, `${FOREIGN_SLOTS} and ${RETAINED_BYTES} > ${MAX_WAL_BYTES} order by 1`);
   const isUndercut = site.login.tls === null && (await listOf(session, tlsOnlyQuery(site))).length > 0;
-  return [...slots.map(keepsWal), ...(isUndercut ? [undercutsTls(site)] : [])];
+  return [...slots.map(retainsWal), ...(isUndercut ? [undercutsTls(site)] : [])];
 }
 
 /** SQL for the names of the slots that belong to other programs. */
 export const FOREIGN_SLOTS = `select slot_name from pg_replication_slots where not temporary and not starts_with(slot_name, '${SLOT_PREFIX}')`;
 
 /** SQL for the WAL that a `pg_replication_slots` row retains. */
-export const KEPT_BYTES =
+export const RETAINED_BYTES =
   '(case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_lsn() end - restart_lsn)';
 
 /** SQL for the WAL that the server retains regardless of slots. */
 export const MAX_WAL_BYTES = "pg_size_bytes(current_setting('max_wal_size'))";
 
-function keepsWal(slot: string): Advice {
+function retainsWal(slot: string): Advice {
   return {
     problem: `keeps more WAL than max_wal_size for the replication slot ${slot}, which is not Quorate's, and may fill its disk`,
     hint: `start the consumer of that slot, or run there: select pg_drop_replication_slot('${slot}')`,

@@ -43,30 +43,30 @@ export function rulesOf({ owner, login, settings }: Site, members: readonly stri
   ];
 }
 
-export function isHbaClosed(file: string): boolean {
+export function isHbaFenced(file: string): boolean {
   return blockIn(file).includes(`\n ${FENCE[0]}`);
 }
 
 /** Whether the file begins with these rules. */
 export function hasRules(file: string, rules: readonly string[]): boolean {
-  return [true, false].some((isClosed) => readFileSync(file, 'latin1').startsWith(blockOf(rules, isClosed)));
+  return [true, false].some((isFenced) => readFileSync(file, 'latin1').startsWith(blockOf(rules, isFenced)));
 }
 
 /**
  * Puts the rules at the top of the file, and returns whether it changed. Toggling the fence overwrites three characters
  * in place, which works on a full disk, needs no fsync, and cannot leave a partial file.
  */
-export function writeHba(file: string, rules: readonly string[], isClosed: boolean): boolean {
-  const [text, block] = [readFileSync(file, 'latin1'), blockOf(rules, isClosed)];
+export function writeHba(file: string, rules: readonly string[], isFenced: boolean): boolean {
+  const [text, block] = [readFileSync(file, 'latin1'), blockOf(rules, isFenced)];
   if (text.startsWith(block)) return false;
-  if (text.startsWith(blockOf(rules, !isClosed)))
+  if (text.startsWith(blockOf(rules, !isFenced)))
     withFile(file, 'r+', (handle) => writeSync(handle, block, 0, 'latin1'));
   else replace(realpathSync(file), text, `${block}${text.replace(BLOCK, '')}`);
   return true;
 }
 
-function blockOf(rules: readonly string[], isClosed: boolean): string {
-  return [BEGIN, ...rules.map((rule) => (isClosed ? rule.replace(/^#/, ' ') : rule)), END, ''].join('\n');
+function blockOf(rules: readonly string[], isFenced: boolean): string {
+  return [BEGIN, ...rules.map((rule) => (isFenced ? rule.replace(/^#/, ' ') : rule)), END, ''].join('\n');
 }
 
 function blockIn(file: string): string {

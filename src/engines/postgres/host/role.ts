@@ -20,27 +20,27 @@ const BACKUP_FUNCTIONS = {
 /** Marks a role whose password the agent manages. */
 const COMMENT = 'made by Quorate';
 
-const shape = z.nullable(z.object({ is_ours: z.boolean(), has_rights: z.boolean(), verifier: z.string() }));
+const schema = z.nullable(z.object({ is_ours: z.boolean(), has_privileges: z.boolean(), verifier: z.string() }));
 
 /** The statements still needed to set up the role, which is not a superuser. */
 export async function missingRole(session: Session, { user, password }: Login): Promise<readonly string[]> {
   const isOld = Number(firstValue(await session.query('show server_version_num'))) < 150_000;
   const functions = [...FUNCTIONS, ...BACKUP_FUNCTIONS[isOld ? 'old' : 'present']];
-  const rights = functions.map((name) => `has_function_privilege(oid, '${name}', 'execute')`).join(' and ');
+  const privileges = functions.map((name) => `has_function_privilege(oid, '${name}', 'execute')`).join(' and ');
   const found = await session.json(
     `select json_build_object('verifier', coalesce(rolpassword, ''),
        'is_ours', coalesce(shobj_description(oid, 'pg_authid') = '${COMMENT}', false),
-       'has_rights', rolcanlogin and rolreplication and pg_has_role(oid, 'pg_monitor', 'usage') and ${rights}
+       'has_privileges', rolcanlogin and rolreplication and pg_has_role(oid, 'pg_monitor', 'usage') and ${privileges}
           and has_database_privilege(oid, 'postgres', 'connect') and to_regnamespace('quorate') is not null)
      from pg_authid where rolname = ${literal(user)}`,
-    shape,
+    schema,
   );
   const role = identifier(user);
   const hasPassword = found !== null && (!found.is_ours || isVerifierOf(found.verifier, password));
   return [
     ...(found === null ? [`create role ${role}`, `comment on role ${role} is '${COMMENT}'`] : []),
     ...(hasPassword ? [] : [`alter role ${role} password '${verifierOf(password, randomBytes(16))}'`]),
-    ...(found?.has_rights === true ? [] : grantsFor(role, functions)),
+    ...(found?.has_privileges === true ? [] : grantsFor(role, functions)),
   ];
 }
 

@@ -23,14 +23,14 @@ const WRONG_PASSWORD = '28P01';
 /** PostgreSQL stops assigning transaction IDs when three million are left. */
 const MAX_XID_AGE = 2 ** 31 - 1 - 3_000_000;
 
-const shape = z.object({
+const schema = z.object({
   is_read_only: z.boolean(),
   are_databases_read_only: z.boolean(),
   xid_age: z.number(),
   awaited_lsn: z.nullable(z.string()),
 });
 
-export type ClientFacts = z.output<typeof shape>;
+export type ClientFacts = z.output<typeof schema>;
 
 /**
  * Overrides for the `postgres` database or for our role do not affect other clients, and an individual database may be
@@ -61,9 +61,9 @@ export class ClientCheck {
   }
 
   /** Call it with each report; it never blocks. The first check is delayed by one interval, to let clients in first. */
-  note(isOpenPrimary: boolean): void {
+  note(isUnfencedPrimary: boolean): void {
     const nowMs = this.#options.timers.nowMs();
-    if (!isOpenPrimary) {
+    if (!isUnfencedPrimary) {
       [this.concern, this.#dueAtMs, this.#before] = [null, null, null];
       this.#round += 1;
     } else if (nowMs >= (this.#dueAtMs ??= nowMs + PERIOD_MS)) {
@@ -77,7 +77,12 @@ export class ClientCheck {
     const round = this.#round;
     const session = openSession({ ...splitAddress(server), ...login, name: 'quorate-check', settings: null });
     const onTimeout = (): Promise<ClientFacts> => Promise.reject(new Error(`no answer within ${PERIOD_MS / 1000} s`));
-    const [facts, concern] = await within({ timers, timeoutMs: PERIOD_MS, work: session.json(QUERY, shape), onTimeout })
+    const [facts, concern] = await within({
+      timers,
+      timeoutMs: PERIOD_MS,
+      work: session.json(QUERY, schema),
+      onTimeout,
+    })
       .then((found) => [found, writeConcern(server, found, this.#before)] as const)
       .catch((error: unknown) => [null, loginConcern(server, error)] as const);
     session.close();

@@ -4,7 +4,7 @@ import * as z from 'zod/mini';
 import { serverId, type ServerId } from '../../../../sentinel/index.js';
 import { joinAddress, readAddress } from '../../../platform/endpoint/host-port.js';
 import type { Session } from './session.js';
-import { lineOf, offsetOf, type WalPlace } from './timeline.js';
+import { ancestryOf, offsetOf, type WalLocation } from './timeline.js';
 
 /**
  * The settings that stop recovery early, each with the value that disables it. A restore leaves them behind. A primary
@@ -31,7 +31,7 @@ export const AGENT_NAME = 'quorate-postgres';
  * State that only the agent knows. `open`, `opening` and `closed` stand for unfenced, unfencing and fenced. Flags must
  * be short: PostgreSQL truncates `application_name` to 63 bytes.
  */
-export type AgentWord =
+export type AgentFlag =
   | 'open'
   | 'opening'
   | 'closed'
@@ -42,11 +42,11 @@ export type AgentWord =
   | `detached-${number}`;
 
 /** Flags are published in `application_name`, which needs no disk and disappears with the agent. */
-export function agentName(words: readonly AgentWord[]): string {
-  return [AGENT_NAME, ...words].join(' ');
+export function agentName(flags: readonly AgentFlag[]): string {
+  return [AGENT_NAME, ...flags].join(' ');
 }
 
-export function agentSays({ agent }: Facts, word: AgentWord): boolean {
+export function hasAgentFlag({ agent }: Facts, word: AgentFlag): boolean {
   return agent?.split(' ').includes(word) === true;
 }
 
@@ -123,24 +123,24 @@ const FACTS_QUERY = `select json_build_object(
 export interface Reader {
   facts(): Promise<Facts>;
   /** Requires a replication connection. On a standby, the offset includes WAL that is not replayed yet. */
-  place(): Promise<WalPlace>;
+  location(): Promise<WalLocation>;
 }
 
 /** Prepares the query at its first use, because planning it costs the server more than running it. */
 export function readerOf(session: Session): Reader {
   let prepared: Promise<unknown> | null = null;
-  let known: WalPlace['line'] = lineOf(1, '');
+  let known: WalLocation['ancestry'] = ancestryOf(1, '');
   return {
     facts: async () => {
       await (prepared ??= session.query(`prepare quorate_facts as ${FACTS_QUERY}`));
       return session.json('execute quorate_facts', factsSchema);
     },
-    place: async () => {
+    location: async () => {
       const [row] = await session.query('IDENTIFY_SYSTEM');
       const [timeline, offset] = [Number(row?.['timeline']), offsetOf(row?.['xlogpos'] ?? '')];
       if (!(timeline >= 1 && Number.isSafeInteger(offset))) throw new Error('it does not tell its position');
-      if (timeline !== known[0].number) known = lineOf(timeline, await historyOf(session, timeline));
-      return { systemId: String(row?.['systemid']).slice(0, 20), line: known, offset };
+      if (timeline !== known[0].number) known = ancestryOf(timeline, await historyOf(session, timeline));
+      return { systemId: String(row?.['systemid']).slice(0, 20), ancestry: known, offset };
     },
   };
 }
@@ -149,8 +149,8 @@ export function readerOf(session: Session): Reader {
  * Saves a round trip if the timeline is unchanged since an earlier location from the same session. Null if the facts do
  * not confirm that: SQL does not expose the timeline of a standby that is not streaming.
  */
-export function placeSince(earlier: WalPlace | null, { wal_end: end }: Facts): WalPlace | null {
-  return earlier !== null && end?.timeline === earlier.line[0].number
+export function locationSince(earlier: WalLocation | null, { wal_end: end }: Facts): WalLocation | null {
+  return earlier !== null && end?.timeline === earlier.ancestry[0].number
     ? { ...earlier, offset: offsetOf(end.lsn) }
     : null;
 }
@@ -179,8 +179,8 @@ export function senderOf({ sender }: Facts): string | null {
 }
 
 /** Whether a standby has replayed the WAL that it found at startup. Until then it under-reports its position. */
-export function hasReadOwnWal(facts: Facts): boolean {
-  const isWaiting = facts.startup_wait === 'RecoveryRetrieveRetryInterval' || agentSays(facts, 'replayed');
+export function hasReplayedLocalWal(facts: Facts): boolean {
+  const isWaiting = facts.startup_wait === 'RecoveryRetrieveRetryInterval' || hasAgentFlag(facts, 'replayed');
   return !facts.is_standby || facts.received !== null || isWaiting;
 }
 

@@ -6,10 +6,18 @@ import { errorCode, errorMessage } from '../../../platform/errors.js';
 import { within, type Timers } from '../../../platform/timers.js';
 import { faulty, tlsFault } from '../../contract/faults.js';
 import { replayConcern, reportOf } from './report.js';
-import { agentSays, followedBy, hasReadOwnWal, isStreaming, placeSince, readerOf, type Reader } from './facts.js';
+import {
+  hasAgentFlag,
+  followedBy,
+  hasReplayedLocalWal,
+  isStreaming,
+  locationSince,
+  readerOf,
+  type Reader,
+} from './facts.js';
 import { probeStartup, noDataReport, type StartupProbe } from './startup-probe.js';
 import { openSession, type Login, type Session } from './session.js';
-import type { WalPlace } from './timeline.js';
+import type { WalLocation } from './timeline.js';
 
 export interface ProberOptions {
   readonly server: ServerId;
@@ -17,7 +25,7 @@ export interface ProberOptions {
   readonly clientName: string;
   readonly acknowledgements: number;
   readonly waitsWhenAlone: boolean;
-  readonly isFar: boolean;
+  readonly isRemote: boolean;
   readonly timers: Timers;
   readonly onLost: () => void;
 }
@@ -26,13 +34,13 @@ interface Link {
   readonly session: Session;
   readonly reader: Reader;
   /** From the latest report on this connection. */
-  place: WalPlace | null;
+  location: WalLocation | null;
 }
 
 /** Minimum interval between startup probes of a healthy server. Each forks a process. */
 const STARTUP_PROBE_GAP_MS = 1000;
 /** Lengthens that interval for a remote standby, which its local monitor also probes. */
-const FAR_STANDBY_FACTOR = 3;
+const REMOTE_STANDBY_FACTOR = 3;
 const OLDEST_VERSION = 130_000;
 /** An exiting server closes its connections before its port, so only the second or third attempt is refused. */
 const TRIES = 3;
@@ -56,7 +64,7 @@ export class Prober {
     const { timers } = this.#options;
     const attempt = { isOver: false, timeoutMs, startupProbe: null };
     const onTimeout = (): ProbeResult => {
-      this.#giveUp(attempt);
+      this.#abort(attempt);
       return { kind: 'silent' };
     };
     return within({ timers, timeoutMs, work: this.#try(depth, attempt), onTimeout });
@@ -64,14 +72,14 @@ export class Prober {
 
   close(): void {
     this.#isClosed = true;
-    for (const startupProbe of this.#startupProbes) startupProbe.giveUp();
+    for (const startupProbe of this.#startupProbes) startupProbe.abort();
     this.#drop();
   }
 
   async #try(depth: 'pulse' | 'report', attempt: Attempt): Promise<ProbeResult> {
     for (let tries = 0; tries < TRIES && !attempt.isOver && !this.#isClosed; tries += 1) {
       try {
-        return await this.#ask(depth, attempt);
+        return await this.#query(depth, attempt);
       } catch (error) {
         if (attempt.isOver) break;
         this.#drop();
@@ -82,19 +90,19 @@ export class Prober {
     return { kind: 'silent' };
   }
 
-  async #ask(depth: 'pulse' | 'report', attempt: Attempt): Promise<ProbeResult> {
-    const { server, isFar, timers } = this.#options;
+  async #query(depth: 'pulse' | 'report', attempt: Attempt): Promise<ProbeResult> {
+    const { server, isRemote, timers } = this.#options;
     if (this.#link?.session.isOpen() === false) this.#drop();
     const gapMs =
-      Math.max(STARTUP_PROBE_GAP_MS, attempt.timeoutMs) * (isFar && this.#isStandby ? FAR_STANDBY_FACTOR : 1);
+      Math.max(STARTUP_PROBE_GAP_MS, attempt.timeoutMs) * (isRemote && this.#isStandby ? REMOTE_STANDBY_FACTOR : 1);
     if (timers.nowMs() - this.#startupProbedAtMs >= gapMs) {
-      const said = await this.#probeStartup(attempt);
-      if (said !== '')
-        return noDataReport(server, said) ?? faulty('other-engine', 'it does not speak as PostgreSQL does');
+      const reply = await this.#probeStartup(attempt);
+      if (reply !== '')
+        return noDataReport(server, reply) ?? faulty('other-engine', 'it does not speak as PostgreSQL does');
       this.#startupProbedAtMs = timers.nowMs();
     }
     const link = (this.#link ??= this.#connect());
-    if (depth === 'report' || link.place === null) return this.#report(link);
+    if (depth === 'report' || link.location === null) return this.#report(link);
     await link.session.ping();
     return { kind: 'alive' };
   }
@@ -103,43 +111,43 @@ export class Prober {
     const startupProbe = probeStartup(splitAddress(this.#options.server));
     attempt.startupProbe = startupProbe;
     this.#startupProbes.add(startupProbe);
-    return startupProbe.said.finally(() => this.#startupProbes.delete(startupProbe));
+    return startupProbe.reply.finally(() => this.#startupProbes.delete(startupProbe));
   }
 
   #connect(): Link {
     const { server, login, clientName: name, onLost } = this.#options;
     const session = openSession({ ...splitAddress(server), ...login, name, isReplication: true, onLost });
-    return { session, reader: readerOf(session), place: null };
+    return { session, reader: readerOf(session), location: null };
   }
 
   async #report(link: Link): Promise<ProbeResult> {
     const { server, acknowledgements, waitsWhenAlone, timers } = this.#options;
     const facts = await link.reader.facts();
     if (facts.version < OLDEST_VERSION) return faulty('too-old', 'it is older than PostgreSQL 13');
-    if (agentSays(facts, 'opening')) return { kind: 'loading' };
-    if (link.place === null && !hasReadOwnWal(facts)) {
+    if (hasAgentFlag(facts, 'opening')) return { kind: 'loading' };
+    if (link.location === null && !hasReplayedLocalWal(facts)) {
       // A master that makes no progress must eventually count as down.
       const concern = followedBy(facts) === null ? null : replayConcern(server, facts);
       return concern === null ? { kind: 'loading' } : faulty('not-ready', concern.text);
     }
-    const place = placeSince(link.place, facts) ?? (await link.reader.place());
-    link.place = place;
+    const location = locationSince(link.location, facts) ?? (await link.reader.location());
+    link.location = location;
     this.#isStandby = facts.is_standby;
     const nowMs = timers.nowMs();
     if (isStreaming(facts) || !facts.is_standby || this.#linkedAtMs === null) this.#linkedAtMs = nowMs;
     return reportOf({
       server,
       facts,
-      place,
+      location,
       acknowledgements,
       waitsWhenAlone,
       downMs: Math.round(nowMs - this.#linkedAtMs),
     });
   }
 
-  #giveUp(attempt: Attempt): void {
+  #abort(attempt: Attempt): void {
     attempt.isOver = true;
-    attempt.startupProbe?.giveUp();
+    attempt.startupProbe?.abort();
     this.#drop();
   }
 
@@ -164,13 +172,13 @@ function resultOf(error: unknown): ProbeResult | null {
   if (ofTls !== null) return ofTls;
   if (code === '57P03') return { kind: 'loading' };
   if (code === '28P01') return faulty('wrong-password', errorMessage(error));
-  if (['', 'ECONNRESET', 'EPIPE', '57P01', '57P02'].includes(code)) return isWrongTls(error);
+  if (['', 'ECONNRESET', 'EPIPE', '57P01', '57P02'].includes(code)) return tlsMismatch(error);
   if (error instanceof Error && 'syscall' in error) return { kind: 'silent' };
   return faulty(['28000', '42501'].includes(code) ? 'no-permission' : 'not-ready', errorMessage(error));
 }
 
 /** The driver's error has no code. */
-function isWrongTls(error: unknown): ProbeResult | null {
+function tlsMismatch(error: unknown): ProbeResult | null {
   return errorMessage(error).includes('SSL')
     ? faulty('tls-error', `${errorMessage(error)}: set ssl = on there, or remove groups[].tls`)
     : null;

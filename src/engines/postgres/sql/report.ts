@@ -12,22 +12,22 @@ import {
 import { readAddress } from '../../../platform/endpoint/host-port.js';
 import { sizeText } from '../../../platform/values/measure-text.js';
 import {
-  agentSays,
+  hasAgentFlag,
   detachedInEpoch,
   followedBy,
   hasBacklog,
   isDetached,
   isStreaming,
   isPaused,
-  type AgentWord,
+  type AgentFlag,
   type Facts,
 } from './facts.js';
-import { lsnOf, offsetOf, positionOf, type WalPlace } from './timeline.js';
+import { lsnOf, offsetOf, positionOf, type WalLocation } from './timeline.js';
 
 export interface Reading {
   readonly server: ServerId;
   readonly facts: Facts;
-  readonly place: WalPlace;
+  readonly location: WalLocation;
   readonly acknowledgements: number;
   /** Whether `when_alone` lets commits wait. */
   readonly waitsWhenAlone: boolean;
@@ -37,28 +37,28 @@ export interface Reading {
 
 /** A standby without an upstream counts as a fenced master: it has not forked yet, and one command unfences it. */
 export function reportOf(reading: Reading): ServerReport {
-  const { facts, place, downMs } = reading;
+  const { facts, location, downMs } = reading;
   const master = followedBy(facts);
-  const says = (word: AgentWord): boolean => agentSays(facts, word);
+  const hasFlag = (word: AgentFlag): boolean => hasAgentFlag(facts, word);
   const shortage = shortageOf(reading);
   const isWaiting = shortage !== null && facts.sync_names !== '';
   const isSync = reading.acknowledgements > 0 && !facts.is_standby && shortage === null;
   const isLinked = isStreaming(facts);
   const replicas = facts.standbys.filter(({ name }) => readAddress(name) !== null);
-  const isFenced = facts.is_standby || says('closed') ? true : says('open') ? false : null;
+  const isFenced = facts.is_standby || hasFlag('closed') ? true : hasFlag('open') ? false : null;
   const detached = isDetached(facts) ? ({ isDetached: true } as const) : {};
   return {
     ...healthyReport(facts.started, master),
-    position: positionOf(place),
-    timeline: place.line[0].number,
+    position: positionOf(location),
+    timeline: location.ancestry[0].number,
     isFenced: master === null ? isFenced : null,
-    refusal: says('disk-full') ? 'cannot-save' : isWaiting ? 'few-replicas' : null,
+    refusal: hasFlag('disk-full') ? 'cannot-save' : isWaiting ? 'few-replicas' : null,
     shortage,
     hasData: true,
     upstream: master && { master, isLinked, downMs: isLinked ? 0 : downMs, isSyncing: false, ...detached },
     replicas: master === null ? replicas.map(({ name }) => serverId(name)) : [],
     details: detailsOf(reading),
-    ...(says('never-opened') ? { isNeverOpened: true } : {}),
+    ...(hasFlag('never-opened') ? { isNeverOpened: true } : {}),
     ...(isSync && reading.waitsWhenAlone ? { isSyncAssured: true } : {}),
     ...(reading.acknowledgements > 0 && !facts.is_standby ? { acknowledgers: acknowledgersOf(facts) } : {}),
     ...failoverFactsOf(reading),
@@ -72,7 +72,7 @@ function failoverFactsOf({ server, facts }: Reading): Partial<ServerReport> {
     ...(epoch === null ? {} : { detachedInEpoch: epoch }),
 
     ...(hasBacklog(facts) ? { hasBacklog: true } : {}),
-    ...(facts.recovery_target !== null || agentSays(facts, 'unfit') ? { isUnpromotable: true } : {}),
+    ...(facts.recovery_target !== null || hasAgentFlag(facts, 'unfit') ? { isUnpromotable: true } : {}),
     ...(concern === null ? {} : { concerns: [concern] }),
   };
 }
@@ -89,22 +89,22 @@ function shortageOf({ facts, acknowledgements: needed }: Reading): Shortage | nu
   return facts.is_standby || linked >= needed ? null : { linked, needed, isSync: true };
 }
 
-function detailsOf({ facts, place }: Reading): Details {
-  const keptBy = (restart: string | null): number =>
-    restart === null ? 0 : Math.max(0, place.offset - offsetOf(restart));
+function detailsOf({ facts, location }: Reading): Details {
+  const retainedBy = (restart: string | null): number =>
+    restart === null ? 0 : Math.max(0, location.offset - offsetOf(restart));
   const slots = facts.slots.map(({ name, active, restart, status }) => {
-    return `${name} (${status === 'lost' ? 'lost' : active ? 'active' : 'idle'}, keeps ${sizeText(keptBy(restart))})`;
+    return `${name} (${status === 'lost' ? 'lost' : active ? 'active' : 'idle'}, keeps ${sizeText(retainedBy(restart))})`;
   });
   const standbys = facts.standbys.map(({ name, state, sync_state }) => `${name} (${state}, ${sync_state})`);
   const ofRole = facts.is_standby
-    ? { received: lsnOf(place.offset), replayed: facts.replayed ?? '-', lag_seconds: lagSeconds(facts) }
-    : { flushed: lsnOf(place.offset), synchronous: facts.sync_names || 'no', standbys: standbys.join(', ') || '-' };
+    ? { received: lsnOf(location.offset), replayed: facts.replayed ?? '-', lag_seconds: lagSeconds(facts) }
+    : { flushed: lsnOf(location.offset), synchronous: facts.sync_names || 'no', standbys: standbys.join(', ') || '-' };
   return {
     version: `${Math.floor(facts.version / 10_000)}.${facts.version % 10_000}`,
-    timeline: place.line[0].number,
+    timeline: location.ancestry[0].number,
     ...ofRole,
     slots: slots.join(', ') || '-',
-    kept_wal_bytes: Math.max(0, ...facts.slots.map(({ restart }) => keptBy(restart))),
+    kept_wal_bytes: Math.max(0, ...facts.slots.map(({ restart }) => retainedBy(restart))),
   };
 }
 

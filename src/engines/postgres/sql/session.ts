@@ -17,7 +17,7 @@ export interface Session {
   /** Queries are serialized. Rejects with the server's or the socket's error. */
   query(sql: string): Promise<readonly Row[]>;
   /** Runs a query that returns a single JSON value, and validates it. */
-  json<T>(sql: string, shape: z.ZodMiniType<T>): Promise<T>;
+  json<T>(sql: string, schema: z.ZodMiniType<T>): Promise<T>;
   /** A round trip to the backend without a statement, so nothing is logged or counted. */
   ping(): Promise<void>;
   /** Runs `COPY ... TO STDOUT`, and returns its output. */
@@ -61,7 +61,7 @@ const SETTINGS =
 /** Loads the driver lazily, because most monitors never need it. */
 export function openSession(options: SessionOptions): Session {
   const socket = socketFrom(options.localAddress);
-  const inTurn = createMutex();
+  const withLock = createMutex();
   let isOpen = true;
   const connecting = import('pg').then(async ({ Client }) => {
     if (!isOpen) throw new Error('the connection was closed');
@@ -89,13 +89,13 @@ export function openSession(options: SessionOptions): Session {
   const ready = connecting.then(() => undefined);
   ready.catch(close);
   const query = (sql: string): Promise<readonly Row[]> =>
-    inTurn(async () => [await (await connecting).query<Row>(sql)].flat().at(-1)?.rows ?? []);
+    withLock(async () => [await (await connecting).query<Row>(sql)].flat().at(-1)?.rows ?? []);
   return {
     ready,
     query,
-    json: async (sql, shape) => shape.parse(JSON.parse(firstValue(await query(sql)) ?? 'null')),
-    ping: () => inTurn(async () => ping(await connecting)),
-    copyOut: (sql) => inTurn(async () => copyOut(await connecting, sql)),
+    json: async (sql, schema) => schema.parse(JSON.parse(firstValue(await query(sql)) ?? 'null')),
+    ping: () => withLock(async () => ping(await connecting)),
+    copyOut: (sql) => withLock(async () => copyOut(await connecting, sql)),
     isOpen: () => isOpen,
     close,
   };

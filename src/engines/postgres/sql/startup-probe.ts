@@ -12,9 +12,9 @@ import { readAddress, type Address } from '../../../platform/endpoint/host-port.
 
 export interface StartupProbe {
   /** Everything that the peer sent. */
-  readonly said: Promise<string>;
+  readonly reply: Promise<string>;
   /** Makes `reply` reject. */
-  giveUp(): void;
+  abort(): void;
 }
 
 /**
@@ -23,16 +23,16 @@ export interface StartupProbe {
  */
 export function probeStartup(address: Address): StartupProbe {
   const socket = connect(address, () => socket.end());
-  const said = new Promise<string>((resolve, reject) => {
+  const reply = new Promise<string>((resolve, reject) => {
     let text = '';
-    socket.on('data', (piece: Buffer) => {
-      text += piece.toString('latin1');
+    socket.on('data', (chunk: Buffer) => {
+      text += chunk.toString('latin1');
       if (text.length > 1000) socket.destroy();
     });
     socket.on('error', reject);
     socket.on('close', () => resolve(text));
   });
-  return { said, giveUp: () => void socket.destroy(new Error('the startup probe was aborted')) };
+  return { reply, abort: () => void socket.destroy(new Error('the startup probe was aborted')) };
 }
 
 /** A clone or rewind in progress. */
@@ -52,9 +52,9 @@ export function noDataNotice(copy: Copy | null): Buffer {
 }
 
 /** Parses a `noDataNotice`; null for any other reply. Until its copy starts, the server is its own upstream. */
-export function noDataReport(server: ServerId, said: string): ServerReport | null {
-  if (!said.includes(NO_DATA)) return null;
-  const [, method, from = '', percent = '0'] = /: (cloning|rewinding) from (\S+), (\d{1,3}) %/.exec(said) ?? [];
+export function noDataReport(server: ServerId, reply: string): ServerReport | null {
+  if (!reply.includes(NO_DATA)) return null;
+  const [, method, from = '', percent = '0'] = /: (cloning|rewinding) from (\S+), (\d{1,3}) %/.exec(reply) ?? [];
   const master = readAddress(from) === null ? server : serverId(from);
   const copy = { method: method === 'rewinding' ? method : 'cloning', percent: Number(percent) } as const;
   const upstream = {

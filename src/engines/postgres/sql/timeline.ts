@@ -8,28 +8,28 @@ export interface Timeline {
   readonly begin: number;
 }
 
-export interface WalPlace {
+export interface WalLocation {
   readonly systemId: string;
   /** The current timeline, followed by its ancestors. */
-  readonly line: readonly [Timeline, ...Timeline[]];
+  readonly ancestry: readonly [Timeline, ...Timeline[]];
   readonly offset: number;
 }
 
 /** Parses a history file. Each row names an ancestor and the LSN at which it ends. */
-export function lineOf(number: number, history: string): WalPlace['line'] {
+export function ancestryOf(number: number, history: string): WalLocation['ancestry'] {
   const rows = [...history.matchAll(/^\s*(\d+)\s+([\dA-F]+\/[\dA-F]+)/gim)];
   const ends = rows.map(([, , lsn = '']) => offsetOf(lsn));
-  const ancestors = rows.map(([, parent], place) => ({ number: Number(parent), begin: ends[place - 1] ?? 0 }));
+  const ancestors = rows.map(([, parent], index) => ({ number: Number(parent), begin: ends[index - 1] ?? 0 }));
   return [{ number, begin: ends.at(-1) ?? 0 }, ...ancestors.toReversed()];
 }
 
 /** Two promotions can choose the same timeline number, so the lineage also includes the fork offset. */
-export function positionOf({ systemId, line, offset }: WalPlace, maxAncestors = MAX_ANCESTORS): Position {
+export function positionOf({ systemId, ancestry, offset }: WalLocation, maxAncestors = MAX_ANCESTORS): Position {
   const nameOf = ({ number, begin }: Timeline): string => `${systemId}/${number}@${begin.toString(16)}`;
-  const ancestors = line
+  const ancestors = ancestry
     .slice(1, maxAncestors + 1)
-    .map((timeline, place) => ({ lineage: nameOf(timeline), forkOffset: line[place]?.begin ?? 0 }));
-  return { lineage: nameOf(line[0]), offset, ancestors };
+    .map((timeline, index) => ({ lineage: nameOf(timeline), forkOffset: ancestry[index]?.begin ?? 0 }));
+  return { lineage: nameOf(ancestry[0]), offset, ancestors };
 }
 
 /** An LSN such as `1/3A0` as a number of bytes. It is exact up to 9 PB of WAL. */

@@ -29,14 +29,14 @@ export class AgentGroup {
     await host.startAgent();
     await host.answers();
     await host.isPrepared();
-    expect(await host.ask({ kind: 'unfence' })).to.deep.equal({ kind: 'done' });
+    expect(await host.send({ kind: 'unfence' })).to.deep.equal({ kind: 'done' });
     return host;
   }
 
   /** Makes an empty host follow a master. Does not wait for the clone. */
   async beginClone(host: AgentHost, master: Pick<AgentHost, 'id'>): Promise<AgentHost> {
     await host.startAgent();
-    expect(await host.ask({ kind: 'follow', master: master.id, mayDiscard: false })).to.deep.equal({ kind: 'done' });
+    expect(await host.send({ kind: 'follow', master: master.id, mayDiscard: false })).to.deep.equal({ kind: 'done' });
     return host;
   }
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { serverId, type ServerId, type ServerReport } from '../../../../sentinel/index.js';
 import { readConfig } from '../../../../src/config/read.js';
 import type { EngineServer, GroupNote } from '../../../../src/engines/contract/engine.js';
-import { askAgent } from '../../../../src/engines/postgres/agent-link/client.js';
+import { sendCommand } from '../../../../src/engines/postgres/agent-link/client.js';
 import { agentSocket, type AgentCommand } from '../../../../src/engines/postgres/agent-link/protocol.js';
 import { listLog } from '../../list-log.js';
 import { using } from '../../../../src/engines/postgres/host/connect.js';
@@ -38,7 +38,7 @@ export interface HostOptions {
   readonly before?: Readonly<Record<string, string>>;
 }
 
-export interface HostPlace {
+export interface HostLocation {
   readonly address: string;
   readonly dir: string;
   readonly addresses: readonly string[];
@@ -48,16 +48,16 @@ export interface HostPlace {
 export class AgentHost implements ContractServer {
   readonly id: ServerId;
   readonly files: PostgresHost;
-  readonly #place: HostPlace;
+  readonly #location: HostLocation;
   #note: GroupNote;
   #agent: ProcessHandle | null = null;
   #pulse: NodeJS.Timeout | undefined;
 
   /** Writes the configuration, and leaves the data directory empty. */
-  constructor(place: HostPlace, options: HostOptions) {
+  constructor(location: HostLocation, options: HostOptions) {
     const { lines = [], before = {} } = options;
-    const { address, dir, addresses } = place;
-    this.#place = place;
+    const { address, dir, addresses } = location;
+    this.#location = location;
     this.id = idOf(address);
     this.#note = { servers: addresses.map(idOf), voters: [], master: null };
     mkdirSync(join(dir, 'quorate'), { recursive: true });
@@ -70,14 +70,14 @@ export class AgentHost implements ContractServer {
   /** Starts the agent, and sends it the group as a monitor would. */
   async startAgent(): Promise<void> {
     this.#agent = await startProcess({ launch: this.files.agentLaunch(AGENT), timers });
-    const tell = () => this.ask({ kind: 'status', group: this.#note });
-    this.#pulse = setInterval(() => void tell(), 500);
-    await waitFor('the agent', async () => (await tell()).kind === 'status');
+    const updateGroup = () => this.send({ kind: 'status', group: this.#note });
+    this.#pulse = setInterval(() => void updateGroup(), 500);
+    await waitFor('the agent', async () => (await updateGroup()).kind === 'status');
   }
 
-  async tell(change: Partial<GroupNote>): Promise<void> {
+  async updateGroup(change: Partial<GroupNote>): Promise<void> {
     this.#note = { ...this.#note, ...change };
-    await this.ask({ kind: 'status', group: this.#note });
+    await this.send({ kind: 'status', group: this.#note });
   }
 
   /** Waits for a report that fulfils the condition. */
@@ -110,13 +110,13 @@ export class AgentHost implements ContractServer {
     await this.#agent?.ended();
   }
 
-  ask(command: AgentCommand, timeoutMs = 5000): ReturnType<typeof askAgent> {
-    return askAgent({ socket: agentSocket(this.#home()), timers }, command, timeoutMs);
+  send(command: AgentCommand, timeoutMs = 5000): ReturnType<typeof sendCommand> {
+    return sendCommand({ socket: agentSocket(this.#home()), timers }, command, timeoutMs);
   }
 
   /** A server as the monitor on this host would see it. The caller closes it. */
   attach(server = this.id): EngineServer {
-    const [group] = readConfig(join(this.#place.dir, 'quorate.yaml'), { hostName: 'test' }).groups;
+    const [group] = readConfig(join(this.#location.dir, 'quorate.yaml'), { hostName: 'test' }).groups;
     if (group === undefined || !isPostgresGroup(group)) throw new Error('this is no group of PostgreSQL');
     return postgresKind.open(group, { clientName: 'quorate-test', timers, home: this.#home() }).attach(server);
   }
@@ -134,7 +134,7 @@ export class AgentHost implements ContractServer {
   /** Waits until the agent has nothing left to prepare. */
   async isPrepared(): Promise<void> {
     await waitFor(`${this.id} to be prepared`, async () => {
-      const status = await this.ask({ kind: 'status', group: this.#note });
+      const status = await this.send({ kind: 'status', group: this.#note });
       return status.kind === 'status' && status.problem === null;
     });
   }
@@ -153,7 +153,7 @@ export class AgentHost implements ContractServer {
   /** The session of a client. The caller closes it. */
   connect(user = APP, database = 'postgres'): Session {
     const login = { user, password: '', tls: null, settings: '-c synchronous_commit=on' };
-    return openSession({ host: this.#place.address, port: POSTGRES_PORT, ...login, name: 'client', database });
+    return openSession({ host: this.#location.address, port: POSTGRES_PORT, ...login, name: 'client', database });
   }
 
   write(key: string): Promise<boolean> {
@@ -170,12 +170,12 @@ export class AgentHost implements ContractServer {
 
   /** The warnings of `ts check config`. */
   async checkConfig(): Promise<string> {
-    const { dir } = this.#place;
+    const { dir } = this.#location;
     return (await tsOn({ inside: [], dir }, 'check', 'config', join(dir, 'quorate.yaml'))).stderr;
   }
 
   agentLog(): string {
-    return readFileSync(join(this.#place.dir, 'agent.log'), 'utf8');
+    return readFileSync(join(this.#location.dir, 'agent.log'), 'utf8');
   }
 
   async close(): Promise<void> {
@@ -187,7 +187,7 @@ export class AgentHost implements ContractServer {
   }
 
   #configure({ group, postgres }: HostOptions): void {
-    const { address, dir, addresses } = this.#place;
+    const { address, dir, addresses } = this.#location;
     const plan = { address, dir, group: GROUP, servers: addresses, monitors: addresses, downAfterMs: 1000 };
     const settings = { group: { ...this.files.groupKeys(postgres), ...group } };
     writeQuorateConfig(join(dir, 'quorate.yaml'), plan, settings);
@@ -195,8 +195,8 @@ export class AgentHost implements ContractServer {
 
   #home() {
     return {
-      address: this.#place.address,
-      directory: join(this.#place.dir, 'quorate'),
+      address: this.#location.address,
+      directory: join(this.#location.dir, 'quorate'),
       group: GROUP,
       log: listLog([]),
     };

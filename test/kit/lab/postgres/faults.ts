@@ -47,7 +47,7 @@ export function isTraced({ server }: Files): boolean {
 export async function awaitFork(hosts: readonly PostgresLabHost[]): Promise<PostgresLabHost> {
   const lastTimeline = ({ server }: PostgresLabHost): number => Math.max(...timelinesIn(server).withWal);
   const before = hosts.map(lastTimeline);
-  const forked = () => hosts.find((host, place) => lastTimeline(host) !== before[place]);
+  const forked = () => hosts.find((host, index) => lastTimeline(host) !== before[index]);
   await waitFor('a new timeline', () => forked() !== undefined);
   return forked() as PostgresLabHost;
 }

@@ -52,7 +52,7 @@ export async function openPostgresLab(options: PostgresLabOptions = {}): Promise
     const launches = files.map((each) => writeConfig(each, files, options));
     await files[0]?.server.create(files[0].inside);
     await options.prepare?.(files, network);
-    const hosts = files.map(async (each, place) => {
+    const hosts = files.map(async (each, index) => {
       const { number, address } = each;
       const argument = [{ socket: join(each.dir, 'http.sock'), address, port: PORTS.http }];
       await startScript({
@@ -67,7 +67,7 @@ export async function openPostgresLab(options: PostgresLabOptions = {}): Promise
       return {
         ...each,
         agent,
-        monitor: await startOn(network, number, launches[place] as ReturnType<typeof writeConfig>),
+        monitor: await startOn(network, number, launches[index] as ReturnType<typeof writeConfig>),
       };
     });
     return new PostgresLab({ hosts: await Promise.all(hosts), network, dir, close });
@@ -143,17 +143,17 @@ export class PostgresLab {
     return getText(join(dir, 'http.sock'), '/metrics');
   }
 
-  async master(asked: Files = this.host(1)): Promise<PostgresLabHost> {
-    const { master } = await this.table(asked);
+  async master(observer: Files = this.host(1)): Promise<PostgresLabHost> {
+    const { master } = await this.table(observer);
     const found = this.hosts.find(({ address }) => address === master);
     if (found === undefined) throw new Error(`no host is the master ${master}`);
     return found;
   }
 
   /** Waits until the table of a monitor, with its notes, matches. */
-  async shows(asked: Files, pattern: RegExp, timeoutMs = 30_000): Promise<void> {
+  async shows(observer: Files, pattern: RegExp, timeoutMs = 30_000): Promise<void> {
     const missing = () =>
-      this.table(asked)
+      this.table(observer)
         .then(textOf, String)
         .then((text) => (pattern.test(text) ? null : text));
     await waitUntil({ what: `a table with ${pattern}`, timeoutMs, timers, missing });
@@ -163,10 +163,10 @@ export class PostgresLab {
   async settle(timeoutMs = 60_000): Promise<PostgresLabHost> {
     const missing = async (): Promise<string | null> => {
       const tables = await Promise.all(this.hosts.map((host) => this.table(host)));
-      const ill = tables.find(
+      const unhealthy = tables.find(
         ({ state, master, epoch }) => state !== 'ok' || master !== tables[0]?.master || epoch !== tables[0].epoch,
       );
-      return ill === undefined ? null : textOf(ill);
+      return unhealthy === undefined ? null : textOf(unhealthy);
     };
     await waitUntil({
       what: 'the group to be well',

@@ -24,13 +24,13 @@ export async function rowReport(
   );
   // A client's last write may have been in flight when it was stopped.
   const phantoms = [...survivors].flatMap(([name, values]) => {
-    const last = writes.filter(({ client }) => client === name).reduce((most, { value }) => Math.max(most, value), -1);
+    const last = writes.filter(({ client }) => client === name).reduce((max, { value }) => Math.max(max, value), -1);
     return [...values].filter((value) => value > last + 1);
   }).length;
-  return { ...setReport({ writes, survivors, kept: valuesOf(hosts.flatMap(keptRows), names), lapses }), phantoms };
+  return { ...setReport({ writes, survivors, kept: valuesOf(hosts.flatMap(savedRows), names), lapses }), phantoms };
 }
 
-function keptRows({ dir }: Files): readonly string[] {
+function savedRows({ dir }: Files): readonly string[] {
   const top = join(dir, 'quorate', 'lost-and-found');
   const files = existsSync(top) ? readdirSync(top, { recursive: true, encoding: 'utf8' }) : [];
   return files

@@ -8,7 +8,7 @@ import { readHistory, type Write } from '../writes/write-history.js';
 import { waitFor } from '../../wait-for.js';
 import type { WriterPlan } from './writer.js';
 
-export interface WriterOrder {
+export interface WriterOptions {
   readonly on: number;
   readonly servers: readonly Address[];
   readonly isHostile?: boolean;
@@ -16,7 +16,7 @@ export interface WriterOrder {
 }
 
 /** After this timeout, a writer with several servers tries another. */
-const PATIENCE_MS = 500;
+const WRITE_TIMEOUT_MS = 500;
 
 /** The clients of a lab. The rows of each have a key of their own. */
 export class Writers {
@@ -30,9 +30,9 @@ export class Writers {
     this.#network = network;
   }
 
-  async start(name: string, { on, servers, isHostile = false, everyMs = 5 }: WriterOrder): Promise<void> {
+  async start(name: string, { on, servers, isHostile = false, everyMs = 5 }: WriterOptions): Promise<void> {
     const key = `${name}-${++this.#started}`;
-    const patienceMs = servers.length > 1 ? PATIENCE_MS : null;
+    const patienceMs = servers.length > 1 ? WRITE_TIMEOUT_MS : null;
     const argument: WriterPlan = { key, servers, isHostile, everyMs, patienceMs, logFile: this.#logOf(key) };
     const script = 'postgres/writer.ts';
     this.#running.set(name, {

@@ -8,7 +8,7 @@ import { AgentLink } from '../../../../src/engines/postgres/agent-link/client.js
 import { onEachLine } from '../../../../src/platform/lines.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 
-const ORDER = { kind: 'status', group: null } as const;
+const COMMAND = { kind: 'status', group: null } as const;
 const DONE = '{"kind":"done"}\n';
 
 describe('a kept connection to the agent', () => {
@@ -16,15 +16,15 @@ describe('a kept connection to the agent', () => {
   let server: Server;
   let link: AgentLink;
   let sockets: Socket[];
-  let onOrder: (socket: Socket) => void;
+  let onCommand: (socket: Socket) => void;
 
   beforeEach(async () => {
     dir = mkdtempSync(join(tmpdir(), 'quorate-agent-'));
     sockets = [];
-    onOrder = (socket) => socket.write(DONE);
+    onCommand = (socket) => socket.write(DONE);
     server = createServer((socket) => {
       sockets.push(socket.on('error', () => undefined));
-      onEachLine(socket, () => onOrder(socket));
+      onEachLine(socket, () => onCommand(socket));
     });
     await once(server.listen(join(dir, 'socket')), 'listening');
     link = new AgentLink({ socket: join(dir, 'socket'), timers });
@@ -37,31 +37,31 @@ describe('a kept connection to the agent', () => {
   });
 
   it('serves one command after the other', async () => {
-    for (let n = 0; n < 3; n++) expect(await link.ask(ORDER, 5000)).to.deep.equal({ kind: 'done' });
+    for (let n = 0; n < 3; n++) expect(await link.send(COMMAND, 5000)).to.deep.equal({ kind: 'done' });
     expect(sockets).to.have.length(1);
   });
 
   it('does not take a late answer for that of the next command', async () => {
-    onOrder = () => undefined;
-    expect(await link.ask(ORDER, 50)).to.include({ kind: 'late' });
-    onOrder = (socket) => socket.write(socket === sockets[0] ? DONE : '{"kind":"failed","reason":"new"}\n');
-    expect(await link.ask(ORDER, 5000)).to.deep.equal({ kind: 'failed', reason: 'new' });
+    onCommand = () => undefined;
+    expect(await link.send(COMMAND, 50)).to.include({ kind: 'timeout' });
+    onCommand = (socket) => socket.write(socket === sockets[0] ? DONE : '{"kind":"failed","reason":"new"}\n');
+    expect(await link.send(COMMAND, 5000)).to.deep.equal({ kind: 'failed', reason: 'new' });
   });
 
   it('works with an agent that ends each connection after its answer', async () => {
-    onOrder = (socket) => socket.end(DONE);
-    for (let n = 0; n < 3; n++) expect(await link.ask(ORDER, 5000)).to.deep.equal({ kind: 'done' });
+    onCommand = (socket) => socket.end(DONE);
+    for (let n = 0; n < 3; n++) expect(await link.send(COMMAND, 5000)).to.deep.equal({ kind: 'done' });
   });
 
   it('is not opened again after it was closed', async () => {
     link.close();
-    expect(await link.ask(ORDER, 5000)).to.include({ kind: 'absent' });
+    expect(await link.send(COMMAND, 5000)).to.include({ kind: 'absent' });
   });
 
   it('tells when the agent ends, and finds the next one', async () => {
-    onOrder = (socket) => socket.destroy();
-    expect(await link.ask(ORDER, 5000)).to.include({ kind: 'absent' });
-    onOrder = (socket) => socket.write(DONE);
-    expect(await link.ask(ORDER, 5000)).to.deep.equal({ kind: 'done' });
+    onCommand = (socket) => socket.destroy();
+    expect(await link.send(COMMAND, 5000)).to.include({ kind: 'absent' });
+    onCommand = (socket) => socket.write(DONE);
+    expect(await link.send(COMMAND, 5000)).to.deep.equal({ kind: 'done' });
   });
 });

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { writeConcern } from '../../../../src/engines/postgres/sql/client-check.js';
 import { P } from './kit.js';
 
-const WELL = { is_read_only: false, are_databases_read_only: false, xid_age: 2_000_000_000, awaited_lsn: null };
+const HEALTHY = { is_read_only: false, are_databases_read_only: false, xid_age: 2_000_000_000, awaited_lsn: null };
 
 describe('a primary to which a client can log in', () => {
   for (const [what, now, before, word] of [
@@ -12,7 +12,7 @@ describe('a primary to which a client can log in', () => {
     ['has no transaction IDs left', { xid_age: 2_144_483_647 }, {}, 'wraparound'],
   ] as const) {
     it(`is ${word ?? 'well'} if it ${what}`, () => {
-      expect(writeConcern(P(1), { ...WELL, ...now }, { ...WELL, ...before })?.word).to.equal(word);
+      expect(writeConcern(P(1), { ...HEALTHY, ...now }, { ...HEALTHY, ...before })?.word).to.equal(word);
     });
   }
 });

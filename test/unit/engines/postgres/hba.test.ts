@@ -1,7 +1,7 @@
 import { closeSync, lstatSync, openSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { hasRules, isHbaClosed, rulesOf, writeHba } from '../../../../src/engines/postgres/host/hba.js';
+import { hasRules, isHbaFenced, rulesOf, writeHba } from '../../../../src/engines/postgres/host/hba.js';
 import { P, sampleSite, settingsOf, useSites } from './kit.js';
 
 describe('the rules for pg_hba.conf', () => {
@@ -55,11 +55,11 @@ describe('pg_hba.conf', () => {
     writeHba(file, rules, false);
     const [open, { ino, size }] = [read(file), statSync(file)];
     writeHba(file, rules, true);
-    expect(isHbaClosed(file)).to.equal(true);
+    expect(isHbaFenced(file)).to.equal(true);
     expect(statSync(file)).to.include({ ino, size });
     expect(read(file)).to.include('\n local all all reject\n host all all all reject\n');
     writeHba(file, rules, false);
-    expect([isHbaClosed(file), read(file)]).to.deep.equal([false, open]);
+    expect([isHbaFenced(file), read(file)]).to.deep.equal([false, open]);
   });
 
   it('has the fence first again after somebody has put a line above it, and new members replace the old', () => {
@@ -85,6 +85,6 @@ describe('pg_hba.conf', () => {
     const file = fileWith(OWN);
     symlinkSync(file, `${file}.link`);
     writeHba(`${file}.link`, rules, true);
-    expect([lstatSync(`${file}.link`).isSymbolicLink(), isHbaClosed(file)]).to.deep.equal([true, true]);
+    expect([lstatSync(`${file}.link`).isSymbolicLink(), isHbaFenced(file)]).to.deep.equal([true, true]);
   });
 });

@@ -18,9 +18,9 @@ export function settingsOf(keys: Readonly<Record<string, unknown>> = {}): Postgr
 /** The site of server 1. Its directories do not exist. */
 export function sampleSite(change: Partial<Site> = {}): Site {
   const login = { user: 'quorate', password: 'secret', tls: null };
-  const places = { dataDir: '/pg/data', workDir: '/pg/data.quorate', virtualAddresses: [] };
+  const paths = { dataDir: '/pg/data', workDir: '/pg/data.quorate', virtualAddresses: [] };
   const timers = createManualTimers();
-  return { server: P(1), settings: settingsOf(), owner: 'postgres', login, timers, ...places, ...change };
+  return { server: P(1), settings: settingsOf(), owner: 'postgres', login, timers, ...paths, ...change };
 }
 
 /** Returns a factory for sites with empty directories, which are removed after each test. */

@@ -1,13 +1,13 @@
 import { expect } from 'chai';
-import { followedBy, hasReadOwnWal, type Facts } from '../../../../src/engines/postgres/sql/facts.js';
+import { followedBy, hasReplayedLocalWal, type Facts } from '../../../../src/engines/postgres/sql/facts.js';
 import { noDataNotice, noDataReport } from '../../../../src/engines/postgres/sql/startup-probe.js';
 import { reportOf } from '../../../../src/engines/postgres/sql/report.js';
-import { lineOf } from '../../../../src/engines/postgres/sql/timeline.js';
+import { ancestryOf } from '../../../../src/engines/postgres/sql/timeline.js';
 import { P, factsOf, standbyOf } from './kit.js';
 
-const place = { systemId: '7', line: lineOf(1, ''), offset: 0x1000 };
+const location = { systemId: '7', ancestry: ancestryOf(1, ''), offset: 0x1000 };
 const report = (facts: Partial<Facts>, acknowledgements = 0, waitsWhenAlone = true) =>
-  reportOf({ server: P(1), facts: factsOf(facts), place, acknowledgements, waitsWhenAlone, downMs: 700 });
+  reportOf({ server: P(1), facts: factsOf(facts), location, acknowledgements, waitsWhenAlone, downMs: 700 });
 const FOLLOWING = { is_standby: true, conninfo: 'host=10.0.0.2 port=5432', sender: { host: '10.0.0.2', port: 5432 } };
 
 describe('the report of a PostgreSQL', () => {
@@ -82,9 +82,9 @@ describe('the report of a PostgreSQL', () => {
   });
 
   it('comes from the words at its port while it has no data', () => {
-    const said = noDataNotice({ master: P(2), method: 'rewinding', percent: 40 }).toString('latin1');
-    expect(noDataReport(P(1), said)).to.deep.include({ role: 'replica', hasData: false, position: null });
-    expect(noDataReport(P(1), said)?.upstream).to.deep.include({ copy: { method: 'rewinding', percent: 40 } });
+    const output = noDataNotice({ master: P(2), method: 'rewinding', percent: 40 }).toString('latin1');
+    expect(noDataReport(P(1), output)).to.deep.include({ role: 'replica', hasData: false, position: null });
+    expect(noDataReport(P(1), output)?.upstream).to.deep.include({ copy: { method: 'rewinding', percent: 40 } });
     expect(noDataReport(P(1), 'HTTP/1.1 400')).to.equal(null);
   });
 });
@@ -102,6 +102,10 @@ describe('a standby', () => {
 
   it('has read its own WAL when it asks for more', () => {
     const states = [{}, { received: '0/1' }, { startup_wait: 'RecoveryRetrieveRetryInterval' }];
-    expect(states.map((each) => hasReadOwnWal(factsOf({ is_standby: true, ...each })))).to.eql([false, true, true]);
+    expect(states.map((each) => hasReplayedLocalWal(factsOf({ is_standby: true, ...each })))).to.eql([
+      false,
+      true,
+      true,
+    ]);
   });
 });

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { forkOf } from '../../../../sentinel/index.js';
-import { lineOf, lsnOf, offsetOf, positionOf, segmentName } from '../../../../src/engines/postgres/sql/timeline.js';
+import { ancestryOf, lsnOf, offsetOf, positionOf, segmentName } from '../../../../src/engines/postgres/sql/timeline.js';
 
 const at = (timeline: number, lineage: string, offset: number, systemId = '7') =>
-  positionOf({ systemId, line: lineOf(timeline, lineage), offset });
+  positionOf({ systemId, ancestry: ancestryOf(timeline, lineage), offset });
 
 describe('an LSN', () => {
   it('is a number of bytes, with 32 bits after the slash', () => {
@@ -29,11 +29,11 @@ describe('an LSN', () => {
 
 describe('the line of a timeline', () => {
   it('begins at 0 without a history', () => {
-    expect(lineOf(1, '')).to.deep.equal([{ number: 1, begin: 0 }]);
+    expect(ancestryOf(1, '')).to.deep.equal([{ number: 1, begin: 0 }]);
   });
 
   it('has the ancestors of the history file, the nearest first, and skips comments and empty lines', () => {
-    expect(lineOf(7, '# 9 0/9\n1\t0/100\tno recovery target specified\n\n4\t0/200\tat 5 0/5\n')).to.deep.equal([
+    expect(ancestryOf(7, '# 9 0/9\n1\t0/100\tno recovery target specified\n\n4\t0/200\tat 5 0/5\n')).to.deep.equal([
       { number: 7, begin: 0x200 },
       { number: 4, begin: 0x100 },
       { number: 1, begin: 0 },
@@ -58,9 +58,9 @@ describe('the position of a PostgreSQL', () => {
   }
 
   it('names only so many ancestors, unless all are wanted', () => {
-    const lineage = Array.from({ length: 99 }, (_, place) => `${place + 1}\t${lsnOf(100 * (place + 1))}`).join('\n');
-    const place = { systemId: '7', line: lineOf(100, lineage), offset: 10_000 };
-    expect(positionOf(place).ancestors.length).to.be.below(99);
-    expect(forkOf(positionOf(place, Number.POSITIVE_INFINITY), at(1, '', 130))?.bytes).to.equal(30);
+    const lineage = Array.from({ length: 99 }, (_, index) => `${index + 1}\t${lsnOf(100 * (index + 1))}`).join('\n');
+    const location = { systemId: '7', ancestry: ancestryOf(100, lineage), offset: 10_000 };
+    expect(positionOf(location).ancestors.length).to.be.below(99);
+    expect(forkOf(positionOf(location, Number.POSITIVE_INFINITY), at(1, '', 130))?.bytes).to.equal(30);
   });
 });

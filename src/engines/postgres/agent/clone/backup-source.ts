@@ -19,13 +19,13 @@ export interface Backup {
 }
 
 /** A byte range of a file. The path is relative to the data directory. */
-export interface Piece {
+export interface Chunk {
   readonly path: string;
   readonly offset: number;
   readonly length: number;
 }
 
-const ANSWER_MS = 60_000;
+const QUERY_TIMEOUT_MS = 60_000;
 /** Starting a backup waits for a checkpoint. */
 const CHECKPOINT_MS = 3_600_000;
 /** Binary `COPY` sends a 19-byte header, a 2-byte field count and a 4-byte field length. */
@@ -50,14 +50,14 @@ export class BackupSource {
   }
 
   async begin(): Promise<Backup> {
-    const [server = {}] = await this.#inTime(
+    const [server = {}] = await this.#withTimeout(
       this.#session.query(`select pg_is_in_recovery() as is_standby, current_setting('data_directory_mode') as mode,
         current_setting('server_version_num')::int / 10000 as major, pg_size_bytes(current_setting('wal_segment_size')) as segment`),
     );
     if (server['is_standby'] !== 'f') throw new Error('the master has not been opened yet');
     const majorVersion = Number(server['major']);
     const start = majorVersion < 15 ? "pg_start_backup('quorate', true, false)" : "pg_backup_start('quorate', true)";
-    const [{ lsn, file } = {}] = await this.#inTime(
+    const [{ lsn, file } = {}] = await this.#withTimeout(
       this.#session.query(`select lsn, pg_walfile_name(lsn) as file from ${start} as lsn`),
       CHECKPOINT_MS,
     );
@@ -73,7 +73,9 @@ export class BackupSource {
   /** Returns the ending WAL offset and the contents of `backup_label`. */
   async end({ majorVersion }: Backup): Promise<{ readonly offset: number; readonly label: string }> {
     const stop = majorVersion < 15 ? 'pg_stop_backup(false, false)' : 'pg_backup_stop(false)';
-    const [{ lsn, labelfile } = {}] = await this.#inTime(this.#session.query(`select lsn, labelfile from ${stop}`));
+    const [{ lsn, labelfile } = {}] = await this.#withTimeout(
+      this.#session.query(`select lsn, labelfile from ${stop}`),
+    );
     return { offset: offsetOf(lsn ?? ''), label: labelfile ?? '' };
   }
 
@@ -82,16 +84,16 @@ export class BackupSource {
     const query = `select coalesce(json_agg(json_build_object('name', name, 'size', size, 'isdir', isdir)), '[]')
       from pg_ls_dir(${literal(directory)}, true, false) as name, pg_stat_file(${literal(`${directory}/`)} || name, true)
       where size is not null`;
-    return this.#inTime(this.#session.json(query, entriesSchema));
+    return this.#withTimeout(this.#session.json(query, entriesSchema));
   }
 
   /** Returns `known` itself, without a transfer, if the master has the same bytes; null if the file is missing. */
-  async read({ path, offset, length }: Piece, known: Buffer): Promise<Buffer | null> {
+  async read({ path, offset, length }: Chunk, known: Buffer): Promise<Buffer | null> {
     const hash = createHash('sha256').update(known).digest('hex');
     const value =
       known.length === length ? `case when sha256(bytes) <> decode('${hash}', 'hex') then bytes end` : 'bytes';
     const file = `select pg_read_binary_file(${literal(path)}, ${offset}, ${length}, true) as bytes offset 0`;
-    const sent = await this.#inTime(
+    const sent = await this.#withTimeout(
       this.#session.copyOut(
         `copy (select ${value} from (${file}) as file where bytes is not null) to stdout (format binary)`,
       ),
@@ -103,19 +105,21 @@ export class BackupSource {
 
   /** The master's WAL flush offset. */
   async flushed(): Promise<number> {
-    return offsetOf(firstValue(await this.#inTime(this.#session.query('select pg_current_wal_flush_lsn()'))) ?? '');
+    return offsetOf(
+      firstValue(await this.#withTimeout(this.#session.query('select pg_current_wal_flush_lsn()'))) ?? '',
+    );
   }
 
   /** Advances this server's slot, so that the master can recycle earlier WAL. */
   async release(offset: number): Promise<void> {
     const lsn = literal(lsnOf(offset));
-    await this.#inTime(
+    await this.#withTimeout(
       this.#session.query(`select pg_replication_slot_advance(slot_name, ${lsn}) from pg_replication_slots
         where slot_name = '${slotOf(this.#site.server)}' and not active and restart_lsn < ${lsn}`),
     );
   }
 
-  #inTime<T>(work: Promise<T>, timeoutMs = ANSWER_MS): Promise<T> {
+  #withTimeout<T>(work: Promise<T>, timeoutMs = QUERY_TIMEOUT_MS): Promise<T> {
     const onTimeout = (): Promise<T> => Promise.reject(new Error('the master does not answer'));
     return within({ timers: this.#site.timers, timeoutMs, work, onTimeout });
   }

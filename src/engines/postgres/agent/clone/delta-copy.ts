@@ -19,7 +19,7 @@ export interface DeltaCopyOptions {
 }
 
 /** Excludes WAL. */
-export interface Amounts {
+export interface TransferStats {
   fetchedBytes: number;
   reusedBytes: number;
 }
@@ -32,7 +32,7 @@ interface File {
   readonly size: number;
 }
 
-const PIECE_BYTES = 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 /** How often WAL is fetched, to stay ahead of the master's recycling. */
 const WAL_MS = 1000;
 /** Free space to leave, in WAL segments. */
@@ -40,7 +40,7 @@ const SPARE_SEGMENTS = 4;
 
 /** What the PostgreSQL manual excludes from a base backup: the contents of these directories, and the names below. */
 const EMPTY_DIRECTORY = /^pg_(?:wal|replslot|dynshmem|notify|serial|snapshots|stat_tmp|subtrans)$/;
-const LEFT_OUT =
+const EXCLUDED =
   /^(?:pgsql_tmp|pg_internal\.init|\.s\.PGSQL\.|(?:postmaster\.(?:pid|opts)|backup_(?:label|manifest)|tablespace_map)$)/;
 
 /**
@@ -62,17 +62,17 @@ export class DeltaCopy {
   }
 
   /** Does not fsync the files. */
-  async run(): Promise<Amounts> {
+  async run(): Promise<TransferStats> {
     const { site, source, backup, onPercent } = this.#options;
     const files = await this.#matchDirectory('.');
-    await this.#demandRoom(files);
+    await this.#requireSpace(files);
     await mkdir(join(this.#root, 'pg_wal', 'archive_status'));
     const totalBytes = files.reduce((sum, { size }) => sum + size, 0);
-    const amounts = { fetchedBytes: 0, reusedBytes: 0 };
+    const stats = { fetchedBytes: 0, reusedBytes: 0 };
     for (const file of files) {
       for await (const { bytes, isFetched } of this.#copyFile(file)) {
-        amounts[isFetched ? 'fetchedBytes' : 'reusedBytes'] += bytes;
-        onPercent(Math.floor((100 * (amounts.fetchedBytes + amounts.reusedBytes)) / totalBytes));
+        stats[isFetched ? 'fetchedBytes' : 'reusedBytes'] += bytes;
+        onPercent(Math.floor((100 * (stats.fetchedBytes + stats.reusedBytes)) / totalBytes));
         if (site.timers.nowMs() - this.#walAtMs > WAL_MS) await this.#copyWalBefore(await source.flushed());
       }
     }
@@ -81,24 +81,24 @@ export class DeltaCopy {
     for (const { name, size } of await source.list('pg_wal'))
       if (name.endsWith('.history')) await this.#copyWalFile(name, size);
     await writeFile(join(this.#root, 'backup_label'), end.label);
-    return amounts;
+    return stats;
   }
 
   /** Mirrors the master's directory tree, removes extraneous entries, and returns the master's files. */
   async #matchDirectory(path: string): Promise<readonly File[]> {
     const { backup, tablespaces } = this.#options;
-    const [own, tablespace] = [join(this.#root, path), tablespaces.get(path)];
+    const [local, tablespace] = [join(this.#root, path), tablespaces.get(path)];
     if (tablespace !== undefined) {
-      await symlink(dirname(tablespace), own);
+      await symlink(dirname(tablespace), local);
       return this.#matchDirectory(join(path, basename(tablespace)));
     }
-    await mkdir(own, { recursive: true });
-    await chmod(own, backup.mode);
+    await mkdir(local, { recursive: true });
+    await chmod(local, backup.mode);
     const entries = new Map((await this.#entriesOf(path)).map((entry) => [entry.name, entry]));
-    for (const name of await readdir(own)) {
-      const found = await lstat(join(own, name));
+    for (const name of await readdir(local)) {
+      const found = await lstat(join(local, name));
       const isKept = !found.isSymbolicLink() && entries.get(name)?.isdir === found.isDirectory();
-      if (!isKept || tablespaces.has(join(path, name))) await rm(join(own, name), { recursive: true });
+      if (!isKept || tablespaces.has(join(path, name))) await rm(join(local, name), { recursive: true });
     }
     const files: (readonly File[])[] = [];
     for (const { name, size, isdir } of entries.values())
@@ -111,12 +111,12 @@ export class DeltaCopy {
     if (EMPTY_DIRECTORY.test(path)) return [];
     // WAL replay recreates any tablespace that was added after the backup started.
     const isCopied = (name: string) =>
-      path === 'pg_tblspc' ? tablespaces.has(join(path, name)) : !LEFT_OUT.test(name);
+      path === 'pg_tblspc' ? tablespaces.has(join(path, name)) : !EXCLUDED.test(name);
     return (await source.list(path)).filter(({ name }) => isCopied(name));
   }
 
   /** A full disk would also prevent the server from starting on its old data, and the monitor from saving votes. */
-  async #demandRoom(files: readonly File[]): Promise<void> {
+  async #requireSpace(files: readonly File[]): Promise<void> {
     const { site, backup } = this.#options;
     let neededBytes = SPARE_SEGMENTS * backup.segmentBytes;
     for (const { path, size } of files.filter((file) => !file.path.startsWith('pg_tblspc/')))
@@ -135,12 +135,12 @@ export class DeltaCopy {
     try {
       let offset = 0;
       while (offset < size) {
-        const length = Math.min(PIECE_BYTES, size - offset);
-        const own = await readPiece(target, offset, length);
-        const known = own.length === length || old === null ? own : await readPiece(old, offset, length);
+        const length = Math.min(CHUNK_BYTES, size - offset);
+        const local = await readChunk(target, offset, length);
+        const known = local.length === length || old === null ? local : await readChunk(old, offset, length);
         const bytes = await source.read({ path, offset, length }, known);
         if (bytes === null) return await rm(join(this.#root, path));
-        if (bytes !== own) await writePiece(target, offset, bytes);
+        if (bytes !== local) await writeChunk(target, offset, bytes);
         offset += bytes.length;
         yield { bytes: bytes.length, isFetched: bytes !== known };
         if (bytes.length < length) break;
@@ -173,14 +173,14 @@ export class DeltaCopy {
 }
 
 /** Ignores read errors: the chunk is then fetched. */
-async function readPiece(file: FileHandle, offset: number, length: number): Promise<Buffer> {
+async function readChunk(file: FileHandle, offset: number, length: number): Promise<Buffer> {
   const buffer = Buffer.allocUnsafe(length);
   const { bytesRead } = await file.read(buffer, 0, length, offset).catch(() => ({ bytesRead: 0 }));
   return buffer.subarray(0, bytesRead);
 }
 
 /** Handles short writes, which occur on a nearly full disk. */
-async function writePiece(file: FileHandle, offset: number, bytes: Buffer): Promise<void> {
+async function writeChunk(file: FileHandle, offset: number, bytes: Buffer): Promise<void> {
   for (let done = 0; done < bytes.length; )
     done += (await file.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
 }

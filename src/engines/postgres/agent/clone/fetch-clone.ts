@@ -6,7 +6,7 @@ import type { ServerId } from '../../../../../sentinel/index.js';
 import { splitAddress } from '../../../../platform/endpoint/host-port.js';
 import { errorCode, errorMessage } from '../../../../platform/errors.js';
 import { contentOf } from '../../host/data-directory.js';
-import { using, askServer } from '../../host/connect.js';
+import { using, queryServer } from '../../host/connect.js';
 import { slotOf, type Site } from '../../host/site.js';
 import { openSession } from '../../sql/session.js';
 import type { Log } from '../../../../platform/log.js';
@@ -14,7 +14,7 @@ import { conninfoTo } from '../server/files.js';
 import { runProgram } from '../server/run-program.js';
 import { BackupSource } from './backup-source.js';
 import { claimTablespaces, cloneDir, discardClone } from './clone-directory.js';
-import { DeltaCopy, WalRemoved, type Amounts } from './delta-copy.js';
+import { DeltaCopy, WalRemoved, type TransferStats } from './delta-copy.js';
 
 /** A copy from a master to this host, while the local server is down. */
 export interface Transfer {
@@ -29,7 +29,7 @@ export interface Transfer {
 const COPY_NAME = 'quorate-copy';
 
 /** SQLSTATEs that a retry cannot fix: a missing privilege, a file name in another encoding, a symbolic link loop. */
-const LASTING_ERROR = /^(?:42...|22...|XX000)$/;
+const PERMANENT_ERROR = /^(?:42...|22...|XX000)$/;
 /** Then fall back to `pg_basebackup`, which sustains a higher WAL rate by streaming on a second connection. */
 const MAX_TRIES = 3;
 
@@ -65,7 +65,7 @@ async function tryDifferences(transfer: Transfer): Promise<boolean> {
       return true;
     } catch (error) {
       if (error instanceof WalRemoved && tries < MAX_TRIES) continue;
-      if (!(error instanceof WalRemoved || LASTING_ERROR.test(errorCode(error)))) throw error;
+      if (!(error instanceof WalRemoved || PERMANENT_ERROR.test(errorCode(error)))) throw error;
       log.warn({ master, reason: errorMessage(error) }, 'the clone cannot use the data on this host');
       await discardClone(site);
       return false;
@@ -76,7 +76,7 @@ async function tryDifferences(transfer: Transfer): Promise<boolean> {
 async function fetchAll(transfer: Transfer): Promise<void> {
   const { site, master } = transfer;
   const slot = slotOf(site.server);
-  await askServer(site, master, async (session) => {
+  await queryServer(site, master, async (session) => {
     if ((await session.query(`select from pg_replication_slots where slot_name = '${slot}'`)).length === 0)
       throw new Error(`the master has no slot ${slot} yet: see whether its agent runs`);
     await claimTablespaces(site, session);
@@ -85,17 +85,17 @@ async function fetchAll(transfer: Transfer): Promise<void> {
   await runProgram(site, ['pg_basebackup', ...options, '-D', cloneDir(site), '-d', sourceOf(transfer)], transfer);
 }
 
-async function fetchDifferences({ site, master, signal, onPercent }: Transfer): Promise<Amounts> {
+async function fetchDifferences({ site, master, signal, onPercent }: Transfer): Promise<TransferStats> {
   signal.throwIfAborted();
   const session = openSession({ ...splitAddress(master), ...site.login, name: COPY_NAME });
   const close = (): void => session.close();
   signal.addEventListener('abort', close);
-  const amounts = await using(session, async () => {
+  const stats = await using(session, async () => {
     const source = new BackupSource(site, session);
     const backup = await source.begin();
-    const tablespaces = await askServer(site, master, (other) => claimTablespaces(site, other));
+    const tablespaces = await queryServer(site, master, (other) => claimTablespaces(site, other));
     return new DeltaCopy({ site, source, backup, tablespaces, onPercent }).run();
   }).finally(() => signal.removeEventListener('abort', close));
   await runProgram(site, ['initdb', '--sync-only', '-D', cloneDir(site)], { signal });
-  return amounts;
+  return stats;
 }

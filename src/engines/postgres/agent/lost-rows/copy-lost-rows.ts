@@ -5,44 +5,44 @@ import { basename } from 'node:path';
 import { createGzip } from 'node:zlib';
 import type { Fork } from '../../../../../sentinel/index.js';
 import type { LostTable } from '../../../contract/diverged-writes.js';
-import type { Answer } from '../../agent-link/protocol.js';
+import type { AgentResponse } from '../../agent-link/protocol.js';
 import { openLocal, using } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { firstValue, type Session } from '../../sql/session.js';
-import { positionOf, type WalPlace } from '../../sql/timeline.js';
+import { positionOf, type WalLocation } from '../../sql/timeline.js';
 import { readCommitted, type ChangedRelation, type Committed } from './read-wal.js';
 import { connectLines, csvLine, describeTable, insertLine, rowsOf, sequenceLines, type Table } from './table-rows.js';
 
 export interface LostRowsRequest {
   readonly site: Site;
-  readonly own: WalPlace;
+  readonly local: WalLocation;
   readonly fork: Fork;
   readonly signal: AbortSignal;
   /** Resolves when the monitor is ready for more. */
-  readonly send: (answer: Answer) => Promise<void>;
+  readonly send: (response: AgentResponse) => Promise<void>;
   readonly onPercent: (percent: number) => void;
 }
 
 /** Bounds the size of the manifest. Rows of further tables are only in the WAL. */
 const MAX_TABLES = 1000;
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
 /** Sends everything committed after the fork, and returns the final response. */
-export async function copyLostRows(request: LostRowsRequest): Promise<Answer> {
-  const { site, own, fork, signal, onPercent } = request;
-  const position = positionOf(own);
-  const committed = fork.bytes === 0 ? null : await readCommitted(site, own, fork.offset, signal);
+export async function copyLostRows(request: LostRowsRequest): Promise<AgentResponse> {
+  const { site, local, fork, signal, onPercent } = request;
+  const position = positionOf(local);
+  const committed = fork.bytes === 0 ? null : await readCommitted(site, local, fork.offset, signal);
   if (committed === null || committed.commits === 0)
     return { kind: 'nothing', why: 'nothing was committed after the fork', position };
   const found: Found = { tables: [], remarks: new Set() };
   const databases = [...new Set(committed.relations.map(({ database }) => database))];
-  for (const [place, database] of databases.entries()) {
-    onPercent(10 + Math.floor((80 * place) / databases.length));
+  for (const [index, database] of databases.entries()) {
+    onPercent(10 + Math.floor((80 * index) / databases.length));
     await copyDatabase(request, { committed, database, found });
   }
   onPercent(90);
   for (const file of committed.files) await sendWal(request, file);
-  if (!committed.isWhole)
+  if (!committed.isComplete)
     found.remarks.add('A transaction may have begun in WAL that is gone. Its earlier rows are missing.');
   return {
     kind: 'copied',
@@ -117,10 +117,10 @@ async function copyTable(
   await sendBytes(request, csv, Buffer.from(csvLine(table.columns)));
   await sendBytes(request, sql, Buffer.from(connectLines(database)));
   let rows = 0;
-  for await (const piece of rowsOf(session, table, relation, xids)) {
-    rows += piece.length;
-    await sendBytes(request, csv, Buffer.from(piece.map(csvLine).join('')));
-    await sendBytes(request, sql, Buffer.from(piece.map((values) => insertLine(table, values)).join('')));
+  for await (const chunk of rowsOf(session, table, relation, xids)) {
+    rows += chunk.length;
+    await sendBytes(request, csv, Buffer.from(chunk.map(csvLine).join('')));
+    await sendBytes(request, sql, Buffer.from(chunk.map((values) => insertLine(table, values)).join('')));
   }
   await sendBytes(request, sql, Buffer.from(sequenceLines(table)));
   for (const file of [csv, sql]) await request.send({ kind: 'bytes', file, base64: '' });
@@ -129,16 +129,16 @@ async function copyTable(
 
 async function sendWal(request: LostRowsRequest, path: string): Promise<void> {
   const file = `${basename(path)}.gz`;
-  const packed = createGzip({ level: 1, chunkSize: PIECE_BYTES });
+  const packed = createGzip({ level: 1, chunkSize: CHUNK_BYTES });
   createReadStream(path)
     .on('error', (error) => packed.destroy(error))
     .pipe(packed);
-  for await (const piece of packed as AsyncIterable<Buffer>) await sendBytes(request, file, piece);
+  for await (const chunk of packed as AsyncIterable<Buffer>) await sendBytes(request, file, chunk);
   await request.send({ kind: 'bytes', file, base64: '' });
 }
 
 async function sendBytes({ send }: LostRowsRequest, file: string, bytes: Buffer): Promise<void> {
-  for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
-    await send({ kind: 'bytes', file, base64: bytes.toString('base64', at, at + PIECE_BYTES) });
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+    await send({ kind: 'bytes', file, base64: bytes.toString('base64', at, at + CHUNK_BYTES) });
   }
 }

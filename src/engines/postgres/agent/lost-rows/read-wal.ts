@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Site } from '../../host/site.js';
-import { lsnOf, offsetOf, segmentName, type WalPlace } from '../../sql/timeline.js';
+import { lsnOf, offsetOf, segmentName, type WalLocation } from '../../sql/timeline.js';
 import { readControl, runProgram } from '../server/run-program.js';
 
 export interface Committed {
@@ -13,7 +13,7 @@ export interface Committed {
   readonly xids: ReadonlySet<number>;
   readonly relations: readonly ChangedRelation[];
   /** False if a transaction may have started in WAL that was already recycled. */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
   /** The WAL segments since the fork. */
   readonly files: readonly string[];
 }
@@ -33,12 +33,12 @@ const MAX_EARLIER_FILES = 256;
 /** The server's WAL must not change during the call. */
 export async function readCommitted(
   site: Site,
-  place: WalPlace,
+  location: WalLocation,
   fork: number,
   signal: AbortSignal,
 ): Promise<Committed> {
   const segmentBytes = Number((await readControl(site))('Bytes per WAL segment'));
-  const wal = await linkWal(site, { place, fork, segmentBytes });
+  const wal = await linkWal(site, { location, fork, segmentBytes });
   const dump = (kind: string, from: number, to: number, onLine: (line: string) => void) =>
     runProgram(site, ['pg_waldump', '-p', wal.directory, '-t', '1', '-r', kind, '-s', lsnOf(from), '-e', lsnOf(to)], {
       signal,
@@ -46,24 +46,24 @@ export async function readCommitted(
     });
   const xids = new Set<number>();
   let commits = 0;
-  await dump('Transaction', fork, place.offset, (line) => {
+  await dump('Transaction', fork, location.offset, (line) => {
     const committed = committedIn(line);
     for (const xid of committed) xids.add(xid);
     commits += Math.min(1, committed.length);
   });
-  if (commits === 0) return { commits, xids, relations: [], isWhole: true, files: [] };
+  if (commits === 0) return { commits, xids, relations: [], isComplete: true, files: [] };
   const start = await findStart(dump, { xids, fork, from: wal.from, segmentBytes });
   const relations = new Map<string, ChangedRelation>();
   for (const kind of ['Heap', 'Heap2'])
-    await dump(kind, start ?? wal.from, place.offset, (line) => noteChange(relations, xids, line));
-  return { commits, xids, relations: [...relations.values()], isWhole: start !== null, files: wal.files };
+    await dump(kind, start ?? wal.from, location.offset, (line) => noteChange(relations, xids, line));
+  return { commits, xids, relations: [...relations.values()], isComplete: start !== null, files: wal.files };
 }
 
 /** The transaction IDs that a `pg_waldump` line commits. */
 export function committedIn(line: string): readonly number[] {
-  const [, own, prepared] = /tx: +(\d+),.*? desc: COMMIT(?:_PREPARED (\d+):)? /.exec(line) ?? [];
+  const [, xid, prepared] = /tx: +(\d+),.*? desc: COMMIT(?:_PREPARED (\d+):)? /.exec(line) ?? [];
   const subtransactions = /; subxacts:((?: \d+)+)/.exec(line)?.[1]?.trim().split(' ') ?? [];
-  return own === undefined ? [] : [prepared ?? own, ...subtransactions].map(Number);
+  return xid === undefined ? [] : [prepared ?? xid, ...subtransactions].map(Number);
 }
 
 /** Records the page or deletion in a `pg_waldump` line, if it belongs to one of `xids`. */
@@ -95,13 +95,13 @@ async function findStart(dump: Dump, { xids, fork, from, segmentBytes }: Search)
   // Transaction IDs wrap around.
   const oldest = [...xids].reduce((a, b) => (((a - b) | 0) < 0 ? a : b));
   let start: number | null = null;
-  const look = (line: string): void => {
+  const check = (line: string): void => {
     const [, lsn, next] = /lsn: (\S+),.*? desc: RUNNING_XACTS nextXid (\d+)/.exec(line) ?? [];
     if (lsn !== undefined && ((Number(next) - oldest) | 0) <= 0) start = offsetOf(lsn);
   };
   for (let to = fork; start === null && to > from; to = (Math.ceil(to / segmentBytes) - 1) * segmentBytes) {
     // A range may end in the middle of a record.
-    await dump('Standby', (Math.ceil(to / segmentBytes) - 1) * segmentBytes, to, look).catch(() => undefined);
+    await dump('Standby', (Math.ceil(to / segmentBytes) - 1) * segmentBytes, to, check).catch(() => undefined);
   }
   return start;
 }
@@ -117,15 +117,15 @@ interface LinkedWal {
 /** `pg_waldump` reads a single timeline, so the segments of all timelines are linked under timeline 1 names. */
 async function linkWal(
   site: Site,
-  { place, fork, segmentBytes }: { place: WalPlace; fork: number; segmentBytes: number },
+  { location, fork, segmentBytes }: { location: WalLocation; fork: number; segmentBytes: number },
 ): Promise<LinkedWal> {
   const directory = join(site.workDir, 'wal');
   await rm(directory, { recursive: true, force: true });
   await mkdir(directory);
   const files: string[] = [];
-  let from = Math.ceil(place.offset / segmentBytes) * segmentBytes;
+  let from = Math.ceil(location.offset / segmentBytes) * segmentBytes;
   while (from > Math.max(0, fork - MAX_EARLIER_FILES * segmentBytes)) {
-    const timeline = place.line.find(({ begin }) => begin < from)?.number ?? 1;
+    const timeline = location.ancestry.find(({ begin }) => begin < from)?.number ?? 1;
     const file = join(site.dataDir, 'pg_wal', segmentName(timeline, from - 1, segmentBytes));
     if (!existsSync(file)) break;
     await symlink(file, join(directory, segmentName(1, from - 1, segmentBytes)));

@@ -46,7 +46,7 @@ export function describeTable(session: Session, { tablespace, filenode }: Change
   );
 }
 
-const BLOCKS_AT_ONCE = 32;
+const BLOCKS_PER_BATCH = 32;
 
 /** Yields the transactions' live rows in batches. Reads only the changed pages. */
 export async function* rowsOf(
@@ -55,17 +55,15 @@ export async function* rowsOf(
   { blocks }: ChangedRelation,
   xids: ReadonlySet<number>,
 ): AsyncGenerator<readonly Values[]> {
-  const columns = table.columns.map((column, place) => `, ${identifier(column)} as c${place}`).join('');
+  const columns = table.columns.map((column, index) => `, ${identifier(column)} as c${index}`).join('');
   const all = [...blocks].toSorted((a, b) => a - b);
-  for (let first = 0; first < all.length; first += BLOCKS_AT_ONCE) {
-    const places = `select format('(%s,%s)', block, line)::tid
-      from unnest('{${all.slice(first, first + BLOCKS_AT_ONCE).join(',')}}'::bigint[]) block, generate_series(1, ${table.max_rows}) line`;
-    const rows = await session.query(
-      `select xmin${columns} from only ${table.name} where ctid = any (array(${places}))`,
-    );
+  for (let first = 0; first < all.length; first += BLOCKS_PER_BATCH) {
+    const tids = `select format('(%s,%s)', block, line)::tid
+      from unnest('{${all.slice(first, first + BLOCKS_PER_BATCH).join(',')}}'::bigint[]) block, generate_series(1, ${table.max_rows}) line`;
+    const rows = await session.query(`select xmin${columns} from only ${table.name} where ctid = any (array(${tids}))`);
     yield rows
       .filter((row) => xids.has(Number(row['xmin'])))
-      .map((row) => table.columns.map((_, place) => row[`c${place}`] ?? null));
+      .map((row) => table.columns.map((_, index) => row[`c${index}`] ?? null));
   }
 }
 

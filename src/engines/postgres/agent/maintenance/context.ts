@@ -21,6 +21,6 @@ export interface AgentContext {
   readonly group: () => GroupNote;
 }
 
-export function hostsOf({ servers, voters }: GroupNote): number {
+export function countHosts({ servers, voters }: GroupNote): number {
   return Math.max(servers.length, voters.length);
 }

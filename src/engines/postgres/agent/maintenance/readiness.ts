@@ -16,7 +16,7 @@ export interface Readiness {
 
 const PROGRAMS = ['postgres', 'pg_ctl', 'pg_controldata', 'pg_waldump', 'pg_rewind', 'pg_basebackup'];
 
-const shape = z.object({
+const schema = z.object({
   hba_file: z.string(),
   may_alter: z.boolean(),
   has_hints: z.boolean(),
@@ -26,19 +26,19 @@ const QUERY = `select json_build_object('hba_file', current_setting('hba_file'),
   'may_alter', coalesce(current_setting('allow_alter_system', true)::bool, true),
   'has_hints', current_setting('wal_log_hints')::bool or current_setting('data_checksums')::bool)`;
 
-const FIRST_MISTAKE = 'select min(line_number) from pg_hba_file_rules where type is null';
+const FIRST_HBA_ERROR = 'select min(line_number) from pg_hba_file_rules where type is null';
 
 /** Read-only. */
 export async function readinessOf(site: Site, session: Session): Promise<Readiness> {
   const { server, owner, dataDir, workDir, settings } = site;
-  const found = await session.json(QUERY, shape);
+  const found = await session.json(QUERY, schema);
   const unwritable = [found.hba_file, dataDir, join(dataDir, 'pg_wal'), workDir].filter((path) =>
-    lacks(path, constants.R_OK | constants.W_OK),
+    isInaccessible(path, constants.R_OK | constants.W_OK),
   );
   // This fails if the server cannot read the file.
-  const mistake = await session.query(FIRST_MISTAKE).then(firstValue, () => null);
+  const hbaError = await session.query(FIRST_HBA_ERROR).then(firstValue, () => null);
   const hazards = await hazardsOf(site, session).catch(() => []);
-  const missing = PROGRAMS.filter((name) => lacks(programOf(site, name), constants.X_OK));
+  const missing = PROGRAMS.filter((name) => isInaccessible(programOf(site, name), constants.X_OK));
   const rows: readonly (readonly [isFound: boolean, word: string | null, text: string])[] = [
     [
       unwritable.length > 0,
@@ -51,9 +51,9 @@ export async function readinessOf(site: Site, session: Session): Promise<Readine
       'cannot be promoted: it has allow_alter_system = off. Set it to on, and reload the server.',
     ],
     [
-      mistake !== null,
+      hbaError !== null,
       null,
-      `could be fenced only by force: line ${mistake} of ${found.hba_file} has a mistake. Correct it.`,
+      `could be fenced only by force: line ${hbaError} of ${found.hba_file} has a mistake. Correct it.`,
     ],
     [
       missing.length > 0,
@@ -73,7 +73,7 @@ export async function readinessOf(site: Site, session: Session): Promise<Readine
 
 const UNFIT = 'not promotable';
 
-function lacks(path: string, mode: number): boolean {
+function isInaccessible(path: string, mode: number): boolean {
   try {
     accessSync(path, mode);
     return false;

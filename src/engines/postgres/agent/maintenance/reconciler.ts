@@ -3,19 +3,19 @@
 import type { Concern } from '../../../../../sentinel/index.js';
 import { errorMessage } from '../../../../platform/errors.js';
 import type { Problem } from '../../agent-link/protocol.js';
-import { askServer } from '../../host/connect.js';
+import { queryServer } from '../../host/connect.js';
 import { missingRole } from '../../host/role.js';
-import { leftRecoveryTargets, missingSettings } from '../../host/wanted-settings.js';
+import { leftoverRecoveryTargets, missingSettings } from '../../host/required-settings.js';
 import { STANDBY_SILENCE_MS } from '../../host/keys.js';
 import { followedBy, isStreaming, type Facts } from '../../sql/facts.js';
 import { firstValue, literal } from '../../sql/session.js';
 import { isAdopted } from '../rejoin/copy-data.js';
 import { setOffline } from '../server/files.js';
-import { noteOwnTimeline } from '../server/own-wal.js';
+import { noteOwnTimeline } from '../server/local-wal.js';
 import { adopt } from './adoption.js';
-import { hostsOf, type AgentContext } from './context.js';
+import { countHosts, type AgentContext } from './context.js';
 import { readinessOf, type Readiness } from './readiness.js';
-import { repairReplication, keepSlots, type Following } from './replication.js';
+import { repairReplication, reconcileSlots, type Following } from './replication.js';
 import { noteWaiting, syncNamesNow } from './standbys.js';
 import type { Watchdog } from './watchdog.js';
 
@@ -30,7 +30,7 @@ export interface ReconcilerOptions extends AgentContext {
 export const PREPARING: Problem = { fault: 'not-ready', detail: 'its agent is preparing it' };
 
 /** Interval for checking state that rarely changes. */
-const SELDOM_MS = 10_000;
+const RECHECK_INTERVAL_MS = 10_000;
 const STALLED_MS = 3000;
 /** No client relies on a server this soon after a clone or rewind, so it is restarted without `allow_restart`. */
 const FRESH_MS = 60_000;
@@ -64,7 +64,7 @@ export class Reconciler {
 
   async run(): Promise<void> {
     const { site, postmaster, sessions, rejoin, watchdog, changer } = this.#options;
-    if (rejoin.lacksData()) return void (this.problem = null);
+    if (rejoin.isDataUnavailable()) return void (this.problem = null);
     if (!isAdopted(site)) {
       this.problem = (await adopt(this.#options)) ?? PREPARING;
       return;
@@ -74,23 +74,25 @@ export class Reconciler {
     const change = changer();
     const facts = await sessions.facts();
     await this.#verify(facts);
-    const own = facts.is_standby ? null : facts.wal_end;
+    const local = facts.is_standby ? null : facts.wal_end;
     // Failures are deferred: the first step fails on a full disk, the second until the settings are in effect.
-    const noteFailure = own === null ? null : await noteOwnTimeline(site, own.timeline).then(() => null, errorMessage);
-    const failure = (await keepSlots(this.#options, facts).then(() => null, errorMessage)) ?? noteFailure;
+    const noteFailure =
+      local === null ? null : await noteOwnTimeline(site, local.timeline).then(() => null, errorMessage);
+    const failure = (await reconcileSlots(this.#options, facts).then(() => null, errorMessage)) ?? noteFailure;
     await this.#prepare(facts, change);
     if (postmaster.isRestarting) return;
     // After a crash, a master must restart as a standby without an upstream.
     if (!facts.is_standby && facts.conninfo !== '') await change(() => sessions.set({ primary_conninfo: '' }));
-    await this.#keepSync(facts, change);
-    await this.#keepFollowing(facts, change);
+    await this.#reconcileSync(facts, change);
+    await this.#reconcileReplication(facts, change);
     if (failure !== null) throw new Error(failure);
   }
 
   /** Rechecks on every run while there are concerns, so that a fix shows immediately. */
   async #verify({ started }: Facts): Promise<void> {
     const { site, sessions } = this.#options;
-    const isFresh = started === this.#verified.started && site.timers.nowMs() - this.#verified.atMs < SELDOM_MS;
+    const isFresh =
+      started === this.#verified.started && site.timers.nowMs() - this.#verified.atMs < RECHECK_INTERVAL_MS;
     if (isFresh && this.readiness.concerns.length === 0) return;
     this.readiness = await readinessOf(site, sessions.slow());
     this.#verified = { started, atMs: site.timers.nowMs() };
@@ -109,8 +111,12 @@ export class Reconciler {
 
   async #prepare(facts: Facts, change: Following['change']): Promise<void> {
     const { site, log, postmaster, sessions, writes, rejoin, group } = this.#options;
-    const key = `${facts.started} ${facts.is_standby} ${hostsOf(group())}`;
-    if (this.problem === null && key === this.#prepared.key && site.timers.nowMs() - this.#prepared.atMs < SELDOM_MS)
+    const key = `${facts.started} ${facts.is_standby} ${countHosts(group())}`;
+    if (
+      this.problem === null &&
+      key === this.#prepared.key &&
+      site.timers.nowMs() - this.#prepared.atMs < RECHECK_INTERVAL_MS
+    )
       return;
     const statements = facts.is_standby ? [] : await missingRole(sessions.slow(), site.login);
     if (statements.length > 0) {
@@ -118,7 +124,7 @@ export class Reconciler {
       log.info({ role: site.login.user }, 'the role is prepared');
     }
     const pending = await this.#writeSettings(facts);
-    const isNew = writes.words().includes('never-opened');
+    const isNew = writes.flags().includes('never-opened');
     // A master with a recovery target cannot be unfenced.
     const mayRestart =
       (facts.recovery_target !== null && followedBy(facts) === null) ||
@@ -132,7 +138,7 @@ export class Reconciler {
       });
     }
     if (!facts.is_standby || isStreaming(facts))
-      void rejoin.tidy().catch((err: unknown) => log.warn({ err }, 'an old clone cannot be removed'));
+      void rejoin.cleanUp().catch((err: unknown) => log.warn({ err }, 'an old clone cannot be removed'));
     this.problem = isNew ? await this.#whyUnreachable(pending) : null;
     this.#prepared = { key, atMs: site.timers.nowMs() };
   }
@@ -140,12 +146,12 @@ export class Reconciler {
   /** Returns the names of the settings that are pending a restart. */
   async #writeSettings(facts: Facts): Promise<string> {
     const { site, log, sessions, group } = this.#options;
-    const missing = await missingSettings(site, sessions.slow(), hostsOf(group()));
+    const missing = await missingSettings(site, sessions.slow(), countHosts(group()));
     const wanted = missing.filter(({ name }) => !this.#undone.has(name));
     this.#former.clear();
     for (const { name } of wanted.filter(({ needsRestart }) => needsRestart))
       this.#former.set(name, firstValue(await sessions.slow().query(`show ${name}`)) ?? '');
-    const changes = [...wanted, ...(await leftRecoveryTargets(site, sessions.slow()))];
+    const changes = [...wanted, ...(await leftoverRecoveryTargets(site, sessions.slow()))];
     const fresh = changes.filter(
       ({ name, value, needsRestart }) => !needsRestart || !this.#written.has(`${facts.started} ${name} ${value}`),
     );
@@ -165,7 +171,7 @@ export class Reconciler {
 
   async #whyUnreachable(pending: string): Promise<Problem | null> {
     const { site } = this.#options;
-    const reason = await askServer(site, site.server, (session) => session.ready).then(() => null, errorMessage);
+    const reason = await queryServer(site, site.server, (session) => session.ready).then(() => null, errorMessage);
     if (reason === null) return null;
     const advice =
       pending === ''
@@ -174,7 +180,7 @@ export class Reconciler {
     return { fault: 'not-ready', detail: `it cannot be reached at its address (${reason}). ${advice}` };
   }
 
-  async #keepSync(facts: Facts, change: Following['change']): Promise<void> {
+  async #reconcileSync(facts: Facts, change: Following['change']): Promise<void> {
     const { site, log, sessions, watchdog, writes, group, leaseMs } = this.#options;
     const aloneMs =
       site.timers.nowMs() - watchdog.standbys.lastEnoughAtMs(group().servers, site.settings.acknowledgements);
@@ -186,12 +192,16 @@ export class Reconciler {
     log.info({ names }, 'synchronous standbys');
   }
 
-  async #keepFollowing(facts: Facts, change: Following['change']): Promise<void> {
+  async #reconcileReplication(facts: Facts, change: Following['change']): Promise<void> {
     const { site, group } = this.#options;
     const [master, nowMs] = [followedBy(facts), site.timers.nowMs()];
     if (this.#replay.lsn !== `${master} ${facts.replayed}`)
       this.#replay = { lsn: `${master} ${facts.replayed}`, sinceMs: nowMs };
-    if (master === null || master !== group().master || (isStreaming(facts) && nowMs - this.#comparedAtMs < SELDOM_MS))
+    if (
+      master === null ||
+      master !== group().master ||
+      (isStreaming(facts) && nowMs - this.#comparedAtMs < RECHECK_INTERVAL_MS)
+    )
       return;
     this.#comparedAtMs = nowMs;
     await repairReplication(this.#options, {

@@ -2,17 +2,17 @@
 
 import type { ServerId } from '../../../../../sentinel/index.js';
 import { readOrEmpty } from '../../host/data-directory.js';
-import { askServer } from '../../host/connect.js';
+import { queryServer } from '../../host/connect.js';
 import { followedBy, historyOf, isPaused, isReplaying, isStreaming, type Facts } from '../../sql/facts.js';
 import { firstValue, listOf } from '../../sql/session.js';
 import { segmentName, offsetOf } from '../../sql/timeline.js';
 import { compareWith, type Comparison } from '../rejoin/compare.js';
 import { historyFile, timelinesIn } from '../server/files.js';
 import { MASTERS_LIMITS } from '../server/launch.js';
-import { endReaders } from '../server/promotion.js';
+import { terminateReaders } from '../server/promotion.js';
 import { readControl } from '../server/run-program.js';
 import type { AgentContext } from './context.js';
-import { KEPT_BYTES, MAX_WAL_BYTES } from '../../host/hazards.js';
+import { RETAINED_BYTES, MAX_WAL_BYTES } from '../../host/hazards.js';
 import { SLOT_PREFIX, SLOT_WAL_FACTOR, slotOf } from '../../host/site.js';
 
 /** A standby that is configured to follow the group's master. */
@@ -39,10 +39,10 @@ export async function repairReplication(
     log.warn({ master, bytes: fork.bytes }, 'this standby has WAL that the master lacks');
     return change(() => sessions.set({ primary_conninfo: '' }));
   }
-  if (!isStreaming(facts) && isReplaying(facts)) await endReaders(sessions);
+  if (!isStreaming(facts) && isReplaying(facts)) await terminateReaders(sessions);
   await advanceSlots(context, facts, masterFacts);
   if (!isStalled || followedBy(masterFacts) !== null) return;
-  const reason = (await lacksSettings(context, facts))
+  const reason = (await hasLowerLimits(context, facts))
     ? 'the master has higher limits'
     : !isStreaming(facts) && (await knowsOtherTimeline(context, master, comparison))
       ? 'it knows a timeline that the master does not'
@@ -57,19 +57,19 @@ export async function repairReplication(
 }
 
 /** A standby pauses replay when the master raises one of these settings above the local value. */
-async function lacksSettings({ site, sessions }: AgentContext, facts: Facts): Promise<boolean> {
+async function hasLowerLimits({ site, sessions }: AgentContext, facts: Facts): Promise<boolean> {
   if (!isPaused(facts)) return false;
   const control = await readControl(site);
-  const lacks = Object.entries(MASTERS_LIMITS).map(
+  const conditions = Object.entries(MASTERS_LIMITS).map(
     ([name, label]) => `current_setting('${name}')::int < ${Number(control(label))}`,
   );
-  return firstValue(await sessions.slow().query(`select ${lacks.join(' or ')}`)) === 't';
+  return firstValue(await sessions.slow().query(`select ${conditions.join(' or ')}`)) === 't';
 }
 
 /** Detects a history file from a former master's later timeline. PostgreSQL never refetches that number. */
-async function knowsOtherTimeline({ site }: AgentContext, master: ServerId, { own }: Comparison): Promise<boolean> {
-  const later = timelinesIn(site).withHistory.filter((timeline) => timeline > own.line[0].number);
-  return askServer(site, master, async (session) => {
+async function knowsOtherTimeline({ site }: AgentContext, master: ServerId, { local }: Comparison): Promise<boolean> {
+  const later = timelinesIn(site).withHistory.filter((timeline) => timeline > local.ancestry[0].number);
+  return queryServer(site, master, async (session) => {
     for (const timeline of later) {
       if ((await historyOf(session, timeline).catch(() => null)) !== readOrEmpty(historyFile(site, timeline)))
         return true;
@@ -78,12 +78,12 @@ async function knowsOtherTimeline({ site }: AgentContext, master: ServerId, { ow
   });
 }
 
-function hasWalFor({ site }: AgentContext, master: ServerId, { own }: Comparison): Promise<boolean> {
-  return askServer(site, master, async (session) => {
+function hasWalFor({ site }: AgentContext, master: ServerId, { local }: Comparison): Promise<boolean> {
+  return queryServer(site, master, async (session) => {
     const segmentBytes = Number(
       firstValue(await session.query("select setting from pg_settings where name = 'wal_segment_size'")),
     );
-    const needed = segmentName(0, own.offset, segmentBytes).slice(8);
+    const needed = segmentName(0, local.offset, segmentBytes).slice(8);
     return (
       firstValue(
         await session.query(
@@ -95,29 +95,29 @@ function hasWalFor({ site }: AgentContext, master: ServerId, { own }: Comparison
 }
 
 /** Every server has a slot for every other, so a new master retains the WAL that the slowest standby needs. */
-export async function keepSlots(context: AgentContext, facts: Facts): Promise<void> {
+export async function reconcileSlots(context: AgentContext, facts: Facts): Promise<void> {
   const { site, sessions, group } = context;
   const wanted = group()
     .servers.filter((server) => server !== site.server)
     .map(slotOf);
-  const own = facts.slots.filter(({ name }) => name.startsWith(SLOT_PREFIX));
-  const overgrown = await overgrownSlots(context, facts);
-  const useless = own.filter(
-    ({ name, active, status }) => !active && (status === 'lost' || !wanted.includes(name) || overgrown.includes(name)),
+  const local = facts.slots.filter(({ name }) => name.startsWith(SLOT_PREFIX));
+  const oversized = await oversizedSlots(context, facts);
+  const useless = local.filter(
+    ({ name, active, status }) => !active && (status === 'lost' || !wanted.includes(name) || oversized.includes(name)),
   );
   for (const { name } of useless) await sessions.slow().query(`select pg_drop_replication_slot('${name}')`);
-  for (const name of wanted.filter((each) => !own.some((slot) => slot.name === each && !useless.includes(slot)))) {
+  for (const name of wanted.filter((each) => !local.some((slot) => slot.name === each && !useless.includes(slot)))) {
     await sessions.slow().query(`select pg_create_physical_replication_slot('${name}', true)`);
   }
 }
 
 /** `max_slot_wal_keep_size` would also limit foreign slots, so where they exist the agent enforces the limit itself. */
-async function overgrownSlots({ log, sessions }: AgentContext, facts: Facts): Promise<readonly string[]> {
+async function oversizedSlots({ log, sessions }: AgentContext, facts: Facts): Promise<readonly string[]> {
   if (facts.slots.every(({ name }) => name.startsWith(SLOT_PREFIX))) return [];
   const slots = await listOf(
     sessions.slow(),
     `select slot_name from pg_replication_slots where starts_with(slot_name, '${SLOT_PREFIX}') and not active
-       and current_setting('max_slot_wal_keep_size') = '-1' and ${KEPT_BYTES} > ${SLOT_WAL_FACTOR} * ${MAX_WAL_BYTES}`,
+       and current_setting('max_slot_wal_keep_size') = '-1' and ${RETAINED_BYTES} > ${SLOT_WAL_FACTOR} * ${MAX_WAL_BYTES}`,
   );
   if (slots.length > 0) log.warn({ slots }, 'the slot of an absent standby keeps too much WAL, so it is made anew');
   return slots;

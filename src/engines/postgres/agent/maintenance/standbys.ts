@@ -8,7 +8,7 @@ import type { AgentContext } from './context.js';
 
 /** Records each standby's last reply, because a connection can outlive its peer. */
 export class StandbyTracker {
-  readonly #heard = new Map<string, { readonly replyTime: string | null; readonly atMs: number }>();
+  readonly #replies = new Map<string, { readonly replyTime: string | null; readonly atMs: number }>();
   #primarySinceMs: number;
 
   constructor(nowMs: number) {
@@ -18,13 +18,13 @@ export class StandbyTracker {
   note(facts: Facts, nowMs: number): void {
     if (facts.is_standby) this.#primarySinceMs = nowMs;
     for (const { name, reply_time: replyTime } of facts.standbys) {
-      if (this.#heard.get(name)?.replyTime !== replyTime) this.#heard.set(name, { replyTime, atMs: nowMs });
+      if (this.#replies.get(name)?.replyTime !== replyTime) this.#replies.set(name, { replyTime, atMs: nowMs });
     }
   }
 
   /** The latest time since which `count` of these servers have replied; no earlier than the promotion. */
   lastEnoughAtMs(servers: readonly string[], count: number): number {
-    const times = servers.map((server) => this.#heard.get(server)?.atMs ?? 0).toSorted((a, b) => b - a);
+    const times = servers.map((server) => this.#replies.get(server)?.atMs ?? 0).toSorted((a, b) => b - a);
     return count === 0 ? Number.POSITIVE_INFINITY : Math.max(this.#primarySinceMs, times[count - 1] ?? 0);
   }
 }

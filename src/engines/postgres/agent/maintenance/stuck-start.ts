@@ -3,14 +3,14 @@
 
 import type { ServerId } from '../../../../../sentinel/index.js';
 import type { PidFile } from '../../host/data-directory.js';
-import { askServer } from '../../host/connect.js';
+import { queryServer } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { followedBy, isDetached } from '../../sql/facts.js';
 import { lsnOf, offsetOf } from '../../sql/timeline.js';
 import { read } from '../rejoin/compare.js';
-import { endCrashedTransactions } from '../server/crash-recovery.js';
+import { abortCrashedTransactions } from '../server/crash-recovery.js';
 import { linkTo, setOffline, timelinesIn } from '../server/files.js';
-import { endsOnOwnTimeline, isInOwnWal } from '../server/own-wal.js';
+import { endsOnOwnTimeline, isInLocalWal } from '../server/local-wal.js';
 import { SERVER_PROGRAMS, isInState, processesIn, signal, titleOf } from '../server/processes.js';
 import { readControl, readSetting } from '../server/run-program.js';
 import type { AgentContext } from './context.js';
@@ -31,7 +31,7 @@ export class StuckStart {
     this.#context = context;
   }
 
-  async look(running: PidFile): Promise<void> {
+  async check(running: PidFile): Promise<void> {
     const { site, log, group } = this.#context;
     const nowMs = site.timers.nowMs();
     if (running.status === 'ready') this.#recoveries = 0;
@@ -51,7 +51,7 @@ export class StuckStart {
     if (!this.#isStillWaiting(running)) return;
     log.warn({ server: site.server }, 'the server waits for transactions that a crash has ended');
     this.#recoveries += 1;
-    await endCrashedTransactions(this.#context);
+    await abortCrashedTransactions(this.#context);
   }
 
   #isWaiting({ status }: PidFile): boolean {
@@ -82,12 +82,13 @@ async function isBehindOthers(site: Site, servers: readonly ServerId[]): Promise
   const timeline = Math.max(...timelinesIn(site).withWal);
   const known = offsetOf((await readControl(site))('Minimum recovery ending location'));
   const isAhead = async (server: ServerId): Promise<boolean> => {
-    const { facts, place } = await askServer(site, server, read);
-    const number = place.line.findIndex((each) => each.number === timeline);
-    const from = Math.max(known, place.line[number]?.begin ?? Number.POSITIVE_INFINITY);
-    const end = place.line[number - 1]?.begin ?? (facts.is_standby ? offsetOf(facts.replayed ?? '0/0') : place.offset);
+    const { facts, location } = await queryServer(site, server, read);
+    const number = location.ancestry.findIndex((each) => each.number === timeline);
+    const from = Math.max(known, location.ancestry[number]?.begin ?? Number.POSITIVE_INFINITY);
+    const end =
+      location.ancestry[number - 1]?.begin ?? (facts.is_standby ? offsetOf(facts.replayed ?? '0/0') : location.offset);
     if (end <= from) return false;
-    return !(await isInOwnWal(site, timeline, ['-s', lsnOf(from), '-e', lsnOf(end)]).catch(() => false));
+    return !(await isInLocalWal(site, timeline, ['-s', lsnOf(from), '-e', lsnOf(end)]).catch(() => false));
   };
   const others = servers.filter((server) => server !== site.server);
   return (await Promise.all(others.map((server) => isAhead(server).catch(() => false)))).includes(true);

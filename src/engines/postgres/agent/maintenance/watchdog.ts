@@ -4,18 +4,18 @@
 import { errorCode, errorMessage } from '../../../../platform/errors.js';
 import { isDiskFull } from '../../host/data-directory.js';
 import { STANDBY_SILENCE_MS } from '../../host/keys.js';
-import { agentName, followedBy, hasReadOwnWal, type AgentWord, type Facts } from '../../sql/facts.js';
+import { agentName, followedBy, hasReplayedLocalWal, type AgentFlag, type Facts } from '../../sql/facts.js';
 import { literal, type Session } from '../../sql/session.js';
 import { within } from '../../../../platform/timers.js';
 import { isAdopted } from '../rejoin/copy-data.js';
-import { hasWalAfter } from '../server/own-wal.js';
+import { hasWalAfter } from '../server/local-wal.js';
 import type { AgentContext } from './context.js';
 import { StandbyTracker } from './standbys.js';
 import { StuckStart } from './stuck-start.js';
 
 export interface WatchdogOptions extends AgentContext {
   /** Time of the monitor's last status request. */
-  readonly heardAtMs: () => number;
+  readonly lastContactAtMs: () => number;
   /** Whether the monitor has reported the current members. */
   readonly isGroupKnown: () => boolean;
   /** Whether a promotion would fail. */
@@ -27,7 +27,7 @@ export interface WatchdogOptions extends AgentContext {
 /** A monitor polls at least every two seconds. */
 const MONITOR_SILENCE_MS = 3000;
 /** Timeout for querying the server, and for fencing it without a monitor. */
-const ANSWER_MS = 400;
+const QUERY_TIMEOUT_MS = 400;
 /** A primary that stays fenced this long is restarted as a standby, so that clients can read again. */
 const FENCED_MS = 10_000;
 
@@ -39,9 +39,9 @@ export class Watchdog {
   /** Why the agent cannot log in; null when it can. */
   loginFailure: string | null = null;
   readonly #options: WatchdogOptions;
-  readonly #told = new WeakMap<Session, string>();
+  readonly #published = new WeakMap<Session, string>();
   readonly #stuckStart: StuckStart;
-  #isAsking = false;
+  #isPolling = false;
   /** Identifies, by its session, the postmaster that has replayed all local WAL. */
   #replayed: Session | null = null;
   /** Identifies, by its session, the postmaster that was detached for this epoch's failover. */
@@ -53,10 +53,10 @@ export class Watchdog {
     this.#stuckStart = new StuckStart(options);
   }
 
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     const { site, postmaster, rejoin } = this.#options;
-    await rejoin.tend();
-    const isOurs = !rejoin.lacksData() && isAdopted(site);
+    await rejoin.reconcile();
+    const isOurs = !rejoin.isDataUnavailable() && isAdopted(site);
     const running = isOurs ? postmaster.running() : null;
     if (running === null) {
       this.facts = null;
@@ -64,59 +64,64 @@ export class Watchdog {
       if (isOurs) await postmaster.revive();
       return;
     }
-    await this.#stuckStart.look(running);
-    if (!this.#isAsking && running.status === 'ready')
-      await within({ timers: site.timers, timeoutMs: ANSWER_MS, work: this.#ask(), onTimeout: () => undefined });
+    await this.#stuckStart.check(running);
+    if (!this.#isPolling && running.status === 'ready')
+      await within({
+        timers: site.timers,
+        timeoutMs: QUERY_TIMEOUT_MS,
+        work: this.#poll(),
+        onTimeout: () => undefined,
+      });
     await this.#guard();
   }
 
   /** Publishes the status flags to all monitors, through the session's `application_name`. */
-  async tell(): Promise<void> {
+  async publishFlags(): Promise<void> {
     const { site, sessions, writes, group } = this.#options;
     const session = sessions.quick();
-    const words: AgentWord[] = [...writes.words()];
+    const flags: AgentFlag[] = [...writes.flags()];
     const epoch = group().detachment?.epoch;
-    if (this.#detached?.session === session && this.#detached.epoch === epoch) words.push(`detached-${epoch}`);
-    if (this.#options.isUnfit()) words.push('unfit');
-    if (isDiskFull(site)) words.push('disk-full');
-    if (this.#replayed === session) words.push('replayed');
-    const name = agentName(words);
-    if (this.#told.get(session) === name) return;
-    this.#told.set(session, name);
+    if (this.#detached?.session === session && this.#detached.epoch === epoch) flags.push(`detached-${epoch}`);
+    if (this.#options.isUnfit()) flags.push('unfit');
+    if (isDiskFull(site)) flags.push('disk-full');
+    if (this.#replayed === session) flags.push('replayed');
+    const name = agentName(flags);
+    if (this.#published.get(session) === name) return;
+    this.#published.set(session, name);
     await session.query(`set application_name = ${literal(name)}`);
   }
 
   /** Notifies the successor's monitor that this server's position is final. */
-  tellDetached(session: Session, epoch: number): Promise<void> {
+  publishDetached(session: Session, epoch: number): Promise<void> {
     this.#detached = { session, epoch };
-    return this.tell();
+    return this.publishFlags();
   }
 
   isMonitorSilent(): boolean {
-    const { site, heardAtMs } = this.#options;
-    return site.timers.nowMs() - heardAtMs() >= MONITOR_SILENCE_MS;
+    const { site, lastContactAtMs } = this.#options;
+    return site.timers.nowMs() - lastContactAtMs() >= MONITOR_SILENCE_MS;
   }
 
-  async #ask(): Promise<void> {
+  async #poll(): Promise<void> {
     const { site, postmaster, sessions, hbaFence, writes } = this.#options;
-    this.#isAsking = true;
+    this.#isPolling = true;
     try {
       await hbaFence.find();
       const facts = await sessions.facts();
       this.facts = facts;
       this.loginFailure = null;
       this.standbys.note(facts, site.timers.nowMs());
-      postmaster.noteAnswer();
+      postmaster.noteResponse();
       await writes.verify(facts);
       if (this.#options.isGroupKnown()) await hbaFence.repair();
       await this.#checkHbaFence(facts);
       await this.#noteReplay(facts);
-      await this.tell();
+      await this.publishFlags();
     } catch (error) {
       const code = errorCode(error);
       this.loginFailure = code.startsWith('28') || code === '3D000' ? errorMessage(error) : null;
     } finally {
-      this.#isAsking = false;
+      this.#isPolling = false;
     }
   }
 
@@ -124,15 +129,15 @@ export class Watchdog {
   async #noteReplay(facts: Facts): Promise<void> {
     const { site, sessions } = this.#options;
     const session = sessions.quick();
-    if (hasReadOwnWal(facts) || followedBy(facts) !== null || facts.replayed === null) return;
+    if (hasReplayedLocalWal(facts) || followedBy(facts) !== null || facts.replayed === null) return;
     if (!(await hasWalAfter(site, facts.replayed).catch(() => true))) this.#replayed = session;
   }
 
   async #checkHbaFence(facts: Facts): Promise<void> {
     const { site, postmaster, hbaFence, writes, group } = this.#options;
     if (postmaster.isRestarting) return;
-    if (!writes.isPrimary(facts)) return hbaFence.isClosed ? hbaFence.open() : undefined;
-    if (writes.isLeftClosed() || writes.isLeftSealed(facts)) await writes.fence();
+    if (!writes.isPrimary(facts)) return hbaFence.isEnabled ? hbaFence.disable() : undefined;
+    if (writes.hasUnverifiedFence() || writes.hasLeftoverCommitBlock(facts)) await writes.fence();
     const fencedMs = writes.fencedMs();
     const isReplaced = (group().master ?? site.server) !== site.server;
     if (fencedMs !== null && (isReplaced || fencedMs > FENCED_MS)) await writes.demote(null);
@@ -143,12 +148,12 @@ export class Watchdog {
     const { site, log, postmaster, writes, group, minStandbys } = this.#options;
     const { servers } = group();
     const nowMs = site.timers.nowMs();
-    const least = minStandbys ?? Math.floor(servers.length / 2);
-    if (!this.isMonitorSilent() || nowMs - this.standbys.lastEnoughAtMs(servers, least) < STANDBY_SILENCE_MS) return;
+    const min = minStandbys ?? Math.floor(servers.length / 2);
+    if (!this.isMonitorSilent() || nowMs - this.standbys.lastEnoughAtMs(servers, min) < STANDBY_SILENCE_MS) return;
     if (this.facts !== null && !writes.isPrimary(this.facts)) return;
     if (
       writes.fencedMs() !== null ||
-      writes.words().includes('never-opened') ||
+      writes.flags().includes('never-opened') ||
       postmaster.running()?.status !== 'ready'
     )
       return;
@@ -156,7 +161,7 @@ export class Watchdog {
       () => true,
       () => false,
     );
-    const isFenced = await within({ timers: site.timers, timeoutMs: ANSWER_MS, work, onTimeout: () => false });
+    const isFenced = await within({ timers: site.timers, timeoutMs: QUERY_TIMEOUT_MS, work, onTimeout: () => false });
     if (this.facts === null) return;
     log.warn(
       { server: site.server, isKilled: !isFenced },

@@ -37,15 +37,15 @@ export function isUnusable(site: Site): boolean {
 }
 
 /** Throws if foreign files have appeared in the data directory. `hadData`: it was adopted when the job started. */
-export function demandReplaceable(site: Site, hadData: boolean): void {
+export function requireReplaceable(site: Site, hadData: boolean): void {
   if (contentOf(site) !== 'nothing' && !(hadData && isAdopted(site)))
     throw new Error(`somebody has put other files into ${site.dataDir}`);
 }
 
 /** Saves the local configuration files, and marks the data as unusable. */
-export async function giveUpData(site: Site): Promise<void> {
+export async function markUnusable(site: Site): Promise<void> {
   if (existsSync(unusableMarker(site))) return;
-  await saveOwnFiles(site);
+  await saveLocalConfig(site);
   await replaceFile(
     unusableMarker(site),
     'The data directory is being replaced. quorate-postgres removes this file.\n',
@@ -55,7 +55,7 @@ export async function giveUpData(site: Site): Promise<void> {
 /** After a failure, only a clone can restore the data. */
 export async function rewind(transfer: Transfer): Promise<void> {
   const { site } = transfer;
-  await endLeftPrograms(site);
+  await killLeftoverPrograms(site);
   const source = `${sourceOf(transfer)} dbname=postgres options='-c statement_timeout=0'`;
   await runProgram(
     site,
@@ -76,12 +76,12 @@ export async function clone(transfer: Transfer, hadData: boolean): Promise<void>
   const copy = { ...site, dataDir: cloneDir(site) };
   const old = oldDir(site);
   const wasEmpty = contentOf(site) === 'nothing';
-  await endLeftPrograms(site);
-  if (!wasEmpty && !existsSync(unusableMarker(site))) await saveOwnFiles(site);
+  await killLeftoverPrograms(site);
+  if (!wasEmpty && !existsSync(unusableMarker(site))) await saveLocalConfig(site);
   await fetchClone(transfer);
   await makeStandby(transfer, copy);
   if (!wasEmpty) await rm(old, { recursive: true, force: true });
-  demandReplaceable(site, hadData);
+  requireReplaceable(site, hadData);
   await replaceFile(adoptionFile(site), systemIdOf(copy));
   await releaseTablespaces(site);
   if (!wasEmpty) await rename(site.dataDir, old);
@@ -119,7 +119,7 @@ async function makeStandby({ site, master }: Transfer, target: Site): Promise<vo
   await startsAsStandby(target);
 }
 
-async function saveOwnFiles(site: Site): Promise<void> {
+async function saveLocalConfig(site: Site): Promise<void> {
   await rm(savedFiles(site), { recursive: true, force: true });
   for (const name of (await readdir(site.dataDir)).filter((each) => /\.(?:conf|crt|key|pem)$/.test(each))) {
     await cp(join(site.dataDir, name), join(savedFiles(site), name), { verbatimSymlinks: true });
@@ -132,6 +132,6 @@ function savedFiles({ workDir }: Site): string {
 }
 
 /** An agent that was killed may have left one running. */
-function endLeftPrograms({ workDir, timers }: Site): Promise<void> {
+function killLeftoverPrograms({ workDir, timers }: Site): Promise<void> {
   return killAll(workDir, ['pg_rewind', 'pg_basebackup'], timers);
 }

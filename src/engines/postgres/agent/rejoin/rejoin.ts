@@ -3,7 +3,7 @@
 import type { CopyProgress, ServerId } from '../../../../../sentinel/index.js';
 import { errorMessage } from '../../../../platform/errors.js';
 import { contentOf } from '../../host/data-directory.js';
-import { askServer } from '../../host/connect.js';
+import { queryServer } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { readerOf } from '../../sql/facts.js';
 import type { Copy } from '../../sql/startup-probe.js';
@@ -12,10 +12,18 @@ import type { Log } from '../../../../platform/log.js';
 import { createMutex } from '../../../../platform/mutex.js';
 import { pause } from '../../../../platform/timers.js';
 import type { Transfer } from '../clone/fetch-clone.js';
-import { forgetOwnTimeline } from '../server/own-wal.js';
+import { forgetOwnTimeline } from '../server/local-wal.js';
 import type { Postmaster } from '../server/postmaster.js';
 import { readControl } from '../server/run-program.js';
-import { clone, demandReplaceable, giveUpData, isAdopted, isUnusable, removeLeftovers, rewind } from './copy-data.js';
+import {
+  clone,
+  requireReplaceable,
+  markUnusable,
+  isAdopted,
+  isUnusable,
+  removeLeftovers,
+  rewind,
+} from './copy-data.js';
 import { Placeholder } from './placeholder.js';
 import { fitSettings } from '../server/launch.js';
 
@@ -39,7 +47,7 @@ export class Rejoin {
   endedAtMs = Number.NEGATIVE_INFINITY;
   readonly #options: RejoinOptions;
   readonly #placeholder: Placeholder;
-  readonly #inTurn = createMutex();
+  readonly #withLock = createMutex();
   #job: Job | null = null;
 
   constructor(options: RejoinOptions) {
@@ -48,16 +56,16 @@ export class Rejoin {
   }
 
   /** Whether the data is missing or being replaced, so that the server cannot run. */
-  lacksData(): boolean {
+  isDataUnavailable(): boolean {
     const { site } = this.#options;
     return this.#job !== null || contentOf(site) === 'nothing' || isUnusable(site);
   }
 
   /** Keeps a server without usable data down, and runs the placeholder instead. */
-  async tend(): Promise<void> {
-    if (!this.lacksData()) return this.#placeholder.close();
+  async reconcile(): Promise<void> {
+    if (!this.isDataUnavailable()) return this.#placeholder.close();
     if (this.#job === null && contentOf(this.#options.site) === 'database') await this.#options.postmaster.kill();
-    if (this.lacksData()) this.#placeholder.open();
+    if (this.isDataUnavailable()) this.#placeholder.open();
   }
 
   /** For a server without usable data. If a job for another master has not touched the data yet, it is just aborted. */
@@ -74,7 +82,7 @@ export class Rejoin {
     const job = { copy: { master, method, percent: 0 }, control: new AbortController() };
     this.#job?.control.abort();
     this.#job = job;
-    void this.#inTurn(async () => {
+    void this.#withLock(async () => {
       await this.#run(job, timeline).catch((error: unknown) =>
         log.warn({ master, reason: errorMessage(error) }, 'the copy is given up'),
       );
@@ -84,7 +92,7 @@ export class Rejoin {
       this.#job = null;
       this.failure = null;
       this.endedAtMs = site.timers.nowMs();
-      if (this.lacksData()) return;
+      if (this.isDataUnavailable()) return;
       this.#placeholder.close();
       if (isAdopted(site)) postmaster.start();
       else postmaster.release();
@@ -92,8 +100,8 @@ export class Rejoin {
   }
 
   /** Frees the space of an interrupted clone, which a healthy server will not resume. */
-  tidy(): Promise<void> {
-    return this.#job === null ? this.#inTurn(() => removeLeftovers(this.#options.site)) : Promise.resolve();
+  cleanUp(): Promise<void> {
+    return this.#job === null ? this.#withLock(() => removeLeftovers(this.#options.site)) : Promise.resolve();
   }
 
   close(): void {
@@ -112,7 +120,7 @@ export class Rejoin {
     this.#placeholder.open();
     if (timeline !== null) {
       await awaitCheckpoint(transfer);
-      await giveUpData(site);
+      await markUnusable(site);
       const failure =
         job.copy.method === 'rewinding'
           ? await rewindIfSafe(transfer, timeline).then(() => null, errorMessage)
@@ -123,7 +131,7 @@ export class Rejoin {
     const cloning = { ...transfer, onPercent: (percent: number) => this.#noteProgress(job, percent) };
     for (let retryMs = 250; ; retryMs = Math.min(MAX_RETRY_MS, 2 * retryMs)) {
       job.control.signal.throwIfAborted();
-      demandReplaceable(site, hadData);
+      requireReplaceable(site, hadData);
       job.copy = { master, method: 'cloning', percent: 0 };
       const failure = await clone(cloning, hadData).then(() => null, errorMessage);
       if (failure === null) return log.info({ master }, 'the server is cloned');
@@ -145,12 +153,12 @@ export class Rejoin {
 async function awaitCheckpoint({ site, master, signal }: Transfer): Promise<void> {
   for (;;) {
     signal.throwIfAborted();
-    const isWritten = await askServer(site, master, async (session) => {
-      const { line } = await readerOf(session).place();
+    const isWritten = await queryServer(site, master, async (session) => {
+      const { ancestry } = await readerOf(session).location();
       const written = firstValue(
         await session.query('select timeline_id from pg_control_checkpoint() where not pg_is_in_recovery()'),
       );
-      return Number(written) === line[0].number;
+      return Number(written) === ancestry[0].number;
     });
     if (isWritten) return;
     await pause(site.timers, 500);

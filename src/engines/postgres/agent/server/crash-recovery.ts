@@ -6,15 +6,15 @@ import { standbySignal } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import { startsAsStandby } from './files.js';
 import type { HbaFence } from './hba-fence.js';
-import { forgetOwnTimeline } from './own-wal.js';
+import { forgetOwnTimeline } from './local-wal.js';
 import type { Postmaster } from './postmaster.js';
-import { placeOptions, runProgram } from './run-program.js';
+import { pathOptions, runProgram } from './run-program.js';
 
 /**
  * Runs crash recovery in single-user mode. That writes a checkpoint and forces a rewind, so use it only when necessary.
  * Resolves when the server is down.
  */
-export function endCrashedTransactions(context: {
+export function abortCrashedTransactions(context: {
   site: Site;
   postmaster: Postmaster;
   hbaFence: HbaFence;
@@ -23,10 +23,10 @@ export function endCrashedTransactions(context: {
   const whileDown = async (): Promise<void> => {
     // Without `standby.signal`, an external start would bring up a primary.
     await hbaFence.findWhileDown();
-    await hbaFence.closeOnDisk();
+    await hbaFence.enableOnDisk();
     try {
       rmSync(standbySignal(site), { force: true });
-      await runProgram(site, ['postgres', '--single', ...placeOptions(site), 'postgres']);
+      await runProgram(site, ['postgres', '--single', ...pathOptions(site), 'postgres']);
       await forgetOwnTimeline(site);
     } finally {
       await startsAsStandby(site);

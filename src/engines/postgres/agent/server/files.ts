@@ -103,9 +103,9 @@ export function conninfoTo(site: Site, master: ServerId): string {
 
 function tlsValues({ workDir, login: { tls } }: Site): Readonly<Record<string, string>> {
   if (tls === null) return {};
-  const own = tls.cert === null ? {} : { sslcert: join(workDir, 'cert.pem'), sslkey: join(workDir, 'key.pem') };
+  const local = tls.cert === null ? {} : { sslcert: join(workDir, 'cert.pem'), sslkey: join(workDir, 'key.pem') };
   const sslrootcert = tls.ca === null ? '/etc/ssl/certs/ca-certificates.crt' : join(workDir, 'ca.pem');
-  return { ...own, ...(tls.isVerified ? { sslmode: 'verify-full', sslrootcert } : { sslmode: 'require' }) };
+  return { ...local, ...(tls.isVerified ? { sslmode: 'verify-full', sslrootcert } : { sslmode: 'require' }) };
 }
 
 /** The timelines that have segments in `pg_wal`, and those that have history files. */
@@ -140,11 +140,11 @@ export function reserveTimelines(
   highestSeen = 0,
 ): { readonly next: number; readonly skipped: readonly number[] } {
   const { withWal, withHistory } = timelinesIn(site);
-  const place = Math.max(0, servers.toSorted().indexOf(site.server));
+  const index = Math.max(0, servers.toSorted().indexOf(site.server));
   const highest = Math.max(highestSeen, ...withWal, ...withHistory);
   const skipped: number[] = [];
   let next = Math.max(1, ...withWal) + 1;
-  for (; next <= highest || next % servers.length !== place; next += 1) {
+  for (; next <= highest || next % servers.length !== index; next += 1) {
     if (!withHistory.includes(next)) skipped.push(next);
   }
   // Every server is past 0/1, so none can follow such a timeline.
@@ -156,10 +156,10 @@ export function reserveTimelines(
 export function forgetLaterTimelines(site: Site, reached: number): void {
   const { withWal, withHistory } = timelinesIn(site);
   // A promotion copies the last WAL segment before it writes the history file, and may crash in between.
-  const unborn = withWal.filter((timeline) => timeline > reached && !withHistory.includes(timeline));
-  for (const timeline of unborn) removeSegments(site, timeline);
-  const own = Math.max(reached, ...withWal.filter((timeline) => !unborn.includes(timeline)));
-  for (const timeline of withHistory) if (timeline > own) rmSync(historyFile(site, timeline));
+  const unfinished = withWal.filter((timeline) => timeline > reached && !withHistory.includes(timeline));
+  for (const timeline of unfinished) removeSegments(site, timeline);
+  const local = Math.max(reached, ...withWal.filter((timeline) => !unfinished.includes(timeline)));
+  for (const timeline of withHistory) if (timeline > local) rmSync(historyFile(site, timeline));
 }
 
 /** Only for a timeline on which nothing was ever committed. */

@@ -2,7 +2,7 @@
 
 import * as z from 'zod/mini';
 import { readPidFile } from '../../host/data-directory.js';
-import { isHbaClosed, rulesOf, writeHba, FENCE_TEST_USER } from '../../host/hba.js';
+import { isHbaFenced, rulesOf, writeHba, FENCE_TEST_USER } from '../../host/hba.js';
 import type { Site } from '../../host/site.js';
 import { AGENT_NAME } from '../../sql/facts.js';
 import { firstValue, literal } from '../../sql/session.js';
@@ -22,7 +22,7 @@ export interface HbaFenceOptions {
 }
 
 /** Returns an SQL condition that selects the sessions to terminate now. Throws to abort. */
-export type Ending = (waitedMs: number) => string;
+export type TerminationFilter = (waitedMs: number) => string;
 
 const MAX_TRIES = 3;
 
@@ -32,15 +32,15 @@ const processesSchema = z.array(z.object({ pid: z.number(), is_client: z.boolean
 export class HbaFence {
   readonly #options: HbaFenceOptions;
   #file: string | null = null;
-  #isClosed = false;
+  #isEnabled = false;
 
   constructor(options: HbaFenceOptions) {
     this.#options = options;
   }
 
   /** Whether the file rejects clients. The server may not have reloaded it yet. */
-  get isClosed(): boolean {
-    return this.#isClosed;
+  get isEnabled(): boolean {
+    return this.#isEnabled;
   }
 
   /** Must be called first. Locates the file, and detects a fence left by a previous agent. */
@@ -55,42 +55,42 @@ export class HbaFence {
 
   /** Rewrites the rules if the members have changed or the file was replaced. */
   async repair(): Promise<void> {
-    if (this.#write(this.#isClosed)) await this.#options.sessions.reload();
+    if (this.#write(this.#isEnabled)) await this.#options.sessions.reload();
   }
 
   /** The fence stays enabled if the server fails to load the file. */
-  async open(): Promise<void> {
+  async disable(): Promise<void> {
     this.#write(false);
     await this.#options.sessions.reload();
     if (!(await isFenceInForce(this.#options.site))) return;
     this.#write(true);
-    await this.#refuseMistakes('opened');
+    await this.#throwIfInvalid('opened');
     throw new Error(`cannot be opened, because it does not read ${this.#file}: see its log`);
   }
 
   /** Takes effect at the next start; the running server is not reloaded. */
-  async closeOnDisk(): Promise<void> {
+  async enableOnDisk(): Promise<void> {
     this.#write(true);
     await flush(this.#file ?? '');
   }
 
   /** Resolves when no client is connected and none can connect. */
-  async close(ending: Ending): Promise<void> {
+  async enable(filter: TerminationFilter): Promise<void> {
     const { site, sessions } = this.#options;
     this.#write(true);
     for (let tries = 1; ; tries += 1) {
       await sessions.reload();
       const isInForce = await isFenceInForce(site);
-      if (!isInForce) await this.#refuseMistakes('closed');
+      if (!isInForce) await this.#throwIfInvalid('closed');
       // The test login also fails while clients occupy all connection slots.
-      await this.dismiss(ending);
+      await this.dismiss(filter);
       if (isInForce) return;
       if (tries === MAX_TRIES) throw new Error(`cannot be closed, because it does not read ${this.#file}: see its log`);
     }
   }
 
   /** Whether the fence is still in effect, and no client has slipped past it. */
-  async isTight(): Promise<boolean> {
+  async isIntact(): Promise<boolean> {
     const { site, sessions } = this.#options;
     if (!(await isFenceInForce(site))) return false;
     const isAdmitted = `datname = 'postgres' and (usename = ${literal(site.login.user)} or usename = ${literal(site.owner)} and client_port = -1)`;
@@ -107,17 +107,17 @@ export class HbaFence {
   }
 
   /** Terminates the existing sessions. Unless the fence is enabled, clients can reconnect. */
-  async dismiss(ending: Ending): Promise<void> {
+  async dismiss(filter: TerminationFilter): Promise<void> {
     const { dataDir, timers } = this.#options.site;
-    const beganAtMs = timers.nowMs();
+    const startedAtMs = timers.nowMs();
     let awaited: readonly number[] | null = null;
     while (awaited === null || awaited.length > 0) {
-      if (awaited !== null) await pause(timers, 1 + (timers.nowMs() - beganAtMs) / 20);
+      if (awaited !== null) await pause(timers, 1 + (timers.nowMs() - startedAtMs) / 20);
       const running: readonly number[] =
         awaited?.filter((pid) => worksIn(pid, dataDir, SERVER_PROGRAMS)) ?? processesIn(dataDir, SERVER_PROGRAMS);
-      const condition = ending(timers.nowMs() - beganAtMs);
+      const condition = filter(timers.nowMs() - startedAtMs);
       if (running.length === 0) return;
-      const known = await this.#endSessions(running, condition);
+      const known = await this.#terminateSessions(running, condition);
       const unknown = running.filter((pid) => !known.has(pid) && isLoggingIn(pid, this.#options.site));
       for (const pid of unknown) signal(pid, 'SIGTERM');
       awaited = [...unknown, ...running.filter((pid) => known.get(pid) === true)];
@@ -125,7 +125,7 @@ export class HbaFence {
   }
 
   /** Maps each process in `pg_stat_activity` to whether it is a client. */
-  async #endSessions(pids: readonly number[], condition: string): Promise<ReadonlyMap<number, boolean>> {
+  async #terminateSessions(pids: readonly number[], condition: string): Promise<ReadonlyMap<number, boolean>> {
     const { site, sessions } = this.#options;
     const isOurs = `(usename = ${literal(site.login.user)} and datname = 'postgres' or usename = ${literal(site.owner)} and starts_with(application_name, '${AGENT_NAME}'))`;
     const found = await sessions.quick().json(
@@ -138,22 +138,22 @@ export class HbaFence {
     return new Map(found.map(({ pid, is_client }) => [pid, is_client]));
   }
 
-  async #refuseMistakes(wanted: 'opened' | 'closed'): Promise<void> {
+  async #throwIfInvalid(wanted: 'opened' | 'closed'): Promise<void> {
     const query = `select 'line ' || line_number || ': ' || error from pg_hba_file_rules where type is null`;
-    const mistake = firstValue(await this.#options.sessions.quick().query(query));
-    if (mistake !== null)
-      throw new Error(`cannot be ${wanted}, because it ignores ${this.#file} for a mistake in ${mistake}`);
+    const hbaError = firstValue(await this.#options.sessions.quick().query(query));
+    if (hbaError !== null)
+      throw new Error(`cannot be ${wanted}, because it ignores ${this.#file} for a mistake in ${hbaError}`);
   }
 
   #use(file: string): void {
-    if (this.#file === null) this.#isClosed = isHbaClosed(file);
+    if (this.#file === null) this.#isEnabled = isHbaFenced(file);
     this.#file = file;
   }
 
-  #write(isClosed: boolean): boolean {
+  #write(isEnabled: boolean): boolean {
     const { site, members } = this.#options;
-    const isChanged = writeHba(this.#file ?? '', rulesOf(site, members()), isClosed);
-    this.#isClosed = isClosed;
+    const isChanged = writeHba(this.#file ?? '', rulesOf(site, members()), isEnabled);
+    this.#isEnabled = isEnabled;
     return isChanged;
   }
 }
@@ -185,8 +185,8 @@ function isFenceInForce(site: Site): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(join(found.socketDir, `.s.PGSQL.${found.port}`));
     socket.write(Buffer.concat([head, fields]));
-    socket.once('data', (answer: Buffer) => {
-      resolve(answer.equals(PASSWORD_REQUEST));
+    socket.once('data', (response: Buffer) => {
+      resolve(response.equals(PASSWORD_REQUEST));
       socket.destroy();
     });
     socket.on('error', () => resolve(false));

@@ -6,13 +6,13 @@ import { splitAddress } from '../../../../platform/endpoint/host-port.js';
 import { errorMessage } from '../../../../platform/errors.js';
 import { isBeingRestored, readOrEmpty, readPidFile, standbySignal } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
-import { listensWell } from '../../host/wanted-settings.js';
+import { listensOnRequiredAddresses } from '../../host/required-settings.js';
 import { NO_RECOVERY_TARGET } from '../../sql/facts.js';
 import { asFoundMarker, forgetLaterTimelines, setOffline, startsAsStandby } from './files.js';
-import { removeUnfinishedSwitch } from './own-wal.js';
+import { removeUnfinishedSwitch } from './local-wal.js';
 import { isInState } from './processes.js';
 import { settlePromotion } from './promotion.js';
-import { placeOptions, readControl, readSetting, runProgram } from './run-program.js';
+import { pathOptions, readControl, readSetting, runProgram } from './run-program.js';
 
 /** Settings that must be at least as high on a standby as on its master, with their `pg_controldata` labels. */
 export const MASTERS_LIMITS = {
@@ -24,7 +24,7 @@ export const MASTERS_LIMITS = {
 };
 
 /** Removes obstacles to startup. No server process may be running. */
-export async function clearTheWay(site: Site): Promise<void> {
+export async function prepareStart(site: Site): Promise<void> {
   // PostgreSQL mistakes a zombie for a running server. Zombies persist in containers whose init does not reap them.
   const found = readPidFile(site);
   if (found !== null && isInState(found.pid, 'zombie')) {
@@ -79,7 +79,7 @@ export async function fitSettings(site: Site): Promise<void> {
   for (const [name, label] of Object.entries(MASTERS_LIMITS)) {
     if (Number(await readSetting(site, name)) < Number(control(label))) values[name] = control(label);
   }
-  if (!listensWell(site, await readSetting(site, 'listen_addresses'))) values['listen_addresses'] = '*';
+  if (!listensOnRequiredAddresses(site, await readSetting(site, 'listen_addresses'))) values['listen_addresses'] = '*';
   if ((await readSetting(site, 'port')) !== port) values['port'] = port;
   await setOffline(site, values);
 }
@@ -87,9 +87,9 @@ export async function fitSettings(site: Site): Promise<void> {
 /** Resolves when the server is up. Rejects with the reason from its log. */
 export async function startByPgCtl(site: Site): Promise<void> {
   const logFile = join(site.workDir, 'server.log');
-  const options = placeOptions(site)
+  const options = pathOptions(site)
     .slice(2)
-    .map((word) => `'${word.replaceAll("'", "'\\''")}'`);
+    .map((arg) => `'${arg.replaceAll("'", "'\\''")}'`);
   const command = ['pg_ctl', 'start', '--silent', '--timeout=86400', '-D', site.dataDir, '-l', logFile];
   try {
     await runProgram(site, [...command, ...options.flatMap((option) => ['-o', option])]);

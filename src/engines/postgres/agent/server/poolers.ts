@@ -10,14 +10,14 @@ import { openSession } from '../../sql/session.js';
 import { within, pause } from '../../../../platform/timers.js';
 import type { Log } from '../../../../platform/log.js';
 
-interface Means {
+interface PoolerContext {
   readonly site: Site;
   readonly log: Log;
 }
 
 /** PgBouncer responds once its clients' transactions have finished. Never rejects. */
-export function pausePoolers(means: Means, timeoutMs: number): Promise<void> {
-  return tellAll(means, 'PAUSE', timeoutMs);
+export function pausePoolers(means: PoolerContext, timeoutMs: number): Promise<void> {
+  return sendToAll(means, 'PAUSE', timeoutMs);
 }
 
 const RESUME_TIMEOUT_MS = 3000;
@@ -27,19 +27,22 @@ const ANNOUNCE_MS = 5;
 /**
  * Can wait for the virtual addresses: PgBouncer backs off for many seconds after a failed connection. Never rejects.
  */
-export async function resumePoolers(means: Means, { awaitsAddresses }: { awaitsAddresses: boolean }): Promise<void> {
+export async function resumePoolers(
+  means: PoolerContext,
+  { awaitsAddresses }: { awaitsAddresses: boolean },
+): Promise<void> {
   const { settings, timers, virtualAddresses } = means.site;
   if (settings.pgbouncer.length === 0) return;
   const untilMs = timers.nowMs() + (awaitsAddresses ? RESUME_TIMEOUT_MS : 0);
   const hasAddresses = (): boolean => virtualAddresses.every((address) => isOwnAddress(address, ownInterfaces()));
   while (timers.nowMs() < untilMs && !hasAddresses()) await pause(timers, ANNOUNCE_MS);
   await pause(timers, ANNOUNCE_MS);
-  await tellAll(means, 'RESUME', RESUME_TIMEOUT_MS);
+  await sendToAll(means, 'RESUME', RESUME_TIMEOUT_MS);
 }
 
-async function tellAll({ site, log }: Means, command: 'PAUSE' | 'RESUME', timeoutMs: number): Promise<void> {
+async function sendToAll({ site, log }: PoolerContext, command: 'PAUSE' | 'RESUME', timeoutMs: number): Promise<void> {
   const { login, settings, timers } = site;
-  const told = settings.pgbouncer.map(async ({ host, port: given }) => {
+  const sent = settings.pgbouncer.map(async ({ host, port: given }) => {
     const port = given ?? 6432;
     const session = openSession({ host, port, ...login, name: AGENT_NAME, database: 'pgbouncer', settings: null });
     const work = session.query(command).then(() => 'done', errorMessage);
@@ -48,5 +51,5 @@ async function tellAll({ site, log }: Means, command: 'PAUSE' | 'RESUME', timeou
     );
     log.info({ pgbouncer: joinAddress(host, port), command, result }, 'pgbouncer');
   });
-  await Promise.all(told);
+  await Promise.all(sent);
 }

@@ -5,7 +5,7 @@ import { readPidFile, type PidFile } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import type { Log } from '../../../../platform/log.js';
 import { pause } from '../../../../platform/timers.js';
-import { clearTheWay, fitSettings, startByPgCtl } from './launch.js';
+import { prepareStart, fitSettings, startByPgCtl } from './launch.js';
 import { SERVER_PROGRAMS, killAll, processesIn, signal, titleOf, worksIn } from './processes.js';
 import { readControl } from './run-program.js';
 
@@ -21,7 +21,7 @@ export interface PostmasterOptions {
 /** Delay before restarting a crashed server, so that it does not compete with the failover for resources. */
 const RESTART_AFTER_MS = 1000;
 /** The delay after a planned stop. */
-const REST_MS = 200;
+const PLANNED_RESTART_AFTER_MS = 200;
 const MAX_RETRY_MS = 30_000;
 /** A server that takes longer to shut down is killed. */
 const SHUTDOWN_TIMEOUT_MS = 60_000;
@@ -80,14 +80,14 @@ export class Postmaster {
   }
 
   /** Kills a dead postmaster's children. Returns false if a new postmaster is starting and has no PID file yet. */
-  async endOrphans(): Promise<boolean> {
+  async killOrphans(): Promise<boolean> {
     const titles = processesIn(this.#options.site.dataDir, SERVER_PROGRAMS).map(titleOf);
     if (titles.some((title) => title !== '' && !title.startsWith('postgres: '))) return false;
     if (titles.length > 0) await this.kill();
     return true;
   }
 
-  noteAnswer(): void {
+  noteResponse(): void {
     if (this.#state.kind === 'stopped') return;
     this.#state = { kind: 'up' };
     this.failure = null;
@@ -131,7 +131,7 @@ export class Postmaster {
     await this.#shutDown(isUrgent);
     // This fails on a full disk. Start the server anyway.
     const work = whileDown?.().catch((err: unknown) => log.warn({ err }, 'the work before the next start has failed'));
-    void Promise.all([work, pause(site.timers, REST_MS)]).then(() =>
+    void Promise.all([work, pause(site.timers, PLANNED_RESTART_AFTER_MS)]).then(() =>
       this.#state === state ? this.start() : undefined,
     );
   }
@@ -161,11 +161,11 @@ export class Postmaster {
     const untilMs = site.timers.nowMs() + SHUTDOWN_TIMEOUT_MS;
     log.info({ server: site.server }, 'stopping the server');
     const maySignal = isUrgent ? () => true : this.#runStopCommand();
-    for (let told = 0, waitMs = 2; ; waitMs = Math.min(100, 1.03 * waitMs)) {
+    for (let signalled = 0, waitMs = 2; ; waitMs = Math.min(100, 1.03 * waitMs)) {
       const running = this.running();
       if (running === null && this.#launches === 0) return;
       if (site.timers.nowMs() > untilMs) return this.kill();
-      if (running !== null && running.pid !== told && maySignal()) signal((told = running.pid), 'SIGINT');
+      if (running !== null && running.pid !== signalled && maySignal()) signal((signalled = running.pid), 'SIGINT');
       await pause(site.timers, waitMs);
     }
   }
@@ -188,7 +188,7 @@ export class Postmaster {
     await this.#stopping;
     if (this.running() !== null) return;
     await this.kill();
-    await clearTheWay(site);
+    await prepareStart(site);
     if (this.failure !== null) await fitSettings(site);
     await (startCommand === null ? startByPgCtl(site) : startCommand());
   }

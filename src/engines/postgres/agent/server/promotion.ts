@@ -9,7 +9,7 @@ import type { Site } from '../../host/site.js';
 import { hasBacklog, isPaused, type Facts } from '../../sql/facts.js';
 import { firstValue } from '../../sql/session.js';
 import { pause } from '../../../../platform/timers.js';
-import { noteOwnTimeline } from './own-wal.js';
+import { noteOwnTimeline } from './local-wal.js';
 import { flush, historyFile, removeSegments, reserveTimelines } from './files.js';
 import type { HbaFence } from './hba-fence.js';
 import { signal } from './processes.js';
@@ -26,11 +26,11 @@ export interface Promotion {
   /** The highest one that the monitors have seen. */
   readonly highestTimeline: number;
   /** Throws if the promotion was cancelled. */
-  readonly demandWanted: () => void;
+  readonly throwIfCancelled: () => void;
 }
 
 /** A reader can delay replay, and thus promotion, by `max_standby_streaming_delay`. Returns no row if none does. */
-const END_READERS = `select (select count(pg_terminate_backend(pid)) from pg_stat_get_activity(null)
+const TERMINATE_READERS = `select (select count(pg_terminate_backend(pid)) from pg_stat_get_activity(null)
     where backend_type = 'client backend' and xact_start is not null and pid <> pg_backend_pid())
   from pg_stat_get_activity(null) where backend_type = 'startup'
   and (wait_event like 'RecoveryConflict%' or wait_event_type in ('Lock', 'BufferPin'))`;
@@ -40,24 +40,24 @@ const END_READERS = `select (select count(pg_terminate_backend(pid)) from pg_sta
  * would bring up a writable primary, so the HBA fence is enabled on disk first.
  */
 export async function promoteStandby(promotion: Promotion): Promise<void> {
-  const { site, sessions, hbaFence, running, servers, highestTimeline, demandWanted } = promotion;
-  demandWholeReplay(promotion.facts);
+  const { site, sessions, hbaFence, running, servers, highestTimeline, throwIfCancelled } = promotion;
+  requireFullReplay(promotion.facts);
   if (isPaused(promotion.facts)) await sessions.quick().query('select pg_wal_replay_resume()');
   // Only promotion overrides an apply delay. PostgreSQL then replays everything it has received.
   for (let { facts } = promotion; hasBacklog(facts) && !facts.has_apply_delay; facts = await sessions.facts())
     await pushReplay(promotion, 20);
-  demandWanted();
+  throwIfCancelled();
   // After a timed-out attempt, PostgreSQL is still promoting and has already chosen its timeline.
   if (!wasPromoted(site, running)) {
     removeUnloggedContent(site);
     const { next, skipped } = reserveTimelines(site, servers, highestTimeline);
     writeFileSync(markerOf(site), [running.identity, next, ...skipped].join(' '));
   }
-  await hbaFence.closeOnDisk();
-  demandWanted();
+  await hbaFence.enableOnDisk();
+  throwIfCancelled();
   await sessions.quick().query('select pg_promote(false)');
-  for (let looks = 1; firstValue(await sessions.quick().query('select pg_is_in_recovery()')) === 't'; looks += 1) {
-    await (looks % 10 === 0 ? pushReplay(promotion, 0) : pause(site.timers, Math.min(50, 2 + looks / 10)));
+  for (let polls = 1; firstValue(await sessions.quick().query('select pg_is_in_recovery()')) === 't'; polls += 1) {
+    await (polls % 10 === 0 ? pushReplay(promotion, 0) : pause(site.timers, Math.min(50, 2 + polls / 10)));
   }
   const skipped = readOrEmpty(markerOf(site)).split(' ').slice(2).map(Number);
   // Standbys and archive recovery request the history file of every number. A previous master has archived those up to
@@ -68,7 +68,7 @@ export async function promoteStandby(promotion: Promotion): Promise<void> {
 }
 
 /** Throws if the server would not replay all that it has received. */
-export function demandWholeReplay(facts: Facts): void {
+export function requireFullReplay(facts: Facts): void {
   if (facts.recovery_target !== null)
     throw new Error(`has ${facts.recovery_target} set, so a promotion would drop the WAL after that target`);
 }
@@ -77,15 +77,15 @@ export function demandWholeReplay(facts: Facts): void {
  * Terminates the WAL receiver. PostgreSQL does not while a reader blocks replay, and a hung receiver would block
  * promotion forever. If it must be killed, the server goes through crash recovery, and this rejects.
  */
-export async function endReceiver(
+export async function terminateReceiver(
   { site, sessions }: Pick<Promotion, 'site' | 'sessions'>,
   timeoutMs: number,
 ): Promise<void> {
-  const beganAtMs = site.timers.nowMs();
+  const startedAtMs = site.timers.nowMs();
   for (;;) {
     const pid = firstValue(await sessions.quick().query(RECEIVER));
     if (pid === null) return;
-    const waitedMs = site.timers.nowMs() - beganAtMs;
+    const waitedMs = site.timers.nowMs() - startedAtMs;
     signal(Number(pid), waitedMs > timeoutMs ? 'SIGKILL' : 'SIGTERM');
     if (waitedMs > timeoutMs) throw new Error('had a WAL receiver that hung, and recovers after it was killed');
     await pause(site.timers, 1 + waitedMs / 20);
@@ -116,16 +116,16 @@ export async function checkpoint(site: Site): Promise<void> {
   await using(openLocal(site), (session) => session.query('checkpoint'));
 }
 
-async function pushReplay({ site, sessions, demandWanted }: Promotion, waitMs: number): Promise<void> {
+async function pushReplay({ site, sessions, throwIfCancelled }: Promotion, waitMs: number): Promise<void> {
   await pause(site.timers, waitMs);
-  demandWanted();
-  await endReaders(sessions);
+  throwIfCancelled();
+  await terminateReaders(sessions);
 }
 
 /** Terminates client transactions if any of them blocks replay. */
-export async function endReaders(sessions: Sessions): Promise<void> {
+export async function terminateReaders(sessions: Sessions): Promise<void> {
   // The startup process sleeps for up to a second even after the reader is gone. The reload signal wakes it.
-  if (firstValue(await sessions.quick().query(END_READERS)) !== null) await sessions.quick().query(WAKE_REPLAY);
+  if (firstValue(await sessions.quick().query(TERMINATE_READERS)) !== null) await sessions.quick().query(WAKE_REPLAY);
 }
 
 const WAKE_REPLAY = 'select pg_sleep(0.005), pg_reload_conf()';

@@ -13,7 +13,7 @@ export interface ProgramOptions {
   readonly onPercent?: (percent: number) => void;
 }
 
-const COMPLAINT_LINES = 3;
+const MAX_ERROR_LINES = 3;
 
 /** Uses the C locale. Resolves with stdout; rejects with the last lines of stderr. */
 export async function runProgram(
@@ -29,16 +29,16 @@ export async function runProgram(
     signal,
   });
   const lines: string[] = [];
-  let complaints: readonly string[] = [];
+  let errorLines: readonly string[] = [];
   createInterface({ input: child.stdout }).on('line', onLine ?? ((line) => lines.push(line)));
   createInterface({ input: child.stderr }).on('line', (line) => {
     const percent = / kB \((\d+)%\)/.exec(line)?.[1];
-    if (percent === undefined) complaints = [...complaints, line.trim()].slice(-COMPLAINT_LINES);
+    if (percent === undefined) errorLines = [...errorLines, line.trim()].slice(-MAX_ERROR_LINES);
     else onPercent?.(Number(percent));
   });
   await once(child, 'close');
   if (child.exitCode !== 0)
-    throw new Error(complaints.join(' ') || `${name} ended with ${child.exitCode ?? child.signalCode}`);
+    throw new Error(errorLines.join(' ') || `${name} ended with ${child.exitCode ?? child.signalCode}`);
   return lines.join('\n');
 }
 
@@ -51,10 +51,10 @@ export async function readControl(site: Site): Promise<(label: string) => string
 
 /** Reads the configuration files, so it needs no session. */
 export function readSetting(site: Site, name: string): Promise<string> {
-  return runProgram(site, ['postgres', '-C', name, ...placeOptions(site)]);
+  return runProgram(site, ['postgres', '-C', name, ...pathOptions(site)]);
 }
 
 /** The options with which `postgres` finds its files. */
-export function placeOptions({ dataDir, settings }: Site): readonly string[] {
+export function pathOptions({ dataDir, settings }: Site): readonly string[] {
   return ['-D', dataDir, ...(settings.config_file === undefined ? [] : [`--config-file=${settings.config_file}`])];
 }

@@ -5,7 +5,7 @@ import type { ServerId } from '../../../../../sentinel/index.js';
 import { errorMessage } from '../../../../platform/errors.js';
 import type { PidFile } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
-import { followedBy, type AgentWord, type Facts } from '../../sql/facts.js';
+import { followedBy, type AgentFlag, type Facts } from '../../sql/facts.js';
 import { firstValue, literal } from '../../sql/session.js';
 import { within, type Cancel } from '../../../../platform/timers.js';
 import type { Log } from '../../../../platform/log.js';
@@ -32,9 +32,9 @@ export type LeftMs = () => number;
 const READER_MS = 500;
 
 /** A slower promotion is reported as in progress, so that the monitors do not abandon the server. */
-const SLOW_OPENING_MS = 300;
+const SLOW_UNFENCE_MS = 300;
 
-const CALM_MS = 500;
+const CHECKPOINT_DELAY_MS = 500;
 
 /** Matches no standby, so as `synchronous_standby_names` it blocks the acknowledgement of commits. */
 export const NO_STANDBY = 'quorate_fence';
@@ -44,17 +44,17 @@ export class Writes {
   readonly #options: WritesOptions;
   /** Counts of started operations. A fence and an unfence each abort when the other starts. */
   #fences = 0;
-  #openings = 0;
-  #openingsUnderway = 0;
+  #unfences = 0;
+  #unfencesInProgress = 0;
   /** Start of the first attempt that has not succeeded yet. */
-  #openingSinceMs: number | null = null;
+  #unfencingSinceMs: number | null = null;
   /** The postmaster that is verified to have no clients and to reject new ones. */
   #fenced: { readonly identity: string; readonly sinceMs: number } | null = null;
   #cancelHold: Cancel | null = null;
   /** The postmaster whose clients the current hold has drained; null until then. */
   #drained: string | null = null;
   /** Resolves when the attempt to set `NO_STANDBY` has finished. */
-  #sealing: Promise<void> = Promise.resolve();
+  #blockingCommits: Promise<void> = Promise.resolve();
 
   constructor(options: WritesOptions) {
     this.#options = options;
@@ -75,34 +75,34 @@ export class Writes {
   }
 
   /** Whether the HBA fence is enabled, but no operation in progress will disable or verify it. */
-  isLeftClosed(): boolean {
+  hasUnverifiedFence(): boolean {
     return (
-      this.#options.hbaFence.isClosed &&
+      this.#options.hbaFence.isEnabled &&
       this.#cancelHold === null &&
-      this.#openingsUnderway === 0 &&
+      this.#unfencesInProgress === 0 &&
       this.fencedMs() === null
     );
   }
 
   /** Whether a previous agent left `NO_STANDBY` set. Only an unfence clears it, which must follow a fence. */
-  isLeftSealed(facts: Facts): boolean {
-    return facts.sync_names === NO_STANDBY && this.#openings === 0 && this.fencedMs() === null;
+  hasLeftoverCommitBlock(facts: Facts): boolean {
+    return facts.sync_names === NO_STANDBY && this.#unfences === 0 && this.fencedMs() === null;
   }
 
   /** A hold is not reported as a fence, because the monitors would unfence the server. */
-  words(): readonly AgentWord[] {
+  flags(): readonly AgentFlag[] {
     const { hbaFence, site } = this.#options;
     if (this.fencedMs() !== null) return ['closed'];
-    if (this.#openingsUnderway > 0 && site.timers.nowMs() - (this.#openingSinceMs ?? 0) > SLOW_OPENING_MS)
+    if (this.#unfencesInProgress > 0 && site.timers.nowMs() - (this.#unfencingSinceMs ?? 0) > SLOW_UNFENCE_MS)
       return ['opening'];
-    if (hbaFence.isClosed && this.#cancelHold === null) return [];
+    if (hbaFence.isEnabled && this.#cancelHold === null) return [];
     return existsSync(asFoundMarker(site)) ? ['open', 'never-opened'] : ['open'];
   }
 
   /** Resolves when writes can no longer be acknowledged. */
   async fence(): Promise<void> {
     const { site, log, postmaster, sessions, hbaFence } = this.#options;
-    const openings = this.#openings;
+    const unfences = this.#unfences;
     if (this.#cancelHold !== null && this.#drained !== null)
       this.#fenced = { identity: this.#drained, sinceMs: site.timers.nowMs() };
     this.interrupt();
@@ -116,14 +116,14 @@ export class Writes {
     if (this.fencedMs() !== null || (isRecovering && !wasPromoted(site, running))) return;
     await hbaFence.find();
     if (!this.isPrimary(await sessions.facts())) return;
-    const demandWanted = (): string => {
-      if (openings !== this.#openings) throw new Error('was opened meanwhile');
+    const throwIfCancelled = (): string => {
+      if (unfences !== this.#unfences) throw new Error('was opened meanwhile');
       return 'true';
     };
     const hasWorkers = await hbaFence.hasWorkers();
-    demandWanted();
-    await hbaFence.close(demandWanted);
-    demandWanted();
+    throwIfCancelled();
+    await hbaFence.enable(throwIfCancelled);
+    throwIfCancelled();
     if (hasWorkers) return this.demote(null, { isUrgent: true });
     this.#fenced = { identity: running.identity, sinceMs: site.timers.nowMs() };
   }
@@ -134,22 +134,22 @@ export class Writes {
    */
   async verify(facts: Facts): Promise<void> {
     const { site, log, sessions, hbaFence } = this.#options;
-    const openings = this.#openings;
-    const isWanted = (): boolean => openings === this.#openings && this.#isShut();
+    const unfences = this.#unfences;
+    const isWanted = (): boolean => unfences === this.#unfences && this.#isFencedOrHeld();
     if (!isWanted()) return;
     if (this.fencedMs() !== null && facts.sync_names === '') {
       // This fails on a full disk, which leaves only the HBA fence.
-      this.#sealing = this.#sealing
+      this.#blockingCommits = this.#blockingCommits
         .then(() => (isWanted() ? sessions.set({ synchronous_standby_names: NO_STANDBY }) : undefined))
         .catch(() => undefined);
     }
-    if ((await hbaFence.isTight()) || !isWanted()) return;
+    if ((await hbaFence.isIntact()) || !isWanted()) return;
     log.warn({ server: site.server }, 'the fence was undone, so it is made again');
-    const ending = (): string => {
+    const filter = (): string => {
       if (!isWanted()) throw new Error('was opened meanwhile');
       return 'true';
     };
-    await hbaFence.close(ending).catch((error: unknown) => {
+    await hbaFence.enable(filter).catch((error: unknown) => {
       if (!isWanted()) return undefined;
       log.warn(
         { reason: errorMessage(error) },
@@ -160,17 +160,17 @@ export class Writes {
   }
 
   /** Whether a fence or a hold has terminated all sessions, and nothing is about to readmit clients. */
-  #isShut(): boolean {
+  #isFencedOrHeld(): boolean {
     const isHeld = this.#cancelHold !== null && this.#drained !== null;
     return (
-      (isHeld || this.fencedMs() !== null) && this.#openingsUnderway === 0 && !this.#options.postmaster.isRestarting
+      (isHeld || this.fencedMs() !== null) && this.#unfencesInProgress === 0 && !this.#options.postmaster.isRestarting
     );
   }
 
   /** Aborts an unfence in progress, and forgets a hold without resuming writes. */
   interrupt(): void {
     this.#fences += 1;
-    this.#openingSinceMs = null;
+    this.#unfencingSinceMs = null;
     this.#cancelHold?.();
     this.#cancelHold = null;
   }
@@ -178,21 +178,21 @@ export class Writes {
   /** Has no effect during a hold. A promotion chooses a timeline above `highestTimeline`. */
   async unfence(leftMs: LeftMs, highestTimeline: number): Promise<void> {
     if (this.#cancelHold !== null) return;
-    this.#openings += 1;
-    this.#openingsUnderway += 1;
-    this.#openingSinceMs ??= this.#options.site.timers.nowMs();
+    this.#unfences += 1;
+    this.#unfencesInProgress += 1;
+    this.#unfencingSinceMs ??= this.#options.site.timers.nowMs();
     try {
-      await this.#open(this.#demanding(leftMs), highestTimeline);
-      this.#openingSinceMs = null;
+      await this.#acceptWrites(this.#cancellationCheck(leftMs), highestTimeline);
+      this.#unfencingSinceMs = null;
     } finally {
-      this.#openingsUnderway -= 1;
+      this.#unfencesInProgress -= 1;
     }
   }
 
   /** Lets a primary's transactions finish, and rejects clients for `forMs`. */
   async hold(forMs: number, leftMs: LeftMs): Promise<void> {
     const { site, hbaFence, sessions } = this.#options;
-    const demandWanted = this.#demanding(leftMs);
+    const throwIfCancelled = this.#cancellationCheck(leftMs);
     await hbaFence.find();
     if ((await sessions.facts()).is_standby || this.fencedMs() !== null) return;
     // A checkpoint now shortens the shutdown. Clients are unaffected if it times out.
@@ -204,7 +204,7 @@ export class Writes {
       work: checkpoint(site).catch(() => undefined),
       onTimeout,
     });
-    const { identity } = demandWanted();
+    const { identity } = throwIfCancelled();
     this.#drained = null;
     this.#cancelHold?.();
     this.#cancelHold = site.timers.after(forMs, () => void this.resume().catch(() => undefined));
@@ -223,7 +223,7 @@ export class Writes {
     if (this.#cancelHold === null) return;
     this.#cancelHold();
     this.#cancelHold = null;
-    await this.#options.hbaFence.open();
+    await this.#options.hbaFence.disable();
     void resumePoolers(this.#options, { awaitsAddresses: true });
   }
 
@@ -241,15 +241,15 @@ export class Writes {
     });
   }
 
-  async #open(demandWanted: () => PidFile, highestTimeline: number): Promise<void> {
+  async #acceptWrites(throwIfCancelled: () => PidFile, highestTimeline: number): Promise<void> {
     const { site, log, hbaFence, sessions, servers } = this.#options;
     await hbaFence.find();
-    await this.#sealing;
+    await this.#blockingCommits;
     const facts = await sessions.facts();
-    const running = demandWanted();
+    const running = throwIfCancelled();
     if (followedBy(facts) !== null) throw new Error(`follows ${followedBy(facts)}`);
     if (facts.sync_names === NO_STANDBY) await sessions.set({ synchronous_standby_names: '' });
-    demandWanted();
+    throwIfCancelled();
     this.#fenced = null;
     if (facts.is_standby)
       await promoteStandby({
@@ -260,17 +260,17 @@ export class Writes {
         facts,
         servers: servers(),
         highestTimeline,
-        demandWanted,
+        throwIfCancelled,
       });
     await startsAsStandby(site);
-    demandWanted();
-    if (!hbaFence.isClosed) return;
-    await hbaFence.open();
+    throwIfCancelled();
+    if (!hbaFence.isEnabled) return;
+    await hbaFence.disable();
     void resumePoolers(this.#options, { awaitsAddresses: true });
     if (!wasPromoted(site, running)) return;
     // Serve the waiting clients first.
     site.timers.after(
-      CALM_MS,
+      CHECKPOINT_DELAY_MS,
       () => void checkpoint(site).catch((err: unknown) => log.warn({ err }, 'the checkpoint has failed')),
     );
   }
@@ -278,13 +278,13 @@ export class Writes {
   async #drain(leftMs: LeftMs): Promise<void> {
     const { hbaFence, sessions } = this.#options;
     const late = new Error('late');
-    const ending = (waitedMs: number): string => {
+    const filter = (waitedMs: number): string => {
       if (this.#cancelHold === null) throw new Error('is not held any more');
       if (leftMs() < READER_MS / 2) throw late;
       return waitedMs < READER_MS ? 'xact_start is null' : 'backend_xid is null';
     };
-    ending(0);
-    await hbaFence.close(ending).catch(async (error: unknown) => {
+    filter(0);
+    await hbaFence.enable(filter).catch(async (error: unknown) => {
       if (error !== late) throw error;
       const oldest = `select 'process ' || pid || ' of user ' || usename from pg_stat_activity where backend_xid is not null order by xact_start limit 1`;
       throw new Error(
@@ -294,7 +294,7 @@ export class Writes {
   }
 
   /** Returns a function that yields the running postmaster, or throws once the command is cancelled. */
-  #demanding(leftMs: LeftMs): () => PidFile {
+  #cancellationCheck(leftMs: LeftMs): () => PidFile {
     const { postmaster } = this.#options;
     const fences = this.#fences;
     return () => {

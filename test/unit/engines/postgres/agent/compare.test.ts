@@ -1,13 +1,13 @@
 import { expect } from 'chai';
-import { lineOf, lsnOf } from '../../../../../src/engines/postgres/sql/timeline.js';
+import { ancestryOf, lsnOf } from '../../../../../src/engines/postgres/sql/timeline.js';
 import { compare, type Reading } from '../../../../../src/engines/postgres/agent/rejoin/compare.js';
 import { factsOf } from '../kit.js';
 
 /** A server that has had so many promotions, one each 100 bytes. A standby has replayed up to `replayed`. */
 function at(promotions: number, offset: number, replayed: number | null = null, systemId = '7'): Reading {
-  const history = Array.from({ length: promotions }, (_, place) => `${place + 1}\t${lsnOf(100 * (place + 1))}`);
+  const history = Array.from({ length: promotions }, (_, index) => `${index + 1}\t${lsnOf(100 * (index + 1))}`);
   const facts = factsOf(replayed === null ? {} : { is_standby: true, replayed: lsnOf(replayed) });
-  return { facts, place: { systemId, line: lineOf(promotions + 1, history.join('\n')), offset } };
+  return { facts, location: { systemId, ancestry: ancestryOf(promotions + 1, history.join('\n')), offset } };
 }
 
 describe('a server beside its master', () => {

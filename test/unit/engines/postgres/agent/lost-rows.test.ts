@@ -26,7 +26,7 @@ describe('a line of pg_waldump', () => {
 
   it('names the page of a new row, and counts a deletion, if its transaction was committed', () => {
     const relations = new Map<string, ChangedRelation>();
-    const block = (number: number, place = 0): string => `blkref #${place}: rel 1663/5/16384 blk ${number}`;
+    const block = (number: number, index = 0): string => `blkref #${index}: rel 1663/5/16384 blk ${number}`;
     for (const [xid, desc] of [
       [7, `INSERT+INIT off 1 flags 0x00, ${block(1)}`],
       [7, `MULTI_INSERT 61 tuples flags 0x02, ${block(2)} FPW`],

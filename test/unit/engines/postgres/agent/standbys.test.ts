@@ -50,7 +50,7 @@ describe('the watch over standbys', () => {
   it('counts a standby by its latest reply, not by its connection', () => {
     const watch = new StandbyTracker(0);
     const note = (nowMs: number, ...replies: readonly string[]): void => {
-      const standbys = replies.map((time, place) => standbyOf(P(2 + place), { reply_time: time }));
+      const standbys = replies.map((time, index) => standbyOf(P(2 + index), { reply_time: time }));
       watch.note(factsOf({ standbys }), nowMs);
     };
     note(1000, 'a', 'a');

@@ -1,5 +1,8 @@
 import { expect } from 'chai';
-import { listensWell, missingSettings } from '../../../../src/engines/postgres/host/wanted-settings.js';
+import {
+  listensOnRequiredAddresses,
+  missingSettings,
+} from '../../../../src/engines/postgres/host/required-settings.js';
 import type { Session } from '../../../../src/engines/postgres/sql/session.js';
 import { sampleSite } from './kit.js';
 
@@ -27,7 +30,7 @@ async function missing(values: object, { source = 'default', hasOtherSlots = fal
     return [name, { value, source, context: name === 'max_wal_senders' ? 'postmaster' : 'sighup' }];
   });
   const answer = { has_other_slots: hasOtherSlots, settings: Object.fromEntries(rows) };
-  const json: Session['json'] = (_sql, shape) => Promise.resolve(shape.parse(answer));
+  const json: Session['json'] = (_sql, schema) => Promise.resolve(schema.parse(answer));
   const changes = await missingSettings(sampleSite(), { json } as Session, 3);
   return changes.map(({ name, value, needsRestart }) => `${name}=${value}${needsRestart ? '!' : ''}`);
 }
@@ -60,15 +63,15 @@ describe('the settings that a PostgreSQL lacks', () => {
 });
 
 describe('listen_addresses', () => {
-  for (const [value, virtualAddresses, isWell] of [
+  for (const [value, virtualAddresses, isSufficient] of [
     ['localhost, 10.0.0.1', [], true],
     ['10.0.0.11', [], false],
     ['10.0.0.1,10.0.0.9', ['10.0.0.9'], false],
     ['0.0.0.0', ['10.0.0.9'], true],
     ['0.0.0.0', ['fd00::9'], false],
   ] as const) {
-    it(`${value} is ${isWell ? '' : 'not '}enough for 10.0.0.1 and the virtual addresses [${virtualAddresses.join()}]`, () => {
-      expect(listensWell(sampleSite({ virtualAddresses }), value)).to.equal(isWell);
+    it(`${value} is ${isSufficient ? '' : 'not '}enough for 10.0.0.1 and the virtual addresses [${virtualAddresses.join()}]`, () => {
+      expect(listensOnRequiredAddresses(sampleSite({ virtualAddresses }), value)).to.equal(isSufficient);
     });
   }
 });

@@ -16,7 +16,7 @@ export interface Change {
   readonly isReset?: boolean;
 }
 
-const shape = z.object({
+const schema = z.object({
   has_other_slots: z.boolean(),
   settings: z.record(z.string(), z.object({ value: z.string(), context: z.string(), source: z.string() })),
 });
@@ -28,7 +28,7 @@ const QUERY = `select json_build_object(
 
 /** Values that are already sufficient for a group of `hosts` hosts are left alone. */
 export async function missingSettings(site: Site, session: Session, hosts: number): Promise<readonly Change[]> {
-  const { settings, has_other_slots: hasOtherSlots } = await session.json(QUERY, shape);
+  const { settings, has_other_slots: hasOtherSlots } = await session.json(QUERY, schema);
   const now = (name: string): string => settings[name]?.value ?? '';
   return rulesOf({ site, hosts, hasOtherSlots, now })
     .filter(([name, isMissing]) => isMissing && settings[name]?.source !== 'command line')
@@ -50,11 +50,11 @@ interface Situation {
 type Rule = readonly [name: string, isMissing: boolean, value: string | number, why: string];
 
 function rulesOf({ site, hosts, hasOtherSlots, now }: Situation): readonly Rule[] {
-  const atLeast = (name: string, least: number, why: string): Rule => [name, Number(now(name)) < least, least, why];
-  const atMost = (name: string, most: number, why: string): Rule => [
+  const atLeast = (name: string, min: number, why: string): Rule => [name, Number(now(name)) < min, min, why];
+  const atMost = (name: string, max: number, why: string): Rule => [
     name,
-    !(Number(now(name)) > 0 && Number(now(name)) <= most),
-    most,
+    !(Number(now(name)) > 0 && Number(now(name)) <= max),
+    max,
     why,
   ];
   const exactly = (name: string, value: string, why: string): Rule => [name, now(name) !== value, value, why];
@@ -62,7 +62,12 @@ function rulesOf({ site, hosts, hasOtherSlots, now }: Situation): readonly Rule[
   const hasHints = now('wal_log_hints') === 'on' || now('data_checksums') === 'on';
   const isUnbounded = now('max_slot_wal_keep_size') === '-1' && !hasOtherSlots;
   return [
-    ['listen_addresses', !listensWell(site, now('listen_addresses')), '*', 'the other hosts must reach it'],
+    [
+      'listen_addresses',
+      !listensOnRequiredAddresses(site, now('listen_addresses')),
+      '*',
+      'the other hosts must reach it',
+    ],
     ['wal_level', now('wal_level') === 'minimal', 'replica', 'standbys need it'],
     exactly('hot_standby', 'on', 'a standby must answer'),
     ['wal_log_hints', !hasHints, 'on', 'without it an old master cannot be rewound, only cloned'],
@@ -97,7 +102,7 @@ const TARGETS_QUERY = `select json_build_object('is_standby', pg_is_in_recovery(
   'in_own_files', (select coalesce(json_agg(lower(name)), '[]') from pg_file_settings where name ~* '^recovery_target' and sourcefile !~ 'postgresql.auto.conf$'))`;
 
 /** Clears the recovery targets left by a restore. A primary needs no restart: it ignores them until its next start. */
-export async function leftRecoveryTargets(site: Site, session: Session): Promise<readonly Change[]> {
+export async function leftoverRecoveryTargets(site: Site, session: Session): Promise<readonly Change[]> {
   const {
     is_standby: isStandby,
     in_force: inForce,
@@ -114,7 +119,7 @@ export async function leftRecoveryTargets(site: Site, session: Session): Promise
 }
 
 /** A virtual address is not yet assigned when the server starts, so it requires a wildcard. */
-export function listensWell({ server, virtualAddresses }: Site, listenAddresses: string): boolean {
+export function listensOnRequiredAddresses({ server, virtualAddresses }: Site, listenAddresses: string): boolean {
   const listed = listenAddresses.split(',').map((each) => each.trim());
   const hasAll = (host: string): boolean =>
     listed.includes('*') || listed.includes(host.includes(':') ? '::' : '0.0.0.0');

@@ -6,7 +6,7 @@ import { basename, join } from 'node:path';
 import { errorMessage } from '../../../../platform/errors.js';
 import { readOrEmpty } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
-import { lineOf, lsnOf, offsetOf } from '../../sql/timeline.js';
+import { ancestryOf, lsnOf, offsetOf } from '../../sql/timeline.js';
 import { flush, historyFile, removeSegments, segmentsOf, timelinesIn } from './files.js';
 import { runProgram } from './run-program.js';
 
@@ -31,7 +31,7 @@ export function endsOnOwnTimeline(site: Site): boolean {
 const END_OF_WAL = /could not find (?:a valid record|file)|error in WAL record/;
 
 /** Whether the local WAL has the records that the `pg_waldump` options in `range` select. Rejects if unknown. */
-export async function isInOwnWal(site: Site, timeline: number, range: readonly string[]): Promise<boolean> {
+export async function isInLocalWal(site: Site, timeline: number, range: readonly string[]): Promise<boolean> {
   const directory = await mkdtemp(join(site.workDir, 'own-wal-'));
   try {
     // `pg_waldump` reads the segment size from an arbitrary file, and fails on a preallocated one.
@@ -50,8 +50,8 @@ export async function isInOwnWal(site: Site, timeline: number, range: readonly s
 /** Whether the local WAL has a complete record after `lsn`. Rejects if unknown. */
 export async function hasWalAfter(site: Site, lsn: string): Promise<boolean> {
   const timeline = Math.max(...timelinesIn(site).withWal);
-  const [{ begin }] = lineOf(timeline, readOrEmpty(historyFile(site, timeline)));
-  return offsetOf(lsn) < begin || isInOwnWal(site, timeline, ['-s', lsn, '-n', '1']);
+  const [{ begin }] = ancestryOf(timeline, readOrEmpty(historyFile(site, timeline)));
+  return offsetOf(lsn) < begin || isInLocalWal(site, timeline, ['-s', lsn, '-n', '1']);
 }
 
 /**
@@ -62,7 +62,7 @@ export async function hasWalAfter(site: Site, lsn: string): Promise<boolean> {
 export async function removeUnfinishedSwitch(site: Site, reached: number): Promise<void> {
   const timeline = Math.max(...timelinesIn(site).withWal);
   if (timeline <= reached || segmentsOf(site, timeline).length !== 1) return;
-  const [{ begin }] = lineOf(timeline, readOrEmpty(historyFile(site, timeline)));
+  const [{ begin }] = ancestryOf(timeline, readOrEmpty(historyFile(site, timeline)));
   if (begin > 0 && !(await hasWalAfter(site, lsnOf(begin)))) removeSegments(site, timeline);
 }
 

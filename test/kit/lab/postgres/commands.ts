@@ -5,12 +5,12 @@ import type { AgentHost } from './agent-host.js';
 export const DONE = { kind: 'done' };
 
 export async function promote(host: AgentHost): Promise<void> {
-  expect([await host.ask({ kind: 'promote' }), await host.ask({ kind: 'unfence' })]).to.deep.equal([DONE, DONE]);
+  expect([await host.send({ kind: 'promote' }), await host.send({ kind: 'unfence' })]).to.deep.equal([DONE, DONE]);
 }
 
 /** Writes to both servers, then rewinds the former master. */
 export async function forkAndRewind(master: AgentHost, standby: AgentHost): Promise<void> {
-  const follow = (mayDiscard: boolean) => master.ask({ kind: 'follow', master: standby.id, mayDiscard });
+  const follow = (mayDiscard: boolean) => master.send({ kind: 'follow', master: standby.id, mayDiscard });
   await promote(standby);
   expect([await master.write('lost'), await standby.write('kept')]).to.deep.equal([true, true]);
   await master.restart();

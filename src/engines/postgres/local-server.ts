@@ -19,16 +19,16 @@ import type {
 } from '../contract/engine.js';
 import type { CopyRequest, CopyResult } from '../contract/diverged-writes.js';
 import { faulty } from '../contract/faults.js';
-import { AgentLink, askAgent, copyThroughAgent, type AgentPlace, type NoAnswer } from './agent-link/client.js';
-import type { Answer, AgentCommand } from './agent-link/protocol.js';
+import { AgentLink, sendCommand, copyThroughAgent, type AgentEndpoint, type NoResponse } from './agent-link/client.js';
+import type { AgentResponse, AgentCommand } from './agent-link/protocol.js';
 import type { ClientCheck } from './sql/client-check.js';
 import type { Prober } from './sql/prober.js';
 
-export interface OwnServerOptions {
+export interface LocalServerOptions {
   readonly server: ServerId;
   readonly prober: Prober;
   readonly clientCheck: ClientCheck;
-  readonly agent: AgentPlace;
+  readonly agent: AgentEndpoint;
   readonly group: () => GroupNote | null;
   readonly onConnectionLost: (listener: () => void) => void;
 }
@@ -38,22 +38,22 @@ const STATUS_TIMEOUT_MS = 3000;
 /** Minimum interval between status requests to a healthy agent. During a change, probes run every few ms. */
 const STATUS_GAP_MS = 200;
 
-export class OwnServer implements EngineServer {
+export class LocalServer implements EngineServer {
   readonly server: ServerId;
-  readonly onConnectionLost: OwnServerOptions['onConnectionLost'];
-  readonly #options: OwnServerOptions;
+  readonly onConnectionLost: LocalServerOptions['onConnectionLost'];
+  readonly #options: LocalServerOptions;
   /** The fault in the agent's latest status, if any. */
   #fault: ProbeResult | null = null;
   #concerns: readonly Concern[] = [];
   /** Persistent, because connecting costs more than the request. */
   readonly #statusLink: AgentLink;
-  #isAsking = false;
+  #isPolling = false;
   /** Whether the group changed during a status request. */
-  #isNoteOwed = false;
-  #askedAtMs = Number.NEGATIVE_INFINITY;
-  #hasAnswered = false;
+  #isUpdatePending = false;
+  #polledAtMs = Number.NEGATIVE_INFINITY;
+  #hasResponded = false;
 
-  constructor(options: OwnServerOptions) {
+  constructor(options: LocalServerOptions) {
     this.#options = options;
     this.server = options.server;
     this.#statusLink = new AgentLink(options.agent);
@@ -61,23 +61,23 @@ export class OwnServer implements EngineServer {
   }
 
   /** Sends the group to the agent and fetches its status. This doubles as the monitor's heartbeat. */
-  tellAgent(): void {
+  pollAgent(): void {
     const { agent, group } = this.#options;
-    this.#isNoteOwed = this.#isAsking;
-    if (this.#isAsking) return;
-    this.#isAsking = true;
-    this.#askedAtMs = agent.timers.nowMs();
-    void this.#statusLink.ask({ kind: 'status', group: group() }, STATUS_TIMEOUT_MS).then((answer) => {
-      this.#isAsking = false;
-      this.#fault = faultIn(answer);
-      this.#concerns = answer.kind === 'status' ? answer.concerns : [];
-      if (this.#isNoteOwed) this.tellAgent();
+    this.#isUpdatePending = this.#isPolling;
+    if (this.#isPolling) return;
+    this.#isPolling = true;
+    this.#polledAtMs = agent.timers.nowMs();
+    void this.#statusLink.send({ kind: 'status', group: group() }, STATUS_TIMEOUT_MS).then((response) => {
+      this.#isPolling = false;
+      this.#fault = faultIn(response);
+      this.#concerns = response.kind === 'status' ? response.concerns : [];
+      if (this.#isUpdatePending) this.pollAgent();
     });
   }
 
   probe(timeoutMs: number): Promise<ProbeResult> {
-    const isDue = this.#fault !== null || this.#options.agent.timers.nowMs() - this.#askedAtMs >= STATUS_GAP_MS;
-    if (isDue && !this.#isAsking) this.tellAgent();
+    const isDue = this.#fault !== null || this.#options.agent.timers.nowMs() - this.#polledAtMs >= STATUS_GAP_MS;
+    if (isDue && !this.#isPolling) this.pollAgent();
     return this.#probe('report', timeoutMs);
   }
 
@@ -87,16 +87,16 @@ export class OwnServer implements EngineServer {
 
   async promote({ timeoutMs, opens }: PromoteOptions): Promise<ActionResult> {
     const promoted = await this.#act({ kind: 'promote' }, timeoutMs);
-    return this.#withPosition(promoted.isDone && opens ? await this.#open(timeoutMs) : promoted, timeoutMs);
+    return this.#withPosition(promoted.isDone && opens ? await this.#sendUnfence(timeoutMs) : promoted, timeoutMs);
   }
 
   async fence({ timeoutMs }: FenceOptions): Promise<FenceResult> {
-    const answer = await askAgent(this.#options.agent, { kind: 'fence' }, timeoutMs);
-    if (answer.kind === 'status') return { isDone: false, reason: `${this.server} does not run`, server: 'gone' };
-    const result = this.#resultOf(answer);
+    const response = await sendCommand(this.#options.agent, { kind: 'fence' }, timeoutMs);
+    if (response.kind === 'status') return { isDone: false, reason: `${this.server} does not run`, server: 'gone' };
+    const result = this.#resultOf(response);
     return result.isDone
       ? { ...result, warning: null }
-      : { ...result, server: answer.kind === 'late' ? 'silent' : 'answers' };
+      : { ...result, server: response.kind === 'timeout' ? 'silent' : 'answers' };
   }
 
   dismiss(timeoutMs: number): Promise<ActionResult> {
@@ -106,10 +106,10 @@ export class OwnServer implements EngineServer {
   async unfence({ timeoutMs, isWanted }: UnfenceOptions): Promise<ActionResult> {
     if (isWanted?.() === false)
       return { isDone: false, reason: `${this.server} stays fenced: opening it is no longer wanted` };
-    return this.#open(timeoutMs);
+    return this.#sendUnfence(timeoutMs);
   }
 
-  #open(timeoutMs: number): Promise<ActionResult> {
+  #sendUnfence(timeoutMs: number): Promise<ActionResult> {
     return this.#act({ kind: 'unfence', highestTimeline: this.#options.group()?.highestTimeline }, timeoutMs);
   }
 
@@ -145,11 +145,11 @@ export class OwnServer implements EngineServer {
     const problem = this.#fault?.kind === 'faulty' && this.#fault.fault !== 'no-agent' ? this.#fault : null;
     // A timeout would count against a server that is not prepared yet, and could get it killed.
     const result = this.#withConcerns(await prober.probe(depth, problem === null ? timeoutMs : timeoutMs / 2));
-    this.#hasAnswered ||= result.kind === 'answered';
+    this.#hasResponded ||= result.kind === 'answered';
     if (result.kind === 'answered' && result.isNeverOpened === true && problem?.fault !== 'other-cluster')
       return result;
     if (problem !== null) return problem;
-    if (result.kind === 'refused') return this.#proveEnd(Math.max(1, untilMs - agent.timers.nowMs()));
+    if (result.kind === 'refused') return this.#confirmExit(Math.max(1, untilMs - agent.timers.nowMs()));
     if (result.kind === 'answered' && this.#isAboutToRestart(result)) return { kind: 'loading' };
     // A server that hangs must count as down, even if it has no agent.
     return result.kind === 'silent' ? result : (this.#fault ?? result);
@@ -165,12 +165,12 @@ export class OwnServer implements EngineServer {
     return concerns.length === 0 ? result : { ...result, concerns };
   }
 
-  async #proveEnd(timeoutMs: number): Promise<ProbeResult> {
-    const answer = await askAgent(this.#options.agent, { kind: 'ended' }, timeoutMs);
+  async #confirmExit(timeoutMs: number): Promise<ProbeResult> {
+    const response = await sendCommand(this.#options.agent, { kind: 'ended' }, timeoutMs);
     // Only the agent can prove an exit. A server that has never responded may simply not be prepared yet.
-    if (answer.kind !== 'status') return (this.#hasAnswered ? null : faultIn(answer)) ?? { kind: 'silent' };
-    if (answer.process === 'none') return faultIn(answer) ?? { kind: 'refused' };
-    return faultIn(answer) ?? { kind: 'loading' };
+    if (response.kind !== 'status') return (this.#hasResponded ? null : faultIn(response)) ?? { kind: 'silent' };
+    if (response.process === 'none') return faultIn(response) ?? { kind: 'refused' };
+    return faultIn(response) ?? { kind: 'loading' };
   }
 
   /** The agent restarts a replaced, fenced primary as a standby. Its data must not be compared before that. */
@@ -180,7 +180,7 @@ export class OwnServer implements EngineServer {
   }
 
   async #act(command: AgentCommand, timeoutMs: number): Promise<ActionResult> {
-    return this.#resultOf(await askAgent(this.#options.agent, command, timeoutMs));
+    return this.#resultOf(await sendCommand(this.#options.agent, command, timeoutMs));
   }
 
   /** Confirms the role of a master as clients see it. */
@@ -191,16 +191,16 @@ export class OwnServer implements EngineServer {
     return { isDone: false, reason: `${this.server} does not report that it is master` };
   }
 
-  #resultOf(answer: Answer | NoAnswer): ActionResult {
-    if (answer.kind === 'done') return { isDone: true, position: null };
-    return { isDone: false, reason: `${this.server} ${'reason' in answer ? answer.reason : 'does not run'}` };
+  #resultOf(response: AgentResponse | NoResponse): ActionResult {
+    if (response.kind === 'done') return { isDone: true, position: null };
+    return { isDone: false, reason: `${this.server} ${'reason' in response ? response.reason : 'does not run'}` };
   }
 }
 
-function faultIn(answer: Answer | NoAnswer): ProbeResult | null {
-  if (answer.kind === 'absent') return faulty('no-agent', `it ${answer.reason}`);
-  if (answer.kind === 'late') return faulty('no-agent', `its agent quorate-postgres ${answer.reason}`);
-  return answer.kind === 'status' && answer.problem !== null
-    ? faulty(answer.problem.fault, answer.problem.detail)
+function faultIn(response: AgentResponse | NoResponse): ProbeResult | null {
+  if (response.kind === 'absent') return faulty('no-agent', `it ${response.reason}`);
+  if (response.kind === 'timeout') return faulty('no-agent', `its agent quorate-postgres ${response.reason}`);
+  return response.kind === 'status' && response.problem !== null
+    ? faulty(response.problem.fault, response.problem.detail)
     : null;
 }
