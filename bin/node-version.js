@@ -1,6 +1,8 @@
+// The Node version check that every launcher runs first.
+
 const OLDEST = [20, 19];
 
-/** Why this version of Node cannot run Quorate, and what to do; null if it can. Every program for Node calls this first. */
+/** An error message, or null if this version is supported. */
 export function whyTooOld() {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
   const [oldestMajor, oldestMinor] = OLDEST;

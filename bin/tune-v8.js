@@ -1,36 +1,35 @@
+// Tunes V8 for a mostly idle daemon with a small heap.
+
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { Socket } from 'node:net';
 import v8 from 'node:v8';
 
 const REQUEST = 'http.server.request.start';
-/** In one second. */
+/** Per second. */
 const MANY_REQUESTS = 50;
 
-/** Sets up the JavaScript engine for a monitor: a small heap, and long times without work. */
 export function tuneV8() {
-  // By default V8 lets garbage pile up to three times the size of what is in use. After a flood of connections that would be
-  // most of the monitor's memory.
+  // By default V8 lets garbage grow to three times the live heap, which would dominate memory after a connection flood.
   v8.setFlagsFromString('--heap-growing-percent=50');
   // The young generation is so small that waking other threads costs more than collecting it.
   v8.setFlagsFromString('--no-parallel-scavenge');
-  // The code of a failover runs seldom, and then there is no time to compile it again.
+  // Failover code runs rarely, and must not wait to be recompiled.
   v8.setFlagsFromString('--no-flush-bytecode');
   optimiseLate();
   shareSocketShapes();
 }
 
 /**
- * Node copies the options of each new socket and adds some. V8 makes new hidden classes for every such copy: 1.3 KB a
- * connection that only a full collection frees. It stops that when it has seen options of many different shapes.
+ * Node copies and extends the options of each new socket, and V8 creates hidden classes for every copy: 1.3 KB per
+ * connection, freed only by a full collection. V8 stops doing so once it has seen many different object shapes.
  */
 function shareSocketShapes() {
   for (let n = 0; n < 32; n++) new Socket({ [`shape${n}`]: true }).destroy();
 }
 
 /**
- * An idle monitor runs little code, ten times a second. To optimise this code costs more time than it saves, and a request
- * now and then does not change that. But many load balancers and live pages ask often: then code is optimised as usual. Newer
- * versions of V8 optimise later by themselves, and do not have this option.
+ * An idle monitor runs so little code that optimising it costs more than it saves. Normal optimisation resumes under
+ * frequent requests, as from load balancers. Newer V8 versions already optimise later, and do not have this flag.
  */
 function optimiseLate() {
   if (Number.parseInt(process.versions.node, 10) >= 24) return;

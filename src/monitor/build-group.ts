@@ -128,7 +128,7 @@ async function openLostStore({ config, log, nowUnixMs, timers }: BuildGroupOptio
   const store = createLostStore({ ...config.lostAndFound, nowUnixMs, nowMs: () => timers.nowMs(), log });
   await store
     .sweep({ isStart: true })
-    .catch((err: unknown) => log.warn({ err }, 'expired histories cannot be removed'));
+    .catch((err: unknown) => log.warn({ err }, 'cannot remove expired lost-and-found entries'));
   return store;
 }
 

@@ -21,7 +21,7 @@ describe('docs/reference/log.md', () => {
       'fence',
       'peer cannot be reached',
       'internal error: please report this bug',
-      'quorate-wire ended',
+      'quorate-wire exited',
     ]);
     expect(messages.filter((text) => !page.has(text))).to.deep.equal([]);
   });

@@ -29,9 +29,9 @@ export class ActionQueue {
   #isClosed = false;
 
   submit(request: ActionRequest): Promise<ActionResult> {
-    if (this.#isClosed) return Promise.resolve({ isDone: false, reason: 'this monitor stops' });
+    if (this.#isClosed) return Promise.resolve({ isDone: false, reason: 'the monitor is stopping' });
     if (this.#waiting?.request.name === request.name) return this.#waiting.result;
-    this.#dropWaiting('a later request took its place');
+    this.#dropWaiting('superseded by a later request');
     if (this.#running?.isWanted === true && this.#running.request.name === request.name) return this.#running.result;
     const entry = entryOf(request);
     if (this.#running === null) this.#run(entry);
@@ -46,7 +46,7 @@ export class ActionQueue {
   /** Drops the waiting request, and resolves when the running one has finished. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#dropWaiting('this monitor stops');
+    this.#dropWaiting('the monitor is stopping');
     await this.#running?.result;
   }
 

@@ -103,12 +103,11 @@ function brokenFence(error: unknown): FenceResult {
 }
 
 function broken(error: unknown): FenceOutcome {
-  return failed(`broke: ${errorMessage(error)}`);
+  return failed(`internal error: ${errorMessage(error)}`);
 }
 
 function refusalOutcome(result: FenceResult): FenceOutcome {
-  if (result.isDone)
-    return done(result.warning ?? 'writes are refused, as a write has proved or a replica does anyway');
+  if (result.isDone) return done(result.warning ?? 'the server refuses writes');
   return result.server === 'gone' ? done(`nothing to fence: ${result.reason}`) : failed(result.reason);
 }
 
@@ -127,29 +126,29 @@ async function attempt(
       method === 'disconnect' && keepsClients
         ? Promise.resolve(CLIENTS_STAY)
         : act(escalation, method, timeoutMs).catch(broken),
-    onTimeout: () => failed(`did not end within ${Math.round(timeoutMs)} ms`),
+    onTimeout: () => failed(`timed out after ${Math.round(timeoutMs)} ms`),
   });
   report(escalation, method, startedAtMs, outcome);
   return outcome;
 }
 
 /** Requested by the caller, and therefore not logged as a warning. */
-const CLIENTS_STAY: FenceOutcome = skipped('the clients are to stay');
+const CLIENTS_STAY: FenceOutcome = skipped('clients stay connected');
 
 async function act(escalation: EscalationOptions, method: Step['method'], timeoutMs: number): Promise<FenceOutcome> {
   const { engineServer, portBlock, serverProcess } = escalation;
   switch (method) {
     case 'disconnect': {
       const result = await engineServer.dismiss(timeoutMs);
-      return result.isDone ? done('the clients are disconnected') : failed(result.reason);
+      return result.isDone ? done('clients were disconnected') : failed(result.reason);
     }
     case 'block':
-      if (engineServer.isUnblockable === true) return skipped('a blocked port would not stop its work');
+      if (engineServer.isUnblockable === true) return skipped('blocking the port would not stop it');
       return portBlock.block(engineServer.server, timeoutMs);
     case 'stop': {
       const result = await engineServer.stop?.(timeoutMs);
       if (result === undefined) return serverProcess.stop(timeoutMs);
-      return result.isDone ? done(result.text ?? 'all its processes are killed') : failed(result.reason);
+      return result.isDone ? done(result.text ?? 'all its processes were killed') : failed(result.reason);
     }
   }
 }

@@ -120,7 +120,7 @@ function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFen
 }
 
 function unknown(server: ServerId): Promise<ActionResult> {
-  return Promise.resolve({ isDone: false, reason: `${server} is not among the servers to fence` });
+  return Promise.resolve({ isDone: false, reason: `${server} is unknown to the fencer` });
 }
 
 /** The fraction of its timeout that a fence waits for a running unfence. */
@@ -152,8 +152,8 @@ function requestUnfence(options: FencerOptions, { engineServer, queue }: ServerF
 /** To the other monitors the server is merely unresponsive, so report the cause. */
 function blockedReport(server: ServerId, report: ServerReport): ServerReport {
   const text =
-    `Quorate has blocked ${server} with nftables (table inet quorate), because the server could not be made to refuse writes. ` +
-    'The block is lifted when its monitor has the lease again, or the server is a replica';
+    `Quorate has blocked ${server} with nftables (table inet quorate), because the server could not be fenced otherwise. ` +
+    'The block is removed when its monitor regains the lease, or the server becomes a replica';
   const concerns = [{ word: null, text }, ...(report.concerns ?? [])].slice(0, MAX_CONCERNS);
   return { ...report, isFenced: true, concerns };
 }
@@ -168,7 +168,7 @@ async function maybeRenewBlock({ log, portBlock, timers }: FencerOptions, fence:
   fence.renewAtMs = Number.POSITIVE_INFINITY;
   const { result, detail } = await portBlock.renew(server, RENEW_MS);
   fence.renewAtMs = null;
-  if (result !== 'done') log.warn({ server, port: detail }, 'the block cannot be renewed');
+  if (result !== 'done') log.warn({ server, port: detail }, 'cannot renew the port block');
 }
 
 /** Applies separately to fencing a blocked server and to unblocking it. */

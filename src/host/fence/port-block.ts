@@ -29,10 +29,10 @@ export function createPortBlock(open: () => LineCoprocess): PortBlock {
     return outcomeOf(await open().ask(line, timeoutMs));
   };
   const unblock = async (server: ServerId, timeoutMs: number): Promise<FenceOutcome> => {
-    if (!blocked.has(server) && !uncertain.has(server)) return done('was not cut off');
+    if (!blocked.has(server) && !uncertain.has(server)) return done('was not blocked');
     const outcome = await ask(`unblock ${server}`, timeoutMs);
     // The program may never have worked, in which case nothing is blocked. That must not prevent unfencing.
-    if (outcome.result !== 'done' && !blocked.has(server)) return done(`was perhaps cut off: ${outcome.detail}`);
+    if (outcome.result !== 'done' && !blocked.has(server)) return done(`may still be blocked: ${outcome.detail}`);
     if (outcome.result === 'done') blocked.delete(server);
     return outcome;
   };
@@ -55,7 +55,7 @@ export function createPortBlock(open: () => LineCoprocess): PortBlock {
     renew: (server, timeoutMs) =>
       inOrder(async () => {
         if (uncertain.has(server)) await list([server], timeoutMs);
-        return blocked.has(server) ? await ask(`block ${server}`, timeoutMs) : done('is not known to be cut off');
+        return blocked.has(server) ? await ask(`block ${server}`, timeoutMs) : done('is not known to be blocked');
       }),
     unblock: (server, timeoutMs) => inOrder(() => unblock(server, timeoutMs)),
     isBlocked: (server) => blocked.has(server),
@@ -68,7 +68,7 @@ export function createPortBlock(open: () => LineCoprocess): PortBlock {
           const freed = await unblock(server, timeoutMs);
           if (freed.result !== 'done') return failed(`${server}: ${freed.detail}`);
         }
-        return done(blocked.size === 0 ? 'nobody is cut off' : `still cut off: ${[...blocked].join(', ')}`);
+        return done(blocked.size === 0 ? 'no server is blocked' : `still blocked: ${[...blocked].join(', ')}`);
       }),
   };
 }

@@ -34,7 +34,7 @@ export class PowerFence {
   /** Never rejects. */
   async powerOff(server: ServerId): Promise<ActionResult> {
     // This monitor would die in the middle of the failover. Leave it to another leader.
-    if (this.#isLocal(server)) return { isDone: false, reason: 'a monitor does not switch off its own host' };
+    if (this.#isLocal(server)) return { isDone: false, reason: 'a monitor never powers off its own host' };
     const reason = await this.#run(this.#options.command, server);
     return reason === null ? { isDone: true, position: null } : { isDone: false, reason };
   }
@@ -57,8 +57,8 @@ export class PowerFence {
     return [...this.#failures].map(([other, reason]) => ({
       word: null,
       text:
-        `${this.#options.address} may be unable to switch off the host of ${other} (${reason}), and a failover ` +
-        'would wait for that. Repair what power_fence.check needs.',
+        `${this.#options.address} may be unable to power off the host of ${other} (${reason}), and a failover ` +
+        'would be blocked. Run power_fence.check on that monitor and fix the error.',
     }));
   }
 
@@ -71,7 +71,7 @@ export class PowerFence {
     if (reason === null) return void this.#failures.delete(server);
     if (this.#failures.has(server)) return;
     this.#failures.set(server, reason);
-    log.warn({ server, reason }, 'the check of the power fence failed');
+    log.warn({ server, reason }, 'power fence check failed');
   }
 
   #run(args: readonly string[], server: ServerId): Promise<string | null> {

@@ -32,7 +32,7 @@ export async function prepareWatchdogs(
 ): Promise<boolean> {
   const { result, detail } = outcomeOf(await program.ask(['retain', ...servers].join(' '), REQUEST_MS));
   if (result === 'skipped' && servers.length > 0) {
-    log.warn({ reason: detail }, 'there is no watchdog: a master takes writes even if this monitor dies');
+    log.warn({ reason: detail }, 'no watchdog: a master will keep accepting writes if this monitor dies');
   }
   // Otherwise the first probe of an expired port would time out.
   for (const server of result === 'done' ? servers : []) await program.ask(admissionOf(server), REQUEST_MS);
@@ -90,9 +90,9 @@ export class Watchdog {
     const text =
       this.#options.device === undefined
         ? `The watchdog of ${server} does not work (${this.#failure}), so nothing stops this server if its monitor dies. ` +
-          'Repair nftables on that host, or set watchdog: false for this group.'
-        : `The watchdog device on the host of ${server} does not work (${this.#failure}), so it does not reset that host. ` +
-          'Load its driver (softdog where there is no hardware) or end the program that uses it, and restart quorated there.';
+          'Fix nftables on that host, or set watchdog: false for this group.'
+        : `The watchdog device on the host of ${server} does not work (${this.#failure}), so it cannot reset that host. ` +
+          'Load its driver (softdog if there is no hardware) or stop the program that is using it, then restart quorated there.';
     return [{ word: null, text }];
   }
 
@@ -116,8 +116,8 @@ export class Watchdog {
     const { log, timers } = this.#options;
     const failure = result === 'done' ? null : detail;
     const { server } = command;
-    if (failure !== null && this.#failure === null) log.warn({ server, reason: failure }, 'the watchdog does not work');
-    if (failure === null && this.#failure !== null) log.info({ server }, 'the watchdog works again');
+    if (failure !== null && this.#failure === null) log.warn({ server, reason: failure }, 'watchdog failed');
+    if (failure === null && this.#failure !== null) log.info({ server }, 'watchdog recovered');
     this.#failure = failure;
     // "untried": another group prevents opening the device, so it may still turn out to be faulty.
     const isProvisional = command.kind === 'expire' || detail === 'untried';

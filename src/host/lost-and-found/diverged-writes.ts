@@ -67,12 +67,12 @@ export async function saveDivergedWrites(
   if (result.kind === 'large') return result;
   if (result.kind === 'failed') return { isDone: false, reason: result.reason };
   if (result.kind === 'nothing') {
-    log.info({ group, server, why: result.why }, 'nothing to keep');
+    log.info({ group, server, why: result.why }, 'no diverged writes');
     return { isDone: true, position: result.position };
   }
   const manifest = manifestOf(context, request, { id, draft, found: result.found });
   await draft.commit(manifest);
-  return { isDone: true, position: result.found.position, text: `${lossText(manifest)}, kept as ${id}` };
+  return { isDone: true, position: result.found.position, text: `${lossText(manifest)}, saved as ${id}` };
 }
 
 async function copyInto(
@@ -89,16 +89,16 @@ async function copyInto(
     // the copy proceeds.
     admit: (aboutBytes) => store.ensureSpace(Math.ceil(aboutBytes / 10)),
     open: async (name) => {
-      log.info({ group, server: server.server, file: name }, 'keeping a history');
+      log.info({ group, server: server.server, file: name }, 'saving diverged writes');
       const sink = await draft.open(name);
       return { close: () => sink.close(), write: (bytes) => checkWrite(sink.write(bytes)) };
     },
     onProgress: (percent) => {
-      log.info({ group, server: server.server, percent, bytes: draft.bytes() }, 'keeping a history');
+      log.info({ group, server: server.server, percent, bytes: draft.bytes() }, 'saving diverged writes');
       onProgress(percent);
     },
   });
-  return copied ?? { kind: 'nothing', why: 'the engine keeps it itself', position: null };
+  return copied ?? { kind: 'nothing', why: 'the engine saves them itself', position: null };
 }
 
 function manifestOf(

@@ -96,7 +96,7 @@ export class LostAndFound {
   }
 
   async #enqueue(save: () => Promise<SaveResult>): Promise<SaveResult> {
-    if (this.#waiting >= MAX_WAITING) return { isDone: false, reason: 'too many histories wait to be kept' };
+    if (this.#waiting >= MAX_WAITING) return { isDone: false, reason: 'too many saves are queued' };
     this.#waiting += 1;
     try {
       return await this.#mutex(save);
@@ -112,8 +112,7 @@ export class LostAndFound {
     const { store, group } = this.#options;
     if (server.copyDivergedWrites === undefined) return { isDone: true, position: null };
     const fenced = await server.fence({ timeoutMs: fenceTimeoutMs });
-    if (!fenced.isDone && !isBlocked)
-      return { isDone: false, reason: `it cannot be made to refuse writes: ${fenced.reason}` };
+    if (!fenced.isDone && !isBlocked) return { isDone: false, reason: `cannot fence the server: ${fenced.reason}` };
     await this.#sweep();
     const known = await store.ensureSpace(this.#needed.get(server.server) ?? 0);
     if (known !== null) return { isDone: false, reason: known };
@@ -141,7 +140,7 @@ export class LostAndFound {
     this.#sweptAtMs = nowUnixMs();
     await store
       .sweep({ isStart: false })
-      .catch((err: unknown) => log.warn({ err }, 'expired histories cannot be removed'));
+      .catch((err: unknown) => log.warn({ err }, 'cannot remove expired lost-and-found entries'));
   }
 
   async #checkWrite(written: Promise<void>): Promise<void> {

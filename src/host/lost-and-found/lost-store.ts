@@ -63,7 +63,7 @@ export function createLostStore(options: LostStoreOptions): LostStore {
     const { reason, removable } = planEviction({ entries, wanted, written, free, directory, maxBytes });
     for (const { group, id, server } of removable) {
       await remove(directoryOf(group), id);
-      log.warn({ group, id, server }, 'kept history removed to make room for another');
+      log.warn({ group, id, server }, 'lost-and-found entry evicted to free space');
     }
     return reason;
   };
@@ -111,7 +111,7 @@ export function createLostStore(options: LostStoreOptions): LostStore {
         for (const entry of await listIn(parent)) {
           if (Date.parse(entry.expires_at) > nowUnixMs()) continue;
           await remove(parent, entry.id);
-          log.info({ group: entry.group, id: entry.id, server: entry.server }, 'kept history expired');
+          log.info({ group: entry.group, id: entry.id, server: entry.server }, 'lost-and-found entry expired');
         }
       }
     },
@@ -263,7 +263,7 @@ const MAX_ENTRIES = 1000;
 /** Entries up to this size may exceed `max_bytes`: so little data must not prevent a rejoin. */
 const SMALL_BYTES = 8 * 1024 * 1024;
 
-const ADVICE = 'remove some that `ts lost list` shows with `ts lost drop`';
+const ADVICE = 'remove entries with `ts lost drop` (see `ts lost list`)';
 
 /**
  * Chooses entries to evict. Only precautionary copies qualify: they are not known to contain diverged writes, and must
@@ -282,14 +282,14 @@ export function planEviction(request: SpaceRequest): EvictionPlan {
 
 function whyNoSpace(request: SpaceRequest, gone: readonly Manifest[]): string | null {
   const { entries, wanted, written, free, directory, maxBytes } = request;
-  if (entries.length - gone.length >= MAX_ENTRIES) return `${MAX_ENTRIES} histories are kept already: ${ADVICE}`;
+  if (entries.length - gone.length >= MAX_ENTRIES) return `${MAX_ENTRIES} entries are already stored: ${ADVICE}`;
   const freed = bytesOf(gone);
   const held = bytesOf(entries) - freed;
   if (written + wanted > SMALL_BYTES && held + written + wanted > maxBytes) {
-    return `${sizeText(held)} are kept already, and lost_and_found.max_bytes allows ${sizeText(maxBytes)}: raise it, or ${ADVICE}`;
+    return `${sizeText(held)} are already stored, and lost_and_found.max_bytes allows ${sizeText(maxBytes)}: raise it, or ${ADVICE}`;
   }
   if (free + freed - RESERVE_BYTES >= wanted) return null;
-  return `${sizeText(free)} are free below ${directory}, and ${sizeText(wanted + RESERVE_BYTES)} are needed: make room, or ${ADVICE}`;
+  return `${sizeText(free)} are free in ${directory}, and ${sizeText(wanted + RESERVE_BYTES)} are needed: free some space, or ${ADVICE}`;
 }
 
 function bytesOf(entries: readonly Manifest[]): number {

@@ -80,7 +80,7 @@ function hooksFindings(host: HostView, { group, path }: LocalGroup): readonly Fi
     const program = group.addressHooks?.[hook][0];
     const why = program === undefined ? null : host.whyNotRun(program);
     if (why === null) return [];
-    const hint = 'name a program that the user of the monitor may run, by its absolute path';
+    const hint = 'use the absolute path of a program that the monitor can execute';
     return [{ path: [...path, 'address_hooks', hook, 0], problem: why, hint, isBlocking: true }];
   });
 }
@@ -94,7 +94,7 @@ function failoverProgramFindings(host: HostView, { group, path }: LocalGroup): r
   return commands.flatMap(([key, name, args]): readonly Finding[] => {
     const program: unknown = Array.isArray(args) ? args[0] : undefined;
     const problem = typeof program === 'string' ? host.whyNotRun(program) : null;
-    const hint = 'a failover needs it: name a program by its absolute path';
+    const hint = 'failovers need this program: use its absolute path';
     return problem === null ? [] : [{ path: [...path, key, name, 0], problem, hint, isBlocking: false }];
   });
 }
@@ -106,7 +106,7 @@ const PERL = '/usr/bin/perl';
 function perlFindings(host: HostView, { path }: LocalGroup): readonly Finding[] {
   const why = host.whyNotRun(PERL);
   if (why === null) return [];
-  const problem = `needs ${PERL} to be moved, which ${why}`;
+  const problem = `needs ${PERL}, which ${why}`;
   const at = [...path, 'virtual_addresses', 0, 'address'];
   return [{ path: at, problem, hint: 'apt-get install perl-base', isBlocking: true }];
 }
@@ -122,7 +122,7 @@ function keepalivedFindings(host: HostView, { group, path }: LocalGroup): readon
   const noDirectory: Finding = {
     path: [...path, 'keepalived', 'track_file'],
     problem: `its directory ${directory} does not exist`,
-    hint: 'make it before keepalived starts, with a line in /etc/tmpfiles.d',
+    hint: 'create it before keepalived starts, with a line in /etc/tmpfiles.d',
     isBlocking: true,
   };
   const ofKeepalived = host.keepalived() === null ? [missing] : [];
@@ -143,14 +143,14 @@ async function privilegeFindings({ config, host }: Preflight, local: LocalGroup)
   if (withoutPerl.length > 0) return withoutPerl;
   const monitor = host.offers('quorate-wire') ? null : await host.runningMonitor(config.lockFile);
   const missing = missingIn(monitor?.capabilities ?? null, FOR_ADDRESSES).join(' and ');
-  const problem = `the monitor here (process ${monitor?.pid}) lacks ${missing}`;
+  const problem = `the local monitor (process ${monitor?.pid}) is missing ${missing}`;
   const ofMonitor = missing === '' ? [] : [{ path, problem, hint: INSTALL_UNITS, isBlocking: true }];
   return [...ofMonitor, ...userFindings(path, missingIn(await host.capabilities(), FOR_ADDRESSES))];
 }
 
 function userFindings(path: Path, missing: readonly string[]): Finding[] {
   if (missing.length === 0) return [];
-  const problem = `this user lacks ${missing.join(' and ')}, so the network was not asked who has it`;
+  const problem = `this user is missing ${missing.join(' and ')}, so the network was not probed for conflicts`;
   return [{ path, problem, hint: 'run this as root', isBlocking: false }];
 }
 
@@ -183,7 +183,7 @@ async function killFindings({ config, host }: Preflight, server: ServerId, path:
       ? (/^skipped (it runs as.*|its process.*)/.exec(answer.line)?.[1] ?? null)
       : answer.reason;
     if (reason === null) return [];
-    const hint = 'name its user as User= and Group= under [Service] in systemctl edit quorate-process@';
+    const hint = 'run systemctl edit quorate-process@ and set User= and Group= under [Service] to match the server';
     return [{ path, problem: `could not be killed if it hung: ${reason}`, hint, isBlocking }];
   }
   const monitor = await host.runningMonitor(config.lockFile);
@@ -191,7 +191,7 @@ async function killFindings({ config, host }: Preflight, server: ServerId, path:
   const found = await host.serverProcess(server);
   // In a container both often run as the same user, who needs no capability for that.
   if (found !== null && mayKill(monitor, found)) return [];
-  const problem = `could not be killed if it hung: the monitor here (process ${monitor.pid}) has no right to`;
+  const problem = `could not be killed if it hung: the local monitor (process ${monitor.pid}) does not have permission`;
   return [{ path, problem, hint: INSTALL_UNITS, isBlocking }];
 }
 
@@ -244,7 +244,7 @@ function interfaceFinding({ wanted, view, path }: AddressCheck, names: readonly 
   switch (view.state) {
     case 'missing': {
       const hint = names.length === 0 ? 'it has none' : `it has ${names.join(', ')}`;
-      return { path, problem: 'there is no such interface on this host', hint, isBlocking };
+      return { path, problem: 'no such interface on this host', hint, isBlocking };
     }
     case 'down': {
       const hint = `ip link set ${wanted.interfaceName} up, and make that permanent`;
@@ -260,8 +260,8 @@ function interfaceFinding({ wanted, view, path }: AddressCheck, names: readonly 
 function outsideFinding({ wanted, view, path }: AddressCheck): Finding[] {
   const networks = view.all === null ? null : mismatchedSubnets(wanted, view.own);
   if (networks === null) return [];
-  const problem = `is outside the networks of ${wanted.interfaceName}, which are ${networks}`;
-  const hint = 'machines there may not ask for it by ARP: correct it, or route it to the host that has it';
+  const problem = `is outside the subnets of ${wanted.interfaceName}, which are ${networks}`;
+  const hint = 'clients may be unable to reach it: correct it, or route it to the host that holds it';
   return [{ path, problem, hint, isBlocking: false }];
 }
 
@@ -272,8 +272,8 @@ function permanentFinding({ wanted, view, path }: AddressCheck): Finding[] {
   );
   const text = permanent.map(({ address, prefix }: Binding) => `${address}/${prefix}`).join(', ');
   if (text === '') return [];
-  const problem = `is permanently on this host, as ${text}`;
-  const hint = "remove it from the system's own configuration (netplan, interfaces, keepalived)";
+  const problem = `is statically configured on this host, as ${text}`;
+  const hint = 'remove it from the network configuration (netplan, interfaces, keepalived)';
   return [{ path, problem, hint, isBlocking: true }];
 }
 
@@ -283,7 +283,7 @@ function conflictFinding({ wanted, view, path }: AddressCheck, hosts: readonly s
   const known = new Set(hosts.flatMap((host) => view.macs?.get(host) ?? []));
   const foreign = (view.macs.get(wanted.address) ?? []).filter((mac) => !known.has(mac));
   if (foreign.length === 0) return [];
-  const problem = `another machine has it: ${foreign.join(' and ')} on ${wanted.interfaceName} answers for it`;
+  const problem = `in use by another machine: ${foreign.join(' and ')} on ${wanted.interfaceName} responds for it`;
   const hint = 'find it by its MAC address and remove the address there, or choose another one';
   return [{ path, problem, hint, isBlocking: true }];
 }

@@ -65,14 +65,14 @@ export class HooksMover implements VirtualAddressMover {
   claim(untilMs: number): Promise<VirtualAddressResult> {
     const { timers } = this.#options;
     const nowMs = timers.nowMs();
-    if (untilMs <= nowMs) return Promise.resolve(failed('the right to them is over'));
+    if (untilMs <= nowMs) return Promise.resolve(failed('the lease has expired'));
     if (this.#releasing !== null) this.#supersede();
     this.#cancelExpiry();
     this.#untilMs = untilMs;
     this.#cancelExpiry = timers.after(untilMs - nowMs, () => void this.#startRelease());
     if (this.#claiming !== null) return this.#claiming;
     if (this.#heldSinceMs !== null && nowMs - this.#verifiedAtMs < VERIFY_EVERY_MS) return Promise.resolve(DONE);
-    if (nowMs < this.#nextClaimMs) return Promise.resolve(failed(this.#problem ?? 'it is tried again in a moment'));
+    if (nowMs < this.#nextClaimMs) return Promise.resolve(failed(this.#problem ?? 'waiting to retry'));
     const signal = this.#request.signal;
     const work = this.#inOrder(() => (this.#heldSinceMs === null ? this.#takeOver(signal) : this.#confirm(signal)));
     this.#claiming = work;
@@ -115,7 +115,7 @@ export class HooksMover implements VirtualAddressMover {
     const { timers } = this.#options;
     const claimed = await this.#runAll('claim', signal);
     const result = claimed.isDone ? await this.#runAll('verify', signal) : claimed;
-    if (signal.aborted) return failed('they are to be released');
+    if (signal.aborted) return failed('cancelled by a release');
     if (result.isDone) this.#heldSinceMs = this.#verifiedAtMs = timers.nowMs();
     else this.#nextClaimMs = timers.nowMs() + RETRY_MS;
     return result;

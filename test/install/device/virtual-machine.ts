@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { runCommand } from '../../kit/run-command.js';
 
-/** The kernel is kept here between runs. */
+/** The kernel is cached here between runs. */
 const KERNEL = '/var/cache/quorate-test/kernel';
 const PROGRAM = fileURLToPath(new URL('../../../bin/quorate-watchdog', import.meta.url));
 const TIMEOUT_MS = 300_000;

@@ -18,7 +18,7 @@ describe('quorate-watchdog with a watchdog card', function () {
   const answersIn = (lines: readonly string[]) =>
     lines.filter((line) => /^(?:done|failed|refused|active|inactive|survived)/.test(line));
 
-  it('lets the card reset the host in the last second of the first lease, although the program has ended', async () => {
+  it('lets the card reset the host in the last second of the first lease, although the program has exited', async () => {
     const lines = await runInMachine(
       dir,
       `(for n in 1 2 3 4 5 6; do echo "renew ${A} $(after 4.5) ${DEVICE}"; sleep 1; done
@@ -31,7 +31,7 @@ describe('quorate-watchdog with a watchdog card', function () {
     expect(last('at ') - last('ends ')).to.be.within(-1, 0);
   });
 
-  it('stops the card when no server takes writes, also one that an earlier run has started', async () => {
+  it('stops the card when no server accepts writes, also one that an earlier run has started', async () => {
     const lines = await runInMachine(
       dir,
       `echo "renew ${A} $(after 60) ${DEVICE}" | quorate-watchdog; ${STATE}
@@ -43,7 +43,7 @@ describe('quorate-watchdog with a watchdog card', function () {
     );
     expect(answersIn(lines).join(' | ')).to.equal(
       'done | active | done untried | done untried | active | done | inactive | done | done | inactive | ' +
-        "failed there is no /dev/watchdog7 | refused is not the watchdog_device of this host's configuration | " +
+        'failed there is no /dev/watchdog7 | refused is not the configured watchdog_device | ' +
         'inactive | survived',
     );
   });

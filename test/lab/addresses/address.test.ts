@@ -53,7 +53,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
     return Math.max(...answers.map(({ atMs }) => atMs)) - sinceMs;
   };
 
-  it('answer on the next host soon after the process of the master was killed', async () => {
+  it('answer on the next host soon after the master process was killed', async () => {
     expect(await movedMs(old, lab.signalServer(old, 'SIGKILL'))).to.be.below(SOON_MS);
     await masterWithAddress(lab, watch);
     expectOneHolder(watch);
@@ -74,7 +74,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
     expect(new Set(documents.map(({ local_monitor }) => local_monitor)).size).to.equal(1);
   });
 
-  it('are removed from a host that is cut off before another host has them', async () => {
+  it('are removed from a partitioned host before another host has them', async () => {
     expect(await movedMs(old, lab.cut(between([old], lab.others(old))))).to.be.below(SOON_MS);
     lab.heal();
     await lab.settle();
@@ -111,7 +111,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
     expectOneHolder(watch);
   });
 
-  it('expire when the monitor of the master is killed, and come back with it', async () => {
+  it('expire when the local monitor is killed, and come back with it', async () => {
     lab.host(old).monitor.kill('SIGKILL');
     await watch.waitFor(null, 3000);
     await lab.repair();
@@ -120,7 +120,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
     expectOneHolder(watch);
   });
 
-  it('expire when the monitor of the master hangs', async () => {
+  it('expire when the local monitor hangs', async () => {
     lab.host(old).monitor.kill('SIGSTOP');
     await watch.waitFor(null, 3000);
     lab.host(old).monitor.kill('SIGCONT');
@@ -137,7 +137,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
     expectOneHolder(watch);
   });
 
-  // The last test, because the table shows the conflict for a while, and other tests wait until the group is well.
+  // The last test, because the table shows the conflict for a while, and other tests wait until the group is healthy.
   it('are announced again when another host announces them without having them', async () => {
     const other = lab.others(old)[0] ?? 0;
     const intruder = await MoverClient.start(lab.network, other, { addresses: [], hosts: [] });
@@ -173,11 +173,11 @@ describe('a virtual address under a lease of some seconds', () => {
     lab?.close();
   });
 
-  it('stays while the monitor is killed and started again', async () => {
+  it('stays while the monitor is killed and restarted', async () => {
     await expectToOutliveMonitor(lab, watch, old);
   });
 
-  it('is removed at once when the monitor gets SIGTERM', async () => {
+  it('is removed immediately when the monitor gets SIGTERM', async () => {
     const stoppedMs = sharedNowMs();
     lab.host(old).monitor.kill('SIGTERM');
     await watch.waitFor(null, 2000);

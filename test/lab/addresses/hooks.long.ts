@@ -39,7 +39,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
 
   after(() => lab?.close());
 
-  /** Waits until another host has the master and takes writes. Returns the number of that host. */
+  /** Waits until another host has the master and accepts writes. Returns the number of that host. */
   const successor = async (timeoutMs = 10_000): Promise<number> => {
     let found = 0;
     await lab.waitFor(
@@ -69,7 +69,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
       return notes.some((note) => note.includes(words)) ? null : notes.join(' ');
     });
 
-  it('goes to the next host when the process of the master is killed', async () => {
+  it('goes to the next host when the master process is killed', async () => {
     const killedMs = lab.signalServer(old, 'SIGKILL');
     const { atMs } = await watch.answeredElsewhere(old, killedMs);
     expect(atMs - killedMs).to.be.below(SOON_MS);
@@ -87,7 +87,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     ]);
   });
 
-  it('is taken from a host that is cut off from all others and from the cloud', async () => {
+  it('is taken from a host that is partitioned from all others and from the cloud', async () => {
     cloud.isolate(old);
     lab.cut(between([old], lab.others(old)));
     const next = await successor();
@@ -114,7 +114,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     await expectAt(old);
   });
 
-  it('is claimed repeatedly while the claim fails; a note has the reason, and the new master takes writes', async () => {
+  it('is claimed repeatedly while the claim fails; a note has the reason, and the new master accepts writes', async () => {
     for (const host of [1, 2, 3]) if (host !== old) cloud.let('claim', host, 'fails');
     lab.signalServer(old, 'SIGKILL');
     const next = await successor();

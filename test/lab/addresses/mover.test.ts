@@ -59,7 +59,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
     expect(copies(1)).to.deep.equal([]);
   });
 
-  it('adds an IPv6 address that can be used at once', async () => {
+  it('adds an IPv6 address that can be used immediately', async () => {
     const mover = await start(1, { address: 'fd77::100', prefix: 128 });
     expect(await mover.claim(5000)).to.deep.equal({ isDone: true });
     expect(copies(1, 'fd77::100').join()).to.include('nodad').and.not.to.include('tentative');
@@ -109,7 +109,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
     ip(1, 'addr', 'add', `${ADDRESS}/32`, 'dev', 'eth0');
     const mover = await start(1);
     expect(copies(1)).to.deep.equal([]);
-    expect((await mover.findings()).join()).to.include('remove it there, or it comes back');
+    expect((await mover.findings()).join()).to.include('remove it from the network configuration, or it will return');
   });
 
   for (const [family, address, prefix] of [
@@ -121,7 +121,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
       const mac = ip(2, '-br', 'link', 'show', 'eth0').split(/\s+/)[2] ?? '';
       const mover = await start(1, { address, prefix });
       const result = await mover.claim(5000);
-      expect(result).to.have.property('reason').that.includes('another machine has it').and.includes(mac);
+      expect(result).to.have.property('reason').that.includes('in use by another machine').and.includes(mac);
       expect(copies(1, address)).to.deep.equal([]);
       expect((await mover.report())[0]).to.include({ isHere: false, seenAt: mac });
       ip(2, 'addr', 'del', `${address}/${prefix}`, 'dev', 'eth0');
@@ -136,7 +136,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
       await mover.claim(5000);
       await other.ask({ do: 'announce', address });
       const missing = async () =>
-        (await mover.findings()).some((each) => each.startsWith('conflict')) ? null : 'nothing is told';
+        (await mover.findings()).some((each) => each.startsWith('conflict')) ? null : 'nothing is reported';
       await waitUntil({ what: 'the conflict to be told', timeoutMs: 2000, timers, missing });
       await mover.release();
     });
@@ -174,7 +174,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
     });
   }
 
-  it('removes at once a permanent copy of the address, on its holder and on other hosts', async () => {
+  it('removes immediately a permanent copy of the address, on its holder and on other hosts', async () => {
     const [mover, other] = [await start(1), await start(2)];
     await mover.claim(5000);
     ip(1, 'addr', 'add', `${ADDRESS}/24`, 'dev', 'eth0');
@@ -183,7 +183,8 @@ describe('the mover of virtual addresses, on a real kernel', () => {
     const one = () => (copies(1).length === 1 ? null : `${copies(1).length} are there`);
     await waitUntil({ what: 'one copy to be left', timeoutMs: 1000, timers, missing: one });
     expect(copies(1).join()).to.include(`${ADDRESS}/32`);
-    for (const each of [mover, other]) expect((await each.findings()).join()).to.include('remove it there');
+    for (const each of [mover, other])
+      expect((await each.findings()).join()).to.include('remove it from the network configuration');
     await mover.release();
   });
 
@@ -209,8 +210,8 @@ describe('the mover of virtual addresses, on a real kernel', () => {
     expect((await mover.findings()).join()).to.include('the interface eth0 is down');
     await mover.claim(5000);
     network.setLink(1, 'up');
-    const isWell = async () => ((await mover.findings()).at(-1) === 'doubt: null' ? null : 'it is doubted');
-    await waitUntil({ what: 'the doubt to end', timeoutMs: 8000, timers, missing: isWell });
+    const isWell = async () => ((await mover.findings()).at(-1) === 'warning: null' ? null : 'the warning persists');
+    await waitUntil({ what: 'the warning to clear', timeoutMs: 8000, timers, missing: isWell });
     expect(await mover.claim(5000)).to.deep.equal({ isDone: true });
     expect((await mover.report())[0]).to.include({ isHere: true, problem: null });
     await mover.release();
@@ -247,7 +248,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
     ip(1, '-6', 'route', 'del', 'default');
   });
 
-  it('says what is wrong with an interface that is missing or down', async () => {
+  it('diagnoses an interface that is missing or down', async () => {
     const missing = await start(1, { interfaceName: 'eth9' });
     expect(await missing.claim(5000))
       .to.have.property('reason')
@@ -261,12 +262,12 @@ describe('the mover of virtual addresses, on a real kernel', () => {
     network.setLink(1, 'up');
   });
 
-  it('warns of an address outside the networks of its interface', async () => {
+  it('warns of an address outside the subnets of its interface', async () => {
     const mover = await start(1, { address: '192.0.2.9' });
-    expect((await mover.findings()).join()).to.include('outside the networks of eth0 (10.77.0.1/24');
+    expect((await mover.findings()).join()).to.include('outside the subnets of eth0 (10.77.0.1/24');
   });
 
-  it('needs no other rights than CAP_NET_ADMIN and CAP_NET_RAW', async () => {
+  it('needs no privileges other than CAP_NET_ADMIN and CAP_NET_RAW', async () => {
     const rights = '-all,+net_admin,+net_raw';
     const nobody = ['--reuid=65534', '--regid=65534', '--clear-groups', '--no-new-privs'];
     const held = [`--bounding-set=${rights}`, `--inh-caps=${rights}`, `--ambient-caps=${rights}`];
@@ -284,7 +285,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
     expect(copies(1)).to.deep.equal([]);
   });
 
-  it('says which right is missing', async () => {
+  it('reports which capability is missing', async () => {
     const nobody = ['setpriv', '--reuid=65534', '--clear-groups'];
     const mover = await MoverClient.start(network, 1, { addresses: [WANTED], hosts: [] }, nobody);
     movers.push(mover);

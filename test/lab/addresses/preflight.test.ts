@@ -74,7 +74,7 @@ groups:
     it(`finds another machine that has ${address}, and names its MAC address`, async () => {
       const changes = [`addr add ${copy} dev eth0 nodad`, `addr del ${copy} dev eth0`] as const;
       const { status, told } = await given(3, changes, () => check({ address }));
-      expect(told).to.include('virtual_addresses[0].address: another machine has it').and.include(cardOf(3));
+      expect(told).to.include('virtual_addresses[0].address: in use by another machine').and.include(cardOf(3));
       expect(status).to.equal(1);
     });
 
@@ -88,7 +88,7 @@ groups:
   it('reports a permanent copy of the address, and accepts one that expires', async () => {
     const lasting = ['addr add 10.77.0.100/24 dev eth0', 'addr del 10.77.0.100/24 dev eth0'] as const;
     const { status, told } = await given(1, lasting, () => check());
-    expect(told).to.include('is permanently on this host, as 10.77.0.100/24');
+    expect(told).to.include('is statically configured on this host, as 10.77.0.100/24');
     expect(status).to.equal(1);
     const ending = 'addr add 10.77.0.100/32 dev eth0 valid_lft 60 preferred_lft 60';
     const other = await given(1, [ending, 'addr del 10.77.0.100/32 dev eth0'], () => check());
@@ -96,7 +96,7 @@ groups:
   });
 
   it('reports an interface that is missing, and one that is down', async () => {
-    expect(check({ interfaceName: 'eth9' }).told).to.include('there is no such interface on this host');
+    expect(check({ interfaceName: 'eth9' }).told).to.include('no such interface on this host');
     ip(1, 'link', 'add', 'spare', 'type', 'veth', 'peer', 'name', 'other');
     const { status, told } = check({ interfaceName: 'spare' });
     ip(1, 'link', 'del', 'spare');
@@ -104,15 +104,17 @@ groups:
     expect(status).to.equal(1);
   });
 
-  it('warns of an address outside the networks of its interface', () => {
+  it('warns of an address outside the subnets of its interface', () => {
     const { status, told } = check({ address: '192.0.2.9/32' });
-    expect(told).to.match(/^warning: .*is outside the networks of eth0, which are 10\.77\.0\.1\/24/);
+    expect(told).to.match(/^warning: .*is outside the subnets of eth0, which are 10\.77\.0\.1\/24/);
     expect(status).to.equal(0);
   });
 
-  it('says that it could not ask the network, and which rights it lacks', () => {
+  it('reports that it could not probe the network, and which capabilities are missing', () => {
     const { status, told, stderr } = check({ prefix: ['setpriv', '--bounding-set=-all', '--inh-caps=-all'] });
-    expect(told, stderr).to.include('this user lacks CAP_NET_ADMIN and CAP_NET_RAW, so the network was not asked');
+    expect(told, stderr).to.include(
+      'this user is missing CAP_NET_ADMIN and CAP_NET_RAW, so the network was not probed',
+    );
     expect(status).to.equal(0);
   });
 });

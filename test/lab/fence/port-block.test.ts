@@ -18,7 +18,7 @@ const [SERVER4, SERVER6] = SERVERS;
 /** Not the user of the monitor. */
 const NOBODY = 65_534;
 const CONNECT = 'exec 3<>/dev/tcp/10.99.0.1/6379';
-const BLOCKED = { result: 'done', detail: 'is cut off from everybody but this monitor' };
+const BLOCKED = { result: 'done', detail: 'is blocked for all clients except this monitor' };
 
 describe('the block of a port', function () {
   let wire: Wire;
@@ -96,7 +96,7 @@ describe('the block of a port', function () {
     ['another host', true, 0],
     ['another user', false, NOBODY],
   ] as const) {
-    it(`disconnects ${who} at once: a pending write gets no answer, even after the block is removed`, async () => {
+    it(`disconnects ${who} immediately: a pending write gets no reply, even after the block is removed`, async () => {
       const ask = async (...words: string[]) => (await wire.start(wire.near, cli('10.99.0.1', ...words)).ended).output;
       const monitor = wire.start(wire.near, ['bash', '-c', `${CONNECT}; echo SUBSCRIBE news >&3; cat <&3`]);
       await ask('CLIENT', 'PAUSE', '60000', 'WRITE');
@@ -117,13 +117,13 @@ describe('the block of a port', function () {
     await portBlock.unblock(SERVER4, TIMEOUT_MS);
     expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
     expect(await whoReaches('fd99::1')).to.deep.equal(['monitor']);
-    expect(await portBlock.unblock(SERVER4, TIMEOUT_MS)).to.deep.equal({ result: 'done', detail: 'was not cut off' });
+    expect(await portBlock.unblock(SERVER4, TIMEOUT_MS)).to.deep.equal({ result: 'done', detail: 'was not blocked' });
   });
 
-  it('stays when its monitor ends; the next monitor keeps it for its own servers and removes it from others', async () => {
+  it('stays when its monitor exits; the next monitor keeps it for its own servers and removes it from others', async () => {
     for (const server of SERVERS) await portBlock.block(server, TIMEOUT_MS);
     const next = createPortBlockOn(wire.near);
-    expect((await next.retain([SERVER6], TIMEOUT_MS)).detail).to.equal(`still cut off: ${SERVER6}`);
+    expect((await next.retain([SERVER6], TIMEOUT_MS)).detail).to.equal(`still blocked: ${SERVER6}`);
     expect([next.isBlocked(SERVER4), next.isBlocked(SERVER6)]).to.deep.equal([false, true]);
     expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
     expect(await whoReaches('fd99::1')).to.deep.equal(['monitor']);
@@ -156,7 +156,7 @@ describe('the block of a port', function () {
     };
     const expiry = () => waitFor('the lease to end', async () => !(await reaches(wire.far, '10.99.0.1')));
 
-    it('comes by itself at every address, lets a live monitor in, and ends when it is disarmed', async () => {
+    it('takes effect automatically at every address, lets a live monitor in, and ends when it is disarmed', async () => {
       const follow = await start();
       await follow(forMs(60_000));
       expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
@@ -169,7 +169,7 @@ describe('the block of a port', function () {
       expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
     });
 
-    it('comes at once for a lease that is too short for the clock of the kernel, also after a reload of the firewall', async () => {
+    it('takes effect immediately for a lease that is too short for the clock of the kernel, also after a reload of the firewall', async () => {
       const follow = await start();
       await wire.run(wire.near, ['nft', 'flush', 'ruleset']);
       await follow(forMs(3));
@@ -178,7 +178,7 @@ describe('the block of a port', function () {
       expect(await reaches(wire.far, '10.99.0.1')).to.equal(true);
     });
 
-    it('never lets a client get the answer that it has held back', async () => {
+    it('never lets a client get the reply that it has held back', async () => {
       const follow = await start();
       const write = ['bash', '-c', `${CONNECT}; echo BLPOP list 0 >&3; timeout 20 head -n 1 <&3`];
       const ask = async (...words: string[]) => (await wire.start(wire.near, cli('10.99.0.1', ...words)).ended).output;
@@ -190,7 +190,7 @@ describe('the block of a port', function () {
       expect((await client.ended).output).to.include('Connection reset by peer');
     });
 
-    it('outlives its monitor; the next one lifts it only if the server has no watchdog any more', async () => {
+    it('outlives its monitor; the next one lifts it only if the server no longer has a watchdog', async () => {
       await (await start())(forMs(0));
       const next = await (await start())({ kind: 'expire', server });
       expect(next.hasExpired()).to.equal(true);
@@ -200,7 +200,7 @@ describe('the block of a port', function () {
     });
   });
 
-  it('fences a server that answers but refuses the fence, as part of the whole escalation', async () => {
+  it('fences a server that responds but refuses the fence, as part of the whole escalation', async () => {
     const script = 'redis.call("set", "other", "x") while true do end';
     const busy = wire.start(wire.far, ['redis-cli', '-h', '10.99.0.1', 'EVAL', script, '0']);
     await waitFor('the script runs', async () => {

@@ -25,7 +25,7 @@ describe('the number in the track file of a generated keepalived.conf', function
       async () => (await hosts.holders()).join() === names.join(),
     );
 
-  /** Checks again and again, for longer than any takeover takes. */
+  /** Checks repeatedly, for longer than any takeover takes. */
   async function staysWith(...names: string[]): Promise<void> {
     const end = Date.now() + QUIET_MS;
     while (Date.now() < end) expect(await hosts.holders()).to.deep.equal(names);

@@ -80,7 +80,7 @@ export class KeepalivedHosts {
     const ended = new Promise((resolve) => child.once('exit', resolve));
     const files = ['vrrp.pid', 'pid'].map((ending) => join(this.#folder, `${this.names[index]}.${ending}`));
     const pids = files.map((file) => Number(readFileSync(file, 'utf8')));
-    // Each process notices when the other one ends, and would then clean up. So both are stopped first.
+    // Each process notices when the other one exits, and would then clean up. So both are stopped first.
     for (const pid of pids) process.kill(pid, 'SIGSTOP');
     for (const pid of pids) process.kill(pid, 'SIGKILL');
     // If nobody reaps orphans on this machine, their PIDs would count as running.

@@ -54,7 +54,7 @@ describe('a virtual address that keepalived moves', () => {
     expectOneHolder(watch);
   });
 
-  it('answers on the next host soon after the process of the master was killed', async () => {
+  it('answers on the next host soon after the master process was killed', async () => {
     const killedMs = lab.signalServer(old, 'SIGKILL');
     const { atMs } = await watch.answeredElsewhere(old, killedMs);
     expect(atMs - killedMs).to.be.below(SOON_MS);
@@ -64,7 +64,7 @@ describe('a virtual address that keepalived moves', () => {
     expectOneHolder(watch);
   });
 
-  it('is removed from a host that is cut off before another host has it, and does not return with that host', async () => {
+  it('is removed from a partitioned host before another host has it, and does not return with that host', async () => {
     const cutMs = lab.cut(between([old], lab.others(old)));
     const { atMs, host } = await watch.answeredElsewhere(old, cutMs);
     expect(atMs - cutMs).to.be.below(SOON_MS);
@@ -89,7 +89,7 @@ describe('a virtual address that keepalived moves', () => {
     await site.kill(old);
     const note = (): Promise<string | undefined> => noteOf(lab, old);
     await lab.waitFor('a note', async () => ((await note()) === undefined ? 'there is none' : null));
-    expect(await note()).to.include('no keepalived runs');
+    expect(await note()).to.include('keepalived is not running');
     expect(await reportOf(lab.host(old)))
       .to.include({ is_here: true })
       .and.to.have.property('problem')
@@ -115,7 +115,7 @@ describe('a virtual address that keepalived moves', () => {
       const said = await write();
       return said === 'OK' ? null : said;
     });
-    // The switchover ends by its own limit, not because the other monitors find the leader lost.
+    // The switchover ends by its own timeout, not because the other monitors find the leader lost.
     expect(sharedNowMs() - askedMs).to.be.below(3500);
     await answer;
     expect(watch.holders()).to.deep.equal([old]);
@@ -125,7 +125,7 @@ describe('a virtual address that keepalived moves', () => {
     expectOneHolder(watch);
   });
 
-  it('is removed when its time is over, even if the monitor was killed, and comes back with the monitor', async () => {
+  it('is removed when the lease expires, even if the monitor was killed, and comes back with the monitor', async () => {
     const killedMs = sharedNowMs();
     lab.host(old).monitor.kill('SIGKILL');
     await watch.waitFor(null, 3000);
@@ -136,7 +136,7 @@ describe('a virtual address that keepalived moves', () => {
     expectOneHolder(watch);
   });
 
-  it('is removed when its time is over, even if the monitor hangs', async () => {
+  it('is removed when the lease expires, even if the monitor hangs', async () => {
     const stoppedMs = sharedNowMs();
     lab.host(old).monitor.kill('SIGSTOP');
     await watch.waitFor(null, 3000);
@@ -171,7 +171,7 @@ describe('a virtual address that keepalived moves under a lease of some seconds'
     lab?.close();
   });
 
-  it('stays while the monitor is killed and started again', async () => {
+  it('stays while the monitor is killed and restarted', async () => {
     await lab.settle();
     watch = await watchLab(lab);
     const old = (await lab.master()).number;

@@ -70,12 +70,12 @@ describe('virtual addresses that the real keepalived moves', function () {
   it('stay on a host that may have them', async () => {
     expect(await claim('a'))
       .to.have.property('reason')
-      .that.includes('keepalived does not take 10.98.0.100/32');
+      .that.includes('keepalived did not add 10.98.0.100/32');
     expect(await hosts.holders()).to.deep.equal(['b']);
     await on('a').release(TIMEOUT_MS);
   });
 
-  it('are removed from a host when its right to them ends', async () => {
+  it('are removed from a host when its lease expires', async () => {
     expect(await claim('b', 500)).to.deep.equal({ isDone: true });
     await waitFor('nobody holds the address', () => !hosts.isHeldBy('b'), 2000);
     expect(await hosts.holders()).to.deep.equal([]);
@@ -86,7 +86,7 @@ describe('virtual addresses that the real keepalived moves', function () {
     await hosts.kill(1);
     expect(await on('b').release(TIMEOUT_MS))
       .to.have.property('reason')
-      .that.includes('keepalived does not remove 10.98.0.100/32: check whether it runs');
+      .that.includes('keepalived did not remove 10.98.0.100/32: check that it is running');
     expect(await hosts.holders()).to.deep.equal(['b']);
   });
 

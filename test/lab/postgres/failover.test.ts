@@ -13,7 +13,7 @@ describe('a master of PostgreSQL, with a client that tries to get around the fen
   beforeEach(() => lab.startWriters(master, { isHostile: true }));
 
   const faults: readonly (readonly [string, () => unknown])[] = [
-    ['all its processes are killed', () => master.server.signal('SIGKILL')],
+    ['all its processes were killed', () => master.server.signal('SIGKILL')],
     ['only its postmaster is killed', () => signalOne(master, 'SIGKILL')],
     ['one backend crashes', () => signalOne(master, 'SIGSEGV', / app app /)],
     ['all its processes hang', () => master.server.signal('SIGSTOP')],

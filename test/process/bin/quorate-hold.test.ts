@@ -52,7 +52,7 @@ describe('quorate-hold', () => {
     renameSync(`${file}.new`, file);
   }
 
-  /** @returns the time in the order, on the clock of the test */
+  /** @returns the time in the command, on the clock of the test */
   async function order(afterMs: number): Promise<number> {
     const dueMs = timers.nowMs() + afterMs;
     const line = `${uptimeAfter(afterMs)}\n`;
@@ -61,7 +61,7 @@ describe('quorate-hold', () => {
     return dueMs;
   }
 
-  it('removes the file at the given time, not before, and waits for the next order', async () => {
+  it('removes the file at the given time, not before, and waits for the next command', async () => {
     const dueMs = await order(300);
     await gone();
     expect(timers.nowMs() - dueMs).to.be.within(-COARSE_MS, LATE_MS);
@@ -71,7 +71,7 @@ describe('quorate-hold', () => {
     expect(hasEnded()).to.equal(false);
   });
 
-  it('follows only the latest order', async () => {
+  it('follows only the latest command', async () => {
     await order(100);
     const dueMs = await order(500);
     await gone();
@@ -84,7 +84,7 @@ describe('quorate-hold', () => {
     await gone();
   });
 
-  it('removes the file after its monitor has ended, and then ends', async () => {
+  it('removes the file after its monitor has exited, and then exits', async () => {
     const dueMs = await order(300);
     child.stdin.end();
     await gone();
@@ -107,7 +107,7 @@ describe('quorate-hold', () => {
     ['has the number 0', '0\n'],
     ['has no number', ''],
   ] as const) {
-    it(`ends together with its monitor if the file ${what}`, async () => {
+    it(`exits together with its monitor if the file ${what}`, async () => {
       await order(60_000);
       put(text);
       child.stdin.end();
@@ -116,7 +116,7 @@ describe('quorate-hold', () => {
     });
   }
 
-  it('ends together with its monitor if the file is missing', async () => {
+  it('exits together with its monitor if the file is missing', async () => {
     await order(60_000);
     rmSync(file);
     child.stdin.end();
@@ -124,7 +124,7 @@ describe('quorate-hold', () => {
     expect([child.exitCode, complaint]).to.deep.equal([0, '']);
   });
 
-  it('does not wait after the end of its monitor if it gets a signal', async () => {
+  it('does not wait after its monitor exits if it gets a signal', async () => {
     await order(60_000);
     child.kill('SIGTERM');
     child.stdin.end();
@@ -147,7 +147,7 @@ describe('quorate-hold', () => {
     await gone();
   });
 
-  it('ends if an order is not a time', async () => {
+  it('exits if a command is not a time', async () => {
     child.stdin.write('soon\n');
     await ended();
     await waitFor('its words', () => complaint === "'soon' is not a time\n");

@@ -80,7 +80,7 @@ describe('quorate-process', () => {
   it('finds no process at another address or port', async () => {
     await listen('127.0.0.1');
     for (const address of [`127.0.0.2:${port}`, `127.0.0.1:${port + 1}`, `[::1]:${port}`]) {
-      expect(await ask(`tail ${address} 10`)).to.equal('skipped nobody listens there');
+      expect(await ask(`tail ${address} 10`)).to.equal('skipped nothing is listening there');
     }
   });
 
@@ -104,13 +104,13 @@ describe('quorate-process', () => {
     });
   }
 
-  it('works only for the servers that it may touch', async () => {
+  it('works only for servers in its allowlist', async () => {
     const allowed = join(directory, 'allowed');
     await listen('127.0.0.1');
     const pid = children[0]?.pid;
     const line = `stop 127.0.0.1:${port} ${pid} ${uptimeAfter(TIMEOUT_MS)}`;
     writeFileSync(allowed, `server 127.0.0.1:${port + 1}\naddress eth0 127.0.0.1/32\n`);
-    expect(await ask(line, allowed)).to.equal(`refused 127.0.0.1:${port} is no server of this host's configuration`);
+    expect(await ask(line, allowed)).to.equal(`refused 127.0.0.1:${port} is not a configured server on this host`);
     expect(await ask(line, join(directory, 'missing'))).to.include('missing: No such file');
     writeFileSync(allowed, `server 127.0.0.1:${port}\n`);
     expect(await ask(line, allowed)).to.equal(`done process ${pid} was killed`);
@@ -133,7 +133,7 @@ describe('quorate-process', () => {
     expect(answer).to.deep.equal({ isAnswered: true, line });
   });
 
-  it('ends after an invalid request', async () => {
+  it('exits after an invalid request', async () => {
     for (const line of [
       '',
       'stop',
@@ -142,7 +142,7 @@ describe('quorate-process', () => {
       'read 127.0.0.1:1 1',
       'stop 127.0.0.1:1 -1 1',
     ]) {
-      expect(await ask(line), line).to.match(/^! quorate-process: no request/);
+      expect(await ask(line), line).to.match(/^! quorate-process: invalid request/);
     }
   });
 });

@@ -55,7 +55,7 @@ describe('bin/setup', () => {
   });
 
   it('prints nothing when the build exists', () => {
-    place('dist/src/main/quorated.js', '');
+    place('dist/programs/quorated.js', '');
     expect(run([])).to.deep.equal({ status: 0, stdout: '', stderr: '' });
   });
 
@@ -104,7 +104,7 @@ describe('bin/setup', () => {
     rmSync(join(programs, 'redis-server'));
     const { status, stderr } = run(['redis'], true);
     expect(status).to.equal(1);
-    expect(stderr).to.contain('missing: redis-server. There is no apt-get here');
+    expect(stderr).to.contain('missing: redis-server. apt-get is not available');
   });
 
   for (const args of [['nonsense'], ['toString'], ['redis', 'test']]) {

@@ -76,7 +76,7 @@ describe('the fencer', () => {
     expect(await limitsOf(server)).to.equal('3/7');
   });
 
-  it("does not change the operator's limits when a restarted monitor finds its master open", async () => {
+  it("does not change the operator's limits when a restarted monitor finds its master unfenced", async () => {
     const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
     const { fencer } = await bed.start(server);
     done(await fencer.unfence(server.id, TIMEOUT_MS));
@@ -86,7 +86,7 @@ describe('the fencer', () => {
     expect(await limitsOf(server)).to.equal('3/7');
   });
 
-  it("changes the number of replicas on an open server, and never mistakes it for the operator's limit", async () => {
+  it("changes the number of replicas on an unfenced server, and never mistakes it for the operator's limit", async () => {
     const server = await startServer();
     const { fencer } = await bed.start(server);
     const openWith = async (minReplicas: number): Promise<string> => {
@@ -115,7 +115,7 @@ describe('the fencer', () => {
     expect(await limitsOf(server)).to.equal('1/13');
   });
 
-  it("opens a server that started fenced with the limits of the group's configuration", async () => {
+  it("unfences a server that started fenced with the limits of the group's configuration", async () => {
     const server = await startServer(`include ${ROOT}/conf/redis-managed.conf`);
     const { fencer, toServer } = await bed.start(server);
     expect(answered(await toServer.probe(TIMEOUT_MS)).isFenced).to.equal(true);
@@ -163,7 +163,7 @@ describe('the fencer', () => {
     await waitFor('the client is disconnected', () => client.status === 'end');
   });
 
-  it('kills a server that hangs within the timeout, and the server does not take writes when it is back', async () => {
+  it('kills a server that hangs within the timeout, and the server does not accept writes when it is back', async () => {
     const server = await startServer();
     const { fencer, toServer } = await bed.start(server);
     const client = new Redis({ host: server.host, port: server.port, retryStrategy: null });
@@ -186,7 +186,7 @@ describe('the fencer', () => {
     ['script', ['EVAL', 'while true do end', '0']],
     ['function', ['FCALL', 'spin', '0']],
   ] as const) {
-    it(`ends a long ${what} that has not written, and needs no harder fencing method`, async () => {
+    it(`kills a long ${what} that has not written, and needs no escalation`, async () => {
       const server = await startServer('lua-time-limit 20');
       await server.cli(
         'FUNCTION',
@@ -203,7 +203,7 @@ describe('the fencer', () => {
     });
   }
 
-  it('names and renews the block of a server without CONFIG, and lifts it when the server may be open', async () => {
+  it('reports and renews the block of a server without CONFIG, and lifts it when the server may be unfenced', async () => {
     const asked: string[] = [];
     const ask = async (line: string) => {
       asked.push(line.split(' ')[0] ?? '');
@@ -248,7 +248,7 @@ describe('the fencer', () => {
     ['can be asked to refuse writes', ['ACL', 'SETUSER', 'default', '+config']],
     ['is a replica', ['REPLICAOF', '127.0.0.1', '1']],
   ] as const) {
-    it(`blocks a server that it cannot ask, and unblocks it when it ${what}`, async () => {
+    it(`blocks a server that it cannot configure, and unblocks it when it ${what}`, async () => {
       const asked: string[] = [];
       const nftables = {
         ask: async (line: string) => {
@@ -278,7 +278,7 @@ describe('the fencer', () => {
     });
   }
 
-  it('names and lifts the block of a master, also if the request for it got no answer', async () => {
+  it('reports and lifts the block of a master, also if the request for it got no reply', async () => {
     const server = await startServer();
     let isInForce = false;
     const nftables = {
@@ -332,7 +332,7 @@ describe('the fencer', () => {
   it('does nothing for a server that was not attached', async () => {
     const { fencer } = await bed.start(await startServer());
     const stranger = serverId('127.0.0.1:1');
-    expect(notDone(await fencer.fence(stranger, FENCE))).to.include('not among');
-    expect(notDone(await fencer.unfence(stranger, TIMEOUT_MS))).to.include('not among');
+    expect(notDone(await fencer.fence(stranger, FENCE))).to.include('unknown to the fencer');
+    expect(notDone(await fencer.unfence(stranger, TIMEOUT_MS))).to.include('unknown to the fencer');
   });
 });

@@ -28,7 +28,7 @@ describe('the process of a server', () => {
     expect(await its.stop(1000)).to.deep.equal({ result: 'done', detail: `process ${pid} was killed` });
     expect(await its.stop(1000)).to.deep.include({
       result: 'done',
-      detail: `process ${pid} has ended, and nobody listens`,
+      detail: `process ${pid} has exited, and nothing is listening`,
     });
   });
 
@@ -41,7 +41,7 @@ describe('the process of a server', () => {
     expect((await its.stop(1000)).result).to.equal('done');
   });
 
-  it('is not killed if the server never named it', async () => {
+  it('is not killed if the server never reported its PID', async () => {
     expect((await processOf((await start()).id).stop(1000)).result).to.equal('skipped');
   });
 
@@ -68,7 +68,7 @@ describe('the process of a server', () => {
     const [server, other] = [await start(), await start()];
     const its = processOf(server.id);
     its.learn(other.pid);
-    expect((await its.stop(1000)).detail).to.include('does not hold the socket');
+    expect((await its.stop(1000)).detail).to.include('does not hold the listening socket');
     expect(await other.cli('PING')).to.equal('PONG');
   });
 
@@ -77,7 +77,7 @@ describe('the process of a server', () => {
     const its = processOf(server.id);
     its.learn(server.pid);
     await server.restart();
-    expect((await its.stop(1000)).detail).to.include('another one listens');
+    expect((await its.stop(1000)).detail).to.include('another process is listening');
     expect(await server.cli('PING')).to.equal('PONG');
   });
 

@@ -150,7 +150,7 @@ describe('a returning master with writes that no other server has', function () 
         const returned = servers.find(({ host }) => host === site.address(1));
         return (
           returned?.status.text === 'diverged writes not saved' &&
-          notes.some(({ text }) => text.includes('are free below'))
+          notes.some(({ text }) => text.includes('are free in'))
         );
       });
       expect(await site.server(1).cli('GET', 'lonely:1')).to.equal('1');

@@ -65,11 +65,11 @@ async function problemWith(options: KeepalivedCheckOptions, wanted: { file: stri
 }
 
 function deadText(pidFile: string): string {
-  return `no keepalived runs, according to ${pidFile}: run systemctl start keepalived, or correct monitor.keepalived.pid_file`;
+  return `keepalived is not running, according to ${pidFile}: run systemctl start keepalived, or correct monitor.keepalived.pid_file`;
 }
 
 function editedText(file: string): string {
-  return `${file} is not the file that Quorate made: run ts print keepalived --write --reload, or bring the change into quorate.yaml`;
+  return `${file} differs from the generated configuration: run ts print keepalived --write --reload, or make the change in quorate.yaml`;
 }
 
 function unreadText(file: string, error: unknown): string {
@@ -77,5 +77,5 @@ function unreadText(file: string, error: unknown): string {
     return `${file} is missing: run ts print keepalived --write`;
   }
   const reason = errorMessage(error);
-  return `${file} cannot be compared with what Quorate makes (${reason}): let the user of the monitor read it`;
+  return `${file} cannot be verified (${reason}): make it readable by the monitor`;
 }

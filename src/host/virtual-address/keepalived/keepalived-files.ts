@@ -31,7 +31,7 @@ export function keepalivedFiles(config: Pick<MonitorConfig, 'keepalived' | 'grou
     return files.map(({ host, text }) => ({ host: hosts.get(host) ?? host, text }));
   } catch (cause) {
     if (!(cause instanceof PlanError)) throw cause;
-    throw new AppError('E_CONFIG', `no keepalived.conf can be made of the configuration: ${cause.message}`, { cause });
+    throw new AppError('E_CONFIG', `cannot generate keepalived.conf: ${cause.message}`, { cause });
   }
 }
 

@@ -64,7 +64,7 @@ export class KeepalivedMover implements VirtualAddressMover {
   claim(untilMs: number): Promise<VirtualAddressResult> {
     const { timers } = this.#options;
     const leftMs = untilMs - timers.nowMs();
-    if (leftMs <= 0) return Promise.resolve(failed('the right to them is over'));
+    if (leftMs <= 0) return Promise.resolve(failed('the lease has expired'));
     this.#cancelExpiry();
     this.#cancelExpiry = timers.after(leftMs, () => void this.#startRelease());
     const armed = this.#options.watchdog.arm(leftMs + WATCHDOG_LAG_MS);
@@ -85,7 +85,7 @@ export class KeepalivedMover implements VirtualAddressMover {
     const areGone = await this.#await(timeoutMs, request, () => this.#present().length === 0);
     if (areGone) return this.#end(null);
     const left = this.#present().map(virtualAddressText).join(', ');
-    return this.#end(`keepalived does not remove ${left}: check whether it runs on this host`);
+    return this.#end(`keepalived did not remove ${left}: check that it is running on this host`);
   }
 
   report(): Promise<readonly VirtualAddressReport[]> {
@@ -115,20 +115,20 @@ export class KeepalivedMover implements VirtualAddressMover {
     const { advertMs, timers } = this.#options;
     const request = ++this.#request;
     const armFailure = await armed;
-    if (request !== this.#request) return failed('they are to be released');
+    if (request !== this.#request) return failed('cancelled by a release');
     if (armFailure !== null) return this.#end(armFailure);
     const failure = await this.#within(GRACE_MS, this.#write(true));
-    if (request !== this.#request) return failed('they are to be released');
+    if (request !== this.#request) return failed('cancelled by a release');
     if (failure !== null) return this.#end(failure);
     const areHere = await this.#await(5 * advertMs + GRACE_MS, request, () => this.#missing().length === 0);
-    if (request !== this.#request) return failed('they are to be released');
+    if (request !== this.#request) return failed('cancelled by a release');
     if (areHere) {
       this.#heldSinceMs ??= timers.nowMs();
       return this.#end(null);
     }
     this.#heldSinceMs = null;
     const text = this.#missing().map(virtualAddressText).join(', ');
-    return this.#end(`keepalived does not take ${text}: check whether it runs on this host, and its log`);
+    return this.#end(`keepalived did not add ${text}: check that it is running on this host, and see its log`);
   }
 
   #startRelease(): { readonly request: number; readonly written: Promise<string | null> } {
@@ -154,7 +154,7 @@ export class KeepalivedMover implements VirtualAddressMover {
 
   /** Disk writes can hang indefinitely. */
   #within(timeoutMs: number, written: Promise<string | null>): Promise<string | null> {
-    const onTimeout = (): string => 'the track file is not written yet: check its disk';
+    const onTimeout = (): string => 'timed out writing the track file: check its disk';
     return within({ timers: this.#options.timers, timeoutMs, work: written, onTimeout });
   }
 

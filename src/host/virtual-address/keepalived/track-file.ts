@@ -49,9 +49,9 @@ function reasonOf(file: string, error: unknown): string {
 }
 
 const ADVICE: ReadonlyMap<string, string> = new Map([
-  ['ENOENT', 'its directory is missing; make it before keepalived starts'],
-  ['EACCES', 'the user of the monitor may not write into its directory'],
-  ['EROFS', 'its directory is read-only for the monitor; name it in ReadWritePaths of the service'],
+  ['ENOENT', 'its directory is missing; create it before keepalived starts'],
+  ['EACCES', 'its directory is not writable by the monitor'],
+  ['EROFS', 'its directory is read-only for the monitor; add it to ReadWritePaths in the unit'],
 ]);
 
 /** Removes the track file when the lease expires, even if the monitor has died. */
@@ -83,7 +83,7 @@ export function openTrackFileWatchdog({
   const program = openLineCoprocess({
     launcher: { ...launcher, command: [...launcher.command, trackFile] },
     timers,
-    onEnd: (reason) => log.warn({ file: trackFile, reason }, 'quorate-hold ended'),
+    onEnd: (reason) => log.warn({ file: trackFile, reason }, 'quorate-hold exited'),
   });
   return {
     arm: async (afterMs) => {

@@ -107,9 +107,9 @@ function explained({ reason }: { readonly reason: string }): { readonly isDone: 
 }
 
 const MEANINGS: ReadonlyMap<string, string> = new Map([
-  ['EPERM', 'this process lacks the capability CAP_NET_ADMIN: see docs/guides/virtual-address.md'],
+  ['EPERM', 'this process is missing the capability CAP_NET_ADMIN: see docs/guides/virtual-address.md'],
   ['EACCES', 'quorated.service was started with another configuration: systemctl restart quorated'],
-  ['ENODEV', 'the interface is gone'],
+  ['ENODEV', 'the interface no longer exists'],
   ['ENOTSUP', 'this kernel cannot reset connections (CONFIG_INET_DIAG_DESTROY)'],
 ]);
 
@@ -166,12 +166,12 @@ class NetlinkRequests {
         this.#pending.delete(sequence);
         resolve(result);
       };
-      const reason = `the kernel did not answer within ${Math.round(timeoutMs)} ms`;
+      const reason = `the kernel did not respond within ${Math.round(timeoutMs)} ms`;
       const cancel = timers.after(timeoutMs, () => end({ isDone: false, reason }));
       this.#pending.set(sequence, { parts: [], end, cancel });
       if (this.#pending.size > MAX_PENDING) return end({ isDone: false, reason: 'too many requests' });
       if (!send(channel, make(sequence)))
-        end({ isDone: false, reason: 'netlink is not available: quorate-wire does not run' });
+        end({ isDone: false, reason: 'netlink is not available: quorate-wire is not running' });
     });
   }
 

@@ -80,7 +80,7 @@ export class WireProgram {
   #end(reason: string): void {
     this.#problem = `quorate-wire: ${reason}`;
     if (!this.#isClosed)
-      this.#options.log.warn({ interface: this.#options.interfaceName, reason }, 'quorate-wire ended');
+      this.#options.log.warn({ interface: this.#options.interfaceName, reason }, 'quorate-wire exited');
   }
 }
 

@@ -66,8 +66,8 @@ export class AddressAssignment {
     if (problem !== null) return this.#fail(problem);
     const state = link.readState();
     const obstacle = interfaceProblemOf(this.wanted, state);
-    if (state === null || obstacle !== null) return this.#fail(obstacle ?? 'the interface is gone');
-    if (!isWanted()) return 'it is to be released';
+    if (state === null || obstacle !== null) return this.#fail(obstacle ?? 'the interface no longer exists');
+    if (!isWanted()) return 'cancelled by a release';
     const binding = { address: this.wanted.address, prefix: this.wanted.prefix, interfaceIndex: state.index };
     this.#held = { binding, mac: state.mac, sinceMs: timers.nowMs(), untilMs };
     onHolding();
@@ -78,8 +78,9 @@ export class AddressAssignment {
       timeoutMs,
     );
     const outcome = await link.kernel.list(timeoutMs);
-    if (!isWanted()) return 'it is to be released';
-    if (!outcome.isDone || !outcome.value.some((each) => isSame(each, binding))) return this.#fail('it was taken away');
+    if (!isWanted()) return 'cancelled by a release';
+    if (!outcome.isDone || !outcome.value.some((each) => isSame(each, binding)))
+      return this.#fail('removed by another program');
     this.#problem = null;
     this.#announcer.start();
     return null;
@@ -131,7 +132,7 @@ export class AddressAssignment {
     if (failure !== null) return failure;
     const after = await listing;
     if (!after.isDone) return after.reason;
-    return after.value.some(({ address }) => address === this.wanted.address) ? 'it is still there' : null;
+    return after.value.some(({ address }) => address === this.wanted.address) ? 'still present after removal' : null;
   }
 
   /**
@@ -177,9 +178,9 @@ export class AddressAssignment {
   /** The kernel counts whole seconds. Rounding down makes the address expire first, unless under a second is left. */
   async #put(timeoutMs: number): Promise<FailureReason> {
     const { link, timers } = this.#options;
-    if (this.#held === null) return 'it is to be released';
+    if (this.#held === null) return 'cancelled by a release';
     const leftMs = this.#held.untilMs - timers.nowMs();
-    if (leftMs <= 0) return 'the right to it is over';
+    if (leftMs <= 0) return 'the lease has expired';
     const added = await link.kernel.add(this.#held.binding, Math.max(1, Math.floor(leftMs / 1000)), timeoutMs);
     return added.isDone ? null : added.reason;
   }
@@ -209,9 +210,9 @@ export class AddressAssignment {
     if (others.length === 0) return;
     const failure = await this.#removeAll(others, timeoutMs);
     const where = others.map((binding) => `${binding.address}/${binding.prefix}`).join(', ');
-    const then = failure === null ? 'taken away' : `it cannot be removed: ${failure}`;
+    const then = failure === null ? 'removed' : `it cannot be removed: ${failure}`;
     this.#reportRepair(
-      `was permanently on this host (${where}), probably by the system's own configuration: ${then}; remove it there, or it comes back`,
+      `was statically configured on this host (${where}): ${then}; remove it from the network configuration, or it will return`,
     );
   }
 
@@ -224,8 +225,8 @@ export class AddressAssignment {
     const failure = await this.#put(REPAIR_TIMEOUT_MS);
     if (failure === null && this.#held !== null) this.#announcer.start();
     if (hasExpired) return;
-    const then = failure === null ? 'it is back' : `it could not be put back: ${failure}`;
-    this.#reportRepair(`was removed from this host by another program: ${then}; find out which program does that`);
+    const then = failure === null ? 'restored' : `it could not be restored: ${failure}`;
+    this.#reportRepair(`was removed from this host by another program: ${then}; identify that program`);
   }
 
   #reportRepair(text: string): void {

@@ -17,7 +17,7 @@ export function linkProblemOf(link: NetworkLink): string | null {
   const problem = link.problem();
   const isForbidden = problem?.includes('not permitted') === true;
   return isForbidden
-    ? 'this process lacks the capability CAP_NET_RAW (CAP_NET_ADMIN is needed, too): see docs/guides/virtual-address.md'
+    ? 'this process is missing the capability CAP_NET_RAW (CAP_NET_ADMIN is needed, too): see docs/guides/virtual-address.md'
     : problem;
 }
 
@@ -29,7 +29,7 @@ export function problemOf(wanted: VirtualAddress, link: NetworkLink, all: readon
   const own = all.filter((each) => each.interfaceIndex === state?.index);
   const networks = mismatchedSubnets(wanted, own);
   if (networks === null) return null;
-  return `it is outside the networks of ${wanted.interfaceName} (${networks}), where nobody asks for it: correct the address, or route it to these hosts`;
+  return `it is outside the subnets of ${wanted.interfaceName} (${networks}), so clients may be unable to reach it: correct the address, or route it to these hosts`;
 }
 
 /** Lists the interface's subnets if none of them contains the address. */

@@ -65,7 +65,7 @@ export class ConflictDetector {
     await this.#probed();
     const seen = this.#holder;
     if (seen === null || overridesConflicts || (await this.#isOurs(seen.mac, timeoutMs))) return null;
-    return `another machine has it: ${seen.mac} on ${link.interfaceName} sent ${seen.evidence}; find it by its MAC address and remove the address there (or see address_conflict)`;
+    return `in use by another machine: ${seen.mac} on ${link.interfaceName} sent ${seen.evidence}; find it by its MAC address and remove the address there (or see address_conflict)`;
   }
 
   /** The MAC address that responds for the address, or else the one in the neighbour table, or null. */
@@ -129,7 +129,7 @@ export class ConflictDetector {
     const isOurs = await this.#isOurs(mac, LOOKUP_TIMEOUT_MS);
     const who = isOurs ? `a host of this group (${mac})` : `another machine (${mac})`;
     const isCountered = isOurs || overridesConflicts;
-    const then = isCountered ? 'it is announced again from here' : 'remove it there: this host does nothing against it';
+    const then = isCountered ? 'this host announced it again' : 'remove it there: this host does not contest it';
     const text = `is claimed by ${who} on ${link.interfaceName}, which sent ${evidence}; ${then}`;
     this.#reported = { ...this.#reported, text: `it ${text}` };
     onFinding({ kind: 'conflict', text: `${virtualAddressText(wanted)} ${text}` });

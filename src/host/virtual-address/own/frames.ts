@@ -46,7 +46,10 @@ export function holderIn(frame: Buffer, address: string): Holder | null {
 function arpHolder(frame: Buffer, ip: Buffer): Holder | null {
   const packet = readArp(frame);
   if (packet === null || !packet.senderIp.equals(ip)) return null;
-  return { mac: macText(packet.senderMac), evidence: packet.isReply ? 'an ARP reply' : 'an ARP request in its name' };
+  return {
+    mac: macText(packet.senderMac),
+    evidence: packet.isReply ? 'an ARP reply' : 'an ARP request from that address',
+  };
 }
 
 function neighbourHolder(frame: Buffer, ip: Buffer): Holder | null {
@@ -55,5 +58,7 @@ function neighbourHolder(frame: Buffer, ip: Buffer): Holder | null {
   if (packet.isAdvertisement && packet.targetIp.equals(ip)) {
     return { mac: macText(packet.sourceMac), evidence: 'a neighbour advertisement' };
   }
-  return packet.sourceIp.equals(ip) ? { mac: macText(packet.sourceMac), evidence: 'a solicitation in its name' } : null;
+  return packet.sourceIp.equals(ip)
+    ? { mac: macText(packet.sourceMac), evidence: 'a solicitation from that address' }
+    : null;
 }

@@ -71,7 +71,7 @@ export class QuorateMover implements VirtualAddressMover {
   }
 
   claim(untilMs: number, timeoutMs: number): Promise<VirtualAddressResult> {
-    if (untilMs <= this.#options.timers.nowMs()) return Promise.resolve(failed('the right to them is over'));
+    if (untilMs <= this.#options.timers.nowMs()) return Promise.resolve(failed('the lease has expired'));
     this.#untilMs = untilMs;
     if (this.#claiming !== null) return this.#claiming;
     const work = this.#claimAll(timeoutMs);
@@ -101,7 +101,8 @@ export class QuorateMover implements VirtualAddressMover {
     const { log } = this.#options;
     this.#cancelInspection();
     const result = await this.release(CLOSE_TIMEOUT_MS);
-    if (!result.isDone) log.warn({ reason: result.reason }, 'the virtual addresses stay until the kernel ends them');
+    if (!result.isDone)
+      log.warn({ reason: result.reason }, 'cannot remove the virtual addresses: they remain until they expire');
     for (const assignment of this.#assignments) assignment.close();
     await Promise.all(this.#links.map((link) => link.close()));
   }
@@ -118,7 +119,7 @@ export class QuorateMover implements VirtualAddressMover {
     );
     this.#arm();
     const failures = await Promise.all(claims);
-    if (!isWanted()) return failed('they are to be released');
+    if (!isWanted()) return failed('cancelled by a release');
     this.#arm();
     return this.#resultOf(failures);
   }

@@ -57,9 +57,9 @@ export class MoverClient {
     return new Promise((resolve) => void this.#waiting.push(resolve));
   }
 
-  ask(solicitationFrom: MoverQuestion): Promise<unknown> {
+  ask(request: MoverQuestion): Promise<unknown> {
     const answer = this.next();
-    this.#child.stdin.write(`${JSON.stringify(solicitationFrom)}\n`);
+    this.#child.stdin.write(`${JSON.stringify(request)}\n`);
     return answer;
   }
 

@@ -20,7 +20,7 @@ const mover = new QuorateMover({
   timers,
   log,
   onFinding: ({ kind, text }) => findings.push(`${kind}: ${text}`),
-  onWarning: (text) => findings.push(`doubt: ${text}`),
+  onWarning: (text) => findings.push(`warning: ${text}`),
 });
 await mover.start();
 answer({ isReady: true });
@@ -28,10 +28,10 @@ createInterface({ input: process.stdin }).on('line', (line) => {
   void carryOut(JSON.parse(line) as MoverQuestion).then(answer);
 });
 
-async function carryOut(solicitationFrom: MoverQuestion): Promise<unknown> {
-  switch (solicitationFrom.do) {
+async function carryOut(request: MoverQuestion): Promise<unknown> {
+  switch (request.do) {
     case 'claim':
-      return mover.claim(timers.nowMs() + solicitationFrom.forMs, 1000);
+      return mover.claim(timers.nowMs() + request.forMs, 1000);
     case 'release':
       return mover.release(1000);
     case 'report':
@@ -45,13 +45,13 @@ async function carryOut(solicitationFrom: MoverQuestion): Promise<unknown> {
         createServer((socket) => socket.on('error', () => undefined)).listen(7000, () => resolve(true)),
       );
     case 'flood':
-      return flood(solicitationFrom.address);
+      return flood(request.address);
     case 'left':
       return connections.filter((socket) => !socket.destroyed && !socket.connecting).length;
     case 'connect':
-      return idleConnection(solicitationFrom.address);
+      return idleConnection(request.address);
     case 'announce':
-      return announce(solicitationFrom.address);
+      return announce(request.address);
   }
 }
 

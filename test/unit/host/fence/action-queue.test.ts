@@ -30,7 +30,7 @@ describe('the actions in the queue of a server', () => {
     });
   const end = (name: string): void => ends.get(name)?.();
 
-  it('are carried out at once, and one after the other', async () => {
+  it('run immediately, and one after the other', async () => {
     const fenced = submit('fence');
     const opened = submit('unfence');
     expect(begun).to.deep.equal(['fence']);
@@ -48,11 +48,11 @@ describe('the actions in the queue of a server', () => {
     expect(begun).to.deep.equal(['fence']);
   });
 
-  it('are dropped if a later request contradicts them before they begin', async () => {
+  it('are dropped if a later request supersedes them before they start', async () => {
     const fenced = submit('unfence');
     const first = submit('fence');
     const second = submit('unfence');
-    expect(await first).to.deep.include({ isDone: false, reason: 'a later request took its place' });
+    expect(await first).to.deep.include({ isDone: false, reason: 'superseded by a later request' });
     end('unfence');
     await fenced;
     end('unfence');
@@ -70,7 +70,7 @@ describe('the actions in the queue of a server', () => {
     expect(begun).to.deep.equal(['fence', 'unfence']);
   });
 
-  it('can see that a later request contradicts them', () => {
+  it('can see that a later request supersedes them', () => {
     void submit('unfence');
     expect(isWantedOf.get('unfence')?.()).to.equal(true);
     void submit('fence');
@@ -87,7 +87,7 @@ describe('the actions in the queue of a server', () => {
     expect(begun).to.deep.equal(['fence']);
   });
 
-  it('begin before the former action has ended if they may not wait longer', async () => {
+  it('start before the previous action has finished once their deadline passes', async () => {
     const opened = submit('unfence');
     const fenced = submit('fence', () => Promise.resolve());
     await Promise.resolve();
@@ -100,7 +100,7 @@ describe('the actions in the queue of a server', () => {
     expect(begun).to.deep.equal(['unfence', 'fence']);
   });
 
-  it('that throw an error end with its text, and the next one begins', async () => {
+  it('that throw an error fail with its message, and the next one starts', async () => {
     const failing = queue.submit({
       name: 'fence',
       deadline: null,

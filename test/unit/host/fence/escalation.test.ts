@@ -75,12 +75,12 @@ describe('the escalation', () => {
     ['ends if no process listens', { fence: { isDone: false, reason: 'gone', server: 'gone' } }, ['refuse done'], true],
     [
       'cuts off a server that answers but cannot be fenced',
-      { fence: answers, block: done('cut off') },
+      { fence: answers, block: done('blocked') },
       ['refuse failed', 'disconnect done', 'block done'],
       true,
     ],
     [
-      'kills a server that cannot be cut off',
+      'kills a server that cannot be blocked',
       { fence: answers, stop: done('killed') },
       ['refuse failed', 'disconnect done', 'block skipped', 'stop done'],
       true,
@@ -93,7 +93,7 @@ describe('the escalation', () => {
     ],
     [
       'cuts off a server that hangs and cannot be killed',
-      { fence: silent, block: done('cut off') },
+      { fence: silent, block: done('blocked') },
       ['refuse failed', 'stop skipped', 'block done'],
       true,
     ],
@@ -152,7 +152,7 @@ describe('the escalation', () => {
     const { result, reports } = await climb({ fence: answers, block: 'never' });
     expect(result.isDone).to.equal(false);
     expect('reason' in result ? result.reason : '').to.match(
-      /^says BUSY; disconnect: the clients are disconnected; block: did not end within \d+ ms; stop: not here$/,
+      /^says BUSY; disconnect: clients were disconnected; block: timed out after \d+ ms; stop: not here$/,
     );
     const block = reports.find(({ method }) => method === 'block');
     expect(block?.server).to.equal(SERVER);

@@ -32,21 +32,21 @@ describe('the list of blocked servers', () => {
     const { asked, portBlock } = blockWith();
     expect(await portBlock.block(SERVER4, TIMEOUT_MS)).to.deep.equal({ result: 'failed', detail: 'no answer' });
     expect([portBlock.isBlocked(SERVER4), portBlock.mayBeBlocked(SERVER4)]).to.deep.equal([false, true]);
-    const freed = { result: 'done', detail: 'was perhaps cut off: no answer' };
+    const freed = { result: 'done', detail: 'may still be blocked: no answer' };
     expect(await portBlock.unblock(SERVER4, TIMEOUT_MS)).to.deep.equal(freed);
     await portBlock.unblock(SERVER6, TIMEOUT_MS);
     expect(asked).to.deep.equal([`block ${SERVER4}`, `unblock ${SERVER4}`]);
   });
 
   it('learns later of a block that came into force after its request had failed', async () => {
-    const { portBlock } = blockWith('failed late', 'done was not cut off', `done ${SERVER4}`, 'done is cut off');
+    const { portBlock } = blockWith('failed late', 'done was not blocked', `done ${SERVER4}`, 'done is blocked');
     await portBlock.block(SERVER4, TIMEOUT_MS);
     await portBlock.unblock(SERVER4, TIMEOUT_MS);
     await portBlock.renew(SERVER4, TIMEOUT_MS);
     expect(portBlock.isBlocked(SERVER4)).to.equal(true);
   });
 
-  it('is read again if it could not be read at the start, until there is an answer', async () => {
+  it('is read again if it could not be read at the start, until there is a reply', async () => {
     const { asked, portBlock } = blockWith('failed late', 'failed late', 'done ');
     await portBlock.retain([SERVER4], TIMEOUT_MS);
     for (let times = 0; times < 3; times += 1) await portBlock.renew(SERVER4, TIMEOUT_MS);

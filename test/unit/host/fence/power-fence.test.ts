@@ -32,14 +32,14 @@ function fenceWith(answer: () => string | null) {
 }
 
 describe('the power fence', () => {
-  it('switches off another host, but never its own', async () => {
+  it('powers off another host, but never its own', async () => {
     const { fence, commands } = fenceWith(() => null);
     expect(await fence.powerOff(OTHER)).to.include({ isDone: true });
     expect(await fence.powerOff(OWN)).to.include({ isDone: false });
     expect(commands).to.deep.equal(['power off bmc-10.0.0.5']);
   });
 
-  it('checks each other host at once, and then every ten minutes', async () => {
+  it('checks each other host immediately, and then every ten minutes', async () => {
     const { commands, probeAfter } = fenceWith(() => null);
     await probeAfter(0);
     await probeAfter(599_000);

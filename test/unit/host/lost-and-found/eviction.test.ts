@@ -4,7 +4,7 @@ import { planEviction, type SpaceRequest } from '../../../../src/host/lost-and-f
 
 const GB = 1_000_000_000;
 
-/** A history that was saved on that day, with this number of bytes known to be lost. */
+/** An entry that was saved on that day, with this number of bytes known to be lost. */
 function saved(day: number, gigabytes: number, lost: number | null): Manifest {
   return {
     format: 1,
@@ -23,23 +23,23 @@ function saved(day: number, gigabytes: number, lost: number | null): Manifest {
   };
 }
 
-describe('space for a lost history', () => {
+describe('space for a lost-and-found entry', () => {
   const plan = (entries: readonly Manifest[], change: Partial<SpaceRequest> = {}) => {
     const request = { entries, wanted: 4 * GB, written: 0, free: 100 * GB, directory: '/kept', maxBytes: 10 * GB };
     const { reason, removable } = planEviction({ ...request, ...change });
     return { reason, removed: removable.map(({ id }) => id) };
   };
 
-  it('is made for the third crash of a server with 4 GB: the oldest copy without known lost writes is removed', () => {
+  it('is made for the third crash of a server with 4 GB: the oldest copy without known diverged writes is removed', () => {
     const entries = [saved(2, 4, null), saved(1, 4, null)];
     expect(plan(entries)).to.deep.equal({ reason: null, removed: ['day-1'] });
   });
 
-  it('is never made by removing known lost writes', () => {
+  it('is never made by removing known diverged writes', () => {
     expect(plan([saved(1, 4, 17), saved(2, 4, null)])).to.deep.equal({ reason: null, removed: ['day-2'] });
     expect(plan([saved(1, 4, 17), saved(2, 4, 17)])).to.deep.equal({
       reason:
-        '8000 MB are kept already, and lost_and_found.max_bytes allows 10000 MB: raise it, or remove some that `ts lost list` shows with `ts lost drop`',
+        '8000 MB are already stored, and lost_and_found.max_bytes allows 10000 MB: raise it, or remove entries with `ts lost drop` (see `ts lost list`)',
       removed: [],
     });
   });
@@ -49,14 +49,14 @@ describe('space for a lost history', () => {
     expect(plan([saved(1, 1, null)], { wanted: 11 * GB }).removed).to.deep.equal([]);
   });
 
-  it('is always there for a small history, however much is saved already', () => {
+  it('is always there for a small entry, however much is saved already', () => {
     expect(plan([saved(1, 10, 17)], { wanted: 8_000_000 })).to.deep.equal({ reason: null, removed: [] });
   });
 
   it('is also made on a full disk', () => {
     expect(plan([saved(1, 4, null)], { free: GB })).to.deep.equal({ reason: null, removed: ['day-1'] });
     expect(plan([saved(1, 4, 17)], { free: GB }).reason).to.match(
-      /^1000 MB are free below \/saved, and 4034 MB are needed/,
+      /^1000 MB are free in \/kept, and 4034 MB are needed/,
     );
   });
 });

@@ -39,7 +39,7 @@ describe('the writes of a server after a fork', () => {
     expect(watch(looks).pastFork(S(5), PROMOTED)).to.deep.equal({ bytes: 100_000, seconds: 100 });
   });
 
-  it('are unknown if no probe saw any growth, or if the server has no common history with the master', () => {
+  it('are unknown if no probe saw any growth, or if the server has no common lineage with the master', () => {
     expect(watch([[0, 1000]]).pastFork(S(5), PROMOTED)).to.equal(null);
     expect(watch([[0, 5000, 'other']]).pastFork(S(5), PROMOTED)).to.equal(null);
     expect(watch([[0, 2000]]).pastFork(S(6), PROMOTED)).to.equal(null);

@@ -19,7 +19,7 @@ const COPIED: CopyResult = {
   found: { position: at(1017), fork: { lineage: 'h0', offset: 1000, bytes: 17 }, writes: 1, remarks: [] },
 };
 
-describe('saving the history of a server', () => {
+describe('saving the diverged writes of a server', () => {
   let directory: string;
   let now: number;
   let freeBytes: number;
@@ -79,7 +79,7 @@ describe('saving the history of a server', () => {
     expect(result).to.deep.equal({
       isDone: true,
       position: at(1017),
-      text: `17 bytes (1 writes) that the master does not have, kept as ${entry?.id}`,
+      text: `17 bytes (1 writes) that the master does not have, saved as ${entry?.id}`,
     });
     expect(entry).to.deep.include({ saved_by: M(5), server: S(5), fork: { lineage: 'h0', offset: 1000 } });
     expect(entry?.lost).to.deep.equal({ bytes: 17, writes: 1, seconds: 3 });
@@ -113,12 +113,12 @@ describe('saving the history of a server', () => {
     expect(readdirSync(join(directory, 'telemetry'))).to.deep.equal([]);
   });
 
-  it('copies nothing from a server that may still take writes', async () => {
+  it('copies nothing from a server that may still accept writes', async () => {
     const refused = { isDone: false, reason: 'it answers nothing', server: 'silent' } as const;
     const result = await save(() => Promise.reject(new Error('it was copied')), { fenced: refused });
     expect(result).to.deep.equal({
       isDone: false,
-      reason: 'it cannot be made to refuse writes: it answers nothing',
+      reason: 'cannot fence the server: it answers nothing',
     });
   });
 
@@ -139,7 +139,7 @@ describe('saving the history of a server', () => {
     freeBytes = 33 * 1024 * 1024;
     expect(await save(copy))
       .to.have.property('reason')
-      .that.contains('are free below');
+      .that.contains('are free in');
     expect(copies).to.equal(1);
     freeBytes = 100 * 1024 * 1024;
     expect(await save(copy)).to.have.property('isDone', true);
@@ -168,14 +168,14 @@ describe('saving the history of a server', () => {
     expect(result).to.deep.equal({ isDone: false, reason: 'the monitor is stopping' });
   });
 
-  it('removes expired histories while the servers are probed', async () => {
+  it('removes expired entries while the servers are probed', async () => {
     await save((order) => writeDump(order));
     now += 3_600_000;
     lostAndFound.note(S(5), at(1));
     expect(await lostAndFound.list()).to.deep.equal([]);
   });
 
-  it('ends at once for an engine that has no lost writes to save', async () => {
+  it('returns immediately for an engine that has no diverged writes to save', async () => {
     const server = plainServer(FENCED);
     const order = { master: S(6), reference: null, isBlocked: false, fenceTimeoutMs: 100, onProgress: () => undefined };
     expect(await lostAndFound.save({ server, ...order })).to.deep.equal({ isDone: true, position: null });
@@ -188,7 +188,7 @@ describe('saving the history of a server', () => {
       async (order) =>
         order.mayCopyAll ? writeDump(order) : { kind: 'large', isUnderway: isUnderway() };
 
-    it('copies the lost part at once', async () => {
+    it('copies the lost part immediately', async () => {
       expect(await save((order) => writeDump(order), { by: elsewhere })).to.have.property('isDone', true);
       expect(now).to.equal(NOW);
     });

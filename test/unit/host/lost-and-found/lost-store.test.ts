@@ -13,7 +13,7 @@ import type { Manifest } from '../../../../src/host/lost-and-found/manifest.js';
 const NOW = Date.parse('2027-01-15T08:00:00.000Z');
 const DAY = 86_400_000;
 
-describe('the store of lost histories', () => {
+describe('the lost-and-found store', () => {
   let directory: string;
   let now: number;
   /** How far somebody has moved the clock. */
@@ -72,7 +72,7 @@ describe('the store of lost histories', () => {
     };
   }
 
-  it('is empty, and creates no files, before the first history', async () => {
+  it('is empty, and creates no files, before the first entry', async () => {
     expect(await open().list('telemetry')).to.deep.equal([]);
     expect(await open().drop('telemetry', '..')).to.equal(false);
     await open().sweep({ isStart: true });
@@ -94,7 +94,7 @@ describe('the store of lost histories', () => {
     expect(await open().list('other')).to.deep.equal([]);
   });
 
-  it('hides an unfinished history, and removes it at the next start', async () => {
+  it('hides an unfinished entry, and removes it at the next start', async () => {
     const { draft } = await open().begin('telemetry', '10.0.0.5:6379');
     await (await draft.open('dump.rdb')).write(Buffer.from('x'));
     expect(await open().list('telemetry')).to.deep.equal([]);
@@ -112,7 +112,7 @@ describe('the store of lost histories', () => {
     expect(readdirSync(join(directory, 'telemetry'))).to.deep.equal([]);
   });
 
-  it('drops only existing histories, and never other files', async () => {
+  it('drops only existing entries, and never other files', async () => {
     const id = await save(open(), 10);
     for (const name of ['..', '.', '', 'telemetry', `${id}/dump.rdb`]) {
       expect(await open().drop('telemetry', name), name).to.equal(false);
@@ -135,7 +135,7 @@ describe('the store of lost histories', () => {
     expect(await store.list('telemetry')).to.have.length(0);
   });
 
-  it('removes expired histories, and logs that', async () => {
+  it('removes expired entries, and logs that', async () => {
     await save(open(), 10);
     now += 30 * DAY - 1;
     await open().sweep({ isStart: false });
@@ -157,15 +157,15 @@ describe('the store of lost histories', () => {
     expect(readdirSync(join(directory, 'telemetry'))).to.include.members(['notes', 'readme']);
   });
 
-  it('refuses a history that is larger than max_bytes, or leaves too little space for the monitor itself', async () => {
+  it('refuses an entry that is larger than max_bytes, or leaves too little space for the monitor itself', async () => {
     expect(await open({ maxBytes: 20_000_000 }).ensureSpace(20_000_000)).to.equal(null);
     expect(await open({ maxBytes: 20_000_000 }).ensureSpace(20_000_001)).to.contain('max_bytes allows 20 MB');
     freeBytes = 32 * 1024 * 1024 + 100;
     expect(await open().ensureSpace(100)).to.equal(null);
-    expect(await open().ensureSpace(101)).to.contain(`are free below ${directory}`);
+    expect(await open().ensureSpace(101)).to.contain(`are free in ${directory}`);
   });
 
-  it('removes copies that are not known to contain lost writes to make space, and logs that', async () => {
+  it('removes copies that are not known to contain diverged writes to make space, and logs that', async () => {
     const id = await save(open({ maxBytes: 20_000_000 }), 15_000_000);
     expect(await open({ maxBytes: 20_000_000 }).ensureSpace(10_000_000)).to.equal(null);
     expect(await open().list('telemetry')).to.deep.equal([]);

@@ -18,7 +18,7 @@ function inspect(link: FakeLink, addresses: readonly string[] = ['10.0.0.100']) 
   return inspectInterface({ interfaceName: 'eth0', addresses, timers, open: () => link });
 }
 
-/** A machine with this MAC address answers every question. */
+/** A machine with this MAC address responds to every probe. */
 function answering(link: FakeLink, mac: Buffer, address = '10.0.0.100'): FakeLink {
   link.sendFrame = (frame) => {
     for (const answer of announcementsOf(address, mac)) link.hear(answer);
@@ -28,7 +28,7 @@ function answering(link: FakeLink, mac: Buffer, address = '10.0.0.100'): FakeLin
 }
 
 describe('the inspection of an interface', () => {
-  it('asks for every address, and lists each MAC address that answers once', async () => {
+  it('probes every address, and lists each MAC address that responds once', async () => {
     const link = answering(fakeLink('eth0'), MAC);
     const view = await inspect(link, ['10.0.0.100', 'fd00::100']);
     expect(view.state).to.equal('up');
@@ -36,7 +36,7 @@ describe('the inspection of an interface', () => {
     expect(link.frames.slice(0, 2)).to.deep.equal([probeOf('10.0.0.100', OWN_MAC), probeOf('fd00::100', OWN_MAC)]);
   });
 
-  it('ignores the answers of this host', async () => {
+  it('ignores replies from this host', async () => {
     const own = Object.values(networkInterfaces()).flatMap((each) => each ?? [])[0]?.mac ?? '';
     const link = answering(fakeLink('eth0'), Buffer.from(own.replaceAll(':', ''), 'hex'));
     expect((await inspect(link)).macs).to.deep.equal(new Map());
@@ -63,14 +63,14 @@ describe('the inspection of an interface', () => {
     });
   }
 
-  it('sends nothing without the right to do so, and does not report that as silence', async () => {
+  it('sends nothing without the required capability, and does not report that as silence', async () => {
     const link = fakeLink('eth0');
     link.problem = () => 'no frames: Operation not permitted';
     expect(await inspect(link)).to.include({ state: 'up', macs: null });
     expect(link.frames).to.deep.equal([]);
   });
 
-  it('reports that the kernel does not answer', async () => {
+  it('reports that the kernel does not respond', async () => {
     const link = fakeLink('eth0');
     link.isSilent = true;
     expect(await inspect(link)).to.deep.equal({ state: 'up', all: null, own: [], macs: null });

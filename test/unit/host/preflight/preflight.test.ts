@@ -20,7 +20,7 @@ ${more}`;
   return loadConfig(text, 'quorate.yaml', around);
 }
 
-/** `problem` or `warning`, the place, what is wrong, what to do. */
+/** `problem` or `warning`, the path, the problem and the hint. */
 async function tell(host: Partial<HostView>, given: Parameters<typeof configOf>[0] = {}): Promise<readonly string[]> {
   const findings = await findingsOf({ config: configOf(given), host: fakeHost(host) });
   return findings.map(
@@ -62,7 +62,7 @@ describe('the check of a host before a monitor runs there', () => {
       });
     expect(await tell({ isOwnAddress, ...answering(MAC) }, given)).to.deep.equal([]);
     expect((await tell({ isOwnAddress, ...answering('02:00:00:00:00:77') }, given)).join()).to.include(
-      'another machine has it',
+      'in use by another machine',
     );
   });
 
@@ -83,7 +83,7 @@ describe('the check of a host before a monitor runs there', () => {
   });
 
   for (const [state, says] of [
-    ['missing', 'there is no such interface on this host; it has eth0, eth1'],
+    ['missing', 'no such interface on this host; it has eth0, eth1'],
     ['down', 'is down on this host; ip link set eth0 up'],
     ['no carrier', 'has no carrier on this host; check its cable or switch'],
   ] as const) {
@@ -94,29 +94,31 @@ describe('the check of a host before a monitor runs there', () => {
     });
   }
 
-  it('warns of an address outside the networks of its interface, separately for IPv4 and IPv6', async () => {
+  it('warns of an address outside the subnets of its interface, separately for IPv4 and IPv6', async () => {
     const addresses = `{ address: 10.9.0.100, interface: eth0 }, { address: "fd09::1", interface: eth0 }, ${ONE}`;
     const told = await tell({}, { addresses });
     expect(told).to.have.length(2);
     expect(told[0]).to.include(
-      'warning virtual_addresses[0].address: is outside the networks of eth0, which are 10.0.0.5/24',
+      'warning virtual_addresses[0].address: is outside the subnets of eth0, which are 10.0.0.5/24',
     );
     expect(told[1]).to.include('warning virtual_addresses[1].address').and.include('which are fd00::5/64');
   });
 
   it('does not count the virtual address itself as a network of the interface', async () => {
     const told = await tell(looking({ all: [copy('10.0.0.100', 4, 24)], own: [copy('10.0.0.100', 4, 24)] }));
-    expect(told.join()).to.include('is outside the networks of eth0, which are none');
+    expect(told.join()).to.include('is outside the subnets of eth0, which are none');
   });
 
-  it('reports nothing about networks if the kernel does not answer', async () => {
+  it('reports nothing about networks if the kernel does not respond', async () => {
     expect(await tell(looking({ all: null, own: [] }))).to.deep.equal([]);
   });
 
   it('reports an address that was added without a lifetime, whatever its prefix, but not the one that Quorate has added', async () => {
     const told = await tell(withCopy(copy('10.0.0.100', 3), copy('10.0.0.100', null, 24)));
     expect(told).to.have.length(1);
-    expect(told[0]).to.include('problem virtual_addresses[0].address: is permanently on this host, as 10.0.0.100/24;');
+    expect(told[0]).to.include(
+      'problem virtual_addresses[0].address: is statically configured on this host, as 10.0.0.100/24;',
+    );
     expect(await tell(withCopy(copy('10.0.0.100', 3)))).to.deep.equal([]);
   });
 
@@ -124,14 +126,16 @@ describe('the check of a host before a monitor runs there', () => {
     expect(await tell(withCopy(copy('10.0.0.100', null)), { more: KEEPALIVED })).to.deep.equal([]);
   });
 
-  it('reports another machine that answers for the address', async () => {
+  it('reports another machine that responds for the address', async () => {
     const told = await tell(looking({ macs: new Map([['10.0.0.100', [MAC]]]) }));
     expect(told).to.have.length(1);
-    expect(told[0]).to.include(`problem virtual_addresses[0].address: another machine has it: ${MAC} on eth0 answers`);
+    expect(told[0]).to.include(
+      `problem virtual_addresses[0].address: in use by another machine: ${MAC} on eth0 responds`,
+    );
   });
 
   for (const host of ['10.0.0.6', '10.0.0.1']) {
-    it(`accepts an answer from the host ${host} of this group`, async () => {
+    it(`accepts a reply from the host ${host} of this group`, async () => {
       const macs = new Map([
         ['10.0.0.100', [MAC]],
         [host, [MAC]],
@@ -140,7 +144,7 @@ describe('the check of a host before a monitor runs there', () => {
     });
   }
 
-  it('asks once on each interface, for the virtual addresses there and for the hosts', async () => {
+  it('probes once on each interface, for the virtual addresses there and for the hosts', async () => {
     const asked: string[] = [];
     const inspectInterface: HostView['inspectInterface'] = (name, addresses) => {
       asked.push(`${name}: ${addresses.join(' ')}`);
@@ -154,12 +158,12 @@ describe('the check of a host before a monitor runs there', () => {
     ]);
   });
 
-  it('names the rights that the running monitor lacks', async () => {
+  it('names the capabilities that the running monitor is missing', async () => {
     const capabilities = ALL_RIGHTS & ~(1n << 13n);
     const told = await tell({ runningMonitor: () => Promise.resolve({ pid: 812, capabilities, owner: null }) });
     expect(told).to.have.length(1);
     expect(told[0]).to.include(
-      'problem virtual_addresses[0].address: the monitor here (process 812) lacks CAP_NET_RAW;',
+      'problem virtual_addresses[0].address: the local monitor (process 812) is missing CAP_NET_RAW;',
     );
     expect(told[0]).to.include('cp /opt/quorate/conf/systemd/* /etc/systemd/system/');
     expect(
@@ -170,11 +174,11 @@ describe('the check of a host before a monitor runs there', () => {
     ).to.be.empty;
   });
 
-  it('warns that the network was not checked if the user lacks the rights for that', async () => {
+  it('warns that the network was not checked if the user is unprivileged', async () => {
     const told = await tell({ capabilities: () => Promise.resolve(NO_RIGHTS) });
     expect(told).to.have.length(1);
     expect(told[0]).to.match(
-      /^warning .*: this user lacks CAP_NET_ADMIN and CAP_NET_RAW, so the network was not asked/,
+      /^warning .*: this user is missing CAP_NET_ADMIN and CAP_NET_RAW, so the network was not probed/,
     );
     expect(told[0]).to.include('run this as root');
   });
@@ -195,11 +199,13 @@ describe('the check of a host before a monitor runs there', () => {
       const runningMonitor: HostView['runningMonitor'] = () =>
         Promise.resolve({ pid: 812, capabilities: NO_RIGHTS, owner: null });
       const user = 'it runs as the user valkey, and quorate-process as redis';
-      expect((await told(saying(`skipped ${user}`))).join()).to.include(`${LOOK}: ${user}; name its user as User=`);
-      expect((await told({ runningMonitor })).join()).to.include(
-        `${LOOK}: the monitor here (process 812) has no right to`,
+      expect((await told(saying(`skipped ${user}`))).join()).to.include(
+        `${LOOK}: ${user}; run systemctl edit quorate-process@ and set User=`,
       );
-      for (const fine of ['done 406', 'skipped nobody listens there', 'refused 10.0.0.5:6379 is new']) {
+      expect((await told({ runningMonitor })).join()).to.include(
+        `${LOOK}: the local monitor (process 812) does not have permission`,
+      );
+      for (const fine of ['done 406', 'skipped nothing is listening there', 'refused 10.0.0.5:6379 is new']) {
         expect(await told({ ...saying(fine), runningMonitor }), fine).to.deep.equal([]);
       }
       expect(await told({})).to.deep.equal([]);
@@ -218,14 +224,14 @@ describe('the check of a host before a monitor runs there', () => {
       ['the same user with more rights', running(406, '0 0 a', ALL_RIGHTS), false],
       ['an unknown user', running(406, null), false],
     ] as const) {
-      it(`${isFine ? 'accepts' : 'warns of'} a server that runs as ${what} if the monitor has no rights`, async () => {
+      it(`${isFine ? 'accepts' : 'warns of'} a server that runs as ${what} if the monitor has no privileges`, async () => {
         const warnings = await told({ runningMonitor: running(812, '0 0 a'), serverProcess: server });
         expect(warnings).to.have.length(isFine ? 0 : 1);
       });
     }
   });
 
-  it('requires no rights if another program moves the address', async () => {
+  it('requires no privileges if another program moves the address', async () => {
     const nothing: Partial<HostView> = { capabilities: () => Promise.resolve(NO_RIGHTS) };
     expect(await tell(nothing, { more: HOOKS })).to.deep.equal([]);
     expect(await tell(nothing, { more: KEEPALIVED })).to.deep.equal([]);
@@ -238,9 +244,7 @@ describe('the check of a host before a monitor runs there', () => {
     it(`reports a missing perl in the mode ${mode}`, async () => {
       const whyNotRun = (program: string) => (program === '/usr/bin/perl' ? 'does not exist' : null);
       const told = await tell({ whyNotRun }, { more });
-      expect(told.join()).to.include(
-        'needs /usr/bin/perl to be moved, which does not exist; apt-get install perl-base',
-      );
+      expect(told.join()).to.include('needs /usr/bin/perl, which does not exist; apt-get install perl-base');
     });
   }
 
@@ -265,7 +269,7 @@ describe('the check of a host before a monitor runs there', () => {
     expect(told).to.have.length(2);
     expect(told[0]).to.include('problem address_mode: needs keepalived, which is not installed on this host; apt-get');
     expect(told[1]).to.include(
-      'problem keepalived.track_file: its directory /run/quorate does not exist; make it before',
+      'problem keepalived.track_file: its directory /run/quorate does not exist; create it before',
     );
   });
 });

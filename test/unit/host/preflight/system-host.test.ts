@@ -60,7 +60,7 @@ describe('this host', () => {
     expect(await host().runningMonitor(at('lock'))).to.equal(null);
   });
 
-  it('lists the missing capabilities, and none if the system does not tell', async () => {
+  it('lists the missing capabilities, and none if they are unknown', async () => {
     const needed = ['CAP_NET_ADMIN', 'CAP_NET_RAW'] as const;
     expect(missingIn(0n, needed)).to.deep.equal(needed);
     expect(missingIn(1n << 12n, needed)).to.deep.equal(['CAP_NET_RAW']);

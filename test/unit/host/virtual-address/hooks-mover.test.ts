@@ -66,13 +66,13 @@ describe('addresses that are moved by commands', () => {
     expect((await mover.report())[0]).to.include({ isHere: true, heldForMs: 0, problem: null });
   });
 
-  it('are not claimed after the right to them has ended', async () => {
+  it('are not claimed after the lease has expired', async () => {
     const { mover, ran } = moverWith();
     expect(await mover.claim(0, 1000)).to.have.property('isDone', false);
     expect(ran).to.deep.equal([]);
   });
 
-  it('are released when the right to them ends without an extension', async () => {
+  it('are released when the lease expires without an extension', async () => {
     const { mover, count, timers } = moverWith();
     await mover.claim(1000, 1000);
     timers.advance(500);

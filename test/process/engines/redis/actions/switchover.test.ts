@@ -54,7 +54,7 @@ describe('a switchover between Redis servers', () => {
 
     for (const answer of await Promise.all(waiting)) expect(answer).to.include('READONLY');
     expect(promoted?.ancestors[0]?.lineage).to.equal(held?.lineage);
-    await waitFor('the clients are disconnected', () => writers.every((writer) => writer.status === 'end'));
+    await waitFor('clients were disconnected', () => writers.every((writer) => writer.status === 'end'));
     await waitFor('the former master is linked', async () => {
       return answered(await toMaster.probe(TIMEOUT_MS)).upstream?.isLinked === true;
     });

@@ -30,14 +30,14 @@ describe('the file that keepalived reads', () => {
     expect([told, checker.problem(), disk.reads]).to.deep.equal([[], null, 2]);
   });
 
-  it('causes one report when somebody edits it, and one when it is right again', async () => {
+  it('causes one report when somebody edits it, and one when it is correct again', async () => {
     const { checker, disk, told, wait } = watched();
     await checker.start();
     disk.text = 'right\n# by hand\n';
     await wait();
     await wait();
     expect(told).to.have.length(1);
-    expect(told[0]).to.include('/k.conf is not the file that Quorate made').and.equal(checker.problem());
+    expect(told[0]).to.include('/k.conf differs from the generated configuration').and.equal(checker.problem());
     disk.text = 'right\n';
     await wait();
     expect(told[1]).to.equal(null);
@@ -49,7 +49,7 @@ describe('the file that keepalived reads', () => {
     disk.text = null;
     await checker.start();
     expect(told).to.have.length(1);
-    expect(told[0]).to.include('(no permission)').and.include('let the user of the monitor read it');
+    expect(told[0]).to.include('(no permission)').and.include('make it readable by the monitor');
   });
 
   it('is reported as missing', async () => {
@@ -66,10 +66,10 @@ describe('the file that keepalived reads', () => {
     disk.text = 'by hand\n';
     await wait();
     expect(told).to.have.length(1);
-    expect(told[0]).to.include('no keepalived runs, according to /k.pid').and.equal(checker.problem());
+    expect(told[0]).to.include('keepalived is not running, according to /k.pid').and.equal(checker.problem());
     host.runs = true;
     await wait();
-    expect(told[1]).to.include('is not the file that Quorate made');
+    expect(told[1]).to.include('differs from the generated configuration');
     disk.text = 'right\n';
     await wait();
     expect(told.slice(2)).to.deep.equal([null]);

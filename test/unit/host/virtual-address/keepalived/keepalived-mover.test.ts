@@ -33,7 +33,7 @@ function moverWith({ number = false, here = [], watchProblem }: Given = {}) {
       return host.failure;
     },
   };
-  /** The orders to the guard, and its answer. */
+  /** The commands to the watchdog, and its reply. */
   const watchdog = { orders: [] as number[], answer: Promise.resolve<string | null>(null), isClosed: false };
   const checker = { start: () => Promise.resolve(), problem: () => watchProblem ?? null, close: () => undefined };
   const mover: VirtualAddressMover = new KeepalivedMover({
@@ -105,7 +105,7 @@ describe('addresses that keepalived moves', () => {
   it('are not held if keepalived does not add them within five adverts', async () => {
     const { mover, end } = moverWith({ here: ['10.0.0.100'] });
     const { result, afterMs } = await end(mover.claim(60_000, 10));
-    const reason = 'keepalived does not take fd00::100/128: check whether it runs on this host, and its log';
+    const reason = 'keepalived did not add fd00::100/128: check that it is running on this host, and see its log';
     expect(afterMs).to.be.within(2000, 2010);
     expect(result).to.deep.equal({ isDone: false, reason });
     expect((await mover.report())[0]).to.include({ heldForMs: null, problem: reason });
@@ -129,14 +129,14 @@ describe('addresses that keepalived moves', () => {
     expect(afterMs).to.be.at.most(10);
   });
 
-  it('are reported as still there if keepalived does not remove them within the limit', async () => {
+  it('are reported as still there if keepalived does not remove them within the timeout', async () => {
     const { mover, end } = moverWith({ here: ALL });
     const { result, afterMs } = await end(mover.release(300));
     expect(afterMs).to.be.within(300, 310);
-    expect(result).to.have.property('reason').that.includes('does not remove 10.0.0.100/32, fd00::100/128');
+    expect(result).to.have.property('reason').that.includes('did not remove 10.0.0.100/32, fd00::100/128');
   });
 
-  it('are forbidden when the right to them ends, but not before the end of an extension', async () => {
+  it('are forbidden when the lease expires, but not before the end of an extension', async () => {
     const { mover, host, timers, end } = moverWith({ here: ALL });
     await end(mover.claim(1000, 10));
     await end(mover.claim(2000, 10));
@@ -149,10 +149,10 @@ describe('addresses that keepalived moves', () => {
     expect((await mover.report())[0]?.heldForMs).to.equal(null);
   });
 
-  it('are not claimed after the right to them has ended', async () => {
+  it('are not claimed after the lease has expired', async () => {
     const { mover, host, timers } = moverWith();
     timers.advance(1000);
-    expect(await mover.claim(1000, 10)).to.deep.equal({ isDone: false, reason: 'the right to them is over' });
+    expect(await mover.claim(1000, 10)).to.deep.equal({ isDone: false, reason: 'the lease has expired' });
     expect(host.number).to.equal(false);
   });
 
@@ -160,7 +160,7 @@ describe('addresses that keepalived moves', () => {
     const { mover, host, end } = moverWith();
     const claiming = mover.claim(60_000, 10);
     const releasing = mover.release(1000);
-    expect((await end(claiming)).result).to.deep.equal({ isDone: false, reason: 'they are to be released' });
+    expect((await end(claiming)).result).to.deep.equal({ isDone: false, reason: 'cancelled by a release' });
     expect((await end(releasing)).result).to.deep.equal({ isDone: true });
     expect(host.number).to.equal(false);
   });
@@ -184,15 +184,15 @@ describe('addresses that keepalived moves', () => {
     expect((await end(mover.release(100))).result).to.deep.equal({ isDone: true });
   });
 
-  it('delay no caller beyond the limit when the disk hangs', async () => {
+  it('delay no caller beyond the timeout when the disk hangs', async () => {
     const { mover, host, end } = moverWith({ number: true });
     host.hangs = true;
     const { result, afterMs } = await end(mover.release(200));
     expect(afterMs).to.be.within(200, 210);
-    expect(result).to.have.property('reason').that.includes('is not written yet');
+    expect(result).to.have.property('reason').that.includes('timed out writing the track file');
   });
 
-  it('are allowed only after the guard has confirmed the end of the right', async () => {
+  it('are allowed only after the watchdog has confirmed its deadline', async () => {
     const { mover, host, watchdog, timers, end } = moverWith({ here: ALL });
     let confirm: (problem: string | null) => void = () => undefined;
     watchdog.answer = new Promise((resolve) => void (confirm = resolve));
@@ -205,7 +205,7 @@ describe('addresses that keepalived moves', () => {
     expect(host.number).to.equal(true);
   });
 
-  it('are not allowed without a guard', async () => {
+  it('are not allowed without a watchdog', async () => {
     const { mover, host, watchdog, end } = moverWith({ here: ALL });
     watchdog.answer = Promise.resolve('no guard');
     expect((await end(mover.claim(1000, 10))).result).to.deep.equal({ isDone: false, reason: 'no guard' });
@@ -213,18 +213,18 @@ describe('addresses that keepalived moves', () => {
     expect((await mover.report())[0]?.problem).to.equal('no guard');
   });
 
-  it('are not allowed if they are released before the guard has answered', async () => {
+  it('are not allowed if they are released before the watchdog has replied', async () => {
     const { mover, host, watchdog, end } = moverWith();
     let confirm: (problem: string | null) => void = () => undefined;
     watchdog.answer = new Promise((resolve) => void (confirm = resolve));
     const claiming = mover.claim(60_000, 10);
     await end(mover.release(1000));
     confirm(null);
-    expect((await end(claiming)).result).to.deep.equal({ isDone: false, reason: 'they are to be released' });
+    expect((await end(claiming)).result).to.deep.equal({ isDone: false, reason: 'cancelled by a release' });
     expect(host.number).to.equal(false);
   });
 
-  it('are extended at the guard even before keepalived has added them', async () => {
+  it('are extended at the watchdog even before keepalived has added them', async () => {
     const { mover, watchdog, timers } = moverWith();
     void mover.claim(1000, 10);
     await settled();
@@ -233,7 +233,7 @@ describe('addresses that keepalived moves', () => {
     expect(watchdog.orders).to.deep.equal([1040, 1940]);
   });
 
-  it('get a new track file at the first claim, so that the guard of an earlier run does not remove it', async () => {
+  it('get a new track file at the first claim, so that the watchdog of an earlier run does not remove it', async () => {
     const { mover, host, end } = moverWith({ number: true, here: ALL });
     await mover.start();
     expect(host.writes).to.equal(0);
@@ -243,7 +243,7 @@ describe('addresses that keepalived moves', () => {
     expect(host.writes).to.equal(1);
   });
 
-  it('are forbidden when the monitor stops normally, and then the guard ends, too', async () => {
+  it('are forbidden when the monitor stops normally, and then the watchdog exits', async () => {
     const { mover, host, watchdog, timers, end } = moverWith({ here: ALL });
     await end(mover.claim(60_000, 10));
     await end(mover.close());

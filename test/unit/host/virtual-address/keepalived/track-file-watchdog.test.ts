@@ -19,7 +19,7 @@ process.stdin.resume();
 process.stdin.on('end', () => setTimeout(() => require('node:fs').writeFileSync(process.argv[1], 'done'), 200));
 `;
 
-describe('the guard of a track file', () => {
+describe('the watchdog of a track file', () => {
   const opened: TrackFileWatchdog[] = [];
 
   function open(script: string, trackFile = '/run/g.hold') {
@@ -33,12 +33,12 @@ describe('the guard of a track file', () => {
 
   afterEach(() => Promise.all(opened.splice(0).map((watchdog) => watchdog.close())));
 
-  it('has accepted an order when it has repeated it', async () => {
+  it('has accepted a deadline once it echoes it', async () => {
     const { watchdog } = open(ECHO);
     expect(await Promise.all([watchdog.arm(100), watchdog.arm(200)])).to.deep.equal([null, null]);
   });
 
-  it('is replaced when it does not answer', async () => {
+  it('is replaced when it does not respond', async () => {
     const { watchdog, timers } = open(MUTE);
     const orders = [watchdog.arm(100), watchdog.arm(200)];
     timers.advance(500);
@@ -47,7 +47,7 @@ describe('the guard of a track file', () => {
     expect(await watchdog.arm(300)).to.match(/^quorate-hold: (it exited with SIGKILL|its input is closed)$/);
   });
 
-  it('has not accepted an order if it ended before it repeated it, and is started again for a later order', async () => {
+  it('has not accepted a deadline if it exits before echoing it, and is restarted for the next one', async () => {
     const { watchdog, timers } = open(MORTAL);
     const first = await watchdog.arm(100);
     expect(first).to.match(/^quorate-hold: by \d+$/);
@@ -58,7 +58,7 @@ describe('the guard of a track file', () => {
       .and.not.equal(first);
   });
 
-  it('keeps running if it still has work after the end of the monitor', async () => {
+  it('keeps running if it still has work after the monitor exits', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'quorate-guard-'));
     const { watchdog, timers } = open(BUSY, join(dir, 'g.hold'));
     const closing = watchdog.close();

@@ -57,7 +57,7 @@ describe('a track file', () => {
   it('is not written if its directory is missing, and the directory is not created', async () => {
     rmSync(dir, { recursive: true });
     expect(await track().write(false)).to.equal(
-      `the track file ${at()} cannot be written: its directory is missing; make it before keepalived starts`,
+      `the track file ${at()} cannot be written: its directory is missing; create it before keepalived starts`,
     );
     expect(await track().read()).to.equal(null);
   });

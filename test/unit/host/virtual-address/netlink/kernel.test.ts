@@ -41,7 +41,7 @@ describe('a request to the kernel', () => {
     expect(message?.body.includes(Buffer.concat([u32(4), u32(4)]))).to.equal(true);
   });
 
-  it('for an IPv6 address switches off the detection of duplicates, and prevents its use as a source address', () => {
+  it('for an IPv6 address disables duplicate address detection, and prevents its use as a source address', () => {
     const [message] = netlinkMessages(addRequest({ ...COPY, address: 'fd00::100' }, 4, 1));
     expect(message?.body.subarray(-4)).to.deep.equal(u32(0x202));
     expect(message?.body.includes(Buffer.concat([u32(0), u32(4)]))).to.equal(true);
@@ -52,10 +52,10 @@ describe('a request to the kernel', () => {
     expect(message === undefined ? null : readAddressMessage(message)).to.deep.include(COPY);
   });
 
-  it('ends with the error of the kernel', async () => {
+  it('fails with the kernel error', async () => {
     for (const [errorNumber, reason] of [
       [0, null],
-      [1, 'this process lacks the capability CAP_NET_ADMIN: see docs/guides/virtual-address.md'],
+      [1, 'this process is missing the capability CAP_NET_ADMIN: see docs/guides/virtual-address.md'],
       [22, 'EINVAL'],
     ] as const) {
       const { kernel, answer } = kernelWith();
@@ -73,16 +73,16 @@ describe('a request to the kernel', () => {
     expect(await removing).to.deep.equal({ isDone: true, value: null });
   });
 
-  it('ends at its timeout without an answer, and at once if nothing can be sent', async () => {
+  it('fails at its timeout without a reply, and immediately if nothing can be sent', async () => {
     const { kernel, timers } = kernelWith();
     const listing = kernel.list(100);
     await turns();
     timers.advance(100);
-    expect(await listing).to.deep.equal({ isDone: false, reason: 'the kernel did not answer within 100 ms' });
+    expect(await listing).to.deep.equal({ isDone: false, reason: 'the kernel did not respond within 100 ms' });
     expect(await kernelWith(false).kernel.list(100)).to.have.property('isDone', false);
   });
 
-  it('uses only its own answer, not other messages of the kernel', async () => {
+  it('uses only its own reply, not other messages of the kernel', async () => {
     const { kernel, sequence, changes } = kernelWith();
     const listing = kernel.list(100);
     await turns();

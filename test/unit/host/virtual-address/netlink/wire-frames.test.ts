@@ -8,8 +8,8 @@ const FRAMES = [
 ];
 const ALL = Buffer.concat(FRAMES);
 
-describe('the messages of the wire', () => {
-  it('are the same whole, byte by byte, and split at each place', () => {
+describe('the messages of quorate-wire', () => {
+  it('are the same whole, byte by byte, and split at each offset', () => {
     const whole = new WireDecoder().push(ALL);
     expect(whole?.map(({ channel, bytes }) => `${channel}${bytes.length}`)).to.deep.equal(['S5', 'R0', 'F60']);
     const decoder = new WireDecoder();

@@ -33,7 +33,7 @@ describe('the connection to quorate-wire', () => {
     expect(wire.problem()).to.equal(null);
   });
 
-  it('reports why its program ended, and starts it again with the next message, but not at once', async () => {
+  it('reports why its program exited, and starts it again with the next message, but not immediately', async () => {
     const { wire, heard, timers } = open([process.execPath, '-e', ECHO]);
     wire.send('G', Buffer.alloc(0));
     await waitFor('the end of the program', () => !wire.isRunning());
@@ -50,7 +50,7 @@ describe('the connection to quorate-wire', () => {
     expect(wire.problem()).to.include('ENOENT');
   });
 
-  it('ends a program that sends invalid data', async () => {
+  it('kills a program that sends invalid data', async () => {
     const { wire } = open([
       process.execPath,
       '-e',
@@ -59,7 +59,7 @@ describe('the connection to quorate-wire', () => {
     await waitFor('the end of the program', () => !wire.isRunning());
   });
 
-  it('ends with its program, and kills the program if that does not end', async () => {
+  it('waits for its program on close, and kills it if it does not exit', async () => {
     const { wire, timers } = open([process.execPath, '-e', 'setInterval(() => 0, 1000)']);
     const closing = wire.close();
     timers.advance(500);

@@ -2,14 +2,14 @@ import { expect } from 'chai';
 import { ADDRESS, STRANGER, frameOf, moverWith } from './mover-bed.js';
 
 describe('a virtual address with a problem', () => {
-  it('is reported if it is outside the networks of its interface', async () => {
+  it('is reported if it is outside the subnets of its interface', async () => {
     const { mover, settled, doubts, link } = moverWith([{ address: '192.0.2.9', prefix: 32, interfaceName: 'eth0' }]);
     link.addresses.push({ address: 'fd00::5', prefix: 64, interfaceIndex: 7, validSeconds: null });
     await settled(mover.start());
     expect(doubts.join()).to.include(
-      '192.0.2.9/32: it is outside the networks of eth0 (10.0.0.5/24), where nobody asks',
+      '192.0.2.9/32: it is outside the subnets of eth0 (10.0.0.5/24), so clients may be unable',
     );
-    expect((await settled(mover.report()))[0]?.problem).to.include('outside the networks');
+    expect((await settled(mover.report()))[0]?.problem).to.include('outside the subnets');
   });
 
   it('is reported once while its interface does not work, whether this host holds the address or not', async () => {
@@ -27,7 +27,7 @@ describe('a virtual address with a problem', () => {
     expect(doubts).to.deep.equal([`${ADDRESS}/32: the interface eth0 has no carrier: check its cable or switch`, null]);
   });
 
-  it('is reported at once if its interface fails while this host holds it', async () => {
+  it('is reported immediately if its interface fails while this host holds it', async () => {
     const { claim, settled, doubts, link } = moverWith();
     await claim(3900);
     link.state = link.state && { ...link.state, isUp: false };
@@ -48,7 +48,10 @@ describe('a virtual address with a problem', () => {
     }
     expect(here()).to.deep.equal([{ address: ADDRESS, prefix: 32, interfaceIndex: 7, validSeconds: 3 }]);
     expect(findings).to.have.length(1);
-    expect(findings[0]).to.include('repaired').and.include('10.0.0.100/24').and.include('remove it there');
+    expect(findings[0])
+      .to.include('repaired')
+      .and.include('10.0.0.100/24')
+      .and.include('remove it from the network configuration');
   });
 
   it('is added and announced again if somebody removes it too early, with one report', async () => {
@@ -119,6 +122,6 @@ describe('a virtual address with a problem', () => {
     link.addresses.push({ address: ADDRESS, prefix: 24, interfaceIndex: 7, validSeconds: null });
     await settled(mover.start());
     expect(here().map(({ validSeconds }) => validSeconds)).to.deep.equal([3]);
-    expect(findings.join()).to.include('repaired').and.include('remove it there');
+    expect(findings.join()).to.include('repaired').and.include('remove it from the network configuration');
   });
 });

@@ -3,7 +3,7 @@ import { Announcer } from '../../../../../src/host/virtual-address/own/announcer
 import { createManualTimers } from '../../../../kit/manual-timers.js';
 
 describe('announcements', () => {
-  it('are sent at once, in the first second, some seconds later, and then every minute', () => {
+  it('are sent immediately, in the first second, some seconds later, and then every minute', () => {
     const timers = createManualTimers();
     const sentMs: number[] = [];
     const announcer = new Announcer({ timers, announce: () => sentMs.push(timers.nowMs()) > 0 });
@@ -12,7 +12,7 @@ describe('announcements', () => {
     expect(sentMs).to.deep.equal([0, 100, 300, 1200, 2500, 5000, 10_000, 70_000, 130_000]);
   });
 
-  it('end when the right to the address ends', () => {
+  it('end when the lease expires', () => {
     const timers = createManualTimers();
     let count = 0;
     new Announcer({ timers, announce: () => ++count < 3 }).start();

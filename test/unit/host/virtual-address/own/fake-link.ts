@@ -12,14 +12,14 @@ export interface FakeLink extends NetworkLink {
   readonly addresses: KernelAddress[];
   readonly neighbours: NeighbourEntry[];
   readonly frames: Buffer[];
-  /** The latest order to the guard. */
+  /** The latest command to the watchdog. */
   armed: { readonly copies: readonly Binding[]; readonly afterMs: number } | null;
   /** The requests to the kernel, in order. */
   readonly asked: string[];
   state: ReturnType<NetworkLink['readState']>;
   /** The error of the kernel when an address is added or removed. Null if it succeeds. */
   refusal: string | null;
-  /** Whether the kernel does not answer. */
+  /** Whether the kernel does not respond. */
   isSilent: boolean;
   isWithout: NetworkLink['isWithout'];
   /** Whether the kernel accepts no connections to the virtual address. */

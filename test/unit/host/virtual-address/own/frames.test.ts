@@ -44,7 +44,7 @@ describe('ARP frames', () => {
     expect(reply).to.equal(`${head}00020200000000050a0000640200000000050a000064`);
   });
 
-  it("can ask in the name of an address, directly at the other machine's MAC address if that is known", () => {
+  it("can query on behalf of an address, directly at the other machine's MAC address if that is known", () => {
     const other = bytesOf('10.0.0.1');
     const ask = (mac: Buffer | null) => arpRequest(MAC, IP, { ip: other, mac }).toString('hex');
     const rest = '02000000000508060001080006040001' + '0200000000050a000064' + '0000000000000a000001';
@@ -52,7 +52,7 @@ describe('ARP frames', () => {
     expect(ask(Buffer.from('020000000001', 'hex'))).to.equal(`020000000001${rest}`);
   });
 
-  it('can ask without claiming the address', () => {
+  it('can probe without claiming the address', () => {
     const packet = readArp(arpProbe(MAC, IP));
     expect(packet?.senderIp).to.deep.equal(Buffer.alloc(4));
     expect(packet?.targetIp).to.deep.equal(IP);
@@ -79,13 +79,13 @@ describe('neighbour messages of IPv6', () => {
     expect(readNeighbour(frame)).to.deep.include({ isAdvertisement: true, targetIp: IP6, sourceMac: MAC });
   });
 
-  it('ask in the multicast group of the address, without a source address', () => {
+  it('probe in the multicast group of the address, without a source address', () => {
     const frame = solicitation(MAC, IP6);
     expect(frame.subarray(0, 6).toString('hex')).to.equal('3333ff000100');
     expect(readNeighbour(frame)).to.deep.include({ isAdvertisement: false, sourceIp: Buffer.alloc(16), targetIp: IP6 });
   });
 
-  it('ask in the name of an address, and include its MAC address', () => {
+  it('query on behalf of an address, and include its MAC address', () => {
     const router = bytesOf('fd00::1');
     const frame = solicitationFrom(MAC, IP6, router);
     expect(frame.subarray(0, 6).toString('hex')).to.equal('3333ff000001');

@@ -12,7 +12,7 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(announced()).to.equal(2);
   });
 
-  it('gets a lifetime of at least a second, and the guard removes it at the exact time', async () => {
+  it('gets a lifetime of at least a second, and the watchdog removes it at the exact time', async () => {
     const { claim, here, link, timers } = moverWith();
     await claim(700);
     expect(here()[0]?.validSeconds).to.equal(1);
@@ -20,10 +20,10 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(timers.nowMs() + (link.armed?.afterMs ?? 0)).to.equal(740);
   });
 
-  it('is not added after the right to it has ended', async () => {
+  it('is not added after the lease has expired', async () => {
     const { claim, timers, here } = moverWith();
     timers.advance(1000);
-    expect(await claim(1000)).to.deep.equal({ isDone: false, reason: 'the right to them is over' });
+    expect(await claim(1000)).to.deep.equal({ isDone: false, reason: 'the lease has expired' });
     expect(here()).to.deep.equal([]);
   });
 
@@ -37,7 +37,7 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(link.asked).to.deep.equal([`add ${ADDRESS}/32 3s`, `add ${ADDRESS}/32 5s`]);
   });
 
-  it('is announced repeatedly, but not after the right to it has ended', async () => {
+  it('is announced repeatedly, but not after the lease has expired', async () => {
     const { claim, timers, announced } = moverWith();
     await claim(2000);
     timers.advance(1300);
@@ -46,7 +46,7 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(announced()).to.equal(8);
   });
 
-  it('is released in order: its route, its connections, then every copy; after that the guard has no order', async () => {
+  it('is released in order: its route, its connections, then every copy; after that the watchdog is disarmed', async () => {
     const { claim, release, here, link } = moverWith();
     await claim(3900);
     link.addresses.push({ address: ADDRESS, prefix: 24, interfaceIndex: 1, validSeconds: null });
@@ -106,7 +106,7 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(announced()).to.equal(before);
   });
 
-  it('stays with the guard if it cannot be removed', async () => {
+  it('stays with the watchdog if it cannot be removed', async () => {
     const { claim, release, link } = moverWith();
     await claim(3900);
     link.refusal = 'no permission';
@@ -114,7 +114,7 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(link.armed?.copies).to.have.length(1);
   });
 
-  it('counts as released without an answer of the kernel only if it cannot be there', async () => {
+  it('counts as released without a reply from the kernel only if it cannot be there', async () => {
     for (const isWithout of [true, false]) {
       const { release, link } = moverWith();
       link.isSilent = true;
@@ -167,7 +167,9 @@ describe('a virtual address that Quorate moves itself', () => {
     link.hear(frameOf(STRANGER));
     await settled(Promise.resolve());
     expect(announced()).to.equal(before + 2);
-    expect(findings.join()).to.include('another machine (02:00:00:00:00:09)').and.include('announced again from here');
+    expect(findings.join())
+      .to.include('another machine (02:00:00:00:00:09)')
+      .and.include('this host announced it again');
   });
 
   it('is taken from a host of the group, because the majority has decided', async () => {
@@ -180,7 +182,7 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(here()).to.have.length(1);
   });
 
-  it('is reported with its holder, also if a busy host reads the answer late', async () => {
+  it('is reported with its holder, also if a busy host reads the reply late', async () => {
     const { mover, settled, link, timers } = moverWith();
     timers.after(100, () => link.hear(frameOf(STRANGER)));
     expect((await settled(mover.report()))[0]?.seenAt).to.equal('02:00:00:00:00:09');
@@ -228,7 +230,7 @@ describe('a virtual address that Quorate moves itself', () => {
     const result = await settled(mover.claim(3900, 1000));
     expect(result)
       .to.have.property('reason')
-      .that.matches(/^10\.0\.0\.101\/32: another machine has it/);
+      .that.matches(/^10\.0\.0\.101\/32: in use by another machine/);
     expect(here()).to.have.length(1);
     expect(link.armed?.copies).to.have.length(1);
   });
@@ -238,7 +240,7 @@ describe('a virtual address that Quorate moves itself', () => {
     link.silence = 'no frames: Operation not permitted';
     expect(await claim(3900))
       .to.have.property('reason')
-      .that.includes('lacks the capability CAP_NET_RAW');
+      .that.includes('is missing the capability CAP_NET_RAW');
     expect(here()).to.deep.equal([]);
     link.addresses.push({ address: ADDRESS, prefix: 32, interfaceIndex: 7, validSeconds: 3 });
     expect(await claim(3900)).to.deep.equal({ isDone: true });
