@@ -418,7 +418,7 @@ const ADDRESSES = {
   },
   addressWarning: {
     description:
-      'The addresses do not or would not work on this host. `text` gives the cause: the interface, missing privileges, a stopped keepalived or [an edited keepalived.conf](../guides/keepalived.md#when-somebody-edits-the-file).',
+      'The addresses do not or would not work on this host. `text` gives the cause: the interface, missing privileges, a stopped keepalived or [an edited keepalived.conf](../guides/keepalived.md#troubleshooting).',
     text: addressText,
     channel: '+address-warning',
     payload: withDetail,
