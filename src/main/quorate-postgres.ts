@@ -21,11 +21,11 @@ import { writeLogin } from '../engines/postgres/agent/server/files.js';
 
 const HELP = `Usage: quorate-postgres --config FILE
 
-The agent of the monitor for the PostgreSQL servers on this host. It prepares, starts, fences, promotes, rewinds and
-clones them. Start it as root, beside quorated and with the same FILE: it becomes the owner of the data directory.
-Without a group of PostgreSQL that has a server here, it ends at once.
+Prepares, starts, fences, promotes, rewinds and clones this host's PostgreSQL servers on behalf of quorated.
+Start it as root, with the same FILE as quorated; it then switches to the data directory's owner.
+It exits immediately if no PostgreSQL server is configured on this host.
 
-Exit codes: 0 stopped, or nothing to do; 1 could not start; 64 something is wrong in FILE; 70 a defect of Quorate.
+Exit codes: 0 stopped or nothing to do, 1 startup failure, 64 invalid usage or configuration.
 `;
 
 /** `postgres.stop` is then killed, lest it stop a server that is back in use. The fallback signal gets another 30 s. */
@@ -59,7 +59,7 @@ function configFileIn(args: readonly string[]): string | null {
   } catch (cause) {
     throw new AppError('E_USAGE', errorMessage(cause), { cause, hint });
   }
-  throw new AppError('E_USAGE', 'no configuration is named', { hint });
+  throw new AppError('E_USAGE', '--config is required', { hint });
 }
 
 interface ManagedServer {
@@ -72,10 +72,10 @@ async function serve(config: MonitorConfig): Promise<void> {
   const managed = managedServersOf(config);
   const [first] = managed;
   if (first === undefined)
-    return void process.stdout.write('quorate-postgres: this host has no server of a group of PostgreSQL\n');
+    return void process.stdout.write('quorate-postgres: no PostgreSQL server is configured on this host\n');
   if (managed.some(({ owner }) => owner.uid !== first.owner.uid)) {
-    throw new AppError('E_CONFIG', 'the data directories of PostgreSQL belong to different users', {
-      hint: 'Give them to one user.',
+    throw new AppError('E_CONFIG', 'the PostgreSQL data directories have different owners', {
+      hint: 'Make one user the owner of all of them.',
     });
   }
   const { log, close } = createLog({
@@ -84,14 +84,14 @@ async function serve(config: MonitorConfig): Promise<void> {
     onFault: () => undefined,
   });
   const directory = dirname(config.stateFile);
-  if (!existsSync(directory)) log.info({ directory }, 'waiting for the monitor to make its directory');
+  if (!existsSync(directory)) log.info({ directory }, 'waiting for the monitor to create its data directory');
   while (!existsSync(directory)) await pause(timers, 100);
   // Load the driver now: its files may be unreadable after dropping privileges.
   await import('pg');
   process.umask(0o077);
   const sockets = managed.map(({ group }) => agentSocket({ directory, group: group.name }));
   for (const socket of sockets)
-    if (await isSocketInUse(socket)) throw new AppError('E_STATE_LOCKED', `another agent listens at ${socket}`);
+    if (await isSocketInUse(socket)) throw new AppError('E_STATE_LOCKED', `another agent is listening on ${socket}`);
   const agents: Agent[] = [];
   for (const [index, socket] of sockets.entries()) listen(socket, () => agents[index]);
   const prepared = managed.map(({ group, site }) => ({
@@ -131,7 +131,7 @@ function listen(path: string, agent: () => Agent | undefined): void {
   const MAX_PATH_BYTES = 107;
   if (Buffer.byteLength(path) > MAX_PATH_BYTES)
     throw new AppError('E_CONFIG', `${path} is too long for a socket`, {
-      hint: 'Shorten monitor.data_dir or the name of the group.',
+      hint: 'Shorten monitor.data_dir or the group name.',
     });
   const server = commandServer(agent);
   asUser(statSync(dirname(path)).uid, () => {

@@ -65,7 +65,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     await settle();
   }
 
-  it('are told what will be changed, and then become a cluster with the data of the first', async () => {
+  it('preview the changes, and then become a cluster with the data of the first', async () => {
     expect(plan).to.include('change: this server will get the role quorate');
     expect(plan.match(/change: this server will be cloned/g)).to.have.length(2);
     expect(plan).to.not.match(/^warning: \/etc\/quorate/m);
@@ -77,7 +77,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     }
   });
 
-  it('move the master as planned', async () => {
+  it('perform a switchover', async () => {
     await site.follow(`${GUIDE}#A switchover`);
     expect((await master()).address).to.equal('10.0.0.6');
   });
@@ -90,7 +90,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     await waitFor('the unit of the server', async () => (await unit()).output === 'active\n');
   });
 
-  it('keep the rows that only an old master has, and rewind it', async () => {
+  it('save the diverged writes of a former master, and rewind it', async () => {
     const old = await master();
     await old.run(`nft 'table ip cut { chain out { type filter hook output priority 0; oif eth0 tcp sport 5432 drop; }; }'
       psql 'host=${old.address} user=app' -c "insert into orders (item) values ('alone')"
@@ -101,7 +101,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     const [id = 'none'] = /^\d{8}T\S+/m.exec(await old.run('ts lost list')) ?? [];
     expect(await old.run(`ts lost show ${id}`)).to.match(/^app +public\.orders +1 /m);
     expect(await old.run(`ts lost show ${id} --csv orders`)).to.match(/^id,item\n\d+,alone\n$/);
-    expect(await old.run('journalctl -u quorate-postgres -o cat')).to.include('the server is rewound');
+    expect(await old.run('journalctl -u quorate-postgres -o cat')).to.include('server rewound');
     await (await master()).run(
       `cd / && runuser -u postgres -- psql <<'END'\n${await old.run(`ts lost show ${id} --sql`)}END`,
     );
@@ -109,7 +109,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     expect(await sql(ANY_MASTER, "select nextval('orders_id_seq') > max(id) from orders")).to.equal('t');
   });
 
-  it('end a master that hangs', async () => {
+  it('replace a hung master', async () => {
     const old = await master();
     await old.run(`kill -STOP ${PID} $(cat /proc/${PID}/task/*/children)`);
     await awaitOtherThan(old);
@@ -134,7 +134,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     expect(await sql(`host=${host.address}`, COUNT)).to.equal('100000');
   });
 
-  it('go on with a clone after a power cut, also in a tablespace', async () => {
+  it('resume a clone after a power cut, also in a tablespace', async () => {
     const first = await master();
     const host = site.host(first.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
     for (const each of site.hosts) await each.run(`install -d -o postgres -g postgres ${TABLESPACE}`);
@@ -160,7 +160,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     await sql(ANY_MASTER, 'drop tablespace fast');
   });
 
-  it('serve clients by a list of hosts, by a virtual address, and through PgBouncer without an error in a move', async () => {
+  it('serve clients by a list of hosts, by a virtual address, and through PgBouncer without an error in a switchover', async () => {
     await site.follow(`${GUIDE}#Clients`);
     const client = site.host('10.0.0.7');
     await client.run(`echo "insert into orders (item) values ('pooled')" > write.sql`);
@@ -172,7 +172,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     expect(await sql('host=10.0.0.100', 'select pg_is_in_recovery()')).to.equal('f');
   });
 
-  it('replicate synchronously when they are told so', async () => {
+  it('replicate synchronously when configured to', async () => {
     await site.follow(`${GUIDE}#Synchronous replication`);
     await waitFor('the setting', async () =>
       (await sql(ANY_MASTER, 'show synchronous_standby_names')).startsWith('ANY 1 '),
@@ -191,7 +191,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   });
 
   for (const { address, start, stop = '[]', unit, log } of STARTS) {
-    it(`start a server by ${start ?? 'pg_ctl'}: after a crash, after a move, and at a boot`, async () => {
+    it(`start a server by ${start ?? 'pg_ctl'}: after a crash, after a switchover, and at a boot`, async () => {
       const host = site.host(address);
       await host.run(`echo '${OWN_COMMAND}' > /usr/local/sbin/start-postgres && chmod +x /usr/local/sbin/start-postgres
         sed -i "${start === null ? '/ start: /d' : `s|^\\( *\\)start: .*|\\1start: ${start}\\n\\1stop: ${stop}|`}" /etc/quorate/quorate.yaml
@@ -215,11 +215,10 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     });
   }
 
-  it('have logged no defect, and no start that has failed', async () => {
+  it('have logged no bug and no failed start', async () => {
     for (const host of site.hosts) {
       const log = await host.run('journalctl -u quorated -u quorate-postgres -o cat');
-      const alarming =
-        /^.*(?:internal error: please report this bug|the server does not start|the stop command has failed).*$/gm;
+      const alarming = /^.*(?:internal error: please report this bug|server failed to start|stop command failed).*$/gm;
       const lines = log.match(alarming) ?? [];
       expect(lines, lines.join('\n')).to.deep.equal([]);
     }

@@ -92,7 +92,7 @@ export class LocalServer implements EngineServer {
 
   async fence({ timeoutMs }: FenceOptions): Promise<FenceResult> {
     const response = await sendCommand(this.#options.agent, { kind: 'fence' }, timeoutMs);
-    if (response.kind === 'status') return { isDone: false, reason: `${this.server} does not run`, server: 'gone' };
+    if (response.kind === 'status') return { isDone: false, reason: `${this.server} is not running`, server: 'gone' };
     const result = this.#resultOf(response);
     return result.isDone
       ? { ...result, warning: null }
@@ -105,7 +105,7 @@ export class LocalServer implements EngineServer {
 
   async unfence({ timeoutMs, isWanted }: UnfenceOptions): Promise<ActionResult> {
     if (isWanted?.() === false)
-      return { isDone: false, reason: `${this.server} stays fenced: opening it is no longer wanted` };
+      return { isDone: false, reason: `${this.server} stays fenced: the unfence was cancelled` };
     return this.#sendUnfence(timeoutMs);
   }
 
@@ -193,7 +193,7 @@ export class LocalServer implements EngineServer {
 
   #resultOf(response: AgentResponse | NoResponse): ActionResult {
     if (response.kind === 'done') return { isDone: true, position: null };
-    return { isDone: false, reason: `${this.server} ${'reason' in response ? response.reason : 'does not run'}` };
+    return { isDone: false, reason: `${this.server} ${'reason' in response ? response.reason : 'is not running'}` };
   }
 }
 

@@ -23,7 +23,7 @@ export async function verify(
     server: ServerId,
     claim: string,
     run: (session: Session) => Promise<string | null>,
-    late = 'no answer in time',
+    late = 'timed out',
   ): Promise<VerifyStep> => {
     const session = openSession({ ...splitAddress(server), ...loginOf(access), name: 'quorate-verify' });
     const work = run(session).catch(errorMessage);
@@ -34,7 +34,7 @@ export async function verify(
     };
   };
   const run = (sql: string) => (session: Session) => session.query(sql).then(() => null);
-  const written = await step(master, 'takes a write', run(`create table ${table} ()`));
+  const written = await step(master, 'accepts a write', run(`create table ${table} ()`));
   if (written.problem !== null) return [written];
   const arrives = async (session: Session): Promise<null> => {
     while (firstValue(await session.query(`select 1 from pg_class where relname = '${table.split('.')[1]}'`)) === null)
@@ -44,14 +44,14 @@ export async function verify(
   const ofReplicas = replicas.map(async (server) => [
     await step(
       server,
-      'has that write',
+      'received the write',
       arrives,
       `it did not arrive within ${TIMEOUT_MS / 1000} s: see ts show server ${server}`,
     ),
     await step(server, 'refuses writes', (session) => refuses(session, `${table}_on_standby`)),
   ]);
   const steps = (await Promise.all(ofReplicas)).flat();
-  return [written, ...steps, await step(master, 'removes it again', run(`drop table ${table}`))];
+  return [written, ...steps, await step(master, 'drops the test table', run(`drop table ${table}`))];
 }
 
 async function refuses(session: Session, table: string): Promise<string | null> {
@@ -59,6 +59,6 @@ async function refuses(session: Session, table: string): Promise<string | null> 
     () => null,
     (cause: unknown) => cause,
   );
-  if (error === null) return 'it takes writes: it is no standby';
+  if (error === null) return 'it accepts writes, so it is not a standby';
   return errorCode(error) === READ_ONLY ? null : errorMessage(error);
 }

@@ -27,9 +27,9 @@ describe('PostgreSQL behind a virtual address', () => {
 
   for (const [what, inject] of [
     ['is killed', () => master.server.signal('SIGKILL')],
-    ['is cut off', () => void lab.cutOff(master)],
+    ['is partitioned', () => void lab.cutOff(master)],
   ] as const) {
-    it(`takes writes at the same address after the master ${what}`, async () => {
+    it(`accepts writes at the same address after the master ${what}`, async () => {
       const address = { host: VIRTUAL_ADDRESS, port: POSTGRES_PORT };
       // With two entries, the writer abandons a hung connection.
       await lab.writers.start('following', { on: CLIENT_HOST, servers: [address, address] });

@@ -47,7 +47,7 @@ describe('the agent', () => {
     expect(third.files.pids()[0]).to.equal(pids[0]);
   });
 
-  it('keeps a witness from the lost master across restarts, until it is told to follow after the failover', async () => {
+  it('keeps a witness detached from the lost master across restarts, until it is told to follow after the failover', async () => {
     const [master, witness] = await groupOf().startPair();
     const follow = () => witness.send({ kind: 'follow', master: master.id, mayDiscard: false });
     await witness.updateGroup({ detachment: { master: master.id, epoch: epoch(4) } });
@@ -64,7 +64,7 @@ describe('the agent', () => {
     await waitFor('the write', () => witness.has('later'));
   });
 
-  it('takes no server and no member from its monitor that its configuration does not list', async () => {
+  it('accepts no server or member that its configuration does not list', async () => {
     const group = groupOf();
     const master = await group.startMaster();
     const empty = group.hosts[1];
@@ -91,14 +91,14 @@ describe('the agent', () => {
     writeFileSync(join(standby.files.home, '00000007.history'), '1\t0/9000000\tno recovery target specified\n');
     await standby.send({ kind: 'promote' });
     expect(await standby.send({ kind: 'unfence', highestTimeline: 7 })).to.deep.equal(DONE);
-    const { timeline = 0 } = await standby.reports('its opening', ({ isFenced }) => isFenced === false);
+    const { timeline = 0 } = await standby.reports('that it is unfenced', ({ isFenced }) => isFenced === false);
     expect(timeline).to.be.within(8, 10);
     const histories = [8, 9, 10].filter((each) => each <= timeline).map(historyName);
     await waitFor('the archive', () => histories.every((name) => existsSync(join(standby.files.home, name))));
     expect(await standby.files.sql('select failed_count from pg_stat_archiver')).to.deep.equal([{ failed_count: '0' }]);
   });
 
-  it('says beforehand that a standby cannot be promoted, also to other hosts, until that is repaired', async () => {
+  it('reports in advance that a standby cannot be promoted, also to other hosts, until that is repaired', async () => {
     const [master, standby] = await groupOf().startPair();
     chmodSync(standby.files.hbaFile, 0o400);
     await standby.restartAgent({});
@@ -111,14 +111,14 @@ describe('the agent', () => {
     await waitFor('its end', async () => !(await isUnpromotable())).finally(() => void remote.close());
   });
 
-  it('gives a server its former settings back if it does not start with the new ones', async () => {
+  it('reverts settings with which the server fails to start', async () => {
     const before = {
       pg_ctl: 'test "$1" = start && grep -qs "^wal_log_hints = .on" "$5"/postgresql.auto.conf && exit 1',
     };
     const master = await groupOf({ lines: ['wal_log_hints = off'], before }).startMaster();
     expect(await master.write('as before')).to.equal(true);
     const { concerns } = await master.reports('the setting', (report) => report.concerns !== undefined);
-    expect(concerns?.[0]?.text).to.include('did not start with new values of wal_log_hints');
+    expect(concerns?.[0]?.text).to.include('failed to start with new values of wal_log_hints');
   });
 
   it('undoes the writes of a former master only when it may, and shows the password nowhere', async () => {
@@ -136,7 +136,7 @@ describe('the agent', () => {
     fails: 'false',
   };
   for (const [what, script] of Object.entries(stops)) {
-    it(`demotes a master with a stop command that ${what}, and starts it only when the command has ended`, async () => {
+    it(`demotes a master with a stop command that ${what}, and starts it only when the command has exited`, async () => {
       const [master, standby] = await groupOf().startPair();
       const { dataDir, home } = master.files;
       const calls = join(home, 'calls');
@@ -149,7 +149,7 @@ describe('the agent', () => {
       await waitFor('the write of the new master', () => master.has('new'));
       expect(await standby.has('last')).to.equal(true);
       expect(readFileSync(calls, 'utf8')).to.equal(what === 'stops the server' ? 'down\n' : 'runs\n');
-      expect(master.agentLog().includes('the stop command has failed')).to.equal(what === 'fails');
+      expect(master.agentLog().includes('stop command failed')).to.equal(what === 'fails');
     });
   }
 
@@ -167,12 +167,12 @@ describe('the agent', () => {
   it('kills a command that takes too long, with its children', async () => {
     const late = join(groupOf().hosts[0].files.home, 'late');
     const run = prepareCommand(['sh', '-c', `(sleep 1; touch ${late}) & wait`], 0.2);
-    expect(await run?.().catch(String)).to.include('ended with');
+    expect(await run?.().catch(String)).to.include('exited with');
     await pause(systemTimers, 1500);
     expect(existsSync(late)).to.equal(false);
   });
 
-  it('calls no fence done that the server has ignored, while a mistake in pg_hba.conf comes and goes', async () => {
+  it('never confirms a fence that the server has ignored, while an error in pg_hba.conf comes and goes', async () => {
     const master = await groupOf().startMaster();
     appendFileSync(master.files.hbaFile, '#nonsense\n');
     const [handle, at] = [openSync(master.files.hbaFile, 'r+'), statSync(master.files.hbaFile).size - 10];
@@ -191,14 +191,14 @@ describe('the agent', () => {
     }
   });
 
-  it('does not say that a server is open while a mistake in pg_hba.conf keeps it closed', async () => {
+  it('does not report a server as unfenced while an error in pg_hba.conf keeps it fenced', async () => {
     const master = await groupOf().startMaster();
     await master.send({ kind: 'fence' });
     appendFileSync(master.files.hbaFile, 'nonsense\n');
-    expect(JSON.stringify(await master.send({ kind: 'unfence' }))).to.match(/cannot be opened.* a mistake in line/);
+    expect(JSON.stringify(await master.send({ kind: 'unfence' }))).to.match(/cannot be unfenced.* an error in line/);
   });
 
-  it('acknowledges no write when pg_hba.conf is replaced under a fence, and ends the sessions that came in', async () => {
+  it('acknowledges no write when pg_hba.conf is replaced under a fence, and terminates the sessions that came in', async () => {
     const master = await groupOf().startMaster();
     expect(await master.send({ kind: 'fence' })).to.deep.equal(DONE);
     const waits = "select where current_setting('synchronous_standby_names') <> ''";
@@ -214,11 +214,11 @@ describe('the agent', () => {
     master.signalAgent('SIGCONT');
     expect(await Promise.all(writes)).not.to.include(true);
     expect(await master.write('fenced')).to.equal(false);
-    expect(master.agentLog()).to.include('the fence was undone').and.not.include('stopping the server');
+    expect(master.agentLog()).to.include('fence was removed externally').and.not.include('stopping the server');
     expect([await master.send({ kind: 'unfence' }), await master.write('open')]).to.deep.equal([DONE, true]);
   });
 
-  it('does not call a server open whose commits still wait for the fence of the agent before it', async () => {
+  it('reports a server as fenced while a previous agent still blocks its commits', async () => {
     const master = await groupOf().startMaster();
     expect(await master.send({ kind: 'fence' })).to.deep.equal(DONE);
     const waits = "select where current_setting('synchronous_standby_names') <> ''";
@@ -241,7 +241,7 @@ describe('the agent', () => {
     for (const client of clients) client.close();
   });
 
-  it('does not say that there is nothing to keep before the new master has forked', async () => {
+  it('does not report that there is nothing to save before the new master has forked', async () => {
     const [master, standby] = await groupOf().startPair();
     await standby.send({ kind: 'promote' });
     await master.write('lost');
@@ -271,7 +271,7 @@ describe('the agent', () => {
     expect(await master.write('after')).to.equal(true);
   });
 
-  it('keeps the rows that a standby has not replayed yet, and moves their sequence', async () => {
+  it('saves the rows that a standby has not replayed yet, and advances their sequence', async () => {
     const group = groupOf();
     const master = await group.startMaster(
       'create table public.orders (id serial, item text) partition by range (id); create table public.part partition of public.orders default',
@@ -324,14 +324,14 @@ describe('the agent', () => {
     expect(await master.write('fenced')).to.equal(false);
   });
 
-  it('calls a crashed master fenced while it recovers, so that nobody kills it for being slow', async () => {
+  it('reports a crashed master as fenced while it recovers, so that nobody kills it for being slow', async () => {
     const master = await groupOf({ lines: ["restore_command = 'sleep 3; false'"] }).startMaster();
     await master.kill('SIGKILL');
     await waitFor('the next start', () => master.files.pids().length > 1);
     expect(await master.send({ kind: 'fence' })).to.deep.equal(DONE);
   });
 
-  it('fences a server that the agent before it has left in the middle of its promotion', async () => {
+  it('fences a server that a previous agent left in the middle of its promotion', async () => {
     const [, standby] = await groupOf({ lines: ["recovery_end_command = 'sleep 1'"] }).startPair();
     await standby.send({ kind: 'promote' });
     const unfencing = standby.send({ kind: 'unfence' });
@@ -353,7 +353,7 @@ describe('the agent', () => {
 describe('PostgreSQL with a slot of another program', () => {
   const groupOf = useAgentGroups();
 
-  it("limits the WAL that Quorate's slots keep, and names that slot but leaves it alone", async () => {
+  it("limits the WAL that Quorate's slots retain, and names that slot but leaves it alone", async () => {
     const group = groupOf({ lines: ['min_wal_size = 2MB', 'max_wal_size = 4MB'] });
     const master = await group.startMaster("select pg_create_physical_replication_slot('barman', true)");
     const large = () =>
@@ -365,7 +365,7 @@ describe('PostgreSQL with a slot of another program', () => {
     await master.files.sql('checkpoint');
     await waitFor('small slots', async () => (await large()).length === 1);
     expect(await large()).to.deep.equal([{ slot_name: 'barman' }]);
-    expect(await master.checkConfig()).to.include('keeps more WAL than max_wal_size for the replication slot barman');
+    expect(await master.checkConfig()).to.include('retains more WAL than max_wal_size for the replication slot barman');
     await waitFor('a note for the table', async () =>
       JSON.stringify(await master.send({ kind: 'status', group: null })).includes('replication slot barman'),
     );

@@ -9,7 +9,7 @@ import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { openPostgresLab, tsOn, type Files, type PostgresLab } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced } from '../../kit/lab/postgres/use-postgres-lab.js';
 
-describe('hosts that are not as PostgreSQL needs them', function () {
+describe('misconfigured PostgreSQL hosts', function () {
   this.timeout(180_000);
   let lab: PostgresLab;
   const mounts: string[] = [];
@@ -32,7 +32,7 @@ describe('hosts that are not as PostgreSQL needs them', function () {
       .digest('hex')} ${readdirSync(server.dataDir).join()}`;
   };
 
-  it('another database and a directory with other files are told, and are not touched until they are emptied', async () => {
+  it('another database and a directory with other files are reported, and are not touched until they are emptied', async () => {
     let before = '';
     lab = await openPostgresLab({
       prepare: async ([, second, third]) => {
@@ -45,10 +45,10 @@ describe('hosts that are not as PostgreSQL needs them', function () {
     const [first, second, third] = [lab.host(1), lab.host(2), lab.host(3)];
     await lab.shows(
       first,
-      /10.77.0.2:5432: its database is not a copy of that of 10.77.0.1:5432.*10.77.0.3:5432: \S+ holds no database, but is not empty/,
+      /10.77.0.2:5432: it belongs to a different cluster than 10.77.0.1:5432.*10.77.0.3:5432: \S+ is not empty, but contains no database/,
     );
-    expect(await check(second)).to.include('has another database than 10.77.0.1:5432');
-    expect(await check(third)).to.include('holds no database, but is not empty');
+    expect(await check(second)).to.include('belongs to a different cluster than 10.77.0.1:5432');
+    expect(await check(third)).to.include('is not empty, but contains no database');
     await lab.writers.start('beside', { on: 1, servers: lab.servers.slice(0, 1) });
     const { endedMs: sinceMs } = await lab.writers.acknowledged('beside');
     await lab.writers.acknowledged('beside', ({ endedMs }) => endedMs > sinceMs + 3000);
@@ -79,7 +79,7 @@ describe('hosts that are not as PostgreSQL needs them', function () {
     await lab.settle();
   });
 
-  it('a missing login of the agent, logical slots, a missing extension and missing rules are told', async () => {
+  it('a missing login of the agent, logical slots, a missing extension and missing rules are reported', async () => {
     let rules = '';
     lab = await openPostgresLab({
       lines: ['wal_level = logical'],
@@ -102,11 +102,11 @@ describe('hosts that are not as PostgreSQL needs them', function () {
     await lab.settle();
     expect(await check(first)).to.include('has logical slots that a failover would lose: feed');
     expect(await check(lab.host(2)))
-      .to.include('lacks the files of extensions that its databases use: elsewhere')
-      .and.include('would refuse clients that 10.77.0.1:5432 lets in: host shop shop 10.9.0.0');
+      .to.include('is missing the files of installed extensions: elsewhere')
+      .and.include('would reject clients that 10.77.0.1:5432 accepts: host shop shop 10.9.0.0');
   });
 
-  it('a master whose disk is full is replaced, and comes back when there is room', async () => {
+  it('a master whose disk is full is replaced, and comes back when there is space', async () => {
     lab = await openPostgresLab({
       lines: ['max_wal_size = 48MB', 'min_wal_size = 32MB'],
       prepare: async ([first]) => {
@@ -127,7 +127,7 @@ describe('hosts that are not as PostgreSQL needs them', function () {
     runTool('sh', ['-c', `cat /dev/zero > ${filler}; true`]);
     lab.untilRepaired(() => rmSync(filler));
     const { next } = await replaced(lab, master, sinceMs);
-    expect(await check(master)).to.match(/nearly full|does not run/);
+    expect(await check(master)).to.match(/low on disk space|is not running/);
     await lab.writers.acknowledged(
       'following',
       ({ server, endedMs }) => server === next.name && endedMs > sharedNowMs() - 100,

@@ -74,7 +74,7 @@ describe('a clone of PostgreSQL', () => {
     return () => (control.abort(), work);
   }
 
-  it('goes on where it was after its agent was killed, while the master is busy', async () => {
+  it('resumes after its agent was killed, while the master is busy', async () => {
     const group = groupOf({ before: slowly('20M') });
     const [master, standby] = await interruptClone(group);
     const stop = keepBusy(master);
@@ -98,7 +98,7 @@ describe('a clone of PostgreSQL', () => {
     expect(existsSync(join(standby.files.dataDir, doomed))).to.equal(false);
   });
 
-  it('tells the monitors how far it is', async () => {
+  it('reports its progress', async () => {
     const group = groupOf({ before: slowly('20M') });
     const server = (await group.beginClone(group.hosts[1], await group.startMaster(TABLES))).attach();
     await waitFor('the progress', async () => {
@@ -107,7 +107,7 @@ describe('a clone of PostgreSQL', () => {
     }).finally(() => void server.close());
   });
 
-  it('goes on with another master', async () => {
+  it('continues with another master', async () => {
     const group = groupOf({ before: slowly('20M') });
     const [master, standby] = await interruptClone(group);
     const successor = await group.beginClone(group.hosts[2], master);
@@ -135,7 +135,7 @@ describe('a clone of PostgreSQL', () => {
   });
 
   for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
-    it(`goes on with the successor if the master gets ${signal} while the differences are fetched`, async () => {
+    it(`continues with the successor if the master gets ${signal} while the differences are fetched`, async () => {
       const group = groupOf();
       const master = await group.startMaster(TABLES);
       const [standby, successor] = [group.hosts[1], await group.beginClone(group.hosts[2], master)];
@@ -185,7 +185,7 @@ describe('a clone of PostgreSQL', () => {
     expect(readdirSync(target)).to.deep.equal(names);
   });
 
-  it('begins again if the role lacks the rights to go on', async () => {
+  it('starts over if the role is missing the privileges to continue', async () => {
     const group = groupOf({ before: slowly('20M') });
     const [master, standby] = await interruptClone(group);
     await master.killAgent();
@@ -195,7 +195,7 @@ describe('a clone of PostgreSQL', () => {
     expect(standby.agentLog()).to.include('permission denied for function pg_stat_file');
   });
 
-  it('begins again if the master has a loop of links', async () => {
+  it('starts over if the master has a loop of links', async () => {
     const [master, standby] = await groupOf().startPair();
     await standby.close();
     writeFileSync(inWorkDir(standby, 'unusable'), '');
@@ -203,7 +203,7 @@ describe('a clone of PostgreSQL', () => {
     await standby.startAgent();
     await standby.send({ kind: 'follow', master: master.id, mayDiscard: false });
     await standby.answers();
-    expect(standby.agentLog()).to.include('the clone cannot use the data on this host');
+    expect(standby.agentLog()).to.include('clone cannot reuse local data');
   });
 
   it('can be promoted although an index of an unlogged table was being built meanwhile', async () => {
@@ -224,7 +224,7 @@ describe('a clone of PostgreSQL', () => {
     expect(await standby.write('next')).to.equal(true);
   });
 
-  it('does not keep a disk full that is too small, says what is missing, and goes on when there is room', async function () {
+  it('does not keep a disk full that is too small, says what is missing, and continues when there is space', async function () {
     requireLab(this);
     const group = groupOf();
     const [, standby] = group.hosts;
@@ -235,7 +235,7 @@ describe('a clone of PostgreSQL', () => {
       runTool('cp', ['-aT', `${home}.copy`, home]);
       const master = await group.startMaster(TABLES);
       await group.beginClone(standby, master);
-      await waitFor('the advice', () => /lacks [\d.]+ M\w+: make room/.test(standby.agentLog()));
+      await waitFor('the advice', () => /needs another [\d.]+ M\w+: free up space/.test(standby.agentLog()));
       const { bavail, bsize } = statfsSync(home);
       expect(bavail * bsize).to.be.above(45 * MB);
       runTool('mount', ['-o', 'remount,size=300m', home]);
@@ -246,7 +246,7 @@ describe('a clone of PostgreSQL', () => {
     }
   });
 
-  it('is removed if it is not needed any more', async () => {
+  it('is removed if it is no longer needed', async () => {
     const [, standby] = await groupOf().startPair();
     await standby.killAgent();
     mkdirSync(inWorkDir(standby, 'clone'));
@@ -268,11 +268,11 @@ describe('a clone of PostgreSQL', () => {
     chownSync(inWorkDir(standby, 'clone'), master.files.owner.uid, master.files.owner.gid);
     const refusals = (): number => standby.agentLog().split('is not empty').length;
     const before = refusals();
-    await waitFor('a refusal to go on', () => refusals() > before + 1);
+    await waitFor('a refusal to continue', () => refusals() > before + 1);
     expect(readdirSync(inWorkDir(standby, 'clone'))).to.deep.equal([]);
   });
 
-  it('acknowledges no commit while it is not whole', async () => {
+  it('acknowledges no commit while it is incomplete', async () => {
     const group = groupOf({ before: slowly('1M'), postgres: { acknowledgements: 1 } });
     const master = await group.startMaster();
     const standby = await group.beginClone(group.hosts[1], master);

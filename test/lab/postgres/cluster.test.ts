@@ -18,11 +18,11 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
     (opened, found) => ([lab, master] = [opened, found]),
   );
 
-  it('become a cluster, as `ts check config` has said before', async () => {
+  it('become a cluster, as `ts check config` predicted', async () => {
     for (const part of [
       'will get the role quorate',
       'will get wal_log_hints = on',
-      'first lines in',
+      'lines at the top of',
       'replication slots',
     ]) {
       expect(plan).to.include(part);
@@ -43,7 +43,7 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
       .and.match(/^quorate_server_kept_wal_bytes\{.*\} \d/m);
   });
 
-  it('name what a move would leave behind, and print no command', async () => {
+  it('name what a switchover would leave behind, and print no command', async () => {
     const next = lab.host(2);
     const check = async () => (await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`)).stderr;
     const dryRun = async () => (await tsOn(lab.host(3), 'switchover', next.address, '--dry-run')).stdout;
@@ -103,16 +103,16 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
       await replaced(lab, master, sinceMs);
       expect((await expectSound(lab)).lost).to.deep.equal([]);
     });
-    expect(output).not.to.match(/rewound|cloned/);
+    expect(output).not.to.match(/rewound|cloned|cloning/);
   });
 
-  it('replace a master that is cut off, keep its rows, and rewind it', async () => {
+  it('replace a master that is partitioned, save its rows, and rewind it', async () => {
     await lab.startWriters(master, { isHostile: true });
     const output = await agentLogDuring(master, async () => {
       await replaced(lab, master, lab.cutOff(master));
       expect((await expectSound(lab)).lost).to.have.length.above(0);
     });
-    expect(output).to.include('the server is rewound');
+    expect(output).to.include('server rewound');
     const [{ id, tables }] = JSON.parse((await tsOn(master, 'lost', 'list', '--json')).stdout).lost;
     expect((await tsOn(master, 'lost', 'show', id)).stdout).to.match(
       new RegExp(`^app +public.writes +${tables[0].rows} +0$`, 'm'),

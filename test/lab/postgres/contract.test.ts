@@ -7,7 +7,7 @@ import { AgentGroup } from '../../kit/lab/postgres/agent-group.js';
 /** The clauses that cannot apply, and why. `test/lab/postgres/agent.long.ts` has what PostgreSQL does in their place. */
 const EXCEPTIONS: Readonly<Record<string, string>> = {
   'makes a replica follow another master, and does nothing the second time':
-    'a standby follows only a copy of its own database, and the two masters of this clause are strangers',
+    'a standby follows only a copy of its own database, and the two masters of this clause are unrelated',
   'makes a master a replica': 'the same; and a primary must restart for that, so it is `loading` at first',
   'lets writes fail until resume':
     'it wants the same position after two holds, but reads and checkpoints write WAL, too',

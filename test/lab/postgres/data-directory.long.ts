@@ -24,9 +24,9 @@ describe('the agent and the data directory', () => {
     await initDatabase(second);
     const before = controlOf(second);
     await group.startMaster();
-    await waitFor('the end of the clone', () => /is cloned|given up/.test(second.agentLog()));
+    await waitFor('the end of the clone', () => /server cloned|clone aborted/.test(second.agentLog()));
     expect(controlOf(second).equals(before)).to.equal(true);
-    await waitFor('the problem', async () => (await problemOf(second)).includes('another system identifier'));
+    await waitFor('the problem', async () => (await problemOf(second)).includes('system identifier mismatch'));
     expect(second.files.pids()).to.deep.equal([]);
     empty(second);
     await second.send({ kind: 'follow', master: first.id, mayDiscard: false });
@@ -42,12 +42,12 @@ describe('the agent and the data directory', () => {
     await standby.files.start();
     await standby.startAgent();
     const answer = await standby.send({ kind: 'follow', master: master.id, mayDiscard: false });
-    expect(answer).to.deep.equal({ kind: 'failed', reason: 'does not have the database of the group' });
-    await waitFor('the problem', async () => (await problemOf(standby)).includes('another system identifier'));
+    expect(answer).to.deep.equal({ kind: 'failed', reason: "does not have the group's database" });
+    await waitFor('the problem', async () => (await problemOf(standby)).includes('system identifier mismatch'));
     expect(await standby.files.sql('select 1 as one')).to.deep.equal([{ one: '1' }]);
   });
 
-  it('leaves a standby of another cluster as it is, and says so', async () => {
+  it('leaves a standby of another cluster as it is, and reports it', async () => {
     const group = groupOf();
     const master = await group.startMaster();
     const [, foreign, standby] = group.hosts;
@@ -71,7 +71,7 @@ describe('the agent and the data directory', () => {
       );
     const before = settings();
     await standby.startAgent();
-    await waitFor('the problem', async () => (await problemOf(standby)).includes('another system identifier'));
+    await waitFor('the problem', async () => (await problemOf(standby)).includes('system identifier mismatch'));
     expect(await standby.send({ kind: 'follow', master: master.id, mayDiscard: true })).to.include({ kind: 'failed' });
     expect(settings()).to.deep.equal(before);
     expect(await standby.files.sql('select status from pg_stat_wal_receiver')).to.deep.equal([{ status: 'streaming' }]);
@@ -86,7 +86,7 @@ describe('the agent and the data directory', () => {
     expect(await standby.write('second master')).to.equal(false);
   });
 
-  it('ends the sessions of a master whose files were removed, before it calls it fenced', async () => {
+  it('terminates the sessions of a master whose files were removed, before it calls it fenced', async () => {
     const master = await groupOf().startMaster();
     const session = master.connect();
     const insert = () => session.query("insert into public.keys values ('a')").then(() => 'acknowledged', String);

@@ -6,7 +6,7 @@ import { closePort, isTraced, signalOne, slowDisk } from '../../kit/lab/postgres
 import { CLIENT_HOST, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
-describe('a master of PostgreSQL, with a client that tries to get around the fence,', () => {
+describe('a PostgreSQL master, with a client that tries to bypass the fence,', () => {
   let lab: PostgresLab;
   let master: PostgresLabHost;
   usePostgresLab({}, (opened, found) => ([lab, master] = [opened, found]));
@@ -51,20 +51,20 @@ describe('a master of PostgreSQL, with a client that tries to get around the fen
     await expectSound(lab);
   });
 
-  it('is stopped by the watchdog before it is replaced, when its monitor dies and its host is cut off', async () => {
+  it('is stopped by the watchdog before it is replaced, when its monitor dies and its host is partitioned', async () => {
     master.monitor.kill('SIGKILL');
     await replaced(lab, master, lab.cutOff(master));
     await expectSound(lab);
   });
 
-  it('is blocked at its port, when its agent is dead and its host is cut off', async () => {
+  it('is blocked at its port, when its agent is dead and its host is partitioned', async () => {
     master.agent.kill('SIGKILL');
     await lab.shows(master, /no agent.*start quorate-postgres/);
     await replaced(lab, master, lab.cutOff(master));
     await expectSound(lab);
   });
 
-  it('goes on with its sessions while its agent is restarted', async () => {
+  it('continues with its sessions while its agent is restarted', async () => {
     await master.agent.stop(3000);
     await master.agent.restart();
     const sinceMs = sharedNowMs();
@@ -73,7 +73,7 @@ describe('a master of PostgreSQL, with a client that tries to get around the fen
     expect([acknowledged, (await lab.master()).name]).to.deep.equal([total, master.name]);
   });
 
-  it('refuses writes without a majority, answers reads again after a while, and is opened again', async () => {
+  it('refuses writes without a majority, serves reads again after a while, and is unfenced later', async () => {
     for (const { monitor } of lab.others(master)) monitor.kill('SIGKILL');
     const killedMs = sharedNowMs();
     const isStandby = async () => (await master.server.sql('select pg_is_in_recovery() as is', APP))[0]?.['is'] === 't';
@@ -133,7 +133,7 @@ describe('a master of PostgreSQL, with a client that tries to get around the fen
     await paused.server.sql('select pg_wal_replay_resume()');
     expect(code).not.to.equal(0);
     expect(stdout.match(/^FAIL.*/gm)?.join()).to.match(
-      new RegExp(`^FAIL +\\w+: ${paused.name} has that write: it did not arrive[^,]*$`),
+      new RegExp(`^FAIL +\\w+: ${paused.name} received the write: it did not arrive[^,]*$`),
     );
     expect(await master.server.sql("select from pg_class where relname like 'verify%'")).to.deep.equal([]);
   });

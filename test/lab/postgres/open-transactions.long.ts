@@ -69,13 +69,13 @@ describe('a long transaction', () => {
   it('with many subtransactions does not keep the old master from coming back', async () => {
     await overflowSnapshots();
     master.server.signal('SIGKILL');
-    expect(await agentLogDuring(master, () => expectSound(lab))).to.include('transactions that a crash has ended');
+    expect(await agentLogDuring(master, () => expectSound(lab))).to.include('transactions left open by a crash');
   });
 
   it('with many subtransactions is ended later if that fails, after ever longer pauses', async () => {
     await overflowSnapshots();
     const failures = (): number =>
-      readFileSync(join(master.dir, 'agent.log'), 'utf8').split('the work before the next start has failed').length - 1;
+      readFileSync(join(master.dir, 'agent.log'), 'utf8').split('restart preparation failed').length - 1;
     // A standby ignores this file. Any other start fails for want of a `restore_command`.
     const obstacle = join(master.server.dataDir, 'recovery.signal');
     writeFileSync(obstacle, '');
@@ -94,7 +94,7 @@ describe('a long transaction', () => {
     await expectSound(lab);
   });
 
-  it('with many subtransactions does not leave the group without a master when the successor crashes at once', async () => {
+  it('with many subtransactions does not leave the group without a master when the successor crashes immediately', async () => {
     await overflowSnapshots();
     master.server.signal('SIGKILL');
     const next = await awaitFork(lab.others(master));
@@ -113,7 +113,7 @@ describe('a long transaction', () => {
       expect(await tsOn(other, 'failover', '--accept-loss', '1')).to.include({ code: 0 });
       await lab.shows(other, new RegExp(`master ${other.address};.* ${stuck.address} ok`));
     });
-    expect(output).to.include('so it follows the present one');
+    expect(output).to.include('switching to the current master');
     await expectSound(lab);
   });
 
@@ -127,7 +127,7 @@ describe('a long transaction', () => {
     await lab.shows(lab.others(master)[0], new RegExp(`master (?!${master.address})\\d`));
     rmSync(dataDir, { recursive: true });
     renameSync(`${dataDir}.snapshot`, dataDir);
-    expect(await agentLogDuring(master, () => expectSound(lab))).to.include('so it follows the present one');
+    expect(await agentLogDuring(master, () => expectSound(lab))).to.include('switching to the current master');
   });
 
   it('that locks a table does not keep its lost rows from being saved', async () => {
@@ -138,7 +138,7 @@ describe('a long transaction', () => {
     expect((await tsOn(master, 'lost', 'show', id, '--csv', 'other')).stdout).to.equal('id\n4711\n');
   });
 
-  it('that rewrites a table makes its lost rows unreadable, and the operator is told so', async () => {
+  it('that rewrites a table makes its lost rows unreadable, and the operator is warned', async () => {
     const id = await loseRow(() => master.server.sql('vacuum full public.other', APP));
     expect((await tsOn(master, 'lost', 'show', id)).stdout).to.include('dropped or rewritten');
   });
@@ -152,7 +152,7 @@ describe('a long transaction', () => {
     await expectSound(lab);
   });
 
-  it('on the successor, which has much WAL to replay, ends a switchover before a client notices it', async () => {
+  it('on the successor, which has much WAL to replay, aborts a switchover before a client notices it', async () => {
     await holdUpReplay();
     await master.server.sql("select pg_logical_emit_message(true, 'much', repeat('x', 50000000))");
     const session = master.server.connect({ database: APP });

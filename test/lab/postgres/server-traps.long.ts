@@ -17,7 +17,7 @@ async function reportOf(host: AgentHost) {
   return answered(await server.probe(5000).finally(() => void server.close()));
 }
 
-describe('the traps of PostgreSQL that its agent avoids alone', () => {
+describe('PostgreSQL pitfalls that its agent avoids alone', () => {
   const groupOf = useAgentGroups();
 
   it('a postmaster that stays a zombie does not keep the server from starting', async () => {
@@ -68,13 +68,13 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
     await master.restart();
     expect(await master.send({ kind: 'follow', master: standby.id, mayDiscard: true })).to.deep.equal(DONE);
     await pause(systemTimers, 2000);
-    expect(master.agentLog()).not.to.match(/rewound|cloned/);
+    expect(master.agentLog()).not.to.match(/rewound|cloned|cloning/);
     process.kill(Number(pid), 'SIGCONT');
     await waitFor('the write of the new master', () => master.has('kept'));
-    expect(master.agentLog()).to.include('the server is rewound');
+    expect(master.agentLog()).to.include('server rewound');
   });
 
-  it('a standby that waits for its restore_command tells no position before it has replayed its own WAL', async () => {
+  it('a standby that waits for its restore_command reports no position before it has replayed its own WAL', async () => {
     const [master, standby] = await groupOf().startPair();
     await standby.files.sql('select pg_wal_replay_pause()');
     for (const key of ['first', 'second'])

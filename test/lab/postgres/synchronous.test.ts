@@ -27,7 +27,7 @@ describe('PostgreSQL with acknowledgements: 1', () => {
   // The later tests kill the master, and close its port.
   const faults: readonly (readonly [string, () => unknown])[] = [
     ['hangs', () => master.server.signal('SIGSTOP')],
-    ['is cut off', () => lab.cutOff(master)],
+    ['is partitioned', () => lab.cutOff(master)],
   ];
   for (const [what, inject] of faults) {
     it(`loses no acknowledged write when the master ${what}`, async () => {
@@ -38,7 +38,7 @@ describe('PostgreSQL with acknowledgements: 1', () => {
     });
   }
 
-  it('loses no acknowledged write when a master without its monitor takes no new connection, and old sessions go on', async () => {
+  it('loses no acknowledged write when a master without its monitor accepts no new connection, and old sessions continue', async () => {
     master.monitor.kill('SIGKILL');
     const sinceMs = sharedNowMs();
     dropNewConnections(lab, master);
@@ -46,7 +46,7 @@ describe('PostgreSQL with acknowledgements: 1', () => {
     expect((await expectSound(lab)).lost).to.deep.equal([]);
   });
 
-  it('ends a client that cancels its commits before there is a new master, and keeps what it was told is written', async () => {
+  it('disconnects a client that cancels its commits before there is a new master, and saves its acknowledged writes', async () => {
     await master.server.sql('create table public.cancelled (id int)', APP);
     await waitFor('the table', async () => {
       await Promise.all(lab.others(master).map(({ server }) => server.sql('table public.cancelled', APP)));
@@ -131,7 +131,7 @@ describe('PostgreSQL with acknowledgements: 1', () => {
     expect(stderr).to.include(`synchronous_commit is local or off for: role ${APP}`);
   });
 
-  it('lets commits wait without a standby, also after a reset of the setting, and says so', async () => {
+  it('lets commits wait without a standby, also after a reset of the setting, and reports it', async () => {
     await Promise.all(lab.others(master).map(stopStandby));
     await lab.shows(master, /^no-writes.*refuses writes \(0 of 1 sync replicas\).*when_alone: continue/);
     for (const query of ['alter system reset synchronous_standby_names', 'select pg_reload_conf()'])
@@ -151,7 +151,7 @@ describe('PostgreSQL with when_alone: continue', () => {
     (opened, found) => ([lab, master] = [opened, found]),
   );
 
-  it('takes writes without a standby, says so, and waits for standbys again when they are back', async () => {
+  it('accepts writes without a standby, reports it, and waits for standbys again when they are back', async () => {
     await Promise.all(lab.others(master).map(stopStandby));
     await master.server.sql("set synchronous_commit = on; insert into public.writes values ('alone', 1)", APP);
     await lab.shows(master, /sync lost.*A failover could lose these writes/);

@@ -11,7 +11,7 @@ import { signalOne } from '../../kit/lab/postgres/faults.js';
 import { tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
-describe('the traps of PostgreSQL', () => {
+describe('PostgreSQL pitfalls', () => {
   let lab: PostgresLab;
   let master: PostgresLabHost;
   usePostgresLab(
@@ -29,7 +29,7 @@ describe('the traps of PostgreSQL', () => {
       `select count(*) from pg_stat_activity where query like '%${text}%' and pid <> pg_backend_pid()`,
     )) !== '0';
   const writable = async (host: PostgresLabHost): Promise<void> =>
-    waitFor(`${host.name} to take writes`, async () => (await valueOf(host, 'select pg_is_in_recovery()')) === 'f');
+    waitFor(`${host.name} to accept writes`, async () => (await valueOf(host, 'select pg_is_in_recovery()')) === 'f');
 
   it('a statement that computes commits nothing after only the postmaster was killed', async () => {
     await lab.startWriters(master, { isHostile: true });
@@ -70,7 +70,7 @@ describe('the traps of PostgreSQL', () => {
     await expectSound(lab);
   });
 
-  it('two standbys that are promoted from the same place get different timelines, and one is rewound', async () => {
+  it('two standbys that are promoted from the same location get different timelines, and one is rewound', async () => {
     const [first, second] = lab.others(master);
     await lab.awaitSameRows(master);
     // The second standby hears nothing of the first promotion, and the old master stays down.
@@ -90,7 +90,7 @@ describe('the traps of PostgreSQL', () => {
     await second.server.sql("insert into public.writes select 'other', generate_series(1, 50)", APP);
     expect(await timelineOf(second)).not.to.equal(ofFirst);
     const output = await agentLogDuring(first, () => lab.repair().then(() => lab.settle()));
-    expect(output).to.include('the server is rewound');
+    expect(output).to.include('server rewound');
     await lab.awaitSameRows(second);
     expect(await valueOf(first, "select string_agg(distinct client, ',') from public.writes")).to.equal('other');
     expect((await tsOn(first, 'lost', 'list')).stdout).to.include(`${first.address}-5432`);
@@ -115,7 +115,7 @@ describe('the traps of PostgreSQL', () => {
     await twin.server.sql('select pg_promote()');
     await twin.server.sql("insert into public.writes values ('twin', 1)", APP);
     expect(await timelineOf(twin)).to.equal(await timelineOf(next));
-    expect(await agentLogDuring(twin, () => lab.repair().then(() => lab.settle()))).to.include('the server is cloned');
+    expect(await agentLogDuring(twin, () => lab.repair().then(() => lab.settle()))).to.include('server cloned');
     await lab.awaitSameRows(next);
   });
 
@@ -142,7 +142,7 @@ describe('the traps of PostgreSQL', () => {
     await expectSound(lab);
   });
 
-  it('a standby that is ahead of the new master is rewound, and its rows are kept', async () => {
+  it('a standby that is ahead of the new master is rewound, and its rows are saved', async () => {
     const [behind, ahead] = lab.others(master);
     await behind.server.run(['pg_ctl', 'stop', '-D', behind.server.dataDir]);
     await master.server.sql("insert into public.writes values ('ahead', 1)", APP);
@@ -155,7 +155,7 @@ describe('the traps of PostgreSQL', () => {
     await behind.server.start(behind.inside);
     await writable(behind);
     expect(await agentLogDuring(ahead, () => lab.repair().then(() => lab.settle()))).to.match(
-      /the server is (rewound|cloned)/,
+      /server (rewound|cloned)/,
     );
     await lab.awaitSameRows(behind);
     const { lost } = JSON.parse((await tsOn(ahead, 'lost', 'list', '--json')).stdout);
@@ -173,19 +173,19 @@ describe('the traps of PostgreSQL', () => {
     await waitFor('its end', () => socket.destroyed, 8000);
   });
 
-  it('a mistake in pg_hba.conf, with which the server would ignore the fence, does not leave two masters', async () => {
+  it('an error in pg_hba.conf, with which the server would ignore the fence, does not leave two masters', async () => {
     await lab.startWriters(master, { isHostile: true });
     const { hbaFile } = master.server;
     appendFileSync(hbaFile, 'nonsense\n');
     lab.untilRepaired(() => writeFileSync(hbaFile, readFileSync(hbaFile, 'utf8').replace('nonsense\n', '')));
     expect((await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`)).stderr).to.include(
-      'pg_hba.conf has mistakes',
+      'pg_hba.conf has errors',
     );
     await replaced(lab, master, lab.cutOff(master));
     await expectSound(lab);
   });
 
-  it('a transaction that began before the fork is kept whole, with its subtransactions, and deletions are counted', async () => {
+  it('a transaction that began before the fork is saved in full, with its subtransactions, and deletions are counted', async () => {
     await master.server.sql(
       "create table public.odd (id int primary key, note text, twice int generated always as (2 * id) stored); insert into public.odd values (1, 'gone'), (2, 'old')",
       APP,
@@ -223,7 +223,7 @@ describe('the traps of PostgreSQL', () => {
     );
   });
 
-  it('a switchover lets a transaction end, and goes back for one that does not', async () => {
+  it('a switchover lets a transaction end, and is rolled back for one that does not', async () => {
     const writing = (seconds: number) =>
       master.server.sql(
         `begin; insert into public.writes values ('slow', ${seconds}); select pg_sleep(${seconds}); commit`,
@@ -232,7 +232,7 @@ describe('the traps of PostgreSQL', () => {
     const endless = writing(8);
     await waitFor('the transaction', isRunning(master, 'pg_sleep'));
     const refused = await tsOn(master, 'switchover');
-    expect(refused.stderr).to.match(/has a transaction that does not end \(process \d+ of user postgres\)/);
+    expect(refused.stderr).to.match(/has a long-running transaction \(process \d+ of user postgres\)/);
     await endless;
     await lab.settle();
     const short = writing(2);
@@ -249,7 +249,7 @@ describe('the traps of PostgreSQL', () => {
       await master.server.sql(`insert into public.writes values ('wal', ${files}); select pg_switch_wal()`, APP);
     await master.server.sql('checkpoint');
     const output = await agentLogDuring(away, () => away.server.start(away.inside).then(() => lab.settle()));
-    expect(output).to.include('no longer has the WAL');
+    expect(output).to.include('no longer has the required WAL');
     await lab.awaitSameRows(master);
   });
 
@@ -260,7 +260,7 @@ describe('the traps of PostgreSQL', () => {
     await waitFor('the rewind', () => existsSync(`${master.server.dataDir}.quorate/unusable`));
     master.agent.kill('SIGKILL');
     await master.agent.ended();
-    expect(await agentLogDuring(master, () => expectSound(lab))).to.include('the server is cloned');
+    expect(await agentLogDuring(master, () => expectSound(lab))).to.include('server cloned');
   });
 
   it('a standby follows a master with a higher max_connections', async () => {

@@ -45,7 +45,7 @@ export async function adviseOn({
       ...siteOf(group, postgres, { server, owner: owner.name, timers }),
       asOwner: (run: () => void) => asUser(owner.uid, run),
     };
-    const onTimeout = (): readonly Advice[] => [{ problem: 'does not answer', hint: 'see its log' }];
+    const onTimeout = (): readonly Advice[] => [{ problem: 'does not respond', hint: 'see its log' }];
     const work = ofDatabase(site, group);
     return [
       ...ofFiles(site, owner.uid),
@@ -58,7 +58,7 @@ export async function adviseOn({
         hint:
           error instanceof AppError
             ? error.hint
-            : 'it must run, and pg_hba.conf must have the line: local all postgres peer',
+            : 'it must be running, and pg_hba.conf must contain: local all postgres peer',
       },
     ];
   }
@@ -74,15 +74,20 @@ function ofFiles(site: Site, uid: number): readonly Advice[] {
   return [
     ...(missing.length === 0
       ? []
-      : [{ problem: `lacks ${missing.join(', ')} in ${settings.bin_dir}`, hint: 'correct postgres.bin_dir' }]),
+      : [{ problem: `is missing ${missing.join(', ')} in ${settings.bin_dir}`, hint: 'fix postgres.bin_dir' }]),
     ...(parent.uid === uid
       ? []
-      : [{ problem: `needs a directory beside ${dataDir}`, hint: `chown ${owner} ${dirname(dataDir)}` }]),
+      : [
+          {
+            problem: `cannot create its work directory next to ${dataDir}`,
+            hint: `chown ${owner} ${dirname(dataDir)}`,
+          },
+        ]),
     ...(isMounted
       ? [
           {
             problem: `cannot be cloned, because ${dataDir} is a mount point`,
-            hint: 'put the data into a directory below it',
+            hint: 'move the data to a subdirectory',
           },
         ]
       : []),
@@ -91,18 +96,18 @@ function ofFiles(site: Site, uid: number): readonly Advice[] {
 
 async function ofDatabase(site: Site, { servers = [], voters = [] }: PostgresGroup): Promise<readonly Advice[]> {
   const { dataDir } = site;
-  const empty = `if you do not need it, stop the server and empty ${dataDir}: then it is cloned`;
+  const empty = `if you do not need it, stop the server and empty ${dataDir} to have it cloned`;
   if (contentOf(site) === 'nothing')
     return [{ problem: `will be cloned from the master, because ${dataDir} is empty`, hint: '', isPlanned: true }];
   if (contentOf(site) === 'other')
-    return [{ problem: `cannot be cloned: ${dataDir} holds no database, but is not empty`, hint: 'empty it' }];
+    return [{ problem: `cannot be cloned: ${dataDir} is not empty, but contains no database`, hint: 'empty it' }];
   const others = await systemIdsOf(site, servers);
   const peers = [...others].filter(([, systemId]) => systemId === systemIdOf(site)).map(([server]) => server);
   if (peers.length === 0 && others.size > 0)
-    return [{ problem: `has another database than ${[...others.keys()].join(' and ')}`, hint: empty }];
-  if (readPidFile(site) === null) return [{ problem: 'does not run', hint: `start it; or, ${empty}` }];
+    return [{ problem: `belongs to a different cluster than ${[...others.keys()].join(' and ')}`, hint: empty }];
+  if (readPidFile(site) === null) return [{ problem: 'is not running', hint: `start it; or, ${empty}` }];
   // A server with a full disk may reject connections.
-  if (isDiskFull(site)) return [{ problem: 'has a disk that is nearly full', hint: `make room for ${dataDir}` }];
+  if (isDiskFull(site)) return [{ problem: 'is low on disk space', hint: `free space for ${dataDir}` }];
   return using(openLocal(site), async (session) => {
     const [local] = await session.query(
       'select pg_is_in_recovery() or exists (select from pg_stat_replication) as is_known',
@@ -111,8 +116,8 @@ async function ofDatabase(site: Site, { servers = [], voters = [] }: PostgresGro
     if (isLeftAlone)
       return [
         {
-          problem: 'has a database of its own, so it is left alone',
-          hint: `if that is the data of the group, name this server first; ${empty}`,
+          problem: 'has an independent database, which will not be modified',
+          hint: `if that is the group's data, list this server first; ${empty}`,
         },
       ];
     return [...(await planOf(site, session, { servers, voters })), ...(await risksOf(site, session, peers))];
@@ -135,16 +140,18 @@ async function planOf(
   const problems = [
     ...(isRoleMissing
       ? [
-          `will get the role ${site.login.user}, with REPLICATION, pg_monitor, the functions of pg_rewind and the schema quorate in the database postgres`,
+          `will get the role ${site.login.user}, with REPLICATION, pg_monitor, the functions that pg_rewind needs, and the schema quorate in the database postgres`,
         ]
       : []),
     ...(hasRules(hbaFile, rules)
       ? []
-      : [`will get these first lines in ${hbaFile}: ${rules.filter((rule) => !rule.startsWith('#')).join(' | ')}`]),
+      : [
+          `will get these lines at the top of ${hbaFile}: ${rules.filter((rule) => !rule.startsWith('#')).join(' | ')}`,
+        ]),
     ...(slots.length === 0 ? [] : [`will get the replication slots ${slots.join(', ')}`]),
   ];
   const restart = site.settings.allow_restart
-    ? 'it is restarted for that, unless Quorate already leads it as the master'
+    ? 'it will be restarted, unless Quorate already manages it as the master'
     : 'restart it afterwards, or set postgres.allow_restart';
   const missing = await missingSettings(site, session, Math.max(servers.length, voters.length));
   const settings = [...missing, ...(await leftoverRecoveryTargets(site, session))].map(

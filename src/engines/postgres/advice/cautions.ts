@@ -29,7 +29,7 @@ async function ofTables(agent: AgentEndpoint): Promise<readonly Caution[]> {
     return [
       {
         isLoss: true,
-        text: 'Unlogged tables would be emptied; ts check config on a server names them, if there are any.',
+        text: 'Any unlogged tables would be emptied. To list them, run ts check config on a database host.',
       },
     ];
   return response.names.length === 0
@@ -46,8 +46,8 @@ async function ofServers(access: Access, from: ServerId, to: ServerId): Promise<
       queryServer(access, to, readSettings),
     ]);
     const found = [
-      [slots, `These replication slots would stay on ${from}, and keep WAL there until you drop them`],
-      [differences(old, next), `These settings have other values on ${to}`],
+      [slots, `These replication slots would stay on ${from} and retain WAL until you drop them`],
+      [differences(old, next), `These settings differ on ${to}`],
     ] as const;
     return found.flatMap(([names, text]) =>
       names.length === 0 ? [] : { isLoss: false, text: `${text}: ${namesText(names)}.` },

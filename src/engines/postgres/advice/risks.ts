@@ -35,34 +35,34 @@ const RISKS: readonly Risk[] = [
   [
     "select slot_name from pg_replication_slots where slot_type = 'logical'",
     'has logical slots that a failover would lose',
-    'their consumers must then make new ones, and miss the changes in between',
+    'their consumers would have to recreate them, and would miss the intervening changes',
   ],
   [
     // Report the location only: the command may contain a password.
     "select coalesce(sourcefile || ', line ' || sourceline, source) from pg_settings where name = 'restore_command' and setting <> ''",
-    'has a restore_command, which a change of master runs about ten times on each server while clients wait; it is set in',
-    'remove it, unless it is fast: replication slots keep the WAL for the standbys',
+    'has a restore_command, which runs about ten times per server during a failover or switchover, while clients wait; it is set in',
+    'remove it unless it is fast: replication slots retain WAL for the standbys',
   ],
   [
     "select spcname from pg_tablespace where pg_tablespace_location(oid) <> ''",
-    'has tablespaces, which a clone needs empty at the same paths',
-    'make these directories on each host; if a rewind fails, empty them by hand',
+    'has tablespaces, for which a clone needs empty directories at the same paths',
+    'create the directories on each host; if a rewind fails, empty them manually',
   ],
   [
     "select 'line ' || line_number || ' (' || error || ')' from pg_hba_file_rules where type is null",
-    'cannot be fenced without being killed, because pg_hba.conf has mistakes',
-    'correct them',
+    'cannot be fenced without being killed, because pg_hba.conf has errors',
+    'fix them',
   ],
   [
     `select setting from pg_settings where name = 'synchronous_standby_names' and setting <> '' and setting !~ '^ANY \\d+ \\(".+:\\d+"\\)$'`,
-    'waits for standbys by names that Quorate does not give them',
+    'waits for standby names that Quorate does not assign',
     'remove synchronous_standby_names, and set postgres.acknowledgements',
   ],
 ];
 
 const LINKED_WAL: Advice = {
   problem: 'has pg_wal on another disk, but a clone puts it into the data directory',
-  hint: 'leave room for it there, and move it again after a clone',
+  hint: 'reserve space for it there, and move it back after a clone',
 };
 
 /** Our session overrides `synchronous_commit`, so this reads the files and the per-role and per-database settings. */
@@ -77,7 +77,7 @@ const UNCONFIRMED_COMMITS: Risk = [
 
 async function ofUnlogged(site: Site, session: Session): Promise<readonly Advice[]> {
   const tables = await unloggedTables(site, session);
-  const problem = `has unlogged tables, which each change of master and each restart empties: ${namesText(tables)}`;
+  const problem = `has unlogged tables, which every failover, switchover and restart empties: ${namesText(tables)}`;
   return tables.length === 0 ? [] : [{ problem, hint: 'if you need their rows, run ALTER TABLE ... SET LOGGED' }];
 }
 
@@ -85,12 +85,12 @@ async function otherSettings(site: Site, peers: readonly ServerId[]): Promise<re
   // Use the same role on both sides, because settings can be overridden per role.
   const read = (server: ServerId) => queryServer(site, server, readSettings).catch(() => []);
   const [local = [], ...others] = peers.length === 0 ? [] : await Promise.all([site.server, ...peers].map(read));
-  const hint = 'settings are not replicated: set the same values on all servers, or a change of master changes them';
+  const hint = 'settings are not replicated: use the same values on all servers, so that a new master behaves the same';
   return others.flatMap((other, index) => {
     const names = differences(local, other);
     return names.length === 0
       ? []
-      : { problem: `has other values than ${peers[index]} for: ${namesText(names)}`, hint };
+      : { problem: `has different values than ${peers[index]} for: ${namesText(names)}`, hint };
   });
 }
 
@@ -102,7 +102,7 @@ async function missingExtensions(site: Site, session: Session): Promise<readonly
     ? []
     : [
         {
-          problem: `lacks the files of extensions that its databases use: ${missing.join(', ')}`,
+          problem: `is missing the files of installed extensions: ${missing.join(', ')}`,
           hint: 'install their packages on this host',
         },
       ];
@@ -120,7 +120,7 @@ async function missingRules(site: Site, session: Session, peer: ServerId): Promi
     ? []
     : [
         {
-          problem: `would refuse clients that ${peer} lets in: ${missing.join(' | ')}`,
+          problem: `would reject clients that ${peer} accepts: ${missing.join(' | ')}`,
           hint: 'add these rules to pg_hba.conf here',
         },
       ];
@@ -140,6 +140,6 @@ async function ofCertificate({ dataDir, virtualAddresses }: Site, session: Sessi
   );
   return uncovered.map((address) => ({
     problem: `has a certificate that is not valid for the virtual address ${address}`,
-    hint: `add it to ${file} on each host, unless clients use a name`,
+    hint: `add it to ${file} on each host, unless clients connect by host name`,
   }));
 }

@@ -66,7 +66,7 @@ export class AgentLink {
   }
 }
 
-const GONE: NoResponse = { kind: 'absent', reason: 'lost its agent quorate-postgres in the middle of an action' };
+const GONE: NoResponse = { kind: 'absent', reason: 'lost the connection to quorate-postgres during a command' };
 
 class TimeoutError extends Error {}
 
@@ -77,7 +77,7 @@ function writeRequest(socket: Socket, command: AgentCommand, timeoutMs: number):
 
 function startTimeout({ timers }: AgentEndpoint, socket: Socket, timeoutMs: number): Cancel {
   return timers.after(timeoutMs, () =>
-    socket.destroy(new TimeoutError(`gave no answer within ${Math.round(timeoutMs)} ms`)),
+    socket.destroy(new TimeoutError(`did not respond within ${Math.round(timeoutMs)} ms`)),
   );
 }
 

@@ -100,11 +100,11 @@ export class Agent {
       if (command.kind === 'fence' || command.kind === 'stop')
         this.#fenceSentAtMs = Math.max(sentAtMs, this.#fenceSentAtMs);
       else if (call.leftMs() <= 0 || (command.kind === 'unfence' && sentAtMs < this.#fenceSentAtMs))
-        throw new Error('got the command too late');
+        throw new Error('received the command too late');
       return (await this.#execute(command, call)) ?? { kind: 'done' };
     } catch (error) {
       if (error instanceof OtherCluster) this.#foreignMaster = error.master;
-      this.#context.log.warn({ command: command.kind, reason: errorMessage(error) }, 'a command has failed');
+      this.#context.log.warn({ command: command.kind, reason: errorMessage(error) }, 'agent command failed');
       return { kind: 'failed', reason: errorMessage(error).slice(0, 500) };
     }
   }
@@ -125,7 +125,7 @@ export class Agent {
     // A server keeps running, and committing, after its files are deleted.
     if (contentOf(site) === 'nothing' && ['fence', 'stop'].includes(command.kind)) return postmaster.kill();
     if (rejoin.isDataUnavailable() && ['fence', 'dismiss', 'resume'].includes(command.kind)) return undefined;
-    if (rejoin.isDataUnavailable() || !isAdopted(site)) throw new Error('does not have the database of the group');
+    if (rejoin.isDataUnavailable() || !isAdopted(site)) throw new Error("does not have the group's database");
     return this.#act(command, call);
   }
 
@@ -185,7 +185,7 @@ export class Agent {
       const session = sessions.quick();
       await detach(this.#context, detachment.master);
       await this.#watchdog.publishDetached(session, detachment.epoch);
-    }).catch((error: unknown) => log.warn({ reason: errorMessage(error) }, 'the server cannot be detached'));
+    }).catch((error: unknown) => log.warn({ reason: errorMessage(error) }, 'cannot detach the standby'));
     this.#isDetaching = false;
   }
 
@@ -211,10 +211,10 @@ export class Agent {
     const notReady = (detail: string): Problem => ({ fault: 'not-ready', detail });
     if (rejoin.isDataUnavailable())
       return rejoin.failure === null ? null : notReady(`it cannot be cloned: ${rejoin.failure}`);
-    if (!isAdopted(site)) return this.#reconciler.problem ?? notReady('its agent is looking at it');
+    if (!isAdopted(site)) return this.#reconciler.problem ?? notReady('its agent is inspecting it');
     if (this.#foreignMaster !== null && this.#foreignMaster === this.#group.master)
       return otherCluster(site, this.#foreignMaster);
-    if (postmaster.failure !== null) return notReady(`it does not start: ${postmaster.failure}`);
+    if (postmaster.failure !== null) return notReady(`it failed to start: ${postmaster.failure}`);
     return this.#watchdog.loginFailure === null
       ? this.#reconciler.problem
       : notReady(loginAdvice(site, this.#watchdog.loginFailure));
@@ -236,7 +236,7 @@ export class Agent {
     while (!this.#isClosed) {
       const reason = await work().then(() => '', errorMessage);
       if (reason !== lastLogged && reason !== '')
-        log.warn({ server: site.server, reason }, 'the server cannot be looked after');
+        log.warn({ server: site.server, reason }, 'server maintenance failed');
       lastLogged = reason;
       if (rejoin.isDataUnavailable()) this.#foreignMaster = null;
       await pause(site.timers, FAST_INTERVAL_MS);

@@ -36,7 +36,7 @@ export class OtherCluster extends Error {
   readonly master: ServerId;
 
   constructor(master: ServerId) {
-    super(`has another database than ${master}`);
+    super(`belongs to a different cluster than ${master}`);
     this.master = master;
   }
 }
@@ -91,7 +91,7 @@ export async function follow(
   if (mayDiscard || followed === null || !group().servers.includes(followed)) {
     const { local, master: theirs, fork } = await compareOrRefuse(context, master);
     const timeline = local.ancestry[0].number;
-    if (fork.bytes > 0 && !mayDiscard) throw new Error(`has WAL that ${master} lacks`);
+    if (fork.bytes > 0 && !mayDiscard) throw new Error(`has diverged from ${master}`);
     if (fork.bytes > 0)
       return rejoin.begin(master, timeline === theirs.ancestry[0].number ? 'cloning' : 'rewinding', timeline);
   }
@@ -123,12 +123,12 @@ export async function copy(context: AgentContext, master: ServerId, { signal, se
       await abortCrashedTransactions(context);
       await awaitReplay(context, signal);
     }
-    if (context.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby any more');
+    if (context.writes.isPrimary(await sessions.facts())) throw new Error('is no longer a standby');
     // A former primary's HBA fence would also reject the sessions that read its rows.
     await hbaFence.find();
     if (hbaFence.isEnabled) await hbaFence.disable();
     const { local, fork, isUndecided } = await compareOrRefuse(context, master);
-    if (isUndecided) throw new Error(`is ahead of ${master}, which has not been opened yet`);
+    if (isUndecided) throw new Error(`is ahead of ${master}, which has not been unfenced yet`);
     return await copyLostRows({ site, local, fork, signal, send, onPercent: (value) => void (percent = value) });
   } finally {
     cancel();
@@ -161,7 +161,7 @@ async function awaitFacts({ site, postmaster, sessions }: AgentContext, { leftMs
   const wasRestarting = postmaster.isRestarting;
   while (postmaster.isRestarting && leftMs() > 0) await pause(site.timers, 10);
   for (;;) {
-    if (leftMs() <= 0) throw new Error('was too slow');
+    if (leftMs() <= 0) throw new Error('timed out');
     const facts = await sessions.facts();
     if (!wasRestarting || hasReplayedLocalWal(facts)) return facts;
     await pause(site.timers, 10);

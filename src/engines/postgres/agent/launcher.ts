@@ -27,7 +27,7 @@ export function prepareCommand(
     const code = line.done === true ? 'an unknown code' : line.value;
     if (code !== '0')
       throw new Error(
-        `${[...timeout, ...command].join(' ')} ended with ${code}; see the logs of the server and of quorate-postgres`,
+        `${[...timeout, ...command].join(' ')} exited with ${code}; see the PostgreSQL and quorate-postgres logs`,
       );
   };
 }

@@ -11,8 +11,8 @@ import { within } from '../../../platform/timers.js';
 /** A superuser session over the Unix socket. Throws if the server has none. */
 export function openLocal(site: Site, more: Pick<SessionOptions, 'database' | 'isReplication'> = {}): Session {
   const found = readPidFile(site);
-  if (found === null) throw new Error('it does not run');
-  if (!found.socketDir.startsWith('/')) throw new Error('it has no socket file: set unix_socket_directories');
+  if (found === null) throw new Error('it is not running');
+  if (!found.socketDir.startsWith('/')) throw new Error('it has no Unix socket: set unix_socket_directories');
   const { socketDir: host, port } = found;
   return openSession({
     host,
@@ -44,7 +44,7 @@ export function queryServer<T>(
   query: (session: Session) => Promise<T>,
 ): Promise<T> {
   const session = openSession({ ...splitAddress(server), ...login, name: AGENT_NAME, isReplication: true });
-  const onTimeout = (): Promise<T> => Promise.reject(new Error(`${server} does not answer`));
+  const onTimeout = (): Promise<T> => Promise.reject(new Error(`${server} does not respond`));
   return using(session, () => within({ timers, timeoutMs: TIMEOUT_MS, work: query(session), onTimeout }));
 }
 

@@ -24,8 +24,8 @@ export const MAX_WAL_BYTES = "pg_size_bytes(current_setting('max_wal_size'))";
 
 function retainsWal(slot: string): Advice {
   return {
-    problem: `keeps more WAL than max_wal_size for the replication slot ${slot}, which is not Quorate's, and may fill its disk`,
-    hint: `start the consumer of that slot, or run there: select pg_drop_replication_slot('${slot}')`,
+    problem: `retains more WAL than max_wal_size for the replication slot ${slot}, which Quorate does not manage, and may fill its disk`,
+    hint: `start the slot's consumer, or run on that server: select pg_drop_replication_slot('${slot}')`,
   };
 }
 

@@ -80,7 +80,7 @@ function replace(file: string, found: string, text: string): void {
   // A mode passed at creation would be masked by the agent's umask.
   chmodSync(temporary, statSync(file).mode);
   withFile(temporary, 'r', fsyncSync);
-  if (found === '' || readFileSync(file, 'latin1') !== found) throw new Error(`somebody is writing ${file}`);
+  if (found === '' || readFileSync(file, 'latin1') !== found) throw new Error(`another process is writing ${file}`);
   renameSync(temporary, file);
 }
 

@@ -37,7 +37,7 @@ function isNetwork(input: string): boolean {
 const postgres = z.strictObject({
   data_dir: required(
     absolutePath,
-    'The data directory of PostgreSQL. If it is empty, the server is cloned from the master.',
+    'The PostgreSQL data directory. If it is empty, the server is cloned from the master.',
   ),
   bin_dir: required(
     absolutePath,
@@ -46,38 +46,38 @@ const postgres = z.strictObject({
   config_file: optional(
     absolutePath,
     '`postgresql.conf` in `data_dir`',
-    'The main configuration file. Debian has it below `/etc/postgresql`.',
+    'The main configuration file. On Debian it is under `/etc/postgresql`.',
   ),
   start: optionalList(
     text('an argument'),
-    'Command and arguments that start the server, such as `[systemctl, start, postgresql@15-main]`. It runs as the user that has started `quorate-postgres`. Without it `pg_ctl` starts the server, as the owner of `data_dir`.',
+    'Command and arguments that start the server, such as `[systemctl, start, postgresql@15-main]`. It runs as the user that started `quorate-postgres`. By default `pg_ctl` starts the server, as the owner of `data_dir`.',
   ),
   stop: optionalList(
     text('an argument'),
-    'Command and arguments that shut the server down cleanly, such as `[systemctl, stop, postgresql@15-main]`. It runs like `start`. Without it the server gets the signal for a fast shutdown.',
+    'Command and arguments that shut the server down cleanly, such as `[systemctl, stop, postgresql@15-main]`. It runs like `start`. By default the agent signals a fast shutdown.',
   ),
   allow_restart: withDefault(
     flag,
     false,
-    'Whether a running server may be restarted for settings that replication needs. A master that Quorate leads is never restarted for them.',
+    'Whether a running server may be restarted to apply required settings. A master that Quorate already manages is never restarted for them.',
   ),
   acknowledgements: withDefault(
     wholeNumber(0, 63),
     0,
-    'How many standbys must have a commit on disk before the client hears of it. With 1 or more a failover loses no acknowledged write.',
+    'How many standbys must have a commit on disk before it is acknowledged. With 1 or more, a failover loses no acknowledged write.',
   ),
   when_alone: withDefault(
     oneOf('wait', 'continue'),
     'wait',
-    'What commits do while too few standbys are connected for `acknowledgements`: they wait, or they go on asynchronously.',
+    'What commits do while too few standbys are connected for `acknowledgements`: wait, or continue asynchronously.',
   ),
   allow_from: optionalList(
     network,
-    'More networks from which the role of Quorate may log in, besides the addresses of the members.',
+    'Networks from which the Quorate role may log in, in addition to the member addresses.',
   ),
   pgbouncer: optionalList(
     endpoint,
-    'PgBouncers that are paused during a switchover, so that their clients see no error. Default port: 6432.',
+    'PgBouncer instances to pause during a switchover, so that their clients see no error. Default port: 6432.',
   ),
 });
 

@@ -19,7 +19,7 @@ export function ownerOf(settings: PostgresSettings): Owner {
   const found =
     statSync(dataDir, { throwIfNoEntry: false }) ?? statSync(workDirOf(settings), { throwIfNoEntry: false });
   if (found?.isDirectory() !== true || found.uid === 0) {
-    const problem = found === undefined ? 'does not exist' : 'is no directory of the user of PostgreSQL';
+    const problem = found === undefined ? 'does not exist' : 'is not a directory owned by the PostgreSQL user';
     throw new AppError('E_STATE_UNREADABLE', `postgres.data_dir: ${dataDir} ${problem}`, {
       hint: `For a new standby run: install -d -o postgres -g postgres -m 700 ${dataDir}`,
     });

@@ -69,10 +69,10 @@ function rulesOf({ site, hosts, hasOtherSlots, now }: Situation): readonly Rule[
       'the other hosts must reach it',
     ],
     ['wal_level', now('wal_level') === 'minimal', 'replica', 'standbys need it'],
-    exactly('hot_standby', 'on', 'a standby must answer'),
+    exactly('hot_standby', 'on', 'standbys must accept probes'),
     ['wal_log_hints', !hasHints, 'on', 'without it an old master cannot be rewound, only cloned'],
     exactly('full_page_writes', 'on', 'without it an old master cannot be rewound, only cloned'),
-    atLeast('max_wal_senders', 5 * hosts, 'standbys, clones and monitors each take one'),
+    atLeast('max_wal_senders', 5 * hosts, 'standbys, clones and monitors each use one'),
     atLeast('max_replication_slots', 2 * hosts, 'each other server has a slot'),
     atLeast('wal_keep_size', walMegabytes, 'a rewind reads the WAL since the last common checkpoint'),
     [
@@ -82,9 +82,9 @@ function rulesOf({ site, hosts, hasOtherSlots, now }: Situation): readonly Rule[
       'a standby that is down must not fill the disk',
     ],
     exactly('restart_after_crash', 'off', 'a standby takes over faster than the server recovers'),
-    atMost('wal_receiver_status_interval', 1, 'the master must notice a lost standby'),
-    atMost('wal_receiver_timeout', 10_000, 'a standby must notice a lost master'),
-    atMost('wal_retrieve_retry_interval', 1000, 'a standby must find a new master soon'),
+    atMost('wal_receiver_status_interval', 1, 'the master must detect a lost standby'),
+    atMost('wal_receiver_timeout', 10_000, 'a standby must detect a lost master'),
+    atMost('wal_retrieve_retry_interval', 1000, 'a standby must find a new master quickly'),
   ];
 }
 

@@ -76,7 +76,7 @@ export class ClientCheck {
     const { server, login, timers } = this.#options;
     const round = this.#round;
     const session = openSession({ ...splitAddress(server), ...login, name: 'quorate-check', settings: null });
-    const onTimeout = (): Promise<ClientFacts> => Promise.reject(new Error(`no answer within ${PERIOD_MS / 1000} s`));
+    const onTimeout = (): Promise<ClientFacts> => Promise.reject(new Error(`no response within ${PERIOD_MS / 1000} s`));
     const [facts, concern] = await within({
       timers,
       timeoutMs: PERIOD_MS,
@@ -99,7 +99,7 @@ export function writeConcern(server: ServerId, facts: ClientFacts, before: Clien
     return { word: 'read-only', text, stopsWrites: true };
   }
   if (facts.are_databases_read_only) {
-    const text = `Each database of ${server} has default_transaction_read_only = on, so clients cannot write. Run: alter database NAME reset default_transaction_read_only`;
+    const text = `Each database on ${server} has default_transaction_read_only = on, so clients cannot write. Run: alter database NAME reset default_transaction_read_only`;
     return { word: 'read-only', text, stopsWrites: true };
   }
   if (facts.xid_age >= MAX_XID_AGE) {
@@ -107,15 +107,15 @@ export function writeConcern(server: ServerId, facts: ClientFacts, before: Clien
     return { word: 'wraparound', text, stopsWrites: true };
   }
   if (facts.awaited_lsn === null || facts.awaited_lsn !== before?.awaited_lsn) return null;
-  const text = `${server} has flushed no WAL for ${PERIOD_MS / 1000} s, although sessions wait for that. Check the disk of pg_wal.`;
+  const text = `${server} has flushed no WAL for ${PERIOD_MS / 1000} s, although sessions are waiting for it. Check the disk that holds pg_wal.`;
   return { word: 'writes stalled', text, stopsWrites: true };
 }
 
 function loginConcern(server: ServerId, error: unknown): Concern {
   const advice =
     errorCode(error) === TOO_MANY_CONNECTIONS
-      ? 'all connections are in use. End idle sessions, or raise max_connections.'
-      : `${errorMessage(error).slice(0, 300)}. See the log of the server.`;
+      ? 'all connections are in use. Close idle sessions, or raise max_connections.'
+      : `${errorMessage(error).slice(0, 300)}. See the server log.`;
   const text = `A new client cannot log in to ${server}: ${advice}`;
   // A wrong password does not affect other clients.
   return { word: 'no new connections', text, ...(errorCode(error) === WRONG_PASSWORD ? {} : { stopsWrites: true }) };

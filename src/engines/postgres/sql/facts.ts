@@ -138,7 +138,7 @@ export function readerOf(session: Session): Reader {
     location: async () => {
       const [row] = await session.query('IDENTIFY_SYSTEM');
       const [timeline, offset] = [Number(row?.['timeline']), offsetOf(row?.['xlogpos'] ?? '')];
-      if (!(timeline >= 1 && Number.isSafeInteger(offset))) throw new Error('it does not tell its position');
+      if (!(timeline >= 1 && Number.isSafeInteger(offset))) throw new Error('it did not report a valid WAL position');
       if (timeline !== known[0].number) known = ancestryOf(timeline, await historyOf(session, timeline));
       return { systemId: String(row?.['systemid']).slice(0, 20), ancestry: known, offset };
     },

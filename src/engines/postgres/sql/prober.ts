@@ -98,7 +98,7 @@ export class Prober {
     if (timers.nowMs() - this.#startupProbedAtMs >= gapMs) {
       const reply = await this.#probeStartup(attempt);
       if (reply !== '')
-        return noDataReport(server, reply) ?? faulty('other-engine', 'it does not speak as PostgreSQL does');
+        return noDataReport(server, reply) ?? faulty('other-engine', 'it does not speak the PostgreSQL protocol');
       this.#startupProbedAtMs = timers.nowMs();
     }
     const link = (this.#link ??= this.#connect());

@@ -93,7 +93,7 @@ function detailsOf({ facts, location }: Reading): Details {
   const retainedBy = (restart: string | null): number =>
     restart === null ? 0 : Math.max(0, location.offset - offsetOf(restart));
   const slots = facts.slots.map(({ name, active, restart, status }) => {
-    return `${name} (${status === 'lost' ? 'lost' : active ? 'active' : 'idle'}, keeps ${sizeText(retainedBy(restart))})`;
+    return `${name} (${status === 'lost' ? 'lost' : active ? 'active' : 'idle'}, retains ${sizeText(retainedBy(restart))})`;
   });
   const standbys = facts.standbys.map(({ name, state, sync_state }) => `${name} (${state}, ${sync_state})`);
   const ofRole = facts.is_standby
@@ -121,7 +121,7 @@ export function replayConcern(server: ServerId, facts: Facts): (Concern & { word
     return { word: 'recovery target', text };
   }
   if (isPaused(facts)) {
-    const text = `${server} does not replay the WAL that it receives, and would not follow a new master. Run there: select pg_wal_replay_resume()`;
+    const text = `${server} does not replay the WAL that it receives, and would not follow a new master. Run on that server: select pg_wal_replay_resume()`;
     return { word: 'replay paused', text };
   }
   const text = `${server} has recovery_min_apply_delay set, and would follow a new master only after that delay. Set it to 0 and reload the server, or remove the server from the group.`;

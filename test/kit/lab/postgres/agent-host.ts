@@ -117,7 +117,7 @@ export class AgentHost implements ContractServer {
   /** A server as the monitor on this host would see it. The caller closes it. */
   attach(server = this.id): EngineServer {
     const [group] = readConfig(join(this.#location.dir, 'quorate.yaml'), { hostName: 'test' }).groups;
-    if (group === undefined || !isPostgresGroup(group)) throw new Error('this is no group of PostgreSQL');
+    if (group === undefined || !isPostgresGroup(group)) throw new Error('this is not a PostgreSQL group');
     return postgresKind.open(group, { clientName: 'quorate-test', timers, home: this.#home() }).attach(server);
   }
 

@@ -14,10 +14,10 @@ export async function forkAndRewind(master: AgentHost, standby: AgentHost): Prom
   await promote(standby);
   expect([await master.write('lost'), await standby.write('kept')]).to.deep.equal([true, true]);
   await master.restart();
-  expect(await follow(false)).to.deep.equal({ kind: 'failed', reason: `has WAL that ${standby.id} lacks` });
+  expect(await follow(false)).to.deep.equal({ kind: 'failed', reason: `has diverged from ${standby.id}` });
   expect(await master.has('lost')).to.equal(true);
   expect(await follow(true)).to.deep.equal(DONE);
   await waitFor('the write of the new master', () => master.has('kept'));
   expect(await master.has('lost')).to.equal(false);
-  expect(master.agentLog()).to.include('the server is rewound');
+  expect(master.agentLog()).to.include('server rewound');
 }

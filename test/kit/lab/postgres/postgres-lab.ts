@@ -169,7 +169,7 @@ export class PostgresLab {
       return unhealthy === undefined ? null : textOf(unhealthy);
     };
     await waitUntil({
-      what: 'the group to be well',
+      what: 'the group to be healthy',
       timeoutMs,
       timers,
       missing: () => missing().catch(String),

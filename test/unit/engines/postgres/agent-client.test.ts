@@ -11,7 +11,7 @@ import { systemTimers as timers } from '../../../../src/platform/timers.js';
 const COMMAND = { kind: 'status', group: null } as const;
 const DONE = '{"kind":"done"}\n';
 
-describe('a kept connection to the agent', () => {
+describe('a persistent connection to the agent', () => {
   let dir: string;
   let server: Server;
   let link: AgentLink;
@@ -41,14 +41,14 @@ describe('a kept connection to the agent', () => {
     expect(sockets).to.have.length(1);
   });
 
-  it('does not take a late answer for that of the next command', async () => {
+  it('does not mistake a late response for that of the next command', async () => {
     onCommand = () => undefined;
     expect(await link.send(COMMAND, 50)).to.include({ kind: 'timeout' });
     onCommand = (socket) => socket.write(socket === sockets[0] ? DONE : '{"kind":"failed","reason":"new"}\n');
     expect(await link.send(COMMAND, 5000)).to.deep.equal({ kind: 'failed', reason: 'new' });
   });
 
-  it('works with an agent that ends each connection after its answer', async () => {
+  it('works with an agent that closes each connection after its response', async () => {
     onCommand = (socket) => socket.end(DONE);
     for (let n = 0; n < 3; n++) expect(await link.send(COMMAND, 5000)).to.deep.equal({ kind: 'done' });
   });
@@ -58,7 +58,7 @@ describe('a kept connection to the agent', () => {
     expect(await link.send(COMMAND, 5000)).to.include({ kind: 'absent' });
   });
 
-  it('tells when the agent ends, and finds the next one', async () => {
+  it('detects that the agent has exited, and finds the next one', async () => {
     onCommand = (socket) => socket.destroy();
     expect(await link.send(COMMAND, 5000)).to.include({ kind: 'absent' });
     onCommand = (socket) => socket.write(DONE);

@@ -7,11 +7,11 @@ const HEALTHY = { is_read_only: false, are_databases_read_only: false, xid_age: 
 describe('a primary to which a client can log in', () => {
   for (const [what, now, before, word] of [
     ['is idle', {}, {}, undefined],
-    ['waits for WAL that gets on', { awaited_lsn: '0/2' }, { awaited_lsn: '0/1' }, undefined],
+    ['waits for WAL that advances', { awaited_lsn: '0/2' }, { awaited_lsn: '0/1' }, undefined],
     ['waits for the same WAL as at the last check', { awaited_lsn: '0/1' }, { awaited_lsn: '0/1' }, 'writes stalled'],
     ['has no transaction IDs left', { xid_age: 2_144_483_647 }, {}, 'wraparound'],
   ] as const) {
-    it(`is ${word ?? 'well'} if it ${what}`, () => {
+    it(`is ${word ?? 'healthy'} if it ${what}`, () => {
       expect(writeConcern(P(1), { ...HEALTHY, ...now }, { ...HEALTHY, ...before })?.word).to.equal(word);
     });
   }

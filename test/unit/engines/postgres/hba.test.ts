@@ -50,7 +50,7 @@ describe('pg_hba.conf', () => {
     expect(read(file).split('# END Quorate\n')[1]).to.equal(OWN);
   });
 
-  it('is closed and opened in place, so that a full disk does not matter', () => {
+  it('is fenced and unfenced in place, so that a full disk does not matter', () => {
     const file = fileWith(OWN);
     writeHba(file, rules, false);
     const [open, { ino, size }] = [read(file), statSync(file)];
@@ -74,7 +74,7 @@ describe('pg_hba.conf', () => {
   it('is not replaced while an editor has emptied it to save it', () => {
     const file = fileWith('');
     const editor = openSync(file, 'w');
-    expect(() => writeHba(file, rules, false)).to.throw('somebody is writing');
+    expect(() => writeHba(file, rules, false)).to.throw('another process is writing');
     writeFileSync(editor, OWN, 'latin1');
     closeSync(editor);
     writeHba(file, rules, false);

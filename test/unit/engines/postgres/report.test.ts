@@ -10,13 +10,13 @@ const report = (facts: Partial<Facts>, acknowledgements = 0, waitsWhenAlone = tr
   reportOf({ server: P(1), facts: factsOf(facts), location, acknowledgements, waitsWhenAlone, downMs: 700 });
 const FOLLOWING = { is_standby: true, conninfo: 'host=10.0.0.2 port=5432', sender: { host: '10.0.0.2', port: 5432 } };
 
-describe('the report of a PostgreSQL', () => {
+describe('the report of a PostgreSQL server', () => {
   it('names the standbys that may acknowledge commits, by the setting and by their WAL senders', () => {
     const standbys = [standbyOf(P(3), { sync_state: 'quorum' }), standbyOf(P(4), { sync_state: 'async' })];
     expect(report({ sync_names: `ANY 1 ("${P(2)}")`, standbys }, 1).acknowledgers).to.deep.equal([P(2), P(3)]);
   });
 
-  it('assures synchronous commits only if they wait now, and never go on alone', () => {
+  it('assures synchronous commits only if they wait now, and never continue alone', () => {
     const sync = { sync_names: 'ANY 1 (a)', standbys: [standbyOf(P(2), { sync_state: 'quorum' })] };
     expect(report(sync, 1)).to.include({ isSyncAssured: true });
     for (const other of [report(sync, 1, false), report(sync), report({}, 1), report({ ...sync, is_standby: true }, 1)])
@@ -24,13 +24,13 @@ describe('the report of a PostgreSQL', () => {
   });
 
   for (const [what, facts, expected] of [
-    ['an open primary', {}, { role: 'master', isFenced: false, refusal: null }],
-    ['a closed primary', { agent: 'quorate-postgres closed' }, { role: 'master', isFenced: true }],
+    ['an unfenced primary', {}, { role: 'master', isFenced: false, refusal: null }],
+    ['a fenced primary', { agent: 'quorate-postgres closed' }, { role: 'master', isFenced: true }],
     ['a primary without an agent', { agent: null }, { role: 'master', isFenced: null }],
-    ['a primary that is about to open', { agent: 'quorate-postgres opening' }, { isFenced: null }],
+    ['a primary that is being unfenced', { agent: 'quorate-postgres opening' }, { isFenced: null }],
     ['a first primary', { agent: 'quorate-postgres open never-opened' }, { isNeverOpened: true }],
     ['a full disk', { agent: 'quorate-postgres open disk-full' }, { refusal: 'cannot-save' }],
-    ['a standby of nobody', { is_standby: true }, { role: 'master', isFenced: true, upstream: null }],
+    ['a standby without an upstream', { is_standby: true }, { role: 'master', isFenced: true, upstream: null }],
     ['a primary that names a former master', { conninfo: FOLLOWING.conninfo }, { role: 'master' }],
     ['a standby', FOLLOWING, { role: 'replica', isFenced: null }],
   ] as const) {
@@ -61,7 +61,7 @@ describe('the report of a PostgreSQL', () => {
     expect(report({ standbys: [standbyOf(P(2)), standbyOf('quorate-copy')] }).replicas).to.deep.equal([P(2)]);
   });
 
-  it('tells commits that wait for standbys from commits that go on without them', () => {
+  it('distinguishes commits that wait for standbys from commits that continue without them', () => {
     const shortage = { linked: 0, needed: 1, isSync: true };
     const standbys = [standbyOf(P(2), { sync_state: 'quorum' })];
     expect(report({ sync_names: 'ANY 1 (a)' }, 1)).to.deep.include({ shortage, refusal: 'few-replicas' });
@@ -74,14 +74,14 @@ describe('the report of a PostgreSQL', () => {
     expect([lagOf('0/1000')?.['lag_seconds'], lagOf('0/F00')?.['lag_seconds']]).to.deep.equal([0, 60]);
   });
 
-  it('shows how much WAL the slots keep', () => {
+  it('shows how much WAL the slots retain', () => {
     const slot = { name: 'a', type: 'physical', active: false, restart: '0/F00', status: 'reserved' };
     const { details } = report({ slots: [slot, { ...slot, name: 'b', restart: null, status: 'lost' }] });
     expect(details?.['kept_wal_bytes']).to.equal(256);
-    expect(details?.['slots']).to.match(/^a \(idle, keeps 256.*b \(lost/);
+    expect(details?.['slots']).to.match(/^a \(idle, retains 256.*b \(lost/);
   });
 
-  it('comes from the words at its port while it has no data', () => {
+  it('comes from the notice on its port while it has no data', () => {
     const output = noDataNotice({ master: P(2), method: 'rewinding', percent: 40 }).toString('latin1');
     expect(noDataReport(P(1), output)).to.deep.include({ role: 'replica', hasData: false, position: null });
     expect(noDataReport(P(1), output)?.upstream).to.deep.include({ copy: { method: 'rewinding', percent: 40 } });

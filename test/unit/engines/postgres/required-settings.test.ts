@@ -35,7 +35,7 @@ async function missing(values: object, { source = 'default', hasOtherSlots = fal
   return changes.map(({ name, value, needsRestart }) => `${name}=${value}${needsRestart ? '!' : ''}`);
 }
 
-describe('the settings that a PostgreSQL lacks', () => {
+describe('the missing settings', () => {
   for (const [values, changes] of [
     [{}, []],
     [{ listen_addresses: 'localhost' }, ['listen_addresses=*']],

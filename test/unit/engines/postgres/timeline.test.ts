@@ -3,15 +3,15 @@ import fc from 'fast-check';
 import { forkOf } from '../../../../sentinel/index.js';
 import { ancestryOf, lsnOf, offsetOf, positionOf, segmentName } from '../../../../src/engines/postgres/sql/timeline.js';
 
-const at = (timeline: number, lineage: string, offset: number, systemId = '7') =>
-  positionOf({ systemId, ancestry: ancestryOf(timeline, lineage), offset });
+const at = (timeline: number, history: string, offset: number, systemId = '7') =>
+  positionOf({ systemId, ancestry: ancestryOf(timeline, history), offset });
 
 describe('an LSN', () => {
   it('is a number of bytes, with 32 bits after the slash', () => {
     expect(['0/0', '0/3A0', '1/0', 'A/ffffffff'].map(offsetOf)).to.deep.equal([0, 928, 2 ** 32, 11 * 2 ** 32 - 1]);
   });
 
-  it('is the same after the way there and back', () => {
+  it('survives a round trip', () => {
     fc.assert(fc.property(fc.maxSafeNat(), (offset) => offsetOf(lsnOf(offset)) === offset));
   });
 
@@ -27,7 +27,7 @@ describe('an LSN', () => {
   }
 });
 
-describe('the line of a timeline', () => {
+describe('the ancestry of a timeline', () => {
   it('begins at 0 without a history', () => {
     expect(ancestryOf(1, '')).to.deep.equal([{ number: 1, begin: 0 }]);
   });
@@ -41,25 +41,25 @@ describe('the line of a timeline', () => {
   });
 });
 
-describe('the position of a PostgreSQL', () => {
+describe('the position of a PostgreSQL server', () => {
   const master = at(3, '1\t0/100\n2\t0/200', 0x300);
 
   for (const [what, own, bytes] of [
     ['is behind on the same timeline', at(3, '1\t0/100\n2\t0/200', 0x280), 0],
     ['ends at the fork', at(1, '', 0x100), 0],
-    ['has gone on after the fork', at(1, '', 0x150), 0x50],
+    ['has continued after the fork', at(1, '', 0x150), 0x50],
     ['is on a sister timeline', at(4, '1\t0/100\n2\t0/200', 0x210), 0x10],
-    ['is on a twin: the same number from another place', at(3, '1\t0/100\n2\t0/180', 0x190), 0x10],
+    ['is on a twin: the same number from another location', at(3, '1\t0/100\n2\t0/180', 0x190), 0x10],
     ['is in another cluster', at(1, '', 0x50, '8'), undefined],
   ] as const) {
-    it(`has ${bytes ?? 'no number of'} bytes that the master lacks if it ${what}`, () => {
+    it(`has ${bytes ?? 'no number of'} diverged bytes if it ${what}`, () => {
       expect(forkOf(master, own)?.bytes).to.equal(bytes);
     });
   }
 
   it('names only so many ancestors, unless all are wanted', () => {
-    const lineage = Array.from({ length: 99 }, (_, index) => `${index + 1}\t${lsnOf(100 * (index + 1))}`).join('\n');
-    const location = { systemId: '7', ancestry: ancestryOf(100, lineage), offset: 10_000 };
+    const history = Array.from({ length: 99 }, (_, index) => `${index + 1}\t${lsnOf(100 * (index + 1))}`).join('\n');
+    const location = { systemId: '7', ancestry: ancestryOf(100, history), offset: 10_000 };
     expect(positionOf(location).ancestors.length).to.be.below(99);
     expect(forkOf(positionOf(location, Number.POSITIVE_INFINITY), at(1, '', 130))?.bytes).to.equal(30);
   });

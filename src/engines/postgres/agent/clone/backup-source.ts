@@ -54,7 +54,7 @@ export class BackupSource {
       this.#session.query(`select pg_is_in_recovery() as is_standby, current_setting('data_directory_mode') as mode,
         current_setting('server_version_num')::int / 10000 as major, pg_size_bytes(current_setting('wal_segment_size')) as segment`),
     );
-    if (server['is_standby'] !== 'f') throw new Error('the master has not been opened yet');
+    if (server['is_standby'] !== 'f') throw new Error('the master has not been unfenced yet');
     const majorVersion = Number(server['major']);
     const start = majorVersion < 15 ? "pg_start_backup('quorate', true, false)" : "pg_backup_start('quorate', true)";
     const [{ lsn, file } = {}] = await this.#withTimeout(
@@ -120,7 +120,7 @@ export class BackupSource {
   }
 
   #withTimeout<T>(work: Promise<T>, timeoutMs = QUERY_TIMEOUT_MS): Promise<T> {
-    const onTimeout = (): Promise<T> => Promise.reject(new Error('the master does not answer'));
+    const onTimeout = (): Promise<T> => Promise.reject(new Error('the master does not respond'));
     return within({ timers: this.#site.timers, timeoutMs, work, onTimeout });
   }
 }

@@ -32,7 +32,8 @@ export async function claimTablespaces(site: Site, master: Session): Promise<Tab
   const claimed = claimedBy(site);
   for (const directory of tablespaces.values()) {
     const location = dirname(directory);
-    if (!location.startsWith('/')) throw new Error(`the tablespace ${location} has no directory of its own`);
+    if (!location.startsWith('/'))
+      throw new Error(`the tablespace ${location} is an in-place tablespace, which is not supported`);
     if (!claimed.includes(directory) && namesIn(location).length > 0)
       throw new Error(`the tablespace ${location} is not empty. If you do not need its files, remove them`);
     await mkdir(location, { recursive: true });

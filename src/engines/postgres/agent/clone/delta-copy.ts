@@ -124,7 +124,9 @@ export class DeltaCopy {
     const { bavail, bsize } = await statfs(this.#root);
     if (neededBytes <= bavail * bsize) return;
     const orEmpty = contentOf(site) === 'nothing' ? '' : `, or empty ${site.dataDir} if you do not need its data`;
-    throw new Error(`the disk of ${site.workDir} lacks ${sizeText(neededBytes - bavail * bsize)}: make room${orEmpty}`);
+    throw new Error(
+      `the file system of ${site.workDir} needs another ${sizeText(neededBytes - bavail * bsize)}: free up space${orEmpty}`,
+    );
   }
 
   /** Yields once per chunk. WAL replay covers a file that grows, shrinks or is deleted during the copy. */
@@ -166,7 +168,7 @@ export class DeltaCopy {
   async #copyWalFile(name: string, size: number): Promise<void> {
     let copiedBytes = 0;
     for await (const { bytes } of this.#copyFile({ path: join('pg_wal', name), size })) copiedBytes += bytes;
-    if (copiedBytes < size) throw new WalRemoved(`the master has removed its WAL file ${name} too early`);
+    if (copiedBytes < size) throw new WalRemoved(`the master removed WAL segment ${name} before it was copied`);
     // Archiving it is the master's job.
     await writeFile(join(this.#root, 'pg_wal', 'archive_status', `${name}.done`), '');
   }

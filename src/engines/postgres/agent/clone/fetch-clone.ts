@@ -61,12 +61,12 @@ async function tryDifferences(transfer: Transfer): Promise<boolean> {
   const { site, log, master } = transfer;
   for (let tries = 1; ; tries += 1) {
     try {
-      log.info({ master, ...(await fetchDifferences(transfer)) }, 'the clone has used the data on this host');
+      log.info({ master, ...(await fetchDifferences(transfer)) }, 'clone reused local data');
       return true;
     } catch (error) {
       if (error instanceof WalRemoved && tries < MAX_TRIES) continue;
       if (!(error instanceof WalRemoved || PERMANENT_ERROR.test(errorCode(error)))) throw error;
-      log.warn({ master, reason: errorMessage(error) }, 'the clone cannot use the data on this host');
+      log.warn({ master, reason: errorMessage(error) }, 'clone cannot reuse local data');
       await discardClone(site);
       return false;
     }
@@ -78,7 +78,7 @@ async function fetchAll(transfer: Transfer): Promise<void> {
   const slot = slotOf(site.server);
   await queryServer(site, master, async (session) => {
     if ((await session.query(`select from pg_replication_slots where slot_name = '${slot}'`)).length === 0)
-      throw new Error(`the master has no slot ${slot} yet: see whether its agent runs`);
+      throw new Error(`the master has no slot ${slot} yet: check that its agent is running`);
     await claimTablespaces(site, session);
   });
   const options = ['--progress', '--checkpoint=fast', '--no-manifest', '--no-password', '--no-clean', '--slot', slot];

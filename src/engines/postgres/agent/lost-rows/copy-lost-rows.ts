@@ -43,7 +43,7 @@ export async function copyLostRows(request: LostRowsRequest): Promise<AgentRespo
   onPercent(90);
   for (const file of committed.files) await sendWal(request, file);
   if (!committed.isComplete)
-    found.remarks.add('A transaction may have begun in WAL that is gone. Its earlier rows are missing.');
+    found.remarks.add('A transaction may have started in WAL that was already recycled. Its earlier rows are missing.');
   return {
     kind: 'copied',
     found: { position, fork, writes: committed.commits, remarks: [...found.remarks], tables: found.tables },
@@ -56,7 +56,7 @@ interface Found {
 }
 
 const CATALOG =
-  'The catalog has changed, for example by CREATE, ALTER, DROP, TRUNCATE or ANALYZE. That is only in the WAL.';
+  'The catalog has changed, for example by CREATE, ALTER, DROP, TRUNCATE or ANALYZE. These changes are only in the WAL.';
 const GONE =
   'A changed table was later dropped or rewritten, for example by VACUUM FULL. Its rows may be only in the WAL.';
 
@@ -80,7 +80,7 @@ async function copyDatabase(
       if (table === null) found.remarks.add(GONE);
       else if (table.is_catalog) found.remarks.add(CATALOG);
       else if (table.is_locked)
-        found.remarks.add(`A transaction that did not end locks ${table.name}. Its rows are only in the WAL.`);
+        found.remarks.add(`An unfinished transaction locks ${table.name}. Its rows are only in the WAL.`);
       else if (found.tables.length >= MAX_TABLES)
         found.remarks.add(`Only ${MAX_TABLES} tables are listed. The rows of the others are only in the WAL.`);
       else

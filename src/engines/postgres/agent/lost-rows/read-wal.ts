@@ -132,6 +132,6 @@ async function linkWal(
     if (from > fork) files.unshift(file);
     from -= segmentBytes;
   }
-  if (from > fork) throw new Error('its WAL since the fork is gone');
+  if (from > fork) throw new Error('its WAL since the fork has been removed');
   return { directory, from, files };
 }

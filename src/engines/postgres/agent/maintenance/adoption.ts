@@ -29,21 +29,21 @@ export async function adopt(context: AgentContext): Promise<Problem | null> {
   if (postmaster.running() === null || existsSync(standbySignal(site))) rmSync(asFoundMarker(site), { force: true });
   else await replaceFile(asFoundMarker(site), '');
   await replaceFile(adoptionFile(site), systemId);
-  log.info({ server: site.server, systemId }, 'this is the database of the group');
+  log.info({ server: site.server, systemId }, 'database adopted');
   return null;
 }
 
 async function whyNotFirst({ site, postmaster, sessions, group }: AgentContext): Promise<string | null> {
-  const orClone = `stop it and empty ${site.dataDir}: then it is cloned`;
+  const orClone = `stop it and empty ${site.dataDir} to have it cloned`;
   if (postmaster.running() === null)
-    return `it does not run. If it has the data of the group, start it. Otherwise empty ${site.dataDir}: then it is cloned`;
+    return `it is not running. If it has the group's data, start it. Otherwise empty ${site.dataDir} to have it cloned`;
   const facts = await sessions.facts().catch(errorMessage);
   if (typeof facts === 'string') return loginAdvice(site, facts);
   if (facts.is_standby)
-    return `it is a standby, but of no server that Quorate has prepared. Start Quorate beside its primary, or ${orClone}`;
+    return `it is a standby of a server that Quorate has not prepared. Start Quorate on its primary's host, or ${orClone}`;
   const { servers, master } = group();
   if ((master ?? servers[0]) === site.server || (master === null && facts.standbys.length > 0)) return null;
-  return `it has a database of its own. If that is the data of the group, name this server first in servers. Otherwise ${orClone}`;
+  return `it has an independent database. If that is the group's data, list this server first in servers. Otherwise ${orClone}`;
 }
 
 export function loginAdvice({ owner }: Site, reason: string): string {
@@ -51,13 +51,13 @@ export function loginAdvice({ owner }: Site, reason: string): string {
 }
 
 export function otherCluster({ dataDir }: Site, other: ServerId): Problem {
-  const detail = `its database is not a copy of that of ${other} (another system identifier). If you do not need it, stop the server and empty ${dataDir}: then it is cloned`;
+  const detail = `it belongs to a different cluster than ${other} (system identifier mismatch). If you do not need its data, stop the server and empty ${dataDir} to have it cloned`;
   return { fault: 'other-cluster', detail };
 }
 
 function notEmpty({ dataDir }: Site): Problem {
   return {
     fault: 'not-ready',
-    detail: `${dataDir} holds no database, but is not empty. Empty it: then the server is cloned`,
+    detail: `${dataDir} is not empty, but contains no database. Empty it to have the server cloned`,
   };
 }

@@ -43,7 +43,7 @@ export async function readinessOf(site: Site, session: Session): Promise<Readine
     [
       unwritable.length > 0,
       UNFIT,
-      `cannot be promoted: the user ${owner} cannot write ${unwritable.join(', ')}. Correct the owner and the mode, or mount the file system writable.`,
+      `cannot be promoted: the user ${owner} cannot write ${unwritable.join(', ')}. Fix the ownership and permissions, or remount the file system read-write.`,
     ],
     [
       !found.may_alter,
@@ -53,17 +53,17 @@ export async function readinessOf(site: Site, session: Session): Promise<Readine
     [
       hbaError !== null,
       null,
-      `could be fenced only by force: line ${hbaError} of ${found.hba_file} has a mistake. Correct it.`,
+      `could be fenced only by force: line ${hbaError} of ${found.hba_file} is invalid. Fix it.`,
     ],
     [
       missing.length > 0,
       null,
-      `could not rejoin after a failover: ${settings.bin_dir} lacks ${missing.join(', ')}. Install them, or correct postgres.bin_dir.`,
+      `could not rejoin after a failover: ${settings.bin_dir} is missing ${missing.join(', ')}. Install them, or fix postgres.bin_dir.`,
     ],
     [
       !found.has_hints,
       null,
-      'would have to be cloned after a failover: wal_log_hints is not in force. Restart the server; if it is the master, move the master away first.',
+      'would have to be cloned after a failover: wal_log_hints is not in effect. Restart the server; if it is the master, run ts switchover first.',
     ],
     ...hazards.map(({ problem, hint }) => [true, null, `${problem}: ${hint}.`] as const),
   ];

@@ -58,7 +58,7 @@ export class Reconciler {
 
   concerns(): readonly Concern[] {
     if (this.#undone.size === 0) return this.readiness.concerns;
-    const text = `${this.#options.site.server} did not start with new values of ${[...this.#undone].join(', ')}, so it has the former ones again. See the log of the server. To try again, restart quorate-postgres.`;
+    const text = `${this.#options.site.server} failed to start with new values of ${[...this.#undone].join(', ')}, so they were reverted. See the server log. To try again, restart quorate-postgres.`;
     return [{ word: null, text }, ...this.readiness.concerns];
   }
 
@@ -74,10 +74,10 @@ export class Reconciler {
     const change = changer();
     const facts = await sessions.facts();
     await this.#verify(facts);
-    const local = facts.is_standby ? null : facts.wal_end;
+    const walEnd = facts.is_standby ? null : facts.wal_end;
     // Failures are deferred: the first step fails on a full disk, the second until the settings are in effect.
     const noteFailure =
-      local === null ? null : await noteOwnTimeline(site, local.timeline).then(() => null, errorMessage);
+      walEnd === null ? null : await noteOwnTimeline(site, walEnd.timeline).then(() => null, errorMessage);
     const failure = (await reconcileSlots(this.#options, facts).then(() => null, errorMessage)) ?? noteFailure;
     await this.#prepare(facts, change);
     if (postmaster.isRestarting) return;
@@ -106,7 +106,7 @@ export class Reconciler {
     await setOffline(site, values);
     for (const name of this.#former.keys()) this.#undone.add(name);
     this.#former.clear();
-    log.warn({ values }, 'the server does not start with its new settings, so they are undone');
+    log.warn({ values }, 'reverted settings that prevented startup');
   }
 
   async #prepare(facts: Facts, change: Following['change']): Promise<void> {
@@ -121,7 +121,7 @@ export class Reconciler {
     const statements = facts.is_standby ? [] : await missingRole(sessions.slow(), site.login);
     if (statements.length > 0) {
       await sessions.slow().query(statements.join(';'));
-      log.info({ role: site.login.user }, 'the role is prepared');
+      log.info({ role: site.login.user }, 'role prepared');
     }
     const pending = await this.#writeSettings(facts);
     const isNew = writes.flags().includes('never-opened');
@@ -133,12 +133,12 @@ export class Reconciler {
     if (pending !== '' && mayRestart && !this.#restartedFor.has(pending)) {
       return change(() => {
         this.#restartedFor.add(pending);
-        log.info({ settings: pending }, 'the server is restarted for its new settings');
+        log.info({ settings: pending }, 'restarting the server to apply settings');
         return postmaster.restart();
       });
     }
     if (!facts.is_standby || isStreaming(facts))
-      void rejoin.cleanUp().catch((err: unknown) => log.warn({ err }, 'an old clone cannot be removed'));
+      void rejoin.cleanUp().catch((err: unknown) => log.warn({ err }, 'cannot remove a leftover clone'));
     this.problem = isNew ? await this.#whyUnreachable(pending) : null;
     this.#prepared = { key, atMs: site.timers.nowMs() };
   }
@@ -160,7 +160,7 @@ export class Reconciler {
         .slow()
         .query(isReset ? `alter system reset ${name}` : `alter system set ${name} = ${literal(value)}`);
       if (needsRestart) this.#written.add(`${facts.started} ${name} ${value}`);
-      log.info({ name, value, needsRestart, why }, 'a setting is changed');
+      log.info({ name, value, needsRestart, why }, 'setting changed');
     }
     if (fresh.length > 0) await sessions.reload();
     return changes

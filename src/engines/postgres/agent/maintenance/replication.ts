@@ -36,7 +36,7 @@ export async function repairReplication(
   if (fork === null) return;
   if (fork.bytes > 0) {
     // Without an upstream it reports as a fenced master, so the monitor saves its diverged writes before a rewind.
-    log.warn({ master, bytes: fork.bytes }, 'this standby has WAL that the master lacks');
+    log.warn({ master, bytes: fork.bytes }, 'standby has diverged from the master');
     return change(() => sessions.set({ primary_conninfo: '' }));
   }
   if (!isStreaming(facts) && isReplaying(facts)) await terminateReaders(sessions);
@@ -45,14 +45,14 @@ export async function repairReplication(
   const reason = (await hasLowerLimits(context, facts))
     ? 'the master has higher limits'
     : !isStreaming(facts) && (await knowsOtherTimeline(context, master, comparison))
-      ? 'it knows a timeline that the master does not'
+      ? 'it has a timeline history that the master does not'
       : null;
   if (reason !== null) {
-    log.warn({ master, reason }, 'this standby is restarted');
+    log.warn({ master, reason }, 'restarting a stalled standby');
     return change(() => postmaster.restart());
   }
   if (isStreaming(facts) || masterFacts.is_standby || (await hasWalFor(context, master, comparison))) return;
-  log.warn({ master }, 'the master no longer has the WAL that this standby needs, so it is cloned');
+  log.warn({ master }, 'master no longer has the required WAL: cloning');
   await change(() => rejoin.begin(master, 'cloning', null));
 }
 
@@ -100,13 +100,13 @@ export async function reconcileSlots(context: AgentContext, facts: Facts): Promi
   const wanted = group()
     .servers.filter((server) => server !== site.server)
     .map(slotOf);
-  const local = facts.slots.filter(({ name }) => name.startsWith(SLOT_PREFIX));
+  const managed = facts.slots.filter(({ name }) => name.startsWith(SLOT_PREFIX));
   const oversized = await oversizedSlots(context, facts);
-  const useless = local.filter(
+  const useless = managed.filter(
     ({ name, active, status }) => !active && (status === 'lost' || !wanted.includes(name) || oversized.includes(name)),
   );
   for (const { name } of useless) await sessions.slow().query(`select pg_drop_replication_slot('${name}')`);
-  for (const name of wanted.filter((each) => !local.some((slot) => slot.name === each && !useless.includes(slot)))) {
+  for (const name of wanted.filter((each) => !managed.some((slot) => slot.name === each && !useless.includes(slot)))) {
     await sessions.slow().query(`select pg_create_physical_replication_slot('${name}', true)`);
   }
 }
@@ -119,7 +119,7 @@ async function oversizedSlots({ log, sessions }: AgentContext, facts: Facts): Pr
     `select slot_name from pg_replication_slots where starts_with(slot_name, '${SLOT_PREFIX}') and not active
        and current_setting('max_slot_wal_keep_size') = '-1' and ${RETAINED_BYTES} > ${SLOT_WAL_FACTOR} * ${MAX_WAL_BYTES}`,
   );
-  if (slots.length > 0) log.warn({ slots }, 'the slot of an absent standby keeps too much WAL, so it is made anew');
+  if (slots.length > 0) log.warn({ slots }, 'recreating inactive slots that retain too much WAL');
   return slots;
 }
 

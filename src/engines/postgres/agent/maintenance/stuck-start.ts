@@ -49,7 +49,7 @@ export class StuckStart {
     }
     if (!endsOnOwnTimeline(site) || (await isBehindOthers(site, group().servers))) return this.#followMaster(running);
     if (!this.#isStillWaiting(running)) return;
-    log.warn({ server: site.server }, 'the server waits for transactions that a crash has ended');
+    log.warn({ server: site.server }, 'aborting transactions left open by a crash');
     this.#recoveries += 1;
     await abortCrashedTransactions(this.#context);
   }
@@ -71,7 +71,7 @@ export class StuckStart {
     const { site, log, group } = this.#context;
     const { master } = group();
     if (master === null || master === site.server || !this.#isStillWaiting(running)) return;
-    log.warn({ master }, 'this standby waits for WAL of a former master, so it follows the present one');
+    log.warn({ master }, 'standby is waiting for WAL: switching to the current master');
     await setOffline(site, linkTo(site, master));
     signal(running.pid, 'SIGHUP');
   }

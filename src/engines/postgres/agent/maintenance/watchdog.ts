@@ -163,10 +163,7 @@ export class Watchdog {
     );
     const isFenced = await within({ timers: site.timers, timeoutMs: QUERY_TIMEOUT_MS, work, onTimeout: () => false });
     if (this.facts === null) return;
-    log.warn(
-      { server: site.server, isKilled: !isFenced },
-      'the master has neither its monitor nor enough standbys, so it is fenced',
-    );
+    log.warn({ server: site.server, isKilled: !isFenced }, 'master has no monitor and too few standbys: fencing it');
     if (!isFenced) await postmaster.kill();
   }
 }

@@ -39,7 +39,7 @@ export function isUnusable(site: Site): boolean {
 /** Throws if foreign files have appeared in the data directory. `hadData`: it was adopted when the job started. */
 export function requireReplaceable(site: Site, hadData: boolean): void {
   if (contentOf(site) !== 'nothing' && !(hadData && isAdopted(site)))
-    throw new Error(`somebody has put other files into ${site.dataDir}`);
+    throw new Error(`unexpected files have appeared in ${site.dataDir}`);
 }
 
 /** Saves the local configuration files, and marks the data as unusable. */
@@ -63,7 +63,7 @@ export async function rewind(transfer: Transfer): Promise<void> {
     transfer,
   );
   const first = /^START WAL LOCATION: .*\(file (\w+)\)/m.exec(readOrEmpty(join(site.dataDir, 'backup_label')))?.[1];
-  if (first === undefined) throw new Error('pg_rewind does not see that the timelines differ');
+  if (first === undefined) throw new Error('pg_rewind did not detect the divergence');
   if (!existsSync(join(site.dataDir, 'pg_wal', first)))
     throw new Error('the master no longer has the WAL since the fork');
   await makeStandby(transfer, site);

@@ -84,7 +84,7 @@ export class Rejoin {
     this.#job = job;
     void this.#withLock(async () => {
       await this.#run(job, timeline).catch((error: unknown) =>
-        log.warn({ master, reason: errorMessage(error) }, 'the copy is given up'),
+        log.warn({ master, reason: errorMessage(error) }, 'rewind or clone aborted'),
       );
       // If this fails, so does the start, which reports the reason.
       if (this.#job === job && isAdopted(site)) await fitSettings(site).catch(() => undefined);
@@ -125,8 +125,8 @@ export class Rejoin {
         job.copy.method === 'rewinding'
           ? await rewindIfSafe(transfer, timeline).then(() => null, errorMessage)
           : 'both have the same timeline';
-      if (failure === null) return log.info({ master }, 'the server is rewound');
-      log.warn({ master, reason: failure }, 'the server cannot be rewound, so it is cloned');
+      if (failure === null) return log.info({ master }, 'server rewound');
+      log.warn({ master, reason: failure }, 'server cannot be rewound: cloning instead');
     }
     const cloning = { ...transfer, onPercent: (percent: number) => this.#noteProgress(job, percent) };
     for (let retryMs = 250; ; retryMs = Math.min(MAX_RETRY_MS, 2 * retryMs)) {
@@ -134,8 +134,8 @@ export class Rejoin {
       requireReplaceable(site, hadData);
       job.copy = { master, method: 'cloning', percent: 0 };
       const failure = await clone(cloning, hadData).then(() => null, errorMessage);
-      if (failure === null) return log.info({ master }, 'the server is cloned');
-      log.warn({ master, reason: failure }, 'the clone has failed');
+      if (failure === null) return log.info({ master }, 'server cloned');
+      log.warn({ master, reason: failure }, 'clone failed');
       // Early failures are expected: the master may not have created the slot yet.
       if (retryMs >= 2000) this.failure = failure;
       for (let waitedMs = 0; waitedMs < retryMs && !job.control.signal.aborted; waitedMs += 250)

@@ -158,8 +158,8 @@ export function forgetLaterTimelines(site: Site, reached: number): void {
   // A promotion copies the last WAL segment before it writes the history file, and may crash in between.
   const unfinished = withWal.filter((timeline) => timeline > reached && !withHistory.includes(timeline));
   for (const timeline of unfinished) removeSegments(site, timeline);
-  const local = Math.max(reached, ...withWal.filter((timeline) => !unfinished.includes(timeline)));
-  for (const timeline of withHistory) if (timeline > local) rmSync(historyFile(site, timeline));
+  const latest = Math.max(reached, ...withWal.filter((timeline) => !unfinished.includes(timeline)));
+  for (const timeline of withHistory) if (timeline > latest) rmSync(historyFile(site, timeline));
 }
 
 /** Only for a timeline on which nothing was ever committed. */

@@ -64,8 +64,8 @@ export class HbaFence {
     await this.#options.sessions.reload();
     if (!(await isFenceInForce(this.#options.site))) return;
     this.#write(true);
-    await this.#throwIfInvalid('opened');
-    throw new Error(`cannot be opened, because it does not read ${this.#file}: see its log`);
+    await this.#throwIfInvalid('unfenced');
+    throw new Error(`cannot be unfenced, because it failed to load ${this.#file}: see its log`);
   }
 
   /** Takes effect at the next start; the running server is not reloaded. */
@@ -81,11 +81,12 @@ export class HbaFence {
     for (let tries = 1; ; tries += 1) {
       await sessions.reload();
       const isInForce = await isFenceInForce(site);
-      if (!isInForce) await this.#throwIfInvalid('closed');
+      if (!isInForce) await this.#throwIfInvalid('fenced');
       // The test login also fails while clients occupy all connection slots.
       await this.dismiss(filter);
       if (isInForce) return;
-      if (tries === MAX_TRIES) throw new Error(`cannot be closed, because it does not read ${this.#file}: see its log`);
+      if (tries === MAX_TRIES)
+        throw new Error(`cannot be fenced, because it failed to load ${this.#file}: see its log`);
     }
   }
 
@@ -138,11 +139,10 @@ export class HbaFence {
     return new Map(found.map(({ pid, is_client }) => [pid, is_client]));
   }
 
-  async #throwIfInvalid(wanted: 'opened' | 'closed'): Promise<void> {
+  async #throwIfInvalid(wanted: 'unfenced' | 'fenced'): Promise<void> {
     const query = `select 'line ' || line_number || ': ' || error from pg_hba_file_rules where type is null`;
     const hbaError = firstValue(await this.#options.sessions.quick().query(query));
-    if (hbaError !== null)
-      throw new Error(`cannot be ${wanted}, because it ignores ${this.#file} for a mistake in ${hbaError}`);
+    if (hbaError !== null) throw new Error(`cannot be ${wanted}, because ${this.#file} has an error in ${hbaError}`);
   }
 
   #use(file: string): void {

@@ -53,7 +53,7 @@ async function clearRecoveryTargets(site: Site): Promise<void> {
   const values = await recoveryTargetsIn(site);
   if (values.length > 0 && isBeingRestored(site))
     throw new Error(
-      `it has recovery.signal and a recovery target. To finish that restore, start the server yourself. To give it up, remove ${join(site.dataDir, 'recovery.signal')}`,
+      `it has recovery.signal and a recovery target. To finish that restore, start the server yourself. To abandon it, remove ${join(site.dataDir, 'recovery.signal')}`,
     );
   if (values.length === 0) return;
   // An empty value would break a later restore, so it is used only to override the operator's own files.

@@ -46,9 +46,7 @@ async function sendToAll({ site, log }: PoolerContext, command: 'PAUSE' | 'RESUM
     const port = given ?? 6432;
     const session = openSession({ host, port, ...login, name: AGENT_NAME, database: 'pgbouncer', settings: null });
     const work = session.query(command).then(() => 'done', errorMessage);
-    const result = await using(session, () =>
-      within({ timers, timeoutMs, work, onTimeout: () => 'no answer in time' }),
-    );
+    const result = await using(session, () => within({ timers, timeoutMs, work, onTimeout: () => 'timed out' }));
     log.info({ pgbouncer: joinAddress(host, port), command, result }, 'pgbouncer');
   });
   await Promise.all(sent);

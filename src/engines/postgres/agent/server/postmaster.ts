@@ -97,7 +97,7 @@ export class Postmaster {
   /** Call it when no postmaster is running. Kills leftover processes, and restarts the server if it crashed. */
   async revive(): Promise<void> {
     const { site } = this.#options;
-    if (this.#state.kind === 'starting' && this.#launches === 0) this.#fail('it has ended at once; see its log');
+    if (this.#state.kind === 'starting' && this.#launches === 0) this.#fail('it exited immediately; see its log');
     if (this.#state.kind === 'up') {
       this.#state = { kind: 'down', startAtMs: site.timers.nowMs() + RESTART_AFTER_MS, isWanted: false };
       return this.kill();
@@ -130,7 +130,7 @@ export class Postmaster {
     await before;
     await this.#shutDown(isUrgent);
     // This fails on a full disk. Start the server anyway.
-    const work = whileDown?.().catch((err: unknown) => log.warn({ err }, 'the work before the next start has failed'));
+    const work = whileDown?.().catch((err: unknown) => log.warn({ err }, 'restart preparation failed'));
     void Promise.all([work, pause(site.timers, PLANNED_RESTART_AFTER_MS)]).then(() =>
       this.#state === state ? this.start() : undefined,
     );
@@ -176,9 +176,7 @@ export class Postmaster {
     if (stopCommand === null || (this.running() === null && this.#launches === 0)) return () => true;
     let hasEnded = false;
     this.#stopping = stopCommand()
-      .catch((error: unknown) =>
-        log.warn({ server: site.server, reason: errorMessage(error) }, 'the stop command has failed'),
-      )
+      .catch((error: unknown) => log.warn({ server: site.server, reason: errorMessage(error) }, 'stop command failed'))
       .finally(() => void (hasEnded = true));
     return () => hasEnded;
   }
@@ -198,6 +196,6 @@ export class Postmaster {
     this.failure = reason;
     this.#state = { kind: 'down', startAtMs: site.timers.nowMs() + this.#retryMs, isWanted: true };
     this.#retryMs = Math.min(MAX_RETRY_MS, 2 * this.#retryMs);
-    log.warn({ server: site.server, reason }, 'the server does not start');
+    log.warn({ server: site.server, reason }, 'server failed to start');
   }
 }

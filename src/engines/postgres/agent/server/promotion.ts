@@ -87,7 +87,7 @@ export async function terminateReceiver(
     if (pid === null) return;
     const waitedMs = site.timers.nowMs() - startedAtMs;
     signal(Number(pid), waitedMs > timeoutMs ? 'SIGKILL' : 'SIGTERM');
-    if (waitedMs > timeoutMs) throw new Error('had a WAL receiver that hung, and recovers after it was killed');
+    if (waitedMs > timeoutMs) throw new Error('is in crash recovery after its hung WAL receiver was killed');
     await pause(site.timers, 1 + waitedMs / 20);
   }
 }

@@ -38,7 +38,7 @@ export async function runProgram(
   });
   await once(child, 'close');
   if (child.exitCode !== 0)
-    throw new Error(errorLines.join(' ') || `${name} ended with ${child.exitCode ?? child.signalCode}`);
+    throw new Error(errorLines.join(' ') || `${name} exited with ${child.exitCode ?? child.signalCode}`);
   return lines.join('\n');
 }
 

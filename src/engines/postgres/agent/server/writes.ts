@@ -109,7 +109,7 @@ export class Writes {
     const running = postmaster.running();
     // Single-user mode has no clients, and refuses to start with `standby.signal`.
     if (running?.status === 'single') return;
-    void startsAsStandby(site).catch((err: unknown) => log.warn({ err }, 'standby.signal cannot be written'));
+    void startsAsStandby(site).catch((err: unknown) => log.warn({ err }, 'cannot write standby.signal'));
     if (running === null) return postmaster.kill();
     // Recovery can take minutes, during which the server rejects connections.
     const isRecovering = running.status === 'standby' || (running.status === 'starting' && wasStartedAsStandby(site));
@@ -117,7 +117,7 @@ export class Writes {
     await hbaFence.find();
     if (!this.isPrimary(await sessions.facts())) return;
     const throwIfCancelled = (): string => {
-      if (unfences !== this.#unfences) throw new Error('was opened meanwhile');
+      if (unfences !== this.#unfences) throw new Error('was unfenced in the meantime');
       return 'true';
     };
     const hasWorkers = await hbaFence.hasWorkers();
@@ -144,17 +144,14 @@ export class Writes {
         .catch(() => undefined);
     }
     if ((await hbaFence.isIntact()) || !isWanted()) return;
-    log.warn({ server: site.server }, 'the fence was undone, so it is made again');
+    log.warn({ server: site.server }, 'fence was removed externally: restoring it');
     const filter = (): string => {
-      if (!isWanted()) throw new Error('was opened meanwhile');
+      if (!isWanted()) throw new Error('was unfenced in the meantime');
       return 'true';
     };
     await hbaFence.enable(filter).catch((error: unknown) => {
       if (!isWanted()) return undefined;
-      log.warn(
-        { reason: errorMessage(error) },
-        'the fence cannot be made again, so the server is restarted as a standby',
-      );
+      log.warn({ reason: errorMessage(error) }, 'cannot restore the fence: restarting as a standby');
       return this.demote(null, { isUrgent: true });
     });
   }
@@ -271,7 +268,7 @@ export class Writes {
     // Serve the waiting clients first.
     site.timers.after(
       CHECKPOINT_DELAY_MS,
-      () => void checkpoint(site).catch((err: unknown) => log.warn({ err }, 'the checkpoint has failed')),
+      () => void checkpoint(site).catch((err: unknown) => log.warn({ err }, 'checkpoint after promotion failed')),
     );
   }
 
@@ -279,7 +276,7 @@ export class Writes {
     const { hbaFence, sessions } = this.#options;
     const late = new Error('late');
     const filter = (waitedMs: number): string => {
-      if (this.#cancelHold === null) throw new Error('is not held any more');
+      if (this.#cancelHold === null) throw new Error('is no longer holding writes');
       if (leftMs() < READER_MS / 2) throw late;
       return waitedMs < READER_MS ? 'xact_start is null' : 'backend_xid is null';
     };
@@ -288,7 +285,7 @@ export class Writes {
       if (error !== late) throw error;
       const oldest = `select 'process ' || pid || ' of user ' || usename from pg_stat_activity where backend_xid is not null order by xact_start limit 1`;
       throw new Error(
-        `has a transaction that does not end (${firstValue(await sessions.quick().query(oldest)) ?? 'unknown'}): end it, or try again later`,
+        `has a long-running transaction (${firstValue(await sessions.quick().query(oldest)) ?? 'unknown'}): terminate it, or try again later`,
       );
     });
   }
@@ -299,9 +296,9 @@ export class Writes {
     const fences = this.#fences;
     return () => {
       const running = postmaster.running();
-      if (fences !== this.#fences) throw new Error('was fenced meanwhile');
-      if (leftMs() <= 0) throw new Error('was too slow');
-      if (running === null || postmaster.isRestarting) throw new Error('does not run');
+      if (fences !== this.#fences) throw new Error('was fenced in the meantime');
+      if (leftMs() <= 0) throw new Error('timed out');
+      if (running === null || postmaster.isRestarting) throw new Error('is not running');
       return running;
     };
   }

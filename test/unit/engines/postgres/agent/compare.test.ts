@@ -10,7 +10,7 @@ function at(promotions: number, offset: number, replayed: number | null = null, 
   return { facts, location: { systemId, ancestry: ancestryOf(promotions + 1, history.join('\n')), offset } };
 }
 
-describe('a server beside its master', () => {
+describe('a server compared with its master', () => {
   for (const [what, own, master, bytes, isUndecided] of [
     ['is behind', at(0, 50, 50), at(1, 150), 0, false],
     ['has replayed WAL after the fork', at(0, 130, 120), at(1, 150), 20, false],

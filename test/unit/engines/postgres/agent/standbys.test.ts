@@ -12,8 +12,8 @@ describe('synchronous_standby_names', () => {
     ['is not set during the first clone', WAIT, { standbys: [standbyOf('quorate-copy')] }, false, ''],
     ['is set when a standby streams', WAIT, { standbys: [standbyOf(P(2))] }, false, NAMES],
     ['stays on a master that waits', WAIT, { sync_names: NAMES }, true, NAMES],
-    ['stays on a master that may only be cut off', CONTINUE, { sync_names: NAMES }, false, NAMES],
-    ['is emptied on a master that is long alone and may go on', CONTINUE, { sync_names: NAMES }, true, ''],
+    ['stays on a master that may only be partitioned', CONTINUE, { sync_names: NAMES }, false, NAMES],
+    ['is emptied on a master that is long alone and may continue', CONTINUE, { sync_names: NAMES }, true, ''],
     ['is emptied when it is no longer asked for', {}, { sync_names: NAMES }, false, ''],
     ['stays if the operator has set it', {}, { sync_names: 'barman' }, false, 'barman'],
   ] as const) {
@@ -27,7 +27,7 @@ describe('synchronous_standby_names', () => {
     });
   }
 
-  it('is set again on a master that has waited before, unless it may go on alone', () => {
+  it('is set again on a master that has waited before, unless it may continue alone', () => {
     const group = () => ({ servers, voters: [], master: null });
     const namesWith = (keys: typeof WAIT) =>
       syncNamesNow({ site: sampleSite({ settings: settingsOf(keys) }), group }, factsOf({}), {
@@ -46,7 +46,7 @@ describe('synchronous_standby_names', () => {
   });
 });
 
-describe('the watch over standbys', () => {
+describe('the standby tracker', () => {
   it('counts a standby by its latest reply, not by its connection', () => {
     const watch = new StandbyTracker(0);
     const note = (nowMs: number, ...replies: readonly string[]): void => {
