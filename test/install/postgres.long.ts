@@ -78,12 +78,12 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   });
 
   it('perform a switchover', async () => {
-    await site.follow(`${GUIDE}#A switchover`);
+    await site.follow(`${GUIDE}#Switchover`);
     expect((await master()).address).to.equal('10.0.0.6');
   });
 
   it('replace a master that is killed, and take it back as a standby', async () => {
-    await site.follow(`${GUIDE}#The first failover`);
+    await site.follow(`${GUIDE}#Test a failover`);
     expect((await master()).address).to.not.equal('10.0.0.6');
     // Debian's start command polls the server only occasionally.
     const unit = () => site.host('10.0.0.6').attempt('systemctl is-active postgresql@15-main');
