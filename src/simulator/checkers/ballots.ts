@@ -131,10 +131,10 @@ function checkText(book: Book, { monitor }: Host, groupState: GroupState): void 
   const { groupState: before, holders } = book.groupStates.get(key) ?? { groupState, holders: new Set<MonitorId>() };
   if (differs(before, groupState))
     throw new Violation(
-      'groupState',
+      'group-state',
       `two group states are version ${key}: ${JSON.stringify(before)}, ${JSON.stringify(groupState)}`,
     );
-  if (differs(book.forgottenGroupStates.get(key) ?? groupState, groupState)) book.site.excuse('group state/state-lost');
+  if (differs(book.forgottenGroupStates.get(key) ?? groupState, groupState)) book.site.excuse('group-state/state-lost');
   book.forgottenGroupStates.delete(key);
   book.groupStates.set(key, { groupState: before, holders: holders.add(monitor) });
 }

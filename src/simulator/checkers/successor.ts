@@ -47,9 +47,9 @@ export function watchSuccessors(site: Site): Observer {
     const known = [own, ...heard].flatMap(({ voter, highWaterMark }): KnownHighWaterMark[] => {
       if (highWaterMark === null) return [];
       if (isLoneWitness(site, voter, groupState.master))
-        return [{ highWaterMark, excuse: 'high-water mark/seen-only-by-local-monitor' }];
+        return [{ highWaterMark, excuse: 'high-water-mark/seen-only-by-local-monitor' }];
       const isOther = voter === host.monitor ? ownHighWaterMark === null : !isRelated(highWaterMark, ownHighWaterMark);
-      return [{ highWaterMark, excuse: isOther ? 'high-water mark/other-history' : null }];
+      return [{ highWaterMark, excuse: isOther ? 'high-water-mark/other-history' : null }];
     });
     const silenceMs = (monitor: MonitorId): number => site.agenda.now - (heardAtMs.get(host)?.get(monitor) ?? 0);
     const reign = reigns.get(groupState.master);
@@ -166,7 +166,7 @@ function judge(choice: Choice): void {
     if (lost <= allowed) continue;
     // The rule `lost-commit` judges synchronous replication.
     if ((site.configOf(host.monitor).acknowledgements ?? 0) > 0) {
-      site.excuse('high-water mark/never-acknowledged');
+      site.excuse('high-water-mark/never-acknowledged');
       continue;
     }
     if (excuse === null && isHeldSomewhere(site, highWaterMark, allowed))
@@ -174,7 +174,7 @@ function judge(choice: Choice): void {
         'high-water-mark',
         `${host.monitor} chose ${target.id}, which lacks ${lost} bytes of ${groupState.master}`,
       );
-    site.excuse(excuse ?? 'high-water mark/held-nowhere');
+    site.excuse(excuse ?? 'high-water-mark/held-nowhere');
   }
   if (reign === undefined) return;
   const held = common(reign, { lineages: target.lineages, offset: target.position.offset });

@@ -12,10 +12,10 @@ describe('excused cases', () => {
   it('are added by their reason, with the longest duration', () => {
     const one = { cases: 1, longestMs: 7 };
     const sum = addExcused(
-      { 'high-water mark/held-nowhere': one },
-      { 'high-water mark/held-nowhere': { cases: 2, longestMs: 3 }, 'votes/state-lost': one },
+      { 'high-water-mark/held-nowhere': one },
+      { 'high-water-mark/held-nowhere': { cases: 2, longestMs: 3 }, 'votes/state-lost': one },
     );
-    expect(sum).to.deep.equal({ 'high-water mark/held-nowhere': { cases: 3, longestMs: 7 }, 'votes/state-lost': one });
+    expect(sum).to.deep.equal({ 'high-water-mark/held-nowhere': { cases: 3, longestMs: 7 }, 'votes/state-lost': one });
   });
 
   it('are all explained in the reference', () => {
