@@ -53,7 +53,7 @@ export function sharedLineage(reference: Position, position: Position): string |
 }
 
 /** The offset at which the position's ancestry leaves `lineage`; infinite for its current lineage. */
-export function endIn(position: Position, lineage: string): number {
+function endIn(position: Position, lineage: string): number {
   if (position.lineage === lineage) return Number.POSITIVE_INFINITY;
   const index = position.ancestors.findIndex((ancestor) => ancestor.lineage === lineage);
   return Math.min(...position.ancestors.slice(0, index + 1).map(({ forkOffset }) => forkOffset));
