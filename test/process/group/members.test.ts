@@ -103,9 +103,10 @@ describe('the members of a group', () => {
     await waitFor('host 1 hears that it was removed', async () =>
       (await site.document(1)).notes.some(({ text }) => text.includes(`was removed from group ${GROUP} at `)),
     );
-    await waitFor('the fence of the removed server', async () =>
-      /NOREPLICAS/.test(await site.server(1).cli('SET', 'a', 'b').catch(String)),
-    );
+    await waitFor('the fence of the removed server', async () => {
+      expect(await site.server(1).cli('SET', 'a', 'b').catch(String), site.log(1)).to.include('NOREPLICAS');
+      return true;
+    });
     const asked = await site.ts(1, 'failover');
     expect([asked.code, asked.stderr]).to.satisfy(
       ([code, text]: [number, string]) => code === 1 && /E_NOT_MEMBER/.test(text),
