@@ -26,7 +26,7 @@ describe('a watched group', () => {
       /^127\.0\.72\.1 +master +127\.0\.72\.1 +127\.0\.72\.2, 127\.0\.72\.3 +ok/m,
     );
     const refused = await site.ts(1, 'failover');
-    expect(refused.stderr).to.include('the servers of telemetry elect their master themselves');
+    expect(refused.stderr).to.include('the servers of telemetry elect their own master');
     expect(refused.code).to.equal(1);
 
     await site.server(1).stop();
