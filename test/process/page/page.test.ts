@@ -107,7 +107,7 @@ describe('the live page', () => {
     await open();
     await page.click('summary');
     await page.click('text=Make 10.0.0.6 the master');
-    await page.waitForSelector('text=/10.0.0.6:6379 would become the master .* none would be lost/');
+    await page.waitForSelector('text=/10.0.0.6:6379 would become the master, .* none would be lost/');
     const act = async (secret: string) => {
       await page.fill('[name=user]', 'alice');
       await page.fill('[name=secret]', secret);
