@@ -14,7 +14,8 @@ describe('a master that is back from its RDB snapshot before any monitor has mis
   it('gives its replicas no full sync, and is replaced by one that has the writes since the snapshot', async () => {
     site = new Site(107);
     await site.startServers({ args: [`include ${ROOT}/conf/redis-managed.conf`] });
-    await site.startMonitors();
+    // The default. A 1 s lease would expire during the stop below, and leave the fence 90 ms before it kills the server.
+    await site.startMonitors({ group: { down_after: '5s' } });
     await site.settle();
     const master = site.server(1);
     await waitFor('a write', async () => (await master.cli('SET', 'saved', 'x')) === 'OK');
