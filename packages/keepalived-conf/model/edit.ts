@@ -1,23 +1,24 @@
+// Changes one field of a parsed file, preserving its comments and layout.
+
 import { BLOCKS, type FieldsOf, type Kind } from '../schema/blocks.js';
-import { joinWords, linesOf } from './canonical.js';
+import { joinWords, linesOf } from './print.js';
 import type { Field, LineField, Schema, SectionField, ValueOf } from '../schema/field.js';
 import { parse } from '../syntax/parse.js';
-import { print, printNode, type Block, type Document, type Node, type Statement } from '../syntax/syntax.js';
+import { print, printNode, type Block, type Document, type Node, type Statement } from '../syntax/tree.js';
 import { splitWords } from '../syntax/words.js';
 
-/** A change of one field. */
 export interface Edit<K extends Kind, F extends keyof FieldsOf<K> & string> {
   /** A block of the same document. */
   readonly block: Block;
   readonly kind: K;
   readonly field: F;
-  /** undefined removes the field. */
+  /** `undefined` removes the field. */
   readonly value: ValueOf<(typeof BLOCKS)[K]['fields'][F]> | undefined;
 }
 
 /**
- * The document with one field changed and all other bytes as before. Positions are not updated: if you need them, print
- * the document and parse it again. Throws `UnwritableValue` for a value that cannot be written into a file.
+ * Returns the document with one field changed and all other bytes preserved. Positions are not updated: if you ensure
+ * them, print and reparse the document. Throws `UnwritableValue` for a value that the syntax cannot represent.
  */
 export function setField<K extends Kind, F extends keyof FieldsOf<K> & string>(
   document: Document,
@@ -28,7 +29,7 @@ export function setField<K extends Kind, F extends keyof FieldsOf<K> & string>(
   const nodes = document.nodes.map((node) =>
     node === block ? changed(block, { schema, keyword: field, value, eol }) : node,
   );
-  if (!document.nodes.includes(block)) throw new RangeError('the block is not one of this document');
+  if (!document.nodes.includes(block)) throw new RangeError('the block does not belong to this document');
   return { ...document, nodes };
 }
 
@@ -42,7 +43,7 @@ interface Change {
 function changed(block: Block, change: Change): Block {
   const { schema, keyword, value } = change;
   const field = schema[keyword];
-  if (field === undefined) throw new RangeError(`there is no field '${keyword}'`);
+  if (field === undefined) throw new RangeError(`unknown field '${keyword}'`);
   const found = block.children.filter((node) => keywordOf(node) === keyword);
   const [first, ...others] = value === undefined ? [undefined, ...found] : found;
   const kept = without(block.children, others);
@@ -74,7 +75,7 @@ function addition(block: Block, field: Field, { keyword, value, eol }: Change): 
   return parse({ text: (isAtLineStart ? '' : eol) + lines.map((line) => line + eol).join('') }).nodes;
 }
 
-/** The indentation of the lines in the block. If the block is empty, that of its header and four blanks more. */
+/** The indentation of the block's content; for an empty block, four spaces more than its header. */
 function indentOf({ header, open, children }: Block): string {
   let before = open;
   for (const node of children) {
@@ -108,7 +109,7 @@ function rewrittenLine(node: Statement, field: LineField<unknown>, value: unknow
   };
 }
 
-/** Changes one field after another, so that everything else in the section is kept. */
+/** Changes each field separately, to preserve everything else in the section. */
 function rewrittenSection(node: Block, { fields }: SectionField<Schema>, { value, eol }: Change): Block {
   const values = new Map<string, unknown>(typeof value === 'object' && value !== null ? Object.entries(value) : []);
   return Object.keys(fields).reduce(

@@ -1,26 +1,21 @@
-/** Keywords that are valid everywhere. */
-export const INCLUDE_KEYWORDS = ['include', 'includer', 'includem', 'includew', 'includeb', 'includea'];
+// Keywords that keepalived accepts but no schema covers. The validator recognizes them, and ignores their values.
 
-/** Keywords of the outermost level without a schema. */
-export const TOP_KEYWORDS = words(`
+/** Top-level keywords without a schema. */
+export const TOP_KEYWORDS = keywordList(`
   SSL bfd_instance child_wait_time garp_group instance interface_up_down_delays linkbeat_interfaces
   linkbeat_use_polling namespace_with_ipsets net_namespace net_namespace_ipvs static_routes static_rules track_group
   use_pid_dir virtual_server virtual_server_group`);
 
-/** Keywords of `vrrp_instance` that its schema does not have. */
-export const INSTANCE_KEYWORDS = words(`
+export const INSTANCE_KEYWORDS = keywordList(`
   garp_extra_if higher_prio_send_advert kernel_rx_buf_size linkbeat_use_polling lower_prio_no_advert
   lvs_sync_daemon_interface mcast_dst_ip native_ipv6 notify_deleted old_unicast_checksum skip_check_adv_addr
   track_bfd use_ipvlan use_vmac use_vmac_addr virtual_routes virtual_rules vmac_garp_intvl vmac_xmit_base vrf`);
 
-/** Keywords of `vrrp_sync_group` that its schema does not have. */
 export const SYNC_GROUP_KEYWORDS = ['track_bfd'];
 
-/** Keywords of `vrrp_track_process` that its schema does not have. */
 export const TRACK_PROCESS_KEYWORDS = ['param_match'];
 
-/** Keywords of `global_defs` that its schema does not have. */
-export const GLOBAL_KEYWORDS = words(`
+export const GLOBAL_KEYWORDS = keywordList(`
   bfd_cpu_affinity bfd_no_swap bfd_priority bfd_process_name bfd_rlimit_rtime bfd_rlimit_rttime bfd_rt_priority
   checker_cpu_affinity checker_log_all_failures checker_no_swap checker_priority checker_process_name
   checker_rlimit_rtime checker_rlimit_rttime checker_rt_priority config_save_dir data_use_instance dbus_service_name
@@ -39,6 +34,6 @@ export const GLOBAL_KEYWORDS = words(`
   vrrp_notify_fifo_script vrrp_priority vrrp_process_name vrrp_rlimit_rtime vrrp_rlimit_rttime vrrp_rt_priority
   vrrp_rx_bufs_multiplier vrrp_rx_bufs_policy vrrp_startup_delay vrrp_vmac_garp_intvl`);
 
-function words(text: string): readonly string[] {
+function keywordList(text: string): readonly string[] {
   return text.trim().split(/\s+/);
 }

@@ -1,37 +1,39 @@
+// Parameter substitution: `$NAME=VALUE` definitions, and the expansion of `$NAME` and `${NAME}`.
+
 const DEFINITION = /^\$([A-Za-z_]\w*)=[ \t]*/;
 const REFERENCE = /\$(?:\{([A-Za-z_]\w*)((?: +\d+)*)\}|([A-Za-z_]\w*)(?=[ \t,)]|$))/;
-/** The most references that are replaced in one line, so that a definition that contains itself comes to an end. */
+/** The maximum number of substitutions in one line, so that a recursive definition terminates. */
 const MAX_REPLACEMENTS = 1000;
 const MAX_LENGTH = 65_536;
 
-/** The text behind `$NAME=`. */
-export interface Definition {
+/** The text after `$NAME=`. */
+interface Definition {
   readonly value: string;
-  /** Whether it has several lines. A reference then becomes several lines, too. */
+  /** A reference to a multiline definition expands to several lines. */
   readonly isMultiline: boolean;
 }
 
-/** The definitions so far. keepalived replaces a reference when it is used, not when the definition is read. */
+/** The definitions read so far. keepalived expands a definition where it is used, not where it is read. */
 export type Definitions = Map<string, Definition>;
 
-/** A line with its references replaced: its text, or unknown when it becomes several lines or never ends. */
-export type Expansion = { readonly kind: 'text'; readonly text: string } | { readonly kind: 'unknown' };
+/** An expanded line. It is `unknown` if it becomes several lines, or the expansion does not terminate. */
+type Expansion = { readonly kind: 'text'; readonly text: string } | { readonly kind: 'unknown' };
 
 /** The names that keepalived defines itself. */
 export function predefined(file: string, configId: string | null): Definitions {
   const values = { _INSTANCE: configId ?? 'localhost', _RANDOM: '0', _HASH: '#', _BANG: '!' };
   const definitions = new Map(Object.entries(values).map(([name, value]) => [name, { value, isMultiline: false }]));
-  definePlace(definitions, file);
+  defineDirectory(definitions, file);
   return definitions;
 }
 
-/** `${_PWD}` is the directory of the file that is being read. */
-export function definePlace(definitions: Definitions, file: string): void {
+/** Sets `${_PWD}` to the directory of the file being read. */
+export function defineDirectory(definitions: Definitions, file: string): void {
   const value = file.includes('/') ? file.slice(0, file.lastIndexOf('/')) || '/' : '.';
   definitions.set('_PWD', { value, isMultiline: false });
 }
 
-/** The parts of `$NAME=VALUE`; null for any other line. */
+/** Parses `$NAME=VALUE`. Returns null for any other line. */
 export function readDefinition(text: string): { readonly name: string; readonly value: string } | null {
   const match = DEFINITION.exec(text);
   if (match === null) return null;
@@ -39,7 +41,7 @@ export function readDefinition(text: string): { readonly name: string; readonly 
   return { name, value: text.slice(whole.length) };
 }
 
-/** Replaces references by their values. A reference to an undefined name stays as it is. */
+/** Replaces references with their values. A reference to an undefined name is left unchanged. */
 export function expand(text: string, definitions: Definitions): Expansion {
   let done = '';
   let rest = text;
@@ -58,14 +60,14 @@ export function expand(text: string, definitions: Definitions): Expansion {
   return { kind: 'unknown' };
 }
 
-/** `${_RANDOM MIN MAX}` is replaced by its lowest number. */
-function valueFor([, name, parameters = '']: RegExpExecArray, { value }: Definition): string {
-  const [lowest] = parameters.trim().split(/ +/);
-  return name === '_RANDOM' && lowest !== undefined && lowest !== '' ? lowest : value;
-}
-
-/** The length of a reference in braces that begins at `at`; 0 if there is none, or if its name is not defined. */
+/** The length of the `${NAME}` reference at `at`, or 0 if there is none or its name is undefined. */
 export function bracedReferenceLength(text: string, at: number, definitions: Definitions): number {
   const match = /^\$\{([A-Za-z_]\w*)(?: +\d+)*\}/.exec(text.slice(at, at + 256));
   return match !== null && definitions.has(match[1] ?? '') ? match[0].length : 0;
+}
+
+/** `${_RANDOM MIN MAX}` expands to MIN. */
+function valueFor([, name, parameters = '']: RegExpExecArray, { value }: Definition): string {
+  const [lowest] = parameters.trim().split(/ +/);
+  return name === '_RANDOM' && lowest !== undefined && lowest !== '' ? lowest : value;
 }

@@ -1,46 +1,8 @@
-const BLANK = ' \\t\\f\\v\\r\\n';
-const WORD = new RegExp(`([${BLANK}]*)("[^"]*(?:"|$)|[^${BLANK}"]+)`, 'y');
+// keepalived's quoting rules, for configuration lines and for the commands that it runs.
+
+const WHITESPACE = ' \\t\\f\\v\\r\\n';
+const WORD = new RegExp(`([${WHITESPACE}]*)("[^"]*(?:"|$)|[^${WHITESPACE}"]+)`, 'y');
 const BARE = /^[^\s"'!#{}$\\@~][^\s"'!#{}$\\]*$/;
-
-/** One word of a line, and its original text. */
-export interface Word {
-  /** The blanks before the word. */
-  readonly lead: string;
-  readonly raw: string;
-  /** Without quotes, and without the backslash in `\#` and `\!`. */
-  readonly value: string;
-}
-
-/**
- * Splits a text as keepalived does. Double quotes keep words together. A quote also ends a word that began without one.
- */
-export function splitWords(text: string): Word[] {
-  const words: Word[] = [];
-  for (let at = 0; at < text.length; ) {
-    WORD.lastIndex = at;
-    const match = WORD.exec(text);
-    if (match === null) break;
-    const [whole, lead = '', raw = ''] = match;
-    words.push({ lead, raw, value: valueOf(raw) });
-    at += whole.length;
-  }
-  return words;
-}
-
-function valueOf(raw: string): string {
-  if (raw.startsWith('"')) return raw.slice(1, raw.length > 1 && raw.endsWith('"') ? -1 : undefined);
-  return raw.replace(/\\([#!])/g, '$1');
-}
-
-/** A value as it must be written into a file; null when that is not possible. */
-export function writeWord(value: string): string | null {
-  if (BARE.test(value)) return value;
-  // When keepalived skips a block, it reads a single brace as a brace even in quotes.
-  if (value === '{' || value === '}') return null;
-  // keepalived replaces text that looks like a reference. It ignores a quote after a backslash, also the closing one.
-  if (/["\n\r\0\\]|\$[{\w]/.test(value)) return null;
-  return `"${value}"`;
-}
 
 const ESCAPES: Readonly<Record<string, string>> = {
   a: '\u0007',
@@ -54,9 +16,42 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 const COMMAND_PART = /\\(x[0-9a-fA-F]+|[0-7]{1,3}|c[^]|[^])|(["'])|([ \t\f\v\r\n]+)|([^\\"' \t\f\v\r\n]+)/g;
 
+/** One word of a line, and its original text. */
+export interface Word {
+  /** The whitespace before the word. */
+  readonly lead: string;
+  readonly raw: string;
+  /** Without quotes, and without the backslash in `\#` and `\!`. */
+  readonly value: string;
+}
+
+/** Splits as keepalived does. Double quotes group words, and a quote also ends an unquoted word. */
+export function splitWords(text: string): Word[] {
+  const words: Word[] = [];
+  for (let at = 0; at < text.length; ) {
+    WORD.lastIndex = at;
+    const match = WORD.exec(text);
+    if (match === null) break;
+    const [whole, lead = '', raw = ''] = match;
+    words.push({ lead, raw, value: valueOf(raw) });
+    at += whole.length;
+  }
+  return words;
+}
+
+/** Quotes a value if necessary. Returns null if the syntax cannot represent it. */
+export function writeWord(value: string): string | null {
+  if (BARE.test(value)) return value;
+  // When keepalived skips a block, it reads a single brace as a brace even in quotes.
+  if (value === '{' || value === '}') return null;
+  // keepalived expands anything that looks like a reference, and a backslash escapes even the closing quote.
+  if (/["\n\r\0\\]|\$[{\w]/.test(value)) return null;
+  return `"${value}"`;
+}
+
 /**
- * The words of a command as keepalived starts it. Here single quotes, double quotes and the escapes of the manual have
- * a meaning. null when a quote is not closed, or when the text ends with a backslash.
+ * Splits a command into arguments as keepalived does, honoring both kinds of quotes and the escapes in
+ * keepalived.conf(5). Returns null for an unclosed quote or a trailing backslash.
  */
 export function splitCommand(text: string): string[] | null {
   const words: string[] = [];
@@ -76,6 +71,11 @@ export function splitCommand(text: string): string[] | null {
   }
   if (quote !== '' || seen < text.length) return null;
   return word === null ? words : [...words, word];
+}
+
+function valueOf(raw: string): string {
+  if (raw.startsWith('"')) return raw.slice(1, raw.length > 1 && raw.endsWith('"') ? -1 : undefined);
+  return raw.replace(/\\([#!])/g, '$1');
 }
 
 function escaped(escape: string): string {

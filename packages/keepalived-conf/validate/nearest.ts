@@ -1,4 +1,6 @@
-/** The most similar word; null when none is similar enough to be a typing mistake. */
+// Suggests the intended word for a misspelled one.
+
+/** The most similar word, or null if none is close enough to suggest a typo. */
 export function nearest(text: string, words: readonly string[]): string | null {
   const start = text.slice(0, 64);
   let best: string | null = null;
@@ -10,7 +12,7 @@ export function nearest(text: string, words: readonly string[]): string | null {
   return best;
 }
 
-/** How many letters must be added, removed or replaced. */
+/** The Levenshtein distance. */
 function editDistance(a: string, b: string): number {
   let above = Array.from({ length: b.length + 1 }, (_, column) => column);
   for (let row = 1; row <= a.length; row += 1) {

@@ -1,30 +1,38 @@
+// Validates a parsed file: checks its keywords and values against the schemas, then applies the rules.
+
 import { BLOCKS, STATIC_ADDRESSES, isKind, type BlockKind, type FieldsOf, type Kind } from '../schema/blocks.js';
-import type { Checked, CheckedPart } from './checked.js';
-import { checkFile } from './file-rules.js';
-import { checkInstance } from './instance-rules.js';
-import { INCLUDE_KEYWORDS, TOP_KEYWORDS } from '../schema/keywords.js';
+import {
+  checkFile,
+  checkInstance,
+  checkGlobals,
+  checkScript,
+  checkTrackFile,
+  checkTrackProcess,
+  type Checked,
+  type CheckedPart,
+} from './rules.js';
+import { TOP_KEYWORDS } from '../schema/keywords.js';
+import { INCLUDE_KEYWORDS } from '../syntax/parse.js';
 import { nearest } from './nearest.js';
 import type { Problem, Report } from '../syntax/problem.js';
-import { nameOf, readFields, readList } from '../model/read-fields.js';
-import { checkGlobals, checkScript, checkTrackFile, checkTrackProcess } from './rules.js';
-import type { Block, Document } from '../syntax/syntax.js';
-import { entriesOf, isOpenEnded, type Entry } from '../syntax/walk.js';
+import { nameOf, readFields, readList } from '../model/read.js';
+import { entriesOf, hasUnparsedText, type Block, type Document, type Entry } from '../syntax/tree.js';
 
 /**
- * Finds everything that keepalived would refuse, as far as the schema knows the fields, in the order of the text. An
- * unknown keyword is only a warning: a newer keepalived may know it.
+ * Finds what keepalived would reject in the fields that the schema covers, in source order. An unknown keyword is only
+ * a warning, because a newer keepalived may support it.
  */
 export function validate(document: Document): Problem[] {
   const problems: Problem[] = [...document.problems];
   const report: Report = (problem) => problems.push(problem);
   const blocks = [...entriesOf(document.nodes)].flatMap((entry) => checkEntry(entry, report));
   const version = globalVersion(blocks);
-  for (const block of blocks) checkAlone(block, version);
-  checkFile({ blocks, isOpenEnded: isOpenEnded(document.nodes), report });
-  return problems.toSorted(byPlace);
+  for (const block of blocks) checkFields(block, version);
+  checkFile({ blocks, hasUnparsedText: hasUnparsedText(document.nodes), report });
+  return problems.toSorted(byPosition);
 }
 
-function byPlace({ at: a }: Problem, { at: b }: Problem): number {
+function byPosition({ at: a }: Problem, { at: b }: Problem): number {
   return a.file === b.file ? a.line - b.line || a.column - b.column : 0;
 }
 
@@ -45,11 +53,11 @@ function checkEntry(entry: Entry, report: Report): Checked[] {
 function reportBareInclude({ keyword, words, node }: Entry, report: Report): void {
   if (words.length === 1) return;
   const severity = words.length === 0 ? 'error' : 'warning';
-  report({ severity, at: node.at, what: `${keyword} has ${words.length} words after it`, hint: 'one file name' });
+  report({ severity, at: node.at, what: `${keyword} has ${words.length} arguments`, hint: 'expected one file name' });
 }
 
 function noBraces({ keyword, node }: Entry, report: Report): Checked[] {
-  const hint = `${keyword} ... {, with the brace on the same line or the next`;
+  const hint = 'put the brace on the same line or the next';
   report({ severity: 'error', at: node.at, what: `${keyword} has no '{'`, hint });
   return [];
 }
@@ -61,14 +69,14 @@ function checkBlock(block: Block, kind: Kind, report: Report): Checked[] {
     if (INCLUDE_KEYWORDS.includes(entry.keyword)) reportBareInclude(entry, report);
     else if (!otherKeywords.includes(entry.keyword)) reportUnknown(entry, known, report);
   };
-  const { values, places } = readFields({ block, schema, report, onOther });
+  const { values, positions } = readFields({ block, schema, report, onOther });
   const name = nameOf(block.header);
   const isAmbiguous = kind === 'vrrp_instance' && block.header.values.length > 2;
   if (isNamed && (name === null || isAmbiguous)) {
-    const what = isAmbiguous ? `${kind} has more than one word for a name` : `${kind} has no name`;
-    report({ severity: 'error', at: block.at, what, hint: `${kind} NAME {` });
+    const what = isAmbiguous ? `${kind} has a name of more than one word` : `${kind} has no name`;
+    report({ severity: 'error', at: block.at, what, hint: `expected ${kind} NAME {` });
   }
-  const part = { block, name, places, isOpenEnded: isOpenEnded(block.children), report };
+  const part = { block, name, positions, hasUnparsedText: hasUnparsedText(block.children), report };
   return [checkedAs(kind, part, Object.fromEntries(values))];
 }
 
@@ -77,13 +85,13 @@ function checkedAs(kind: Kind, part: CheckedPart & { readonly name: string | nul
   return { ...part, kind, fields: fields as FieldsOf<Kind> } as Checked;
 }
 
-/** The version of VRRP for instances that do not set one. */
+/** The VRRP version of instances that do not set one. */
 function globalVersion(blocks: readonly Checked[]): number {
   const versions = blocks.map((block) => (block.kind === 'global_defs' ? block.fields.vrrp_version : undefined));
   return versions.findLast((version) => version !== undefined) ?? 2;
 }
 
-function checkAlone(checked: Checked, version: number): void {
+function checkFields(checked: Checked, version: number): void {
   switch (checked.kind) {
     case 'global_defs':
       return checkGlobals(checked);

@@ -71,7 +71,7 @@ const keepalivedFile = z.strictObject({
   notify_command: optional(
     keepalivedPath,
     'none',
-    'Program that keepalived runs on each state change. Its arguments are `took-address`, `gave-up-address`, `may-not-hold-address` or `mover-stopped`, and the group.',
+    'Program that keepalived runs on each state change. Its arguments are `took-address`, `gave-up-address`, `may-not-hold-address` or `keepalived-stopped`, and the group.',
   ),
   notify_user: withDefault(plainName, 'root', 'The user that runs `notify_command`.'),
   mail: z.optional(keepalivedMail),

@@ -1,17 +1,20 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { BLOCKS } from '../../../packages/keepalived-conf/schema/blocks.js';
-import { printModel } from '../../../packages/keepalived-conf/model/canonical.js';
+import { printModel } from '../../../packages/keepalived-conf/model/print.js';
 import { TOP_KEYWORDS } from '../../../packages/keepalived-conf/schema/keywords.js';
 import { parse } from '../../../packages/keepalived-conf/syntax/parse.js';
 import { formatProblem } from '../../../packages/keepalived-conf/syntax/problem.js';
 import { renderFiles } from '../../../packages/keepalived-conf/plan/render.js';
 import { validate } from '../../../packages/keepalived-conf/validate/validate.js';
-import { ACCEPTED } from '../../unit/packages/keepalived-conf/validate/accepted.js';
-import { globals, instances } from '../../unit/packages/keepalived-conf/conf-text.js';
+import {
+  ACCEPTED,
+  REFUSED_BLOCKS,
+  WARNED,
+  REFUSED_INSTANCES,
+} from '../../unit/packages/keepalived-conf/validate/cases.js';
+import { globals, instances } from '../../unit/packages/keepalived-conf/arbitraries.js';
 import { PLANS } from '../../unit/packages/keepalived-conf/plan/plans.js';
-import { REFUSED_BLOCKS, WARNED } from '../../unit/packages/keepalived-conf/validate/refused-blocks.js';
-import { REFUSED_INSTANCES } from '../../unit/packages/keepalived-conf/validate/refused-instances.js';
 import { readSamples } from '../../unit/packages/keepalived-conf/syntax/samples.js';
 import { checkWithKeepalived, hasKeepalived } from './keepalived-check.js';
 
@@ -25,11 +28,11 @@ describe('keepalived -t', function () {
     if (!hasKeepalived()) this.skip();
   });
 
-  it('accepts the texts in the table of accepted texts', () => {
+  it('accepts every valid test case', () => {
     for (const text of ACCEPTED) expect(checkWithKeepalived(text), text).to.deep.equal({ code: 0, output: '' });
   });
 
-  it('refuses the texts in the table of refused texts', () => {
+  it('rejects every invalid test case', () => {
     for (const [text, says] of [...REFUSED_INSTANCES, ...REFUSED_BLOCKS, ...WARNED]) {
       expect(checkWithKeepalived(text).code, `${says}\n${text}`).to.be.oneOf([2, 5]);
     }

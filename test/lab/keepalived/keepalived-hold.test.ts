@@ -39,7 +39,7 @@ describe('the number in the track file of a generated keepalived.conf', function
     await staysWith('b');
   });
 
-  it('moves the address when it changes to 0 on the present host', async () => {
+  it('moves the address when it changes to 0 on the current holder', async () => {
     hosts.tell('b', RELEASE);
     await isHeldBy('a');
     await staysWith('a');

@@ -19,7 +19,7 @@ describe('a schedule', () => {
     expect(slotsOf({ token: 7, sinceUnixMs: 50_000 })).to.deep.equal([110_000, 120_000]);
   });
 
-  it('goes on after the clock was ahead for a moment, says so, and repeats no slot', () => {
+  it('reports a clock that is set back, and continues without repeating a slot', () => {
     mock.timers.reset();
     mock.timers.enable({ apis: ['setTimeout'] });
     let unixMs = 100_000;
@@ -41,7 +41,7 @@ describe('a schedule', () => {
     expect(slotsOf({ token: null, sinceUnixMs: null })).to.deep.equal([]);
   });
 
-  it('leaves out a slot that a former leader with a faster clock may have run', () => {
+  it('skips a slot that a former leader with a faster clock may have run', () => {
     expect(slotsOf({ token: 7, sinceUnixMs: 109_200 })).to.deep.equal([120_000]);
   });
 });

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { inlineCode } from '../../../kit/source/markdown.js';
 import { readText } from '../../../kit/source/source-tree.js';
 
-describe('the page of keepalived-conf', () => {
+describe('the keepalived-conf README', () => {
   it('describes every field of a plan', () => {
     const fields = [...readText('packages/keepalived-conf/plan/plan.ts').matchAll(/^ {2}readonly (\w+)\??:/gm)];
     const named = new Set(

@@ -72,7 +72,7 @@ groups:
     configure();
     const { exitCode, stdout } = await print();
     expect(exitCode).to.equal(0);
-    expect([...stdout.matchAll(/^# keepalived.conf of (\S+), complete/gm)].map((match) => match[1])).to.deep.equal([
+    expect([...stdout.matchAll(/^# keepalived.conf of (\S+), generated/gm)].map((match) => match[1])).to.deep.equal([
       '10.0.0.6',
       '10.0.0.5',
       '10.0.0.7',

@@ -1,11 +1,10 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { setField, type Edit } from '../../../../../packages/keepalived-conf/model/edit.js';
-import { getField } from '../../../../../packages/keepalived-conf/model/model.js';
+import { getField } from '../../../../../packages/keepalived-conf/model/read.js';
 import { parse } from '../../../../../packages/keepalived-conf/syntax/parse.js';
-import { print } from '../../../../../packages/keepalived-conf/syntax/syntax.js';
-import { findBlocks } from '../../../../../packages/keepalived-conf/syntax/walk.js';
-import { scraps } from '../conf-text.js';
+import { print, findBlocks } from '../../../../../packages/keepalived-conf/syntax/tree.js';
+import { fragments } from '../arbitraries.js';
 
 type InstanceField = Edit<
   'vrrp_instance',
@@ -66,14 +65,14 @@ describe('setField', () => {
     expect(edit(TEXT, 'priority', undefined)).to.equal(TEXT.replace('\tpriority   100', ''));
   });
 
-  it('removes only one of several equal fields', () => {
+  it('removes the duplicates of the field that it sets', () => {
     const text = 'vrrp_instance V {\n priority 1\n debug 1\n priority 2\n}\n';
     expect(edit(text, 'priority', 9)).to.equal('vrrp_instance V {\n priority 9\n debug 1\n}\n');
   });
 
-  it('can be read back from any text around it', () => {
+  it('sets a value that can be read back, whatever the surrounding text', () => {
     fc.assert(
-      fc.property(scraps(), scraps(), fc.integer({ min: 1, max: 255 }), (before, inside, priority) => {
+      fc.property(fragments(), fragments(), fc.integer({ min: 1, max: 255 }), (before, inside, priority) => {
         const text = `${before}\nvrrp_instance V {\n${inside}\n}\n`;
         const document = parse({ text });
         const block = findBlocks(document, 'vrrp_instance').find((candidate) => document.nodes.includes(candidate));
@@ -87,10 +86,10 @@ describe('setField', () => {
     );
   });
 
-  it('refuses a block of another document', () => {
+  it('rejects a block from another document', () => {
     const [block] = findBlocks(parse({ text: TEXT }), 'vrrp_instance');
     if (block === undefined) expect.fail('there is no instance');
     const change = { block, kind: 'vrrp_instance', field: 'priority', value: 1 } as const;
-    expect(() => setField(parse({ text: TEXT }), change)).to.throw(RangeError, 'not one of this document');
+    expect(() => setField(parse({ text: TEXT }), change)).to.throw(RangeError, 'does not belong to this document');
   });
 });

@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { BlockModel } from '../../../../../packages/keepalived-conf/schema/blocks.js';
-import { UnwritableValue, printModel } from '../../../../../packages/keepalived-conf/model/canonical.js';
-import { getField, readModel } from '../../../../../packages/keepalived-conf/model/model.js';
+import { UnwritableValue, printModel } from '../../../../../packages/keepalived-conf/model/print.js';
+import { getField, readModel } from '../../../../../packages/keepalived-conf/model/read.js';
 import { parse } from '../../../../../packages/keepalived-conf/syntax/parse.js';
-import { findBlocks } from '../../../../../packages/keepalived-conf/syntax/walk.js';
-import { globals, instances } from '../conf-text.js';
+import { findBlocks } from '../../../../../packages/keepalived-conf/syntax/tree.js';
+import { globals, instances } from '../arbitraries.js';
 
 describe('a model', () => {
-  it('is the same after printing and reading', () => {
+  it('survives a round trip through printing and parsing', () => {
     fc.assert(
       fc.property(globals(), fc.array(instances(), { maxLength: 3 }), (first, others) => {
         const blocks = [first, ...others];
@@ -65,7 +65,7 @@ virtual_server 10.0.0.1 80 {
     expect(printModel(blocks)).to.equal(text);
   });
 
-  it('leaves out wrong values, as keepalived does', () => {
+  it('omits invalid values, as keepalived does', () => {
     const [block] = findBlocks(
       parse({ text: 'vrrp_instance V {\npriority 999\nvirtual_router_id 7\n}\n' }),
       'vrrp_instance',
@@ -75,12 +75,12 @@ virtual_server 10.0.0.1 80 {
     expect(getField(block, 'vrrp_instance', 'virtual_router_id')).to.equal(7);
   });
 
-  it('refuses a value that cannot be written in a file', () => {
+  it('rejects a value that the syntax cannot represent', () => {
     const blocks: BlockModel[] = [{ kind: 'global_defs', name: null, fields: { router_id: 'a"b' } }];
     expect(() => printModel(blocks)).to.throw(UnwritableValue, '"a\\"b" cannot be written');
   });
 
-  it('prevents that text in a comment becomes a line of its own', () => {
+  it('does not let a line break escape from a comment', () => {
     expect(printModel([], ['one\nstate MASTER'])).to.equal('# one state MASTER\n');
   });
 });

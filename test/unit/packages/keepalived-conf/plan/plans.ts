@@ -1,3 +1,5 @@
+// Sample plans, shared by the unit tests and the test against a real keepalived.
+
 import type { AddressPlan, FilePlan } from '../../../../../packages/keepalived-conf/plan/plan.js';
 
 /** Three hosts with one address. */

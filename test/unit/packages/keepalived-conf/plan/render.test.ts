@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { BlockModel } from '../../../../../packages/keepalived-conf/schema/blocks.js';
-import { readModel } from '../../../../../packages/keepalived-conf/model/model.js';
+import { readModel } from '../../../../../packages/keepalived-conf/model/read.js';
 import { parse } from '../../../../../packages/keepalived-conf/syntax/parse.js';
 import { PlanError, type AddressPlan, type FilePlan } from '../../../../../packages/keepalived-conf/plan/plan.js';
 import { renderFiles } from '../../../../../packages/keepalived-conf/plan/render.js';
@@ -16,7 +16,7 @@ function instanceOf(plan: FilePlan, host: string) {
 }
 
 describe('renderFiles', () => {
-  it('makes files that pass the validator', () => {
+  it('generates files that pass the validator', () => {
     for (const plan of PLANS) {
       for (const { host, text } of renderFiles(plan))
         expect(validate(parse({ text, file: host })), text).to.deep.equal([]);
@@ -43,7 +43,7 @@ describe('renderFiles', () => {
     expect(priorities).to.deep.equal([102, 101, 100]);
   });
 
-  it('makes one number decide; a missing number counts as 0', () => {
+  it('controls the instance through a track file that defaults to 0', () => {
     const [, file, instance] = blocksOf({ groups: [TELEMETRY] }, 'ts05');
     expect(file).to.deep.equal({
       kind: 'vrrp_track_file',
@@ -59,17 +59,17 @@ describe('renderFiles', () => {
       .that.deep.equals([{ name: 'telemetry', weight: null }]);
   });
 
-  it('gives the program the name of the event on this host, and the group', () => {
+  it('passes the transition and the group to the notify command', () => {
     const fields = instanceOf({ groups: [TELEMETRY], notifyCommand: '/bin/n' }, 'ts05');
     expect(
       [fields.notify_master, fields.notify_backup, fields.notify_fault, fields.notify_stop].map(
-        (told) => told?.command,
+        (program) => program?.command,
       ),
     ).to.deep.equal([
       '/bin/n took-address telemetry',
       '/bin/n gave-up-address telemetry',
       '/bin/n may-not-hold-address telemetry',
-      '/bin/n mover-stopped telemetry',
+      '/bin/n keepalived-stopped telemetry',
     ]);
   });
 
@@ -99,47 +99,53 @@ describe('renderFiles', () => {
     ]);
   });
 
-  const WRONG: readonly (readonly [changes: Partial<AddressPlan>, says: string])[] = [
-    [{ group: 'a b' }, 'group a b has a name that cannot be written; letters, digits, and . _ -'],
-    [{ virtualRouterId: 0 }, 'group telemetry has the virtualRouterId 0; a whole number from 1 to 255'],
-    [{ virtualRouterId: 256 }, 'group telemetry has the virtualRouterId 256; a whole number from 1 to 255'],
-    [{ advertMs: 15 }, 'group telemetry has the advertMs 15; from 10 to 40950 in steps of 10'],
-    [{ trackFile: 'hold' }, "group telemetry: trackFile is 'hold'; an absolute path, without blanks or quotes"],
-    [{ hosts: TELEMETRY.hosts.slice(0, 1) }, 'group telemetry has 1 hosts; name at least two'],
+  const INVALID: readonly (readonly [changes: Partial<AddressPlan>, message: string])[] = [
+    [{ group: 'a b' }, 'group a b has an invalid name; use only letters, digits and . _ -'],
+    [{ virtualRouterId: 0 }, 'group telemetry has virtualRouterId 0; expected an integer from 1 to 255'],
+    [{ virtualRouterId: 256 }, 'group telemetry has virtualRouterId 256; expected an integer from 1 to 255'],
+    [{ advertMs: 15 }, 'group telemetry has advertMs 15; expected a multiple of 10 from 10 to 40950'],
+    [{ trackFile: 'hold' }, "group telemetry: trackFile is 'hold'; expected an absolute path without spaces or quotes"],
+    [{ hosts: TELEMETRY.hosts.slice(0, 1) }, 'group telemetry has too few hosts (1); specify at least two'],
     [
       { hosts: [...TELEMETRY.hosts, { name: 'x', address: '10.0.0.5', interface: 'eth0' }] },
-      'host x shares its name or its address',
+      'host x has the same name or address',
     ],
     [
       { hosts: [...TELEMETRY.hosts, { name: 'x', address: 'ts08', interface: 'eth0' }] },
-      "host x has the address 'ts08'; an IPv4 or IPv6 address",
+      "host x has the address 'ts08'; expected an IPv4 or IPv6 address",
     ],
-    [{ hosts: [...TELEMETRY.hosts, { name: 'x', address: 'fd00::1', interface: 'eth0' }] }, 'of another family than'],
+    [
+      { hosts: [...TELEMETRY.hosts, { name: 'x', address: 'fd00::1', interface: 'eth0' }] },
+      'not in the same family as',
+    ],
     [
       { hosts: [...TELEMETRY.hosts, { name: 'x', address: '10.0.0.9', interface: 'eth 0' }] },
       "has the interface 'eth 0'",
     ],
-    [{ addresses: [] }, "group telemetry has no addresses; such as '10.0.0.100/32'"],
-    [{ addresses: ['10.0.0.100'] }, "has the address '10.0.0.100'; with the length of its prefix"],
+    [{ addresses: [] }, "group telemetry has no addresses; add one, such as '10.0.0.100/32'"],
+    [{ addresses: ['10.0.0.100'] }, "has the address '10.0.0.100'; expected CIDR notation"],
     [{ addresses: ['10.0.0.100/33'] }, "has the address '10.0.0.100/33'"],
-    [{ addresses: ['10.0.0.100/32', '10.0.0.100/24'] }, 'has the address 10.0.0.100 twice; leave one'],
-    [{ addresses: ['10.0.0.5/32'] }, "has a host's own address 10.0.0.5; one that no host has"],
-    [{ addresses: ['fd00::1/128'] }, 'has no virtual address of the family of its hosts'],
-    [{ password: '123456789' }, 'has a password that cannot be used; 1 to 8 bytes'],
-    [{ password: 'x', advertMs: 500 }, 'has a password with advertMs 500; VRRP 2 counts whole seconds'],
+    [{ addresses: ['10.0.0.100/32', '10.0.0.100/24'] }, 'has the address 10.0.0.100 twice; remove the duplicate'],
+    [{ addresses: ['10.0.0.5/32'] }, 'has the host address 10.0.0.5; choose an unused address'],
+    [{ addresses: ['fd00::1/128'] }, 'has no virtual address in the same family as its hosts'],
+    [{ password: '123456789' }, 'has an invalid password; expected 1 to 8 bytes'],
+    [
+      { password: 'x', advertMs: 500 },
+      'has a password with advertMs 500; a password requires VRRP 2, which supports only whole seconds',
+    ],
   ];
-  for (const [changes, says] of WRONG) {
-    it(`refuses a plan: ${says}`, () => {
-      expect(() => renderFiles({ groups: [{ ...TELEMETRY, ...changes }] })).to.throw(PlanError, says);
+  for (const [changes, message] of INVALID) {
+    it(`rejects a plan: ${message}`, () => {
+      expect(() => renderFiles({ groups: [{ ...TELEMETRY, ...changes }] })).to.throw(PlanError, message);
     });
   }
 
-  it('refuses two groups with the same router ID on a host, and a plan without groups', () => {
+  it('rejects two groups with the same router ID on a host, and a plan without groups', () => {
     expect(() => renderFiles({ groups: [TELEMETRY, { ...TELEMETRY, group: 'b' }] })).to.throw(
       PlanError,
-      'shares its name or its virtualRouterId with telemetry',
+      'has the same name or virtualRouterId as telemetry',
     );
-    expect(() => renderFiles({ groups: [] })).to.throw(PlanError, 'groups is empty; name at least one group');
+    expect(() => renderFiles({ groups: [] })).to.throw(PlanError, 'groups is empty; specify at least one group');
     expect(() => renderFiles({ groups: [TELEMETRY], notifyCommand: '/a b' })).to.throw(
       PlanError,
       "notifyCommand is '/a b'",

@@ -1,30 +1,29 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { readModel } from '../../../../../packages/keepalived-conf/model/model.js';
+import { readModel } from '../../../../../packages/keepalived-conf/model/read.js';
 import { parse } from '../../../../../packages/keepalived-conf/syntax/parse.js';
 import { formatProblem } from '../../../../../packages/keepalived-conf/syntax/problem.js';
-import { print } from '../../../../../packages/keepalived-conf/syntax/syntax.js';
-import { entriesOf, isOpenEnded } from '../../../../../packages/keepalived-conf/syntax/walk.js';
-import { scraps } from '../conf-text.js';
+import { print, entriesOf, hasUnparsedText } from '../../../../../packages/keepalived-conf/syntax/tree.js';
+import { fragments } from '../arbitraries.js';
 import { readSamples } from './samples.js';
 
 const problemsIn = (text: string): string[] => parse({ text, file: 'k' }).problems.map(formatProblem);
-const lookInto = (text: string, configId?: string): string[][] =>
+const entriesIn = (text: string, configId?: string): string[][] =>
   [...entriesOf(parse({ text, ...(configId === undefined ? {} : { configId }) }).nodes)].map(({ keyword, words }) => [
     keyword,
     ...words,
   ]);
 
 describe('parse', () => {
-  it('keeps every byte of any text', () => {
+  it('preserves every byte of any input', () => {
     fc.assert(
-      fc.property(scraps(), (text) => print(parse({ text, configId: 'a' })) === text),
+      fc.property(fragments(), (text) => print(parse({ text, configId: 'a' })) === text),
       { numRuns: 1000 },
     );
     fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => print(parse({ text })) === text));
   });
 
-  it('keeps every byte of the samples that keepalived ships, and finds no errors in their structure', function () {
+  it('preserves every byte of the samples that keepalived ships, and finds no errors in their structure', function () {
     const samples = readSamples();
     if (samples === null && process.env.CI !== 'true') this.skip();
     expect(samples, 'the samples of the Debian package keepalived are installed').to.have.length.above(20);
@@ -37,7 +36,7 @@ describe('parse', () => {
 
   it('reads its own output as the same document', () => {
     fc.assert(
-      fc.property(scraps(), (text) => {
+      fc.property(fragments(), (text) => {
         const document = parse({ text });
         expect(parse({ text: print(document) })).to.deep.equal(document);
       }),
@@ -57,10 +56,10 @@ describe('parse', () => {
       ['# a\n! b\nc', [['c']]],
       ['a b\\', [['a', 'b\\']]],
     ];
-    for (const [text, entries] of cases) expect(lookInto(text), text).to.deep.equal(entries);
+    for (const [text, entries] of cases) expect(entriesIn(text), text).to.deep.equal(entries);
   });
 
-  it('allows braces at any place', () => {
+  it('allows braces anywhere', () => {
     const same = [
       'a b {\n c\n d {\n e f\n }\n}\n',
       'a b\n{\n c\n d\n {\n e f\n }\n}\n',
@@ -68,7 +67,7 @@ describe('parse', () => {
       'a b{c\nd{e f}}',
       'a b # comment {\n\n{ # }\nc\nd { e f # }\n}}\n',
     ];
-    const shape = (text: string): unknown => schemaOf(parse({ text }).nodes);
+    const shape = (text: string): unknown => outlineOf(parse({ text }).nodes);
     for (const text of same) {
       expect(problemsIn(text), text).to.deep.equal([]);
       expect(shape(text), text).to.deep.equal(['a b', ['c', 'd', ['e f']]]);
@@ -77,73 +76,71 @@ describe('parse', () => {
 
   it('treats braces as text only in double quotes', () => {
     expect(problemsIn('a "{"\n')).to.deep.equal([]);
-    expect(problemsIn("a '{'\n")).to.deep.equal(["k:1:4: error: this '{' is not closed; add a '}'"]);
+    expect(problemsIn("a '{'\n")).to.deep.equal(["k:1:4: error: unclosed '{'; add a '}'"]);
   });
 
-  it('reports braces and quotes without a partner', () => {
-    expect(problemsIn('a {\n b {\n }\n')).to.deep.equal(["k:1:3: error: this '{' is not closed; add a '}'"]);
+  it('reports unmatched braces and quotes', () => {
+    expect(problemsIn('a {\n b {\n }\n')).to.deep.equal(["k:1:3: error: unclosed '{'; add a '}'"]);
     expect(problemsIn('a\n  }\n')).to.deep.equal([
-      "k:2:3: error: this '}' closes nothing; remove it, or add the block it ends",
+      "k:2:3: error: unmatched '}'; remove it, or add the matching opening brace",
     ]);
     expect(problemsIn('\n {\n}\n')).to.deep.equal([
-      "k:2:2: error: this '{' follows no keyword; write the name of the block before it",
+      "k:2:2: error: '{' without a keyword; put the block keyword before it",
     ]);
-    expect(problemsIn('a "b\n')).to.deep.equal([
-      'k:1:3: error: a double quote is not closed; close it on the same line',
-    ]);
+    expect(problemsIn('a "b\n')).to.deep.equal(['k:1:3: error: unclosed double quote; close it on the same line']);
   });
 
   it('limits the depth of braces and the length of lines', () => {
     const deep = 'a {'.repeat(40) + '}'.repeat(40);
-    expect(problemsIn(deep).join()).to.contain('braces are nested too deeply; at most 32');
+    expect(problemsIn(deep).join()).to.contain('braces are nested too deeply; the limit is 32 levels');
     expect(print(parse({ text: deep }))).to.equal(deep);
     expect(problemsIn(`a ${'b'.repeat(1021)}\n`)).to.deep.equal([]);
     expect(problemsIn(`a ${'b'.repeat(1022)}\n`)).to.deep.equal([
-      'k:1:1: error: the line is too long; at most 1023 bytes',
+      'k:1:1: error: the line is too long; the limit is 1023 bytes',
     ]);
   });
 
-  it('reads conditional lines like a host with that id', () => {
+  it('reads conditional lines according to the config ID', () => {
     const text = 'a {\n @main b 1\n @^main b 2\n @other\n}\n@main c\n';
-    expect(schemaOf(parse({ text, configId: 'main' }).nodes)).to.deep.equal(['a', ['b 1'], 'c']);
-    expect(schemaOf(parse({ text, configId: 'other' }).nodes)).to.deep.equal(['a', ['b 2']]);
-    expect(schemaOf(parse({ text }).nodes)).to.deep.equal(['a', ['b 2']]);
+    expect(outlineOf(parse({ text, configId: 'main' }).nodes)).to.deep.equal(['a', ['b 1'], 'c']);
+    expect(outlineOf(parse({ text, configId: 'other' }).nodes)).to.deep.equal(['a', ['b 2']]);
+    expect(outlineOf(parse({ text }).nodes)).to.deep.equal(['a', ['b 2']]);
   });
 
-  it('replaces variables by their values', () => {
-    expect(lookInto('$A=1\n$B=${A}2\na ${B}3 $A\n$A=9\nb ${B}')).to.deep.equal([
+  it('expands variables', () => {
+    expect(entriesIn('$A=1\n$B=${A}2\na ${B}3 $A\n$A=9\nb ${B}')).to.deep.equal([
       ['a', '123', '1'],
       ['b', '92'],
     ]);
-    expect(lookInto('$A=x y\na $A')).to.deep.equal([['a', 'x', 'y']]);
-    expect(lookInto('$A=1\na $Ab $A.')).to.deep.equal([['a', '$Ab', '$A.']]);
-    expect(lookInto('a ${_HASH}1 ${_INSTANCE}', 'h')).to.deep.equal([['a', '#1', 'h']]);
-    expect(lookInto('$A=${A}\na ${A}')).to.deep.equal([]);
+    expect(entriesIn('$A=x y\na $A')).to.deep.equal([['a', 'x', 'y']]);
+    expect(entriesIn('$A=1\na $Ab $A.')).to.deep.equal([['a', '$Ab', '$A.']]);
+    expect(entriesIn('a ${_HASH}1 ${_INSTANCE}', 'h')).to.deep.equal([['a', '#1', 'h']]);
+    expect(entriesIn('$A=${A}\na ${A}')).to.deep.equal([]);
   });
 
-  it('does not expand sequences, lists and definitions of several lines, and knows that they may contain anything', () => {
+  it('treats sequences, lists and multiline definitions as unparsed text', () => {
     const texts = ['~SEQ(X,1,3) a $X', '~LST(X,a,b) a $X', '$A= \\\n a { \\\n }\n\n$A', '$A=b {\n$A'];
     for (const text of texts) {
       const { nodes, problems } = parse({ text });
-      expect(schemaOf(nodes), text).to.deep.equal([]);
-      expect(isOpenEnded(nodes), text).to.equal(true);
+      expect(outlineOf(nodes), text).to.deep.equal([]);
+      expect(hasUnparsedText(nodes), text).to.equal(true);
       expect(problems, text).to.deep.equal([]);
     }
-    expect(isOpenEnded(parse({ text: '$A=1\na $A\n@x b\n' }).nodes)).to.equal(false);
+    expect(hasUnparsedText(parse({ text: '$A=1\na $A\n@x b\n' }).nodes)).to.equal(false);
   });
 
-  it('reads included files in their place, with their definitions', () => {
+  it('reads included files in place, with their definitions', () => {
     const files: Readonly<Record<string, string>> = { 'one.conf': '$ID=7\n', 'two.conf': 'virtual_router_id $ID\n' };
-    const asked: string[] = [];
+    const requests: string[] = [];
     const document = parse({
       text: 'include one.conf\nvrrp_instance V {\n include two.conf\n}\n',
       file: '/etc/keepalived/keepalived.conf',
       read: (pattern, from) => {
-        asked.push(`${from} ${pattern}`);
+        requests.push(`${from} ${pattern}`);
         return [{ file: `/etc/keepalived/${pattern}`, text: files[pattern] ?? '' }];
       },
     });
-    expect(asked).to.deep.equal([
+    expect(requests).to.deep.equal([
       '/etc/keepalived/keepalived.conf one.conf',
       '/etc/keepalived/keepalived.conf two.conf',
     ]);
@@ -156,19 +153,17 @@ describe('parse', () => {
       pattern === 'none' ? [] : [{ file: pattern, text: pattern === 'bad' ? '\n}' : 'include a' }];
     const problemsOf = (text: string): string[] => parse({ text, file: 'k', read }).problems.map(formatProblem);
     expect(problemsOf('include bad')).to.deep.equal([
-      "bad:2:1: error: this '}' closes nothing; remove it, or add the block it ends",
+      "bad:2:1: error: unmatched '}'; remove it, or add the matching opening brace",
     ]);
-    expect(problemsOf('include none')).to.deep.equal([
-      "k:1:1: warning: nothing matches 'none'; name a file that exists",
-    ]);
+    expect(problemsOf('include none')).to.deep.equal(["k:1:1: warning: no file matches 'none'; check the path"]);
     expect(problemsOf('include a')).to.deep.equal(['a:1:1: error: a includes itself; remove one of the includes']);
   });
 });
 
 /** The text of each statement, and a list for each block after its header. */
-function schemaOf(nodes: Parameters<typeof entriesOf>[0]): unknown[] {
+function outlineOf(nodes: Parameters<typeof entriesOf>[0]): unknown[] {
   return [...entriesOf(nodes)].flatMap(({ keyword, words, node }): unknown[] => {
     const text = [keyword, ...words].join(' ');
-    return node.kind === 'block' ? [text, schemaOf(node.children)] : [text];
+    return node.kind === 'block' ? [text, outlineOf(node.children)] : [text];
   });
 }

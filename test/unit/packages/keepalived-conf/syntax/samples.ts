@@ -1,3 +1,5 @@
+// Reads the sample configurations from Debian's keepalived package.
+
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { splitCommand, splitWords, writeWord } from '../../../../../packages/keepalived-conf/syntax/words.js';
 
 describe('words', () => {
-  it('are the same text, byte for byte, when they are joined again', () => {
+  it('reproduce the original text when joined', () => {
     fc.assert(
       fc.property(fc.string(), (text) => {
         const together = splitWords(text)
@@ -25,7 +25,7 @@ describe('words', () => {
     );
   });
 
-  it('are quoted only if necessary, and refused if quotes do not help', () => {
+  it('are quoted only if necessary, and rejected if quoting is not enough', () => {
     const cases: readonly (readonly [string, string | null])[] = [
       ['eth0:1', 'eth0:1'],
       ['a@b.c', 'a@b.c'],

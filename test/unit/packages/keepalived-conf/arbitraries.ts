@@ -1,8 +1,10 @@
+// fast-check generators of configuration text and of valid models.
+
 import fc from 'fast-check';
 import type { FieldsOf, ModelOf } from '../../../../packages/keepalived-conf/schema/blocks.js';
 
-/** Pieces of a configuration in random order. The result is mostly nonsense, but has every character with a special meaning. */
-export function scraps(): fc.Arbitrary<string> {
+/** Random fragments of a configuration: mostly invalid, but covering every special character. */
+export function fragments(): fc.Arbitrary<string> {
   const known = fc.constantFrom(
     '{',
     '}',
@@ -86,7 +88,7 @@ export function instances(): fc.Arbitrary<ModelOf<'vrrp_instance'>> {
   );
   return fc
     .tuple(NAME, fields)
-    .map(([name, values]) => ({ kind: 'vrrp_instance', name, fields: withoutNothing(values) }));
+    .map(([name, values]) => ({ kind: 'vrrp_instance', name, fields: withoutUndefined(values) }));
 }
 
 /** A complete global_defs that keepalived accepts. */
@@ -104,10 +106,10 @@ export function globals(): fc.Arbitrary<ModelOf<'global_defs'>> {
     },
     { requiredKeys: [] },
   );
-  return fields.map((values) => ({ kind: 'global_defs', name: null, fields: withoutNothing(values) }));
+  return fields.map((values) => ({ kind: 'global_defs', name: null, fields: withoutUndefined(values) }));
 }
 
-/** Leaves out optional keys, as the reader does. */
-function withoutNothing<T extends FieldsOf<'vrrp_instance'> | FieldsOf<'global_defs'>>(values: T): T {
+/** Omits unset keys, as `readModel` does. */
+function withoutUndefined<T extends FieldsOf<'vrrp_instance'> | FieldsOf<'global_defs'>>(values: T): T {
   return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as T;
 }
