@@ -15,7 +15,7 @@ export function tuneV8() {
   v8.setFlagsFromString('--no-parallel-scavenge');
   // Failover code runs rarely, and must not wait to be recompiled.
   v8.setFlagsFromString('--no-flush-bytecode');
-  optimiseLate();
+  optimizeLate();
   shareSocketShapes();
 }
 
@@ -28,10 +28,10 @@ function shareSocketShapes() {
 }
 
 /**
- * An idle monitor runs so little code that optimising it costs more than it saves. Normal optimisation resumes under
- * frequent requests, as from load balancers. Newer V8 versions already optimise later, and do not have this flag.
+ * An idle monitor runs so little code that optimizing it costs more than it saves. Normal optimization resumes under
+ * frequent requests, as from load balancers. Newer V8 versions already optimize later, and do not have this flag.
  */
-function optimiseLate() {
+function optimizeLate() {
   if (Number.parseInt(process.versions.node, 10) >= 24) return;
   v8.setFlagsFromString('--interrupt-budget=3000000');
   let [requests, sinceMs] = [0, 0];

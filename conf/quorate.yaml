@@ -51,7 +51,7 @@ monitor:
     config_file: /etc/keepalived/keepalived.conf
     pid_file: /run/keepalived.pid
     # Program to run on each state change. Arguments: took-address, gave-up-address, may-not-hold-address or
-    # mover-stopped, and the group.
+    # keepalived-stopped, and the group.
     #notify_command: /etc/quorate/address-changed
     notify_user: root
     # Mail notifications from keepalived.
@@ -97,7 +97,7 @@ groups:
     # down_after, reboot_after, depends_on, labels, auth and tls can be set.
     watch_only: false
 
-    # The order: the first is the preferred master. address or address:port (default: 6379).
+    # In order of preference for the master role. address or address:port (default: 6379).
     servers: [10.0.0.5:6379, 10.0.0.6:6379, 10.0.0.7:6379]
 
     # Number of monitors that must agree that the master is down. A failover also needs the votes of a majority.
@@ -121,7 +121,7 @@ groups:
     # The master refuses writes with fewer healthy replicas than this. 0 disables the check.
     #min_healthy_replicas: 1           # default: half of the servers, rounded down; 0 with two
 
-    # A replica counts as healthy if it has answered the master within this time; whole seconds.
+    # A replica counts as healthy if it has responded to the master within this time; whole seconds.
     replica_timeout: 10s
 
     # How long a server may spend loading data before it is considered down.
@@ -139,10 +139,10 @@ groups:
     # Addresses that follow the master. Use /32 or /128: other prefixes also add a route.
     #virtual_addresses: [{ address: 10.0.0.100/32, interface: eth0 }]
 
-    # What moves them: the monitor itself (quorate), your commands (hooks), or keepalived. Each command gets the address
+    # How they are moved: by the monitor (quorate), by your commands (hooks), or by keepalived. Each hook gets the address
     # and the interface as its last two arguments.
     address_mode: quorate
-    # If another machine has one of them: leave it there and report it (refuse), or claim it anyway (override).
+    # If another machine holds one of them: leave it there and report it (refuse), or claim it anyway (override).
     address_conflict: refuse
     #address_hooks:
       #claim: [/etc/quorate/claim-address]
@@ -150,7 +150,7 @@ groups:
       #verify: [/etc/quorate/verify-address]
     #keepalived:
       #virtual_router_id: 51           # unique on the network
-      #track_file: /run/quorate/telemetry.hold   # default: this, with the group's name
+      #track_file: /run/quorate/telemetry.hold   # default: /run/quorate/GROUP.hold
       #advert_interval: 1s
       #password: telem8ry              # at most 8 bytes, sent in clear text
 
@@ -202,18 +202,18 @@ groups:
       #bin_dir: /usr/lib/postgresql/15/bin
       #config_file: /etc/postgresql/15/main/postgresql.conf   # default: postgresql.conf in data_dir
 
-      # The command that starts the server. It runs as the user that has started quorate-postgres.
+      # Command that starts the server. It runs as the user that started quorate-postgres.
       #start: [systemctl, start, postgresql@15-main]          # default: pg_ctl, as the owner of data_dir
 
-      # The command that shuts it down cleanly. It runs as the same user.
+      # Command that shuts it down cleanly. It runs as the same user.
       #stop: [systemctl, stop, postgresql@15-main]            # default: the signal for a fast shutdown
 
-      # Whether a running server may be restarted for settings that replication needs. A master that Quorate leads never is.
+      # Allow restarting a running server to apply replication settings. An active master is never restarted.
       #allow_restart: false
 
       # How many standbys must have a commit on disk before it is acknowledged. 0: asynchronous replication.
       #acknowledgements: 0
-      # While too few standbys are connected for that, commits wait (wait) or proceed without them (continue).
+      # While too few standbys are connected, commits wait (wait) or proceed without them (continue).
       #when_alone: wait
 
       # Networks from which the role may log in, in addition to the members' addresses.

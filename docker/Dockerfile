@@ -1,4 +1,4 @@
-# A monitor. In a checkout: docker build --tag quorate --file docker/Dockerfile .
+# The monitor image. To build it in a checkout: docker build --tag quorate --file docker/Dockerfile .
 ARG NODE_IMAGE=node:22-slim
 
 FROM $NODE_IMAGE AS build
@@ -7,7 +7,7 @@ COPY . .
 RUN npm pack --silent && mkdir /quorate && tar -xzf quorate-*.tgz -C /quorate --strip-components=1
 
 FROM $NODE_IMAGE
-# The official image of Redis has the same user ID. So the monitor may kill a server that hangs.
+# The official Redis image uses the same UID, which allows the monitor to kill a hung server.
 RUN groupadd --gid 999 quorate \
   && useradd --uid 999 --gid quorate --home-dir /var/lib/quorate --shell /usr/sbin/nologin quorate \
   && install -d -o quorate -g quorate -m 750 /var/lib/quorate /etc/quorate/secrets

@@ -1,11 +1,11 @@
-# Three hosts on one machine, each with Redis and a monitor: README.md
+# Three hosts on one machine, each with Redis and a monitor. See README.md.
 name: quorate
 
 x-image: &image
   image: quorate
   build: { context: .., dockerfile: docker/Dockerfile }
 
-# Redis and the monitor of a host share its address and see each other's processes. If one of them ends, the host stays.
+# Holds the network and PID namespaces that Redis and its monitor share, so that either can restart on its own.
 x-host: &host
   <<: *image
   command: sleep infinity
@@ -23,7 +23,7 @@ x-monitor: &monitor
   volumes_from: [shared]
 
 services:
-  # Files that all hosts share: the configuration, and passwords that are created at the first start.
+  # Files shared by all hosts: the configuration, and passwords generated on first start.
   shared:
     <<: *image
     network_mode: none

@@ -1,4 +1,4 @@
-# The same for the monitors of all three hosts. All keys: ../conf/quorate.yaml
+# Shared by all three monitors. See ../conf/quorate.yaml for all keys.
 monitor:
   peers: [10.77.0.5, 10.77.0.6, 10.77.0.7]
   secret_file: secrets/secret

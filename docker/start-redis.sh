@@ -1,6 +1,6 @@
 #!/bin/sh
 # Starts Redis with a configuration file that is stored with its data, because Redis writes its role into that file. The
-# arguments are configuration lines, used only at the first start.
+# arguments are configuration lines, used only on first start.
 set -e
 if [ ! -e /data/redis.conf ]; then
   umask 077

@@ -1,4 +1,4 @@
-# Web servers behind a balancer, PostgreSQL, and a pair of shared volumes. Database and volume each have an address.
+# Load-balanced web servers, PostgreSQL, and a pair of shared volumes. The last two each have a virtual address.
 # Use the same file on every host. See docs/guides/postgresql.md, docs/guides/commands.md
 monitor:
   peers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
