@@ -15,14 +15,14 @@ export interface DebianHost {
   attempt(script: string): Promise<{ readonly code: number | null; readonly output: string }>;
   /** Cuts the power of the host, and restores it. Resolves when the host is up again. */
   cutPower(): Promise<void>;
-  /** Shuts the host down in order, and boots it. Resolves when it is up again. */
+  /** Shuts the host down cleanly, and boots it. Resolves when it is up again. */
   reboot(): Promise<void>;
 }
 
 export interface DebianHostOptions {
   readonly name: string;
   readonly address: string;
-  /** The directory for the files of the host. `bootHost` makes it. */
+  /** The directory for the files of the host. `bootHost` creates it. */
   readonly directory: string;
   readonly base: string;
   /** The network namespace that it is in. */
@@ -91,7 +91,7 @@ async function boot({ name, directory, base, namespace }: DebianHostOptions): Pr
 const IS_UP = 'timeout 2 systemctl is-system-running';
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/** The first process of a container: the child of the program that made it. 0 while there is none. */
+/** The first process of a container: the child of the program that created it. 0 while there is none. */
 function initOf(pid: number): number {
   const child = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').split(' ')[0] ?? '';
   return child !== '' && readFileSync(`/proc/${child}/comm`, 'latin1') === 'systemd\n' ? Number(child) : 0;

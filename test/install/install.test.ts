@@ -52,7 +52,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     expect(longestGap(writes())).to.be.below(1000);
   });
 
-  it('have a configuration about which `ts check config` has no warning', async () => {
+  it('pass `ts check config` without a warning', async () => {
     await site.follow('docs/start/install.md');
     for (const host of site.hosts) {
       expect(await host.run('ts check config /etc/quorate/quorate.yaml')).to.match(/^\S+ is valid: [^\n]*\n$/);
@@ -81,7 +81,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
 
   // Debian restarts Redis after 0.1 s. So the second and third time the former master is a replica that is still syncing.
   for (const time of ['once', 'again soon after', 'and a third time']) {
-    it(`have another master within a second when the process of the master is killed, ${time}`, async () => {
+    it(`fail over within a second when the process of the master is killed, ${time}`, async () => {
       expect(await gapAfter('kill -KILL $(pidof redis-server)')).to.be.below(1000);
     });
   }
@@ -110,7 +110,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     );
   });
 
-  it('keep the master writable without any monitor, if failovers were paused before', async () => {
+  it('keep the master writable without any monitor, if failovers were paused first', async () => {
     const master = await site.master();
     await master.run("ts pause --for 10m --reason 'no monitors'");
     for (const host of site.hosts) await host.run('systemctl stop quorated');
@@ -215,7 +215,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     await edit('/watchdog_device/d');
   });
 
-  it('give an application its own socket and nothing else, and the monitor no file of root', async () => {
+  it('give an application its own socket and nothing else, and keep files owned by root from the monitor', async () => {
     const host = site.host('10.0.0.6');
     const rights = ['block', 'process', 'watchdog', 'wire'].map((name) => `/run/quorate-rights/quorate-${name}`);
     const [own, other] = ['/run/quorate-members/reports/socket', '/run/quorate-members/volume/socket'];

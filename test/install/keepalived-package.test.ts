@@ -60,7 +60,7 @@ describe('the package keepalived-conf, as npm packs it from a fresh clone', () =
     expect(run(process.execPath, ['plain.mjs', CONF], dir)).to.equal(CONF);
   });
 
-  it('has its licence and its page, and every source map has its source', () => {
+  it('includes its license and README, and every source map has its source', () => {
     expect(readdirSync(unpacked)).to.include.members(['LICENSE', 'README.md', 'package.json', 'dist']);
     const maps = readdirSync(join(unpacked, 'dist')).filter((name) => name.endsWith('.map'));
     const lost = maps.flatMap((name) => {

@@ -23,8 +23,8 @@ describe('the archive of npm pack, installed by npm in an empty folder', functio
     mkdirSync(folder);
     const packed = await runCommand('npm', ['pack', '--json', '--pack-destination', dir], INSTALL_TIMEOUT_MS);
     const archive = join(dir, /"filename": "(.+)"/.exec(packed)?.[1] ?? '');
-    // With an empty cache and no registry npm can only take what the archive brings: also keepalived-conf, a name that
-    // anybody may register.
+    // With an empty cache and no registry npm can use only what the archive bundles. That includes keepalived-conf, a name that
+    // anybody could register.
     const alone = ['--offline', '--cache', join(dir, 'cache'), '--prefix', folder];
     await runCommand('npm', ['install', ...alone, archive], INSTALL_TIMEOUT_MS);
   });

@@ -82,7 +82,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     expect((await master()).address).to.equal('10.0.0.6');
   });
 
-  it('replace a master that is killed, and take it back as a standby', async () => {
+  it('replace a master that is killed, and rejoin it as a standby', async () => {
     await site.follow(`${GUIDE}#Test a failover`);
     expect((await master()).address).to.not.equal('10.0.0.6');
     // Debian's start command polls the server only occasionally.
@@ -134,7 +134,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     expect(await sql(`host=${host.address}`, COUNT)).to.equal('100000');
   });
 
-  it('resume a clone after a power cut, also in a tablespace', async () => {
+  it('resume a clone after a power cut, including a tablespace', async () => {
     const first = await master();
     const host = site.host(first.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
     for (const each of site.hosts) await each.run(`install -d -o postgres -g postgres ${TABLESPACE}`);
@@ -224,7 +224,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     }
   });
 
-  it('keep their master when Quorate is switched off as the guide says', async () => {
+  it('keep their master when Quorate is disabled as the guide says', async () => {
     await switchTo({ address: '10.0.0.5' });
     isSupervised = false;
     await site.host('10.0.0.5').run("ts pause --for 10m --reason 'without Quorate'");

@@ -83,7 +83,7 @@ export class InstallSite {
     }
   }
 
-  /** The host of the master, as the monitors tell clients. */
+  /** The host of the master, as the monitors report it to clients. */
   async master(): Promise<DebianHost> {
     const ask = 'redis-cli -h $(hostname -I | cut -d" " -f1) -p 26379 SENTINEL GET-MASTER-ADDR-BY-NAME telemetry';
     const [address = ''] = (await this.host('10.0.0.7').run(ask)).split('\n');
@@ -116,7 +116,7 @@ export class InstallSite {
     this.#life.close();
   }
 
-  /** Makes the archive, and copies it to the first host. */
+  /** Builds the archive, and copies it to the first host. */
   async #pack(script: string): Promise<void> {
     await runCommand('sh', ['-c', `cd '${ROOT}' && ${script}`], BUILD_TIMEOUT_MS);
     for (const name of readdirSync(ROOT).filter((each) => each.endsWith('.tgz'))) {

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { runCommand } from '../kit/run-command.js';
 
-/** The system is kept here between runs, because it takes a minute or two to make. */
+/** The system is cached here between runs, because it takes a minute or two to build. */
 const CACHE = '/var/cache/quorate-test';
 const MIRROR = 'http://deb.debian.org/debian';
 /** The packages of a new host. An administrator reaches the other hosts by ssh. */

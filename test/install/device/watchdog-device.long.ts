@@ -31,7 +31,7 @@ describe('quorate-watchdog with a watchdog card', function () {
     expect(last('at ') - last('ends ')).to.be.within(-1, 0);
   });
 
-  it('stops the card when no server accepts writes, also one that an earlier run has started', async () => {
+  it('stops the card when no server accepts writes, even if an earlier run started it', async () => {
     const lines = await runInMachine(
       dir,
       `echo "renew ${A} $(after 60) ${DEVICE}" | quorate-watchdog; ${STATE}

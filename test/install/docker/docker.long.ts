@@ -36,14 +36,14 @@ describe('three hosts in containers, started as docker/README.md says', function
     return masterIn(table);
   }
 
-  it('have monitors that do not run as root, and that have the right to end their servers', async () => {
+  it('have monitors that do not run as root, and that can kill their servers', async () => {
     expect(await settle()).to.equal('10.77.0.5');
     expect(await engine.run('docker compose exec monitor-5 id -un')).to.equal('quorate\n');
     const check = 'docker compose exec monitor-5 ts check config /etc/quorate/quorate.yaml';
     expect(await engine.run(check)).to.match(/^\S+ is valid: [^\n]*\n$/);
   });
 
-  it('have another master when the container of the master is killed, and the old one returns as a replica', async () => {
+  it('fail over when the container of the master is killed, and rejoin it as a replica', async () => {
     await engine.run(KILL);
     const another = async () => /^10\.77\.0\.[67]$/.test(masterIn(await engine.run(`${SHOW.trim()} || true`)));
     await waitFor('another master', another, 60_000);

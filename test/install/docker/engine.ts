@@ -12,9 +12,9 @@ const RUN_TIMEOUT_MS = 180_000;
 
 /** A container engine of its own, with the images that `docker/compose.yaml` names. */
 export interface Engine {
-  /** Runs lines of a shell in the folder `docker/`, as a user types them there. @returns what they print */
+  /** Runs shell lines in `docker/`, as a user would. @returns their output */
   run(typed: string): Promise<string>;
-  /** Ends every container, and removes all of it. */
+  /** Stops and removes all containers. */
   close(): Promise<void>;
 }
 
@@ -25,7 +25,7 @@ export async function startEngine(): Promise<Engine> {
   const engine = spawn('unshare', words, { stdio: ['ignore', log, log] });
   closeSync(log);
   const ended = once(engine, 'exit');
-  // All containers end with the first process of their namespace, and that one with `unshare`.
+  // All containers exit with the first process of their namespace, which exits with `unshare`.
   const kill = () => engine.kill('SIGKILL');
   process.once('exit', kill);
   const close = async () => {

@@ -155,7 +155,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
   });
 });
 
-describe('a virtual address under a lease of some seconds', () => {
+describe('a virtual address under a lease of several seconds', () => {
   let lab: Lab;
   let watch: AddressWatch;
   let old: number;

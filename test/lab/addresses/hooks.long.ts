@@ -69,7 +69,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
       return notes.some((note) => note.includes(words)) ? null : notes.join(' ');
     });
 
-  it('goes to the next host when the master process is killed', async () => {
+  it('moves to the next host when the master process is killed', async () => {
     const killedMs = lab.signalServer(old, 'SIGKILL');
     const { atMs } = await watch.answeredElsewhere(old, killedMs);
     expect(atMs - killedMs).to.be.below(SOON_MS);

@@ -11,7 +11,7 @@ import { SOON_MS } from '../../kit/soon.js';
 const ADDRESS = '10.77.0.100';
 const WANTED = { address: ADDRESS, prefix: 32, interfaceName: 'eth0' };
 
-describe('the mover of virtual addresses, on a real kernel', () => {
+describe('virtual address management, on a real kernel', () => {
   let network: Network;
   let movers: MoverClient[] = [];
 
@@ -174,7 +174,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
     });
   }
 
-  it('removes immediately a permanent copy of the address, on its holder and on other hosts', async () => {
+  it('immediately removes a permanent copy of the address, on its holder and on other hosts', async () => {
     const [mover, other] = [await start(1), await start(2)];
     await mover.claim(5000);
     ip(1, 'addr', 'add', `${ADDRESS}/24`, 'dev', 'eth0');
@@ -217,7 +217,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
     await mover.release();
   });
 
-  it('claims an address completely after a release that stopped half way', async () => {
+  it('claims an address completely after a release that stopped halfway', async () => {
     const first = await start(1);
     await first.claim(5000);
     ip(1, 'route', 'del', 'local', ADDRESS, 'dev', 'eth0', 'table', 'local');

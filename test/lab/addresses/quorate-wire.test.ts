@@ -15,7 +15,7 @@ const TIMEOUT_MS = 5000;
 const MAC = Buffer.from('020000000005', 'hex');
 const REFUSED = 'quorated.service was started with another configuration: systemctl restart quorated';
 
-describe('quorate-wire with a list of addresses that it may touch', function () {
+describe('quorate-wire with an allowlist', function () {
   let wire: Wire;
   let directory: string;
   let heard: Buffer[];

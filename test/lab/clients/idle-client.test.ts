@@ -7,7 +7,7 @@ import { openLab } from '../../kit/lab/open-lab.js';
 import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { SOON_MS } from '../../kit/soon.js';
 
-describe('a client that is connected through a virtual address, and silent', () => {
+describe('a client that is idle and connected through a virtual address', () => {
   let lab: Lab;
   let client: IdleClient | null = null;
 

@@ -102,7 +102,7 @@ describe('a host that leads groups of all kinds, from the profiles,', function (
       ]);
   });
 
-  it('takes part again after ts undrain', async () => {
+  it('serves again after ts undrain', async () => {
     await fleet.order(2, 'undrain', fleet.address(1));
     for (const name of names) await fleet.settle(name, 60_000);
   });

@@ -11,7 +11,7 @@ import { pause, systemTimers } from '../../../src/platform/timers.js';
 const GROUP = 'broker';
 const TIMEOUT_MS = 90_000;
 
-describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', function () {
+describe('the active-active profile, with a real cluster of RabbitMQ,', function () {
   this.timeout(300_000);
   let fleet: Fleet;
   let rabbit: RabbitCluster;
@@ -56,7 +56,7 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
     await rabbit.ctl(2, 'set_vm_memory_high_watermark', '0.4');
   });
 
-  it('reports a queue on one node and of a mirror that is not synchronised, and does not drain that node', async () => {
+  it('reports a single-node queue and an unsynchronized mirror, and does not drain that node', async () => {
     await rabbit.declare(3, 'alone', 'classic');
     await rabbit.api(3, 'POST', 'exchanges/%2F/amq.default/publish', {
       properties: {},

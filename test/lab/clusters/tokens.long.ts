@@ -16,7 +16,7 @@ describe('the leaders of an application group', () => {
   });
   after(() => fleet?.close());
 
-  it(`do no work twice over ${ROUNDS} kills, hangs and partitions`, async function () {
+  it(`never repeat work across ${ROUNDS} kills, hangs and partitions`, async function () {
     requireLab(this);
     this.timeout(600_000);
     const work = new Work((fleet = new Fleet('namespaces')));

@@ -26,8 +26,8 @@ describe('hosts that are cut off', () => {
     lab.heal();
     await lab.settle();
     expect((await lab.master()).number).not.to.equal(old);
-    // The monitor of the new master reaches the old server before it hears the monitor on that host. Still only one of
-    // the two monitors keeps the lost writes.
+    // The monitor of the new master reaches the old server before it hears from that host's monitor. Even so, only one of
+    // the two monitors saves the diverged writes.
     expect(lab.hosts.flatMap(({ dir }) => historiesBelow(dir))).to.have.length(1);
     await expectSound(lab);
   });

@@ -52,7 +52,7 @@ describe('a group with a lasting fault', () => {
   it('replaces a master that refuses writes because it cannot save', () =>
     expectAnotherMaster((master) => stopSaving(lab, master)));
 
-  it('replaces a master whose port is closed while disks are slow and strangers flood the monitors', () =>
+  it('replaces a master whose port is closed while disks are slow and unauthenticated clients flood the monitors', () =>
     expectAnotherMaster((master) => {
       slowDisks(lab);
       sendCostlyQuestions(lab);

@@ -20,7 +20,7 @@ describe('a monitor that was paused during a failover, in a group without a watc
 
   after(() => lab?.close());
 
-  it('does not undo the failover because of its old table', async () => {
+  it('does not undo the failover because of its stale group state', async () => {
     const old = await lab.master();
     const other = lab.host(old.number === 1 ? 2 : 1);
     await lab.startClient('beside', { on: old.number, to: old.number });
@@ -31,7 +31,7 @@ describe('a monitor that was paused during a failover, in a group without a watc
       const status = (await documentOf(other)).servers.find(({ host }) => host === old.address)?.status.text;
       return status === 'unfenceable' ? null : `it is ${status}`;
     });
-    // The master goes on after the end of its lease. Two failures within one lease need the watchdog.
+    // The master keeps accepting writes after its lease expires. Two failures within one lease need the watchdog.
     await lab.waitForAcknowledged('beside', { by: old.number, sinceMs: sharedNowMs() + 1500 });
     const cutMs = lab.cut(between([old.number], lab.others(old.number)));
     const isByOther = () => lab.writes('following').some((write) => isAfter(write, lab.serverName(old.number), cutMs));

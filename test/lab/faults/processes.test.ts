@@ -9,7 +9,7 @@ import { expectSound } from '../../kit/lab/soundness.js';
 import { useLabWithClients } from '../../kit/lab/use-lab.js';
 import type { Write } from '../../kit/lab/writes/write-history.js';
 
-describe('processes that hang or end', () => {
+describe('processes that hang or exit', () => {
   let lab: Lab;
   let master: LabHost;
 
@@ -24,7 +24,7 @@ describe('processes that hang or end', () => {
     return lab.waitFor('writes at another master', () => (lab.writes('following').some(isByOther) ? null : 'none'));
   };
 
-  it('do not leave two masters when a hung master continues', async () => {
+  it('do not leave two masters when a hung master resumes', async () => {
     const hungMs = lab.signalServer(master.number, 'SIGSTOP');
     await lab.waitForAcknowledged('following', { sinceMs: hungMs + 500 });
     const wokenMs = sharedNowMs();
@@ -36,7 +36,7 @@ describe('processes that hang or end', () => {
     await expectSound(lab);
   });
 
-  it('do not leave two masters when a hung master continues that could not be killed in time', async () => {
+  it('do not leave two masters when a hung master that could not be killed in time resumes', async () => {
     const killer = execFileSync('pgrep', ['-P', String(master.monitor.pid()), '-f', 'quorate-process']);
     process.kill(Number(killer), 'SIGSTOP');
     const hungMs = lab.signalServer(master.number, 'SIGSTOP');
@@ -94,7 +94,7 @@ describe('a monitor that is killed, and is back within its lease,', () => {
     master = first;
   });
 
-  it('costs no write', async () => {
+  it('causes no failed write', async () => {
     master.monitor.kill('SIGKILL');
     await master.monitor.ended();
     const killedMs = sharedNowMs();

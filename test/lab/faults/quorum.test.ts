@@ -50,7 +50,7 @@ describe('a master without a majority', () => {
     await expectSound(lab);
   });
 
-  it('refuses writes when both other monitors end, and takes them again when one returns', async () => {
+  it('refuses writes when both other monitors exit, and accepts them again when one returns', async () => {
     const [first = 0, second = 0] = replicas();
     const goneMs = sharedNowMs();
     for (const host of [first, second]) lab.host(host).monitor.kill('SIGKILL');

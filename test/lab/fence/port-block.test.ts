@@ -20,7 +20,7 @@ const NOBODY = 65_534;
 const CONNECT = 'exec 3<>/dev/tcp/10.99.0.1/6379';
 const BLOCKED = { result: 'done', detail: 'is blocked for all clients except this monitor' };
 
-describe('the block of a port', function () {
+describe('a port block', function () {
   let wire: Wire;
   let directory: string;
   let portBlock: PortBlock;
@@ -156,7 +156,7 @@ describe('the block of a port', function () {
     };
     const expiry = () => waitFor('the lease to end', async () => !(await reaches(wire.far, '10.99.0.1')));
 
-    it('takes effect automatically at every address, lets a live monitor in, and ends when it is disarmed', async () => {
+    it('takes effect automatically at every address, admits a live monitor, and ends when it is disarmed', async () => {
       const follow = await start();
       await follow(forMs(60_000));
       expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
@@ -169,7 +169,7 @@ describe('the block of a port', function () {
       expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
     });
 
-    it('takes effect immediately for a lease that is too short for the clock of the kernel, also after a reload of the firewall', async () => {
+    it('takes effect immediately for a lease that is too short for the kernel clock, even after a firewall reload', async () => {
       const follow = await start();
       await wire.run(wire.near, ['nft', 'flush', 'ruleset']);
       await follow(forMs(3));

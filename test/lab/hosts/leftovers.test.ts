@@ -29,7 +29,7 @@ describe('the leftovers of a lab', () => {
     expect(tracesOf(owner)).to.deep.equal([]);
   });
 
-  it('are not removed while the process of the lab lives', () => {
+  it('are not removed while the lab process is running', () => {
     const name = `qlab-${process.ppid}-1`;
     runTool('ip', ['netns', 'add', name]);
     try {
@@ -41,7 +41,7 @@ describe('the leftovers of a lab', () => {
   });
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    it(`are none after ${signal}`, async () => {
+    it(`are removed after ${signal}`, async () => {
       const soak = startSoak();
       const pid = soak.pid ?? 0;
       const ended = once(soak, 'exit');

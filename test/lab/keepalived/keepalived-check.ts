@@ -18,7 +18,7 @@ export interface Verdict {
   readonly output: string;
 }
 
-/** Lets the real keepalived check a text. Throws if that is not possible on this machine. */
+/** Checks a file with the real keepalived. Throws if that is not possible on this machine. */
 export function checkWithKeepalived(text: string): Verdict {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-keepalived-'));
   try {

@@ -157,7 +157,7 @@ describe('a virtual address that keepalived moves', () => {
   });
 });
 
-describe('a virtual address that keepalived moves under a lease of some seconds', () => {
+describe('a virtual address that keepalived moves under a lease of several seconds', () => {
   let lab: Lab;
   let watch: AddressWatch;
 

@@ -81,7 +81,7 @@ describe('virtual addresses that the real keepalived moves', function () {
     expect(await hosts.holders()).to.deep.equal([]);
   });
 
-  it('stay on a host if keepalived was killed there, and are reported as still there', async () => {
+  it('stay on a host if keepalived was killed there, and are reported as still present', async () => {
     expect(await claim('b')).to.deep.equal({ isDone: true });
     await hosts.kill(1);
     expect(await on('b').release(TIMEOUT_MS))

@@ -41,7 +41,7 @@ describe('PostgreSQL behind a virtual address', () => {
     });
   }
 
-  it('passes ts check access on every host, also on that which has the address', async () => {
+  it('passes ts check access on every host, including the one that holds the address', async () => {
     for (const host of lab.hosts) {
       const { code, stdout } = await tsOn(host, 'check', 'access', VIRTUAL_ADDRESS);
       expect(code, stdout).to.equal(0);

@@ -47,7 +47,7 @@ describe('the agent', () => {
     expect(third.files.pids()[0]).to.equal(pids[0]);
   });
 
-  it('keeps a witness detached from the lost master across restarts, until it is told to follow after the failover', async () => {
+  it('keeps a witness detached from the lost master across restarts, until it is repointed after the failover', async () => {
     const [master, witness] = await groupOf().startPair();
     const follow = () => witness.send({ kind: 'follow', master: master.id, mayDiscard: false });
     await witness.updateGroup({ detachment: { master: master.id, epoch: epoch(4) } });
@@ -98,7 +98,7 @@ describe('the agent', () => {
     expect(await standby.files.sql('select failed_count from pg_stat_archiver')).to.deep.equal([{ failed_count: '0' }]);
   });
 
-  it('reports in advance that a standby cannot be promoted, also to other hosts, until that is repaired', async () => {
+  it('reports in advance that a standby cannot be promoted, to other hosts as well, until that is repaired', async () => {
     const [master, standby] = await groupOf().startPair();
     chmodSync(standby.files.hbaFile, 0o400);
     await standby.restartAgent({});
@@ -198,7 +198,7 @@ describe('the agent', () => {
     expect(JSON.stringify(await master.send({ kind: 'unfence' }))).to.match(/cannot be unfenced.* an error in line/);
   });
 
-  it('acknowledges no write when pg_hba.conf is replaced under a fence, and terminates the sessions that came in', async () => {
+  it('acknowledges no write when pg_hba.conf is replaced under a fence, and terminates the sessions that connected', async () => {
     const master = await groupOf().startMaster();
     expect(await master.send({ kind: 'fence' })).to.deep.equal(DONE);
     const waits = "select where current_setting('synchronous_standby_names') <> ''";
@@ -253,7 +253,7 @@ describe('the agent', () => {
     expect(await copy()).to.include({ kind: 'copied' });
   });
 
-  it('writes SQL with which psql finds a database, whatever its name is', async () => {
+  it('writes SQL with which psql finds a database, whatever its name', async () => {
     const { files } = await groupOf().startMaster();
     const [name, file] = ['host=evil \'"\n\\echo broken', join(files.home, 'rows.sql')];
     await files.sql(`create database ${identifier(name)}`);
@@ -261,7 +261,7 @@ describe('the agent', () => {
     expect(await files.run(['psql', '-XqAt', '-h', files.home, '-d', 'postgres', '-f', file])).to.equal(`${name}\n`);
   });
 
-  it('lets writes fail from a hold until resume, also after a second hold', async () => {
+  it('lets writes fail from a hold until resume, even after a second hold', async () => {
     const master = await groupOf().startMaster();
     for (const key of ['held', 'held twice']) {
       expect(await master.send({ kind: 'hold', forMs: 30_000 })).to.deep.equal(DONE);
@@ -405,7 +405,7 @@ describe('PostgreSQL with tls', () => {
     expect(await master.checkConfig()).to.include('a certificate that is not valid for the virtual address 192.0.2.9');
   });
 
-  it("gets a warning if Quorate's lines undercut rules that require TLS", async () => {
+  it("gets a warning if Quorate's lines bypass rules that require TLS", async () => {
     const master = await tlsGroup({ tls: undefined }).startMaster();
     const block = readFileSync(master.files.hbaFile, 'utf8').replace(/(?<=# END Quorate\n)[^]*/, '');
     const secure = 'hostssl all all all scram-sha-256';

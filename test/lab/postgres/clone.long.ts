@@ -60,7 +60,7 @@ describe('a clone of PostgreSQL', () => {
     expect(await standby.files.sql(SUMS)).to.deep.equal(await master.files.sql(SUMS));
   }
 
-  /** Changes rows, makes and drops tables, and writes checkpoints, until the returned function is called. */
+  /** Changes rows, creates and drops tables, and writes checkpoints, until the returned function is called. */
   function keepBusy({ files }: AgentHost): () => Promise<void> {
     const control = new AbortController();
     const work = (async () => {
@@ -84,7 +84,7 @@ describe('a clone of PostgreSQL', () => {
     expect(amountOf(standby, 'reusedBytes')).to.be.above(38 * MB);
   });
 
-  it('does not trust what it has: damaged, changed and dropped files are repaired', async () => {
+  it('does not trust local files: damaged, changed and dropped files are repaired', async () => {
     const group = groupOf({ before: slowly('20M') });
     const [master, standby] = await interruptClone(group);
     const [still, doomed] = [await fileOf(master, 'still'), await fileOf(master, 'doomed')];
@@ -224,7 +224,7 @@ describe('a clone of PostgreSQL', () => {
     expect(await standby.write('next')).to.equal(true);
   });
 
-  it('does not keep a disk full that is too small, says what is missing, and continues when there is space', async function () {
+  it('frees a disk that is too small, reports the shortfall, and continues when there is space', async function () {
     requireLab(this);
     const group = groupOf();
     const [, standby] = group.hosts;

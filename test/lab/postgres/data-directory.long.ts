@@ -86,7 +86,7 @@ describe('the agent and the data directory', () => {
     expect(await standby.write('second master')).to.equal(false);
   });
 
-  it('terminates the sessions of a master whose files were removed, before it calls it fenced', async () => {
+  it('terminates the sessions of a master whose files were removed, before it reports it as fenced', async () => {
     const master = await groupOf().startMaster();
     const session = master.connect();
     const insert = () => session.query("insert into public.keys values ('a')").then(() => 'acknowledged', String);

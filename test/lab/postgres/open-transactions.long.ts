@@ -72,11 +72,11 @@ describe('a long transaction', () => {
     expect(await agentLogDuring(master, () => expectSound(lab))).to.include('transactions left open by a crash');
   });
 
-  it('with many subtransactions is ended later if that fails, after ever longer pauses', async () => {
+  it('with many subtransactions is aborted later if that fails, with increasing backoff', async () => {
     await overflowSnapshots();
     const failures = (): number =>
       readFileSync(join(master.dir, 'agent.log'), 'utf8').split('restart preparation failed').length - 1;
-    // A standby ignores this file. Any other start fails for want of a `restore_command`.
+    // A standby ignores this file. Any other start fails without a `restore_command`.
     const obstacle = join(master.server.dataDir, 'recovery.signal');
     writeFileSync(obstacle, '');
     master.server.signal('SIGKILL');

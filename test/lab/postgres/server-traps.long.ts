@@ -17,7 +17,7 @@ async function reportOf(host: AgentHost) {
   return answered(await server.probe(5000).finally(() => void server.close()));
 }
 
-describe('PostgreSQL pitfalls that its agent avoids alone', () => {
+describe('PostgreSQL pitfalls that the agent handles by itself', () => {
   const groupOf = useAgentGroups();
 
   it('a postmaster that stays a zombie does not keep the server from starting', async () => {
@@ -38,7 +38,7 @@ describe('PostgreSQL pitfalls that its agent avoids alone', () => {
     }
   });
 
-  it('the lock of a socket in the data directory is not copied along', async () => {
+  it('the lock of a socket in the data directory is not copied', async () => {
     const group = groupOf();
     for (const { files } of group.hosts)
       appendFileSync(files.configFile, `unix_socket_directories = '${files.home}, ${files.dataDir}'\n`);
@@ -153,7 +153,7 @@ describe('PostgreSQL pitfalls that its agent avoids alone', () => {
     }
   });
 
-  it('a delayed standby is shown so, and replays everything in its promotion', async () => {
+  it('a delayed standby is reported as such, and replays everything in its promotion', async () => {
     const [master, standby] = await groupOf({ lines: ["recovery_min_apply_delay = '1h'"] }).startPair();
     await master.write('last');
     const { concerns } = await standby.reports('a backlog', ({ hasBacklog }) => hasBacklog === true);

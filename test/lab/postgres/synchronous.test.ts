@@ -131,7 +131,7 @@ describe('PostgreSQL with acknowledgements: 1', () => {
     expect(stderr).to.include(`synchronous_commit is local or off for: role ${APP}`);
   });
 
-  it('lets commits wait without a standby, also after a reset of the setting, and reports it', async () => {
+  it('lets commits wait without a standby, even after a reset of the setting, and reports it', async () => {
     await Promise.all(lab.others(master).map(stopStandby));
     await lab.shows(master, /^no-writes.*refuses writes \(0 of 1 sync replicas\).*when_alone: continue/);
     for (const query of ['alter system reset synchronous_standby_names', 'select pg_reload_conf()'])

@@ -31,7 +31,7 @@ describe('PostgreSQL pitfalls', () => {
   const writable = async (host: PostgresLabHost): Promise<void> =>
     waitFor(`${host.name} to accept writes`, async () => (await valueOf(host, 'select pg_is_in_recovery()')) === 'f');
 
-  it('a statement that computes commits nothing after only the postmaster was killed', async () => {
+  it('a long-running statement commits nothing after only the postmaster was killed', async () => {
     await lab.startWriters(master, { isHostile: true });
     const busy =
       "do $$ begin while clock_timestamp() < statement_timestamp() + '3 s' loop end loop; insert into public.writes values ('late', 1); end $$";
@@ -47,7 +47,7 @@ describe('PostgreSQL pitfalls', () => {
     await expectSound(lab);
   });
 
-  it('the workers of a subscription end with the lease, although they pass no pg_hba.conf', async () => {
+  it('the workers of a subscription end with the lease, although they bypass pg_hba.conf', async () => {
     const subscription = "create subscription feed connection 'host=/nowhere' publication p with (connect = false)";
     for (const query of [subscription, 'alter subscription feed enable']) await master.server.sql(query, APP);
     await lab.startWriters(master, { isHostile: false });
@@ -96,7 +96,7 @@ describe('PostgreSQL pitfalls', () => {
     expect((await tsOn(first, 'lost', 'list')).stdout).to.include(`${first.address}-5432`);
   });
 
-  it('a twin that was promoted by hand is cloned, because pg_rewind would see no difference', async () => {
+  it('a standby that was manually promoted to the same timeline is cloned, because pg_rewind would see no difference', async () => {
     const [twin] = lab.others(master);
     const first = Number.parseInt(await timelineOf(master), 16);
     await twin.agent.stop(3000);
@@ -223,7 +223,7 @@ describe('PostgreSQL pitfalls', () => {
     );
   });
 
-  it('a switchover lets a transaction end, and is rolled back for one that does not', async () => {
+  it('a switchover lets a transaction finish, and is rolled back for one that does not', async () => {
     const writing = (seconds: number) =>
       master.server.sql(
         `begin; insert into public.writes values ('slow', ${seconds}); select pg_sleep(${seconds}); commit`,

@@ -71,7 +71,7 @@ describe('the end of the WAL', () => {
     await lab.settle(9000);
   });
 
-  it('is found although a slow restore_command never lets the replay rest', async () => {
+  it('is found although a slow restore_command keeps replay from ever being idle', async () => {
     const { server } = master;
     await server.sql("alter system set restore_command = 'sleep 0.5; false'");
     server.signal('SIGKILL');
@@ -80,7 +80,7 @@ describe('the end of the WAL', () => {
     for (const query of ['alter system reset restore_command', 'select pg_reload_conf()']) await server.sql(query);
   });
 
-  it('is the same in the facts and for IDENTIFY_SYSTEM, also in a session that is older than a promotion', async () => {
+  it('is the same in the facts and for IDENTIFY_SYSTEM, even in a session that is older than a promotion', async () => {
     const sessions = lab.others(master).map(({ server }) => server.connect({ isReplication: true }));
     try {
       const readers = sessions.map(readerOf);

@@ -56,7 +56,7 @@ describe('HAProxy with the file that ts prints', () => {
     return await startProcess({ launch, timers });
   }
 
-  /** The address of the server that each of some new connections leads to. */
+  /** Opens several connections, and returns the address of the server that each one reaches. */
   async function serversAt(port: number): Promise<readonly string[]> {
     const ask = () =>
       askRedis({ address: BALANCER, port, command: ['CONFIG', 'GET', 'bind'], timeoutMs: 2000 }) as Promise<string[]>;
@@ -68,7 +68,7 @@ describe('HAProxy with the file that ts prints', () => {
     await waitFor(`new connections to server ${n} only`, isThere, 5000);
   }
 
-  it('leads writers to the master, and all readers of a host to one replica', async () => {
+  it('routes writers to the master, and all readers of a host to one replica', async () => {
     await waitForMaster(1);
     // HAProxy sends readers to the master until it has found the first replica.
     const isAtReplica = async () => !(await serversAt(PORTS.replicas)).includes(site.address(1));
@@ -99,7 +99,7 @@ describe('HAProxy with the file that ts prints', () => {
     expect(await client.client('ID')).to.equal(id);
   });
 
-  it('follows a switchover and a failover, and never hears of two masters', async () => {
+  it('follows a switchover and a failover, and never sees two masters', async () => {
     const masters = new MasterWatch(site.addresses);
     await client.set('before', 'the move');
     const moved = await site.ts(1, 'add', 'server', site.address(2), site.address(1), site.address(3));
@@ -116,7 +116,7 @@ describe('HAProxy with the file that ts prints', () => {
   });
 });
 
-/** Asks one monitor after the other, without a pause, whether its server is the master. */
+/** Continuously asks each monitor in turn whether its server is the master. */
 class MasterWatch {
   readonly #found: string[] = [];
   readonly #end: Promise<void>;

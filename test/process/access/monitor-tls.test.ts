@@ -58,7 +58,7 @@ describe('TLS for monitors', () => {
       request.on('error', () => resolve('refused'));
     });
 
-  it('is switched on as in the guide without a lost link; then clients without TLS are refused', async () => {
+  it('is enabled as in the guide without a lost link; then clients without TLS are refused', async () => {
     const [certificates = '', , clients = ''] = blocksOf(site, PAGE);
     runOn(site, 1, certificates);
     await reload((tls) => tls);

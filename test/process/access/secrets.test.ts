@@ -5,7 +5,7 @@ import { waitFor } from '../../kit/wait-for.js';
 import { ROOT } from '../../kit/process/programs.js';
 import { Site } from '../../kit/process/site.js';
 
-/** Exactly the rights that the documentation lists. */
+/** Exactly the permissions that the documentation lists. */
 function documentedRights(): string {
   const page = readFileSync(join(ROOT, 'docs/reference/redis-acl.md'), 'utf8');
   const rights = /ACL SETUSER quorate on >PASSWORD ([^]*?)\n```/.exec(page)?.[1] ?? '';
@@ -36,7 +36,7 @@ describe('servers and monitors with secrets', () => {
   const auth = { user: 'quorate', password: 'watchword' };
   const well = () => ({ monitor: { secret_file: secretFile('right-secret-of-all') }, group: { auth } });
 
-  it('fail over, take the old master back and move it by command, with exactly the documented rights', async () => {
+  it('fail over, rejoin the old master and switch over, with exactly the documented permissions', async () => {
     await site.startMonitors(well());
     await site.settle();
     await site.server(1).cli(...asUser, 'SET', 'k', 'v');

@@ -54,7 +54,7 @@ describe('resp/server with real clients', () => {
     });
   }
 
-  it('ioredis moves to the new master when +switch-master comes', async () => {
+  it('ioredis moves to the new master on +switch-master', async () => {
     const client = new Redis({
       sentinels: [{ host: '127.0.0.1', port: bed.server.port }],
       name: GROUP,

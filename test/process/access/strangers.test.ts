@@ -10,7 +10,7 @@ import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Site } from '../../kit/process/site.js';
 
-describe('strangers at the ports of monitors', () => {
+describe('unauthenticated clients on the ports of monitors', () => {
   let site: Site;
   let flood: { stop(): void; readonly calls: number } | null = null;
 
@@ -20,7 +20,7 @@ describe('strangers at the ports of monitors', () => {
     await site.close();
   });
 
-  /** Keeps this many connections open to each of these hosts. Each sends a greeting in the name of host 1, and nothing more. */
+  /** Keeps this many connections open to each of these hosts. Each sends a greeting that impersonates host 1, and nothing more. */
   function startFlood(hosts: readonly number[], connections: number) {
     const sockets = new Set<Socket>();
     const state = { isStopped: false, calls: 0 };
@@ -59,7 +59,7 @@ describe('strangers at the ports of monitors', () => {
       proofs: [randomBytes(32).toString('hex')],
     });
 
-  it('do not prevent a restarted monitor from linking with its peers, and the master takes every write', async () => {
+  it('do not prevent a restarted monitor from linking with its peers, and the master accepts every write', async () => {
     site = new Site(76);
     const secret = join(site.dir, 'secret');
     writeFileSync(secret, 'known to monitors only\n', { mode: 0o600 });
@@ -71,7 +71,7 @@ describe('strangers at the ports of monitors', () => {
     site.monitor(1).kill('SIGKILL');
     await site.monitor(1).ended();
     await site.monitor(1).restart();
-    // Its lease lasts 15 s. The master takes writes without a gap if the monitor has its peers again before that time.
+    // Its lease lasts 15 s. Writes continue without a gap if the monitor reconnects to its peers in that time.
     let isWaited = false;
     const linked = site
       .waitFor('its peers', 1, ({ monitors }) => monitors.every(({ is_live: isLive }) => isLive))

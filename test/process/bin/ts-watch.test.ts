@@ -36,7 +36,7 @@ describe('bin/ts watch', () => {
     ['SIGTERM', (_type, pid) => process.kill(pid, 'SIGTERM'), 143],
     ['SIGHUP', (_type, pid) => process.kill(pid, 'SIGHUP'), 129],
   ] as const satisfies readonly (readonly [string, Parameters<typeof runUntilEnd>[0], number])[]) {
-    it(`gives the terminal back as it was after ${how}`, async () => {
+    it(`restores the terminal after ${how}`, async () => {
       const lines = (await runUntilEnd(end)).split('\r\n');
       expect(lines.at(-3)).to.match(new RegExp(`exit code ${exitCode}$`));
       expect(lines.at(-3)?.includes(GIVEN_BACK)).to.equal(true);

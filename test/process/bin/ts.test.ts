@@ -46,7 +46,7 @@ describe('bin/ts', () => {
     );
   });
 
-  it('says after an interrupt that the change may go on', async () => {
+  it('warns after an interrupt that the change may continue', async () => {
     const bed = await startHttpBed();
     bed.supervisor.answer = new Promise(() => undefined);
     const at = ['--monitor', `127.0.0.1:${bed.server.port}`];

@@ -77,7 +77,7 @@ describe('active-active web servers next to an application group', () => {
     await fleet.order(other, 'undrain', address);
   });
 
-  it('are restarted host by host, that of the leader last, until a command fails', async () => {
+  it('are restarted host by host, with the leader last, until a command fails', async () => {
     const [file, leader] = [join(fleet.dir, 'rolled'), fleet.address(await fleet.masterOf('jobs', 1))];
     const rolled = await fleet.order(1, 'rolling', '--', 'sh', '-c', `echo {host} >> ${file}`);
     expect(rolled).to.include('All 3 hosts are done');

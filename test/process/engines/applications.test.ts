@@ -43,7 +43,7 @@ describe('application groups', () => {
     expect(work.refused()).to.deep.equal([]);
   });
 
-  it('let the first program lead and stay, and another one when it is killed', async () => {
+  it('keep the first program as leader, and elect another when it is killed', async () => {
     const first = await startPair(plain);
     await fleet.shows(3, 'primary', /\.5 leader \.5 \.6 ok.*\n\.6 standby \.5 - ok/);
     const pings = (path: string) => Promise.all(HOSTS.map((n) => fleet.get(n, `/v2/ping/net/primary/${path}`)));

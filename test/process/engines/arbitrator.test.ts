@@ -22,7 +22,7 @@ describe('the profile of a master, a slave and an arbitrator', () => {
         .map((group) => ({ ...group, down_after: '1s', lease: '1s', confirm_delay: `${delayMs}ms` })),
       hosts,
     );
-    // The first of the servers is awaited.
+    // The monitors wait for the first server.
     const slave = await fleet.run(2, GROUP, '--', ...work.command(2));
     await fleet.shows(2, GROUP, /\.6 .*claims master[^]*Waiting for/);
     const master = await fleet.run(1, GROUP, '--', ...work.command(1));
@@ -63,7 +63,7 @@ describe('the profile of a master, a slave and an arbitrator', () => {
     expect(work.refused()).to.deep.equal([]);
   });
 
-  it('lets ts rejoin give the role back when the slave is lost, too', async () => {
+  it('lets ts rejoin restore the role when the slave is lost, too', async () => {
     const { master, slave } = await start([1, 2, 3], 100);
     master.kill('SIGKILL');
     await work.after(lastToken());
@@ -75,7 +75,7 @@ describe('the profile of a master, a slave and an arbitrator', () => {
     expect((await work.after(token)).host).to.equal(fleet.address(1));
   });
 
-  it('does not take the restart of a drained host for a failure, and gives it its role back', async () => {
+  it('does not treat the restart of a drained host as a failure, and restores its role', async () => {
     const { master } = await start([1, 2, 3]);
     await fleet.order(3, 'failover');
     await fleet.order(3, 'drain', fleet.address(1));

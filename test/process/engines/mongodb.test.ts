@@ -39,7 +39,7 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
       await fleet.close();
     });
     const secondary = (): number => (primary % 3) + 1;
-    /** Where there is a real mongod, the stand-in is needed only for states that a real set does not show at will. */
+    /** Where there is a real mongod, the stand-in is needed only for states that cannot be induced in a real replica set. */
     const either = program === MONGOD_BIN ? it : () => undefined;
 
     either('is shown with its votes, priorities, lag and oplog window, and answers balancers', async () => {
@@ -49,7 +49,7 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
         expect(said).to.match(line);
       const pings = await Promise.all([primary, secondary()].map((n) => fleet.get(n, '/v2/ping/net/1/se/')));
       expect(pings).to.deep.equal(['ok 200', 'standby 503']);
-      // The oplog is read beside the first probe, so only a later report has its window.
+      // The oplog is read concurrently with the first probe, so only a later report has its window.
       await waitFor(
         'the oplog window',
         async () => {

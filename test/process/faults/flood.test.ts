@@ -10,7 +10,7 @@ import { Bed } from '../../kit/process/bed.js';
 import { ROOT } from '../../kit/process/programs.js';
 import { SOON_MS } from '../../kit/soon.js';
 
-describe('unknown clients that flood every monitor', () => {
+describe('unauthenticated clients that flood every monitor', () => {
   let bed: Bed;
   let flooder: ChildProcess;
   beforeEach(async () => {
@@ -22,7 +22,7 @@ describe('unknown clients that flood every monitor', () => {
     await bed.close();
   });
 
-  it('stop no write, and do not prevent a failover', async () => {
+  it('interrupt no writes, and do not prevent a failover', async () => {
     const writer = bed.writer();
     await waitFor('writes', () => writer.log.acknowledged.length > 100);
     const fromMs = timers.nowMs();

@@ -5,13 +5,13 @@ import { Site } from '../../kit/process/site.js';
 
 const HOSTS = [1, 2, 3];
 
-describe('a master that is back from its RDB snapshot before any monitor has missed it', function () {
+describe('a master that is back from its RDB snapshot before any monitor notices the outage', function () {
   this.timeout(60_000);
   let site: Site;
 
   afterEach(() => site.close());
 
-  it('gives its replicas no full sync, and is replaced by one that has the writes since the snapshot', async () => {
+  it('serves its replicas no full sync, and is replaced by one that has the writes since the snapshot', async () => {
     site = new Site(107);
     await site.startServers({ args: [`include ${ROOT}/conf/redis-managed.conf`] });
     // The default. A 1 s lease would expire during the stop below, and leave the fence 90 ms before it kills the server.

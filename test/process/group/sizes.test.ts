@@ -9,7 +9,7 @@ describe('groups with more or fewer than three hosts', () => {
 
   afterEach(() => site.close());
 
-  it('with five hosts survive the loss of two, and take them back', async () => {
+  it('with five hosts survive the loss of two, and let them rejoin', async () => {
     site = new Site(70, 5);
     await site.startServers();
     await site.startMonitors();

@@ -36,7 +36,7 @@ describe('a failover, watched on the live page of another host', () => {
     expect(await page.innerText('.servers')).to.match(/down \(refused\)/);
   });
 
-  it('ends well when the old master is back, and a move by hand works, too', async () => {
+  it('shows a healthy group once the old master rejoins, and can start a switchover', async () => {
     await bed.server(1).restart();
     await bed.settle();
     await page.waitForSelector('text=telemetry: All is well');

@@ -32,14 +32,14 @@ describe('the live page', () => {
   };
   const title = () => page.textContent('h1');
 
-  it('says at once that all is well, and nothing is wrong with the page itself', async () => {
+  it('immediately shows a healthy cluster, and loads without errors', async () => {
     await open();
     expect(await title()).to.equal('telemetry: All is well');
     expect(await page.innerText('.servers tbody')).to.include('10.0.0.5\tmaster\t✓ ok');
     expect(complaints).to.deep.equal([]);
   });
 
-  it('shows first the group that has a problem, and one click says what it is', async () => {
+  it('lists a group with a problem first, and explains the problem on one click', async () => {
     const note = { kind: 'onlyServerDown', server: sampleServer().server } as const;
     const broken = sampleSnapshot({ group: 'billing', master: null, notes: [note] });
     bed.supervisor.snapshots = [sampleSnapshot(), broken];
@@ -50,7 +50,7 @@ describe('the live page', () => {
     expect(await page.innerText('.notes')).to.include('10.0.0.5:6379 is down');
   });
 
-  it('shows where the network is cut', async () => {
+  it('shows where the network is partitioned', async () => {
     const lost = { evidence: 'silent', isDown: true } as const;
     const { monitors, servers } = sampleSnapshot();
     bed.supervisor.snapshots = [
@@ -68,7 +68,7 @@ describe('the live page', () => {
     expect(await page.locator('.reach th.cut').allInnerTexts()).to.deep.equal(['10.0.0.7']);
   });
 
-  it('shows on every host when the virtual address ends', async () => {
+  it('shows on every host when the virtual address expires', async () => {
     const { lease, monitors } = sampleSnapshot();
     const localMonitor = monitors[1]!.monitor;
     bed.supervisor.snapshots = [sampleSnapshot({ lease: { ...lease, isOn: true, localMonitor, heldMs: 3600 } })];
@@ -80,13 +80,13 @@ describe('the live page', () => {
     );
   });
 
-  it('never takes a text from a server for HTML', async () => {
+  it('never interprets text from a server as HTML', async () => {
     bed.supervisor.snapshots = [sampleSnapshot({ group: '<img src=x onerror=alert(1)>' })];
     await open();
     expect(await title()).to.equal('<img src=x onerror=alert(1)>: All is well');
   });
 
-  it('says that it is old when the monitor does not answer, and is live again when it does', async () => {
+  it('is marked stale when the monitor does not respond, and is live again when it does', async () => {
     await open();
     const { port } = bed.server;
     await bed.server.close();
@@ -99,7 +99,7 @@ describe('the live page', () => {
     await page.waitForSelector('.silence', { state: 'detached' });
   });
 
-  it('says what an act will do, and does it for an operator who knows the secret', async () => {
+  it('previews an action, and performs it for an operator who knows the secret', async () => {
     await bed.server.close();
     bed = await startHttpBed({ secret: 'correct horse battery' });
     const [former, master] = sampleSnapshot().order;

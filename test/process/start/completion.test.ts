@@ -11,7 +11,7 @@ import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 const TS = join(import.meta.dirname, '../../../bin/ts');
 const SERVERS = ['10.0.0.5', '10.0.0.6', '10.0.0.7'];
 
-/** Types a line into a new zsh, and returns the line after the last key. */
+/** Types a line into a new zsh, and returns the line after the last keystroke. */
 const ZSH_SESSION = `
 zmodload zsh/zpty
 zpty shell zsh -f -i
@@ -80,7 +80,7 @@ describe('the completion of ts', () => {
     });
   }
 
-  it('in bash offers files if no word fits', async () => {
+  it('in bash offers files if no word matches', async () => {
     expect(renderCompletion('bash', COMMANDS)).to.match(/^complete -o default -F _ts ts$/m);
     expect(await inBash(['ts', 'check', 'config', ''])).to.deep.equal(['']);
   });

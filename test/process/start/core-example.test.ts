@@ -20,7 +20,7 @@ const TARGET = [
   '--ignoreConfig',
 ];
 
-describe('the example on the page of the core', () => {
+describe('the example in the README of the core', () => {
   let dir: string;
   const run = (...args: readonly string[]): string => {
     const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: dir, encoding: 'utf8', timeout: 30_000 });

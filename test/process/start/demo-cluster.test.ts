@@ -26,7 +26,7 @@ describe('demo cluster', () => {
       group: 'telemetry',
       addresses: ADDRESSES,
       dir,
-      // Sentinel pings once a second. With only that long it may find a new master down, and fail over again.
+      // Sentinel pings once a second. With a timeout that short, it may find a new master down, and fail over again.
       downAfterMs: 2000,
       redisLines,
       monitor: redisSentinelKind({ redisSentinel: findProgram({ name: 'redis-sentinel', path }) }),
@@ -43,7 +43,7 @@ describe('demo cluster', () => {
     rmSync(dir, { recursive: true, force: true });
   });
 
-  it('replicates, survives the loss of its master, and takes the old master back', async () => {
+  it('replicates, survives the loss of its master, and rejoins the old master', async () => {
     cluster = await start();
     await cluster.settle(30_000);
     const [old] = cluster.hosts;

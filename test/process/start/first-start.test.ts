@@ -36,7 +36,7 @@ describe('the first start of a group', () => {
     expect((await site.ts(1, 'show', 'server')).code).to.equal(0);
   });
 
-  it('asks to name a master when no server claims to be one', async () => {
+  it('asks the operator to choose a master when no server claims to be one', async () => {
     await site.startServer(1, { follows: 2 });
     await site.startServer(2, { follows: 3 });
     await site.startServer(3, { follows: 1 });
@@ -57,7 +57,7 @@ describe('the first start of a group', () => {
     expect(await site.server(1).cli('ROLE')).to.include('slave\n127.0.60.3');
   });
 
-  it('accepts the only server that claims to be master while another is not running, and that one when it starts', async () => {
+  it('accepts the only server that claims to be master while another is not running, and adds that one when it starts', async () => {
     await site.startServer(1);
     await site.startServer(2, { follows: 1 });
     await site.startMonitors();
@@ -68,7 +68,7 @@ describe('the first start of a group', () => {
     expect(await site.server(3).cli('ROLE')).to.include('slave\n127.0.60.1');
   });
 
-  it('stops no write of a group in use while its monitors start one after the other', async () => {
+  it('interrupts no writes to an existing group while its monitors start one by one', async () => {
     await site.startServers();
     for (const n of [1, 2, 3]) {
       await site.startMonitor(n);

@@ -56,7 +56,7 @@ describe('three monitors that replace redis-sentinel', () => {
     expect(await site.ask(1, 'SENTINEL', 'MASTERS')).to.have.length(1);
   });
 
-  it('lead an ioredis client to the new master after the old one was killed', async () => {
+  it('direct an ioredis client to the new master after the old one was killed', async () => {
     const redis = connect();
     await redis.set('before', '1');
     await redis.wait(2, 1000);

@@ -61,7 +61,7 @@ describe('a fenced promotion of a Redis server', () => {
   });
 
   for (const order of [FENCED, OPENED]) {
-    it(`makes a server that is promoted ${order.opens ? 'open' : 'fenced'} start fenced the next time`, async () => {
+    it(`makes a server that is promoted ${order.opens ? 'unfenced' : 'fenced'} start fenced the next time`, async () => {
       const { replica, quorate } = await startPair();
       done(await quorate.promote(order));
       await replica.restart();

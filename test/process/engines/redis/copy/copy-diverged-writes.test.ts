@@ -166,7 +166,7 @@ describe('copying diverged writes from Redis', () => {
     expect(await last.cli('SET', 'more', '1')).to.contain('NOREPLICAS');
   });
 
-  it('reads data that are sent with their length', async () => {
+  it('reads length-prefixed data', async () => {
     const { master } = await fork(['repl-diskless-sync no']);
     expect(await copyInto(files, attach(master.id))).to.deep.include({ kind: 'copied' });
     expect(await keysIn(files)).to.deep.equal(['before']);

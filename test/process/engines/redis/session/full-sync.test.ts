@@ -32,7 +32,7 @@ describe('full syncs of a Redis server in a group with leases', () => {
     expect(await server.cli('SET', 'k', 'v')).to.include('NOREPLICAS');
   });
 
-  it('are given by a replica once it is linked, and by a successor immediately, but not by its next process', async () => {
+  it('are served by a replica once it is linked, and by a successor immediately, but not by its next process', async () => {
     const [master, server] = await Promise.all([start(), start()]);
     const toServer = led(server);
     await toServer.follow(master.id, { keepsClients: true, timeoutMs: TIMEOUT_MS });
@@ -44,7 +44,7 @@ describe('full syncs of a Redis server in a group with leases', () => {
     expect(await delayOf(server)).to.equal(FOR_EVER);
   });
 
-  it('are withheld again after the data were saved for the lost-and-found', async () => {
+  it('are withheld again after the data was saved to lost and found', async () => {
     const server = await start(`repl-diskless-sync-delay ${FOR_EVER}`);
     await server.cli('SET', 'k', 'v');
     expect(await copyInto(new Map(), led(server))).to.include({ kind: 'copied' });
