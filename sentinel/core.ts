@@ -1,7 +1,7 @@
 // The core's entry points. A deterministic state machine for one monitor and one group: inputs in, effects out.
 
 import {
-  onAddressed,
+  onVirtualAddressMoved,
   reconcileVirtualAddress,
   onVirtualAddressWarning,
   onVirtualAddressIncident,
@@ -13,16 +13,16 @@ import { periodsOf, type CoreConfig } from './model/config.js';
 import { nextDeadline } from './deadline.js';
 import { drive, endAction } from './failover/drive.js';
 import type { Effect } from './model/effect.js';
-import { answerWaiting, onVote, onVoteRequest } from './consensus/election.js';
+import { answerDeferredVotes, onVote, onVoteRequest } from './consensus/election.js';
 import { evaluateTenure } from './failover/evaluate-tenure.js';
 import { newTenure } from './state/tenure.js';
 import { fire } from './failover/transitions.js';
 import {
   delegateActions,
   expireActions,
-  onAct,
-  onActed,
-  onActRefused,
+  onActionRequest,
+  onActionResult,
+  onActionRefused,
   onPerformedFor,
 } from './failover/remote-actions.js';
 import type { MonitorId } from './model/ids.js';
@@ -36,15 +36,15 @@ import { evaluateLocalMonitor } from './lease/unfenceable.js';
 import { onLeased, onRelease } from './lease/lease.js';
 import { noteSpentGroupStates } from './lease/token.js';
 import { newLeaseState } from './state/lease-state.js';
-import { newPeer, onKnocked, reconcileConnections, admit } from './members/connections.js';
+import { newPeer, onContacted, reconcileConnections, admit } from './members/connections.js';
 import { isMember, votersOf } from './members/members.js';
-import { notePunctuality } from './members/pace.js';
+import { measureSchedulingDelay } from './members/pace.js';
 import { newPace } from './state/pace-state.js';
 import { maybeRecoverState, maybeRetryPersist, onPersistFailed, onPersisted } from './consensus/persistence.js';
 import type { Message } from './model/message.js';
-import { maybeBeat, onHeartbeat, onNonMemberHeartbeat } from './consensus/heartbeat.js';
+import { maybeSendHeartbeat, onHeartbeat, onNonMemberHeartbeat } from './consensus/heartbeat.js';
 import { evaluateMaster } from './detection/verdict.js';
-import { expireRequests, onAsked, onRequest, evaluateRequests } from './failover/request-checks.js';
+import { expireRequests, onForwardedResponse, onRequest, evaluateRequests } from './failover/request-checks.js';
 import { EMPTY_RECORD, type DurableRecord } from './model/record.js';
 import { maybeAdoptLostChange, maybeCatchUp, onGroupState, onWrite, onWritten } from './consensus/group-state-write.js';
 import { onDivergedWritesDiscarded, onSaveProgress, onSaveResult } from './repair/diverged-writes.js';
@@ -80,7 +80,7 @@ export function create(config: CoreConfig, start: Start): State {
     guard: newGuard(start.now),
     tokens: { spent: null, last: 0 },
     virtualAddress: newVirtualAddressHold(config.hasVirtualAddress, start.now),
-    isBlank: start.record === null,
+    isRecovering: start.record === null,
     muted: null,
     disputed: null,
     nextPersistAtMs: null,
@@ -103,11 +103,11 @@ export function create(config: CoreConfig, start: Start): State {
     votedHighWaterMark: null,
     tenureSinceMs: start.now,
     tenure: newTenure(),
-    unopened: null,
+    lastingUnfenceFailure: null,
     localMonitors: { groupState: null, byServer: new Map(), own: null },
     joining: new Map(),
-    waitingCandidates: new Map(),
-    connections: { groupState: null, isStale: true, wanted: new Map(), knockedAtMs: start.now },
+    deferredVoteRequests: new Map(),
+    connections: { groupState: null, isStale: true, wanted: new Map(), contactedAtMs: start.now },
     requests: new Map(),
     reset: null,
     corrections: new Map(),
@@ -154,7 +154,7 @@ export function deadline(state: State): number {
 function passTime(state: State, now: number): void {
   const before = state.now;
   state.now = Math.max(before, now);
-  notePunctuality(state);
+  measureSchedulingDelay(state);
   maybeTilt(state, before);
 }
 
@@ -206,7 +206,7 @@ function enforceLease(state: State): void {
 function decide(state: State): void {
   expireActions(state);
   evaluateRequests(state);
-  answerWaiting(state);
+  answerDeferredVotes(state);
   drive(state);
 }
 
@@ -223,7 +223,7 @@ function communicate(state: State): void {
   expireRequests(state);
   reportLastingEvents(state);
   probeDue(state);
-  maybeBeat(state);
+  maybeSendHeartbeat(state);
 }
 
 function onInput(state: State, input: Input): void {
@@ -234,8 +234,8 @@ function onInput(state: State, input: Input): void {
       return onMessage(state, input.from, input.message);
     case 'linked':
       return onLinked(state, input.peer);
-    case 'knocked':
-      return onKnocked(state, input.peer);
+    case 'contacted':
+      return onContacted(state, input.peer);
     case 'unlinked':
       return onUnlinked(state, input.peer, input.isClosed);
     case 'performed':
@@ -247,7 +247,7 @@ function onInput(state: State, input: Input): void {
     case 'divergedWritesDiscarded':
       return onDivergedWritesDiscarded(state, input.server);
     case 'virtualAddressMoved':
-      return onAddressed(state, input.action, input.result);
+      return onVirtualAddressMoved(state, input.action, input.result);
     case 'addressConflict':
     case 'addressRepaired':
       return onVirtualAddressIncident(state, input);
@@ -303,19 +303,19 @@ function onMembersMessage(state: State, from: MonitorId, message: Message): void
       if (onWritten(from, message, write) && !isImpossible(state, message.promised)) fire(state, { kind: 'deposed' });
       return;
     }
-    case 'act':
-      return onAct(state, from, message);
-    case 'acted': {
-      const performed = onActed(state, from, message);
+    case 'actionRequest':
+      return onActionRequest(state, from, message);
+    case 'actionResult': {
+      const performed = onActionResult(state, from, message);
       if (performed !== null) onPerformed(state, performed);
       return;
     }
-    case 'actRefused':
-      return onActRefused(state, from, message);
-    case 'ask':
+    case 'actionRefused':
+      return onActionRefused(state, from, message);
+    case 'request':
       return onRequest(state, message.id, message.change, from);
-    case 'asked':
-      return onAsked(state, message.id, message.outcome);
+    case 'response':
+      return onForwardedResponse(state, message.id, message.outcome);
     // The sender only watches this group: its configuration differs.
     case 'observation':
       return;
@@ -325,7 +325,13 @@ function onMembersMessage(state: State, from: MonitorId, message: Message): void
 function onLinked(state: State, monitor: MonitorId): void {
   if (!isMember(state, monitor) && !state.peers.has(monitor)) return;
   const peer = state.peers.get(monitor) ?? newPeer();
-  state.peers.set(monitor, { ...peer, isLinked: true, hasClosed: false, linkTurnedAtMs: state.now, sentVersion: null });
+  state.peers.set(monitor, {
+    ...peer,
+    isLinked: true,
+    hasClosed: false,
+    linkChangedAtMs: state.now,
+    sentVersion: null,
+  });
   state.isHeartbeatDue = true;
 }
 
@@ -333,9 +339,9 @@ function onLinked(state: State, monitor: MonitorId): void {
 function onUnlinked(state: State, monitor: MonitorId, isClosed: boolean): void {
   const peer = state.peers.get(monitor);
   if (peer === undefined) return;
-  const { heartbeat, kept, trips } = peer;
-  const known = { heartbeat, kept, trips };
-  state.peers.set(monitor, { ...newPeer(), ...known, hasClosed: isClosed, linkTurnedAtMs: state.now });
+  const { heartbeat, durableEpoch, trips } = peer;
+  const known = { heartbeat, durableEpoch, trips };
+  state.peers.set(monitor, { ...newPeer(), ...known, hasClosed: isClosed, linkChangedAtMs: state.now });
   emitEvent(state, { kind: 'monitorDisconnected', monitor });
   const isLeader = (peer.heartbeat?.leads ?? null) !== null || state.record.votedFor === monitor;
   if (isLeader) state.standDownUntilMs = Math.min(state.standDownUntilMs, state.now);

@@ -1,6 +1,6 @@
 // Computes when the next tick is due, so that an idle monitor can sleep.
 
-import { isCalm } from './detection/probe.js';
+import { isQuiescent } from './detection/probe.js';
 import { catchUpByMs } from './failover/switchover.js';
 import { suspicionMs, type ServerHealth } from './state/detector.js';
 import { firstLeaseMs } from './members/pace.js';
@@ -17,8 +17,8 @@ const SHORTEST_MS = 2;
  * with them.
  */
 export function nextDeadline(state: State): number {
-  const { tickMs, calmTickMs } = state.periods;
-  let next = state.now + (calmTickMs > tickMs && isCalm(state) ? calmTickMs : tickMs);
+  const { tickMs, idleTickMs } = state.periods;
+  let next = state.now + (idleTickMs > tickMs && isQuiescent(state) ? idleTickMs : tickMs);
   const consider = (atMs: number): void => {
     if (atMs > state.now && atMs < next) next = atMs;
   };
@@ -31,7 +31,7 @@ export function nextDeadline(state: State): number {
   if (state.lease.heldUntilMs > state.now) consider(leaseEndMs(state));
   consider(state.guard.sinceMs + GUARD_RETRY_MS + 1);
   consider(state.virtualAddress.retryAtMs);
-  consider(state.groupStateSinceMs + state.periods.regainMs + 1);
+  consider(state.groupStateSinceMs + state.periods.acquireLeaseMs + 1);
   consider(freeAtMs(state) + 1);
   for (const health of state.serverHealth.values()) considerServer(state, health, consider);
   for (const { untilMs } of state.asked.open.values()) consider(untilMs);
@@ -39,7 +39,7 @@ export function nextDeadline(state: State): number {
     if (evaluateAfterMs !== null) consider(evaluateAfterMs + state.periods.positionWaitMs);
   }
   for (const correction of state.corrections.values()) {
-    if (correction.orderedAtMs === null) consider(correction.sinceMs + state.periods.graceMs);
+    if (correction.followSentAtMs === null) consider(correction.sinceMs + state.periods.graceMs);
   }
   return Math.max(next, state.now + SHORTEST_MS);
 }
@@ -65,7 +65,7 @@ function considerServer(state: State, health: ServerHealth, consider: (atMs: num
   const owedSinceMs = health.unansweredSinceMs ?? health.askedAtMs;
   if (owedSinceMs !== null && !health.isDown) {
     consider(owedSinceMs + config.downAfterMs + 1);
-    if (!health.hasCalled) consider(owedSinceMs + suspicionMs(config) + 1);
+    if (!health.hasAlertedPeers) consider(owedSinceMs + suspicionMs(config) + 1);
   }
   if (health.loadingSinceMs !== null) consider(health.loadingSinceMs + config.rebootAfterMs + 1);
   if (health.fencedSinceMs !== null) consider(health.fencedSinceMs + config.downAfterMs + firstLeaseMs(state) + 1);

@@ -1,6 +1,6 @@
 // The core's public interface. The shell imports nothing else from this folder.
 
-export type { Action, ActionResult, AskedAction, Asker, ServerAction } from './model/action.js';
+export type { Action, ActionResult, DelegatedAction, Requester, ServerAction } from './model/action.js';
 export type { GroupEvent, FailoverSummary, EventData, Removal } from './model/event.js';
 export type { CoreConfig, LeaseLength } from './model/config.js';
 export type { Backoff } from './detection/confirmation.js';
@@ -19,7 +19,7 @@ export type { VirtualAddressResult, Input } from './model/input.js';
 export type { VirtualAddressNote, Evidence, Heartbeat, SaveProgress, Message, View } from './model/message.js';
 export type { FirstStart, Note } from './show/note.js';
 export { forecast } from './show/forecast.js';
-export type { Forecast, ServerProspect } from './show/forecast.js';
+export type { Forecast, ServerOutlook } from './show/forecast.js';
 export type { FailoverBudget } from './show/forecast.js';
 export type { HostLoss } from './show/forecast.js';
 export type { GroupSnapshot, MonitorSnapshot, ServerSnapshot } from './show/snapshot.js';
@@ -41,8 +41,8 @@ export type {
   WriteRefusal,
 } from './model/report.js';
 export type {
-  ActRefusal,
-  JudgedReplica,
+  ActionRefusal,
+  ReplicaEligibility,
   MuteCause,
   Outcome,
   RefusedVote,
@@ -54,13 +54,13 @@ export type { VoterCount } from './model/quorum.js';
 export type { Change } from './model/request.js';
 export type { Rule } from './model/switchable-rules.js';
 export { minReplicas, serversOf, votersOf } from './members/members.js';
-export { isLeftBehind, requiredReplicas } from './members/unmanaged-replicas.js';
+export { followsFormerGroup, requiredReplicas } from './members/unmanaged-replicas.js';
 export { MAX_MEMBERS } from './model/group-state.js';
 export type { Pause, PauseNotice, Phase, GroupState } from './model/group-state.js';
 export { holdsLease, leaseEndMs } from './lease/lease.js';
-export { mayHaveOpened } from './lease/token.js';
-export { lastWatchdogOrder, watchdogOrder } from './fencing/guard.js';
-export type { WatchdogOrder } from './fencing/guard.js';
+export { mayHaveUnfenced } from './lease/token.js';
+export { finalWatchdogCommand, watchdogCommand } from './fencing/guard.js';
+export type { WatchdogCommand } from './fencing/guard.js';
 export { actionTimeoutMs } from './members/pace.js';
 export { endWrite, newPipeline, pushEffects } from './pipeline.js';
 export type { OutgoingEffect, Performer, Pipeline } from './pipeline.js';

@@ -41,7 +41,7 @@ function checkAddress(state: State): void {
   if (!state.config.hasVirtualAddress || !isRuleOn(state.config, 'release-address')) return;
   const { virtualAddress: address, guard } = state;
   const isHolding = address.state === 'claiming' || address.state === 'held';
-  const hasRight = guard.state === 'open' && holdsLease(state);
+  const hasRight = guard.state === 'unfenced' && holdsLease(state);
   invariant(!isHolding || hasRight, 'no virtual address without the lease of an open master');
 }
 

@@ -6,7 +6,7 @@ import { highestKnown } from './epoch-check.js';
 import type { Campaigning, Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { awaitsToken, isFencedHere } from '../fencing/guard.js';
-import { isOutOfUse, localMaster, leaseEndMs, leaseForbids } from '../lease/lease.js';
+import { isUnusable, localMaster, leaseEndMs, leaseForbids } from '../lease/lease.js';
 import {
   canLead,
   isEnough,
@@ -17,7 +17,7 @@ import {
   serversOf,
   usableVoters,
 } from '../members/members.js';
-import { countAgreeing, isAboutToAnswer, isWellReached } from '../detection/verdict.js';
+import { countAgreeing, isAboutToAnswer, isReachableByMajority } from '../detection/verdict.js';
 import { agreementMs, candidateStepMs, isBackoffOver, leaderTimeoutMs, voteDelayMs } from '../members/pace.js';
 import { roll } from '../state/random.js';
 import { shouldAbandon, soleObserver } from '../detection/reach.js';
@@ -75,7 +75,7 @@ function masterLostAtMs(state: State): number | null {
   if (groupState === null || !state.isOdown) return null;
   const health = healthOf(state, groupState.master);
   // After a pause of this monitor, the others may have replaced it already.
-  return isOutOfUse(health) && !health.isForgotten ? health.downSinceMs : null;
+  return isUnusable(health) && !health.isForgotten ? health.downSinceMs : null;
 }
 
 /**
@@ -113,18 +113,18 @@ function mayRivalWin(state: State): boolean {
 function isWritingVote(state: State, voter: MonitorId): boolean {
   if (voter === state.config.self) return state.record.promised > state.durable.promised;
   const beat = isPresent(state, voter) ? state.peers.get(voter)?.heartbeat : null;
-  return beat?.muted === null && beat.promised > beat.kept;
+  return beat?.muted === null && beat.promised > beat.durableEpoch;
 }
 
 function causeToCampaign(state: State): Cause | null {
   const { groupState } = state.record;
-  if (groupState === null) return soleMaster(state) === null ? null : 'found';
+  if (groupState === null) return soleMaster(state) === null ? null : 'bootstrap';
   if (groupState.phase === 'switchover' && isReachable(state, groupState.master)) return 'resume';
-  if (isHalfChanged(state, groupState)) return 'resume';
-  if (isOvertaken(state, groupState)) return 'confirm';
+  if (isMemberChangeOrphaned(state, groupState)) return 'resume';
+  if (isEpochSuperseded(state, groupState)) return 'confirm';
   if (groupState.phase === 'stable' && awaitsToken(state) && presentMaster(state) !== null) return 'confirm';
   const isPaused = currentPause(state) !== null;
-  if (groupState.phase === 'stable' && !isPaused && autoSwitchover(state) !== null) return 'relieve';
+  if (groupState.phase === 'stable' && !isPaused && autoSwitchover(state) !== null) return 'auto-switchover';
   if (!isFencedHere(state, groupState.master)) return null;
   if (groupState.phase !== 'stable') return 'resume';
   return isFailoverAllowed(state) && state.isOdown && canBeAgreed(state, groupState.master) ? 'failover' : null;
@@ -134,7 +134,7 @@ function causeToCampaign(state: State): Cause | null {
  * Whether a membership change has lost its leader. The master is unchanged, so its local monitor may lead. A failover
  * takes precedence.
  */
-function isHalfChanged(state: State, { phase, next, master }: GroupState): boolean {
+function isMemberChangeOrphaned(state: State, { phase, next, master }: GroupState): boolean {
   return phase === 'stable' && next !== null && !healthOf(state, master).isDown;
 }
 
@@ -142,10 +142,10 @@ function isHalfChanged(state: State, { phase, next, master }: GroupState): boole
  * Voters that have promised a later epoch grant no lease under this group state, even if that election failed. So the
  * local monitor of a healthy master writes the same group state in a new epoch before its lease expires.
  */
-function isOvertaken(state: State, groupState: GroupState): boolean {
+function isEpochSuperseded(state: State, groupState: GroupState): boolean {
   if (groupState.phase !== 'stable' || localMaster(state) === null) return false;
-  const isFading = leaseEndMs(state) - state.now < FADING_PART * (state.config.lease?.lengthMs ?? 0);
-  if (!isFading || highestKnown(state) <= groupState.epoch) return false;
+  const isExpiring = leaseEndMs(state) - state.now < EXPIRING_FRACTION * (state.config.lease?.lengthMs ?? 0);
+  if (!isExpiring || highestKnown(state) <= groupState.epoch) return false;
   if (usableVoters(state).some((voter) => hasNewerGroupState(state, voter))) return false;
   return presentMaster(state) !== null && !shouldAbandon(state, groupState.master);
 }
@@ -156,10 +156,10 @@ function hasNewerGroupState({ peers, record }: State, voter: MonitorId): boolean
 }
 
 /** A lease that is renewed on time always has at least this fraction remaining. */
-const FADING_PART = 0.3;
+const EXPIRING_FRACTION = 0.3;
 
 /** Also schedules the campaign, once the servers' positions are known. */
-export function isMyTurn(state: State, leadership: Looking): boolean {
+export function isCampaignDue(state: State, leadership: Looking): boolean {
   if (!isSeenSince(state, leadership.sinceMs)) return false;
   if (!canHelp(state, leadership.cause)) {
     reportNoSuccessor(state, leadership);
@@ -179,7 +179,10 @@ function isPartitionHealing(state: State, { cause, sinceMs }: Looking): boolean 
   const [best] = preferred(state, cause);
   if (best === undefined) return false;
   const replicas = serversOf(state).filter((server) => server !== state.record.groupState?.master);
-  return !isWellReached(state, best) || (cause === 'failover' && replicas.some((each) => isAboutToAnswer(state, each)));
+  return (
+    !isReachableByMajority(state, best) ||
+    (cause === 'failover' && replicas.some((each) => isAboutToAnswer(state, each)))
+  );
 }
 
 /**
@@ -260,8 +263,8 @@ function line(state: State, cause: Cause): readonly MonitorId[] {
 function preferred(state: State, cause: Cause): readonly ServerId[] {
   const { master = null, target = null } = state.record.groupState ?? {};
   // The master's local monitor can start immediately, because the others' promises were made to it.
-  if (cause === 'relieve' && master !== null) return [master];
+  if (cause === 'auto-switchover' && master !== null) return [master];
   if (cause === 'resume' && target !== null && isReachable(state, target)) return [target];
-  const sole = cause === 'found' ? soleMaster(state) : null;
+  const sole = cause === 'bootstrap' ? soleMaster(state) : null;
   return sole === null ? successors(state) : [sole];
 }

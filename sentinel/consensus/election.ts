@@ -3,7 +3,7 @@
 import { highestKnown, isImpossible, reportImpossibleEpoch } from './epoch-check.js';
 import type { Campaigning, LeadershipState, Intent } from '../state/leadership.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { freeAtMs, isOutOfUse, leaseForbids } from '../lease/lease.js';
+import { freeAtMs, isUnusable, leaseForbids } from '../lease/lease.js';
 import {
   electorates,
   isEnough,
@@ -37,11 +37,11 @@ export function campaign(state: State, intent: Intent): Campaigning {
   const own = answer(state, epoch, null);
   const votes = new Map([[state.config.self, own]]);
   const asked = { electorates: electorates(state), votes, sinceMs: state.now, askedAtMs: state.now };
-  return askForVotes(state, { state: 'campaigning', epoch, intent, ...asked });
+  return requestVotes(state, { state: 'campaigning', epoch, intent, ...asked });
 }
 
 /** Safe to repeat if a message was lost. */
-export function askForVotes(state: State, leadership: Campaigning): Campaigning {
+export function requestVotes(state: State, leadership: Campaigning): Campaigning {
   const { epoch, intent } = leadership;
   const requested = intent.kind === 'request' ? { isRequested: true as const } : {};
   const purpose = purposeOf(state, intent);
@@ -58,16 +58,16 @@ export function onVoteRequest(state: State, from: MonitorId, request: VoteReques
   }
   if (request.groupState !== null) onGroupState(state, from, request.groupState);
   const refusal = whyNot(state, from, request);
-  if (isSoonFree(state, refusal)) state.waitingCandidates.set(from, request);
+  if (isPromiseExpiring(state, refusal)) state.deferredVoteRequests.set(from, request);
   else decideVote(state, from, { epoch: request.epoch, refusal });
 }
 
 /** Replies to candidates whose vote was deferred until a promise expired. */
-export function answerWaiting(state: State): void {
-  for (const [from, request] of state.waitingCandidates) {
+export function answerDeferredVotes(state: State): void {
+  for (const [from, request] of state.deferredVoteRequests) {
     const refusal = whyNot(state, from, request);
-    if (isSoonFree(state, refusal)) continue;
-    state.waitingCandidates.delete(from);
+    if (isPromiseExpiring(state, refusal)) continue;
+    state.deferredVoteRequests.delete(from);
     if (isPresent(state, from)) decideVote(state, from, { epoch: request.epoch, refusal });
   }
 }
@@ -76,7 +76,7 @@ export function answerWaiting(state: State): void {
  * Whether the only obstacle is a promise that expires before the election times out. The reply is then deferred, as if
  * the network were slow, because a refusal would cost another election.
  */
-function isSoonFree(state: State, refusal: VoteRefusal | null): boolean {
+function isPromiseExpiring(state: State, refusal: VoteRefusal | null): boolean {
   return refusal !== null && 'leftMs' in refusal && refusal.leftMs < voteDelayMs(state);
 }
 
@@ -89,7 +89,7 @@ function decideVote(state: State, from: MonitorId, { epoch, refusal }: Pick<Vote
  * Whether the set of voters has changed during the campaign. If so, it must restart in a new epoch: the old votes could
  * elect a second leader for this one.
  */
-export function isVoid(state: State, { electorates: asked }: Campaigning): boolean {
+export function haveVotersChanged(state: State, { electorates: asked }: Campaigning): boolean {
   const deciding = electorates(state);
   return deciding.length !== asked.length || deciding.some((voters, n) => !isSameElectorate(voters, asked[n] ?? []));
 }
@@ -105,7 +105,7 @@ export function tally(state: State, leadership: Campaigning): 'won' | 'lost' | '
  * Whether enough voters have granted their vote or are still writing it to disk: their heartbeats show that they have
  * promised the epoch. A candidate does not give up an election that it can still win.
  */
-export function isBeingWon(state: State, { epoch, votes }: Campaigning): boolean {
+export function isWinning(state: State, { epoch, votes }: Campaigning): boolean {
   return isEnough(state, (voter) => {
     if (voter === state.config.self) return mutedReason(state, voter) === null;
     const beat = isPresent(state, voter) ? state.peers.get(voter)?.heartbeat : null;
@@ -169,19 +169,19 @@ function whyNotNow(state: State, from: MonitorId, request: VoteRequest): VoteRef
     const leftMs = request.isRequested === true || !isRuleOn(state.config, 'counted-pause') ? 0 : pauseLeftMs(state);
     return leftMs > 0 ? { kind: 'failoversPaused', leftMs } : null;
   }
-  if (state.isOdown && isBeyondHelp(state, groupState.master, from))
+  if (state.isOdown && isUnrecoverableBy(state, groupState.master, from))
     return { kind: 'masterDown', master: groupState.master };
   return NOT_BUSY.has(state.leadership.state) ? null : { kind: 'busy' };
 }
 
 /**
  * Whether a new group state from the candidate would fail to restore the master. A fenced master gets its lease under a
- * group state of the latest epoch. A `not-opened` master may also be waiting for one, which only its local monitor
+ * group state of the latest epoch. An `unfence-failed` master may also be waiting for one, which only its local monitor
  * knows.
  */
-function isBeyondHelp(state: State, master: ServerId, candidate: MonitorId): boolean {
+function isUnrecoverableBy(state: State, master: ServerId, candidate: MonitorId): boolean {
   const health = healthOf(state, master);
-  return isOutOfUse(health) && (health.evidence !== 'unfence-failed' || localMonitorOf(state, master) !== candidate);
+  return isUnusable(health) && (health.evidence !== 'unfence-failed' || localMonitorOf(state, master) !== candidate);
 }
 
 /** In `looking`, the monitor is only waiting for its turn. */

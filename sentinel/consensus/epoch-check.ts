@@ -10,14 +10,14 @@ import { emitEvent, type State } from '../state/state.js';
  * The maximum plausible jump in epochs. Failed elections back off, so a monitor still accepts the group's epoch after
  * years of absence.
  */
-const IMPOSSIBLE_LEAP = 1_000_000;
+const MAX_EPOCH_GAP = 1_000_000;
 
 /** Whether an epoch is too high to come from missed elections. A monitor that knows no epoch accepts any. */
 export function isImpossible(state: State, epoch: Epoch): boolean {
   // Fast path that avoids counting the peers' claims.
-  if (epoch <= state.record.promised + IMPOSSIBLE_LEAP) return false;
+  if (epoch <= state.record.promised + MAX_EPOCH_GAP) return false;
   const known = highestKnown(state);
-  return known > 0 && epoch > known + IMPOSSIBLE_LEAP && isRuleOn(state.config, 'impossible-epoch');
+  return known > 0 && epoch > known + MAX_EPOCH_GAP && isRuleOn(state.config, 'impossible-epoch');
 }
 
 /** Consecutive occurrences are reported once. */

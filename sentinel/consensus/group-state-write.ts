@@ -6,7 +6,7 @@ import { leadsEpoch } from './heartbeat.js';
 import { isFounded } from '../fencing/guard.js';
 import { dropLease, onSameGroupState } from '../lease/lease.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { isEnough, isMember, isPresent, whyCannotPromise, serversOf, settledVoters } from '../members/members.js';
+import { isEnough, isMember, isPresent, whyCannotPromise, serversOf, currentVoters } from '../members/members.js';
 import {
   reportMemberChanges,
   isBoundByFormerVoters,
@@ -27,7 +27,7 @@ import {
   MAX_SHORT_LIVED,
   compareGroupStates,
   isSameOrder,
-  isSound,
+  isWellFormed,
   type Membership,
   type Pause,
   type Phase,
@@ -65,7 +65,7 @@ export function nextGroupState(state: State, epoch: Epoch, change: GroupStateCha
     master: change.master,
     target: change.target,
     order,
-    voters: change.members?.voters ?? settledVoters(state),
+    voters: change.members?.voters ?? currentVoters(state),
     former: change.members?.former ?? groupState?.former ?? [],
     pause: change.pause === undefined ? currentPause(state) : change.pause,
     next: change.next === undefined ? (groupState?.next ?? null) : change.next,
@@ -149,7 +149,7 @@ function isStoredHere(state: State, groupState: GroupState): boolean {
 /** A leader's write: stored unless a higher epoch was promised. */
 export function onWrite(state: State, from: MonitorId, epoch: Epoch, groupState: GroupState): void {
   if (whyCannotPromise(state) !== null || isImpossible(state, epoch)) return;
-  if (groupState.epoch !== epoch || !isSound(groupState) || isForeign(state, from, groupState)) return;
+  if (groupState.epoch !== epoch || !isWellFormed(groupState) || isForeign(state, from, groupState)) return;
   const { promised } = state.record;
   const isStored = epoch >= promised && !isBoundByFormerVoters(state, groupState);
   if (isStored) {
@@ -181,7 +181,7 @@ export function onWritten(from: MonitorId, answer: Written, write: Write | null)
  * acknowledged.
  */
 export function onGroupState(state: State, from: MonitorId, groupState: GroupState): void {
-  if (isImpossible(state, groupState.epoch) || !isSound(groupState)) return;
+  if (isImpossible(state, groupState.epoch) || !isWellFormed(groupState)) return;
   if (compareGroupStates(groupState, state.record.groupState) <= 0 || isForeign(state, from, groupState)) return;
   // Nobody else writes in an epoch that this monitor leads.
   if (leadsEpoch(state) === groupState.epoch) return;

@@ -20,16 +20,16 @@ import { earlyMs } from '../detection/probe.js';
 import { isAbandoned, shouldAbandon } from '../detection/reach.js';
 import { onPeerPaused, pausedMs } from '../state/pause.js';
 import { localVerdict } from '../detection/past-failures.js';
-import { openFailureHere } from '../state/failures.js';
+import { localUnfenceFailure } from '../state/failures.js';
 import { raiseTimeline } from '../detection/timeline.js';
 import { masterFence } from '../detection/witnesses.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { emit, emitEvent, send, type Peer, type State } from '../state/state.js';
 import { compareGroupStates, isAtRest } from '../model/group-state.js';
-import { obstacleHere } from '../fencing/write-stop.js';
+import { localUnfenceDenial } from '../fencing/write-stop.js';
 
 /** Sends this monitor's whole view to every peer when a heartbeat is due or something has changed. */
-export function maybeBeat(state: State): void {
+export function maybeSendHeartbeat(state: State): void {
   if (!state.isHeartbeatDue && state.now < state.nextHeartbeatAtMs - earlyMs(state, state.periods.heartbeatMs)) return;
   const isLeading = leadsEpoch(state) !== null && state.leadership.state !== 'leading';
   const periodMs = isLeading ? state.periods.busyHeartbeatMs : state.periods.heartbeatMs;
@@ -57,7 +57,7 @@ function heartbeat(state: State): Heartbeat {
     diskMs: diskMs(state),
     lateMs: lateMs(state),
     promised,
-    kept: state.durable.promised,
+    durableEpoch: state.durable.promised,
     version: groupState === null ? null : { epoch: groupState.epoch, version: groupState.version },
     master: groupState?.master ?? null,
     leads: leadsEpoch(state),
@@ -68,7 +68,7 @@ function heartbeat(state: State): Heartbeat {
     abstainsMs: Math.max(0, Math.ceil(abstainsUntilMs(state) - state.now)),
     highWaterMark: groupState !== null && healthOf(state, groupState.master).isDown ? state.record.highWaterMark : null,
     heldMs: heldMs(state),
-    obstacle: obstacleHere(state),
+    obstacle: localUnfenceDenial(state),
     ...failuresHere(state),
     ...(highestTimeline === undefined ? {} : { highestTimeline }),
     ...(fence === null ? {} : { masterFence: fence }),
@@ -83,12 +83,12 @@ function heartbeat(state: State): Heartbeat {
 const MAX_REASON = 1000;
 
 /** Failures of the local server that other monitors cannot observe. */
-function failuresHere(state: State): Pick<Heartbeat, 'openFailure' | 'givenUp'> {
-  const [openFailure, master] = [openFailureHere(state), localMaster(state)];
-  const givenUp = master === null ? null : localVerdict(state, master);
+function failuresHere(state: State): Pick<Heartbeat, 'unfenceFailure' | 'abandonment'> {
+  const [unfenceFailure, master] = [localUnfenceFailure(state), localMaster(state)];
+  const abandonment = master === null ? null : localVerdict(state, master);
   return {
-    ...(openFailure === null ? {} : { openFailure: openFailure.slice(0, MAX_REASON) }),
-    ...(givenUp === null ? {} : { givenUp }),
+    ...(unfenceFailure === null ? {} : { unfenceFailure: unfenceFailure.slice(0, MAX_REASON) }),
+    ...(abandonment === null ? {} : { abandonment }),
   };
 }
 
@@ -104,14 +104,14 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   noteEcho(state, peer, beat);
   peer.heardAtMs = state.now;
   peer.heartbeat = beat;
-  peer.kept = Math.max(peer.kept, beat.kept) as Epoch;
+  peer.durableEpoch = Math.max(peer.durableEpoch, beat.durableEpoch) as Epoch;
   checkForStaleState(state, from, beat);
-  noteProof(state, from, peer);
+  noteProcessExit(state, from, peer);
   noteLeader(state, beat);
   raiseTimeline(state, beat.highestTimeline ?? 0);
   if (!wasLive) {
     emitEvent(state, { kind: 'monitorConnected', monitor: from });
-    peer.linkTurnedAtMs = state.now;
+    peer.linkChangedAtMs = state.now;
     // Leaders skip a server whose local monitor cannot reach a majority.
     state.isHeartbeatDue = true;
   }
@@ -141,7 +141,7 @@ const EMPTY_HEARTBEAT: Heartbeat = {
   diskMs: 0,
   lateMs: 0,
   promised: 0 as Epoch,
-  kept: 0 as Epoch,
+  durableEpoch: 0 as Epoch,
   version: null,
   master: null,
   leads: null,
@@ -165,7 +165,7 @@ function noteLeader(state: State, beat: Heartbeat): void {
 }
 
 /** Records when the local monitor first reported that the server process on its host is gone. */
-function noteProof(state: State, from: MonitorId, peer: Peer): void {
+function noteProcessExit(state: State, from: MonitorId, peer: Peer): void {
   const kept = peer.heartbeat?.views.find((view) => localMonitorOf(state, view.server) === from);
   const isGone = kept !== undefined && kept.isDown && kept.evidence === 'refused';
   peer.goneAtMs = isGone ? (peer.goneAtMs ?? state.now) : null;

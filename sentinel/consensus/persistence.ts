@@ -18,7 +18,7 @@ const PERSIST_RETRY_MS = 1000;
  * their group state first, because its configuration may list former voters.
  */
 export function maybeRecoverState(state: State): void {
-  if (!state.isBlank) return;
+  if (!state.isRecovering) return;
   const voters = votersOf(state);
   const heard = voters.filter((voter) => voter !== state.config.self && isRecoverySource(state, voter));
   const isOutside = !isMember(state, state.config.self);
@@ -30,7 +30,7 @@ export function maybeRecoverState(state: State): void {
   );
   // A candidate that received this monitor's vote just before the state was lost may still be campaigning.
   if (promised > 0 && state.now - state.startedAtMs < electionMs(state)) return;
-  state.isBlank = false;
+  state.isRecovering = false;
   state.isHeartbeatDue = true;
   // If no epoch was ever promised, there was no group state and so no lease. A former member owes nothing either: the
   // group adds it again only after its old promises have expired.
@@ -62,8 +62,8 @@ export function checkForStaleState(state: State, from: MonitorId, beat: Heartbea
   const { master, version } = beat;
   const { config, record } = state;
   const reported = reportedBefore(state, beat);
-  if (reported > record.promised && !state.isBlank) {
-    state.isBlank = true;
+  if (reported > record.promised && !state.isRecovering) {
+    state.isRecovering = true;
     state.isHeartbeatDue = true;
     const epochs = { remembered: reported, promised: record.promised };
     emitEvent(state, { kind: 'stateOutdated', monitor: config.self, by: from, ...epochs });
@@ -79,7 +79,7 @@ export function checkForStaleState(state: State, from: MonitorId, beat: Heartbea
 
 /** The highest promised epoch that this monitor ever reported to the peer as durable. */
 function reportedBefore(state: State, { echoes }: Heartbeat): number {
-  const reported = echoes.find(({ monitor }) => monitor === state.config.self)?.kept ?? (0 as Epoch);
+  const reported = echoes.find(({ monitor }) => monitor === state.config.self)?.durableEpoch ?? (0 as Epoch);
   return isImpossible(state, reported) ? 0 : reported;
 }
 

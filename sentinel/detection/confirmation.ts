@@ -8,7 +8,7 @@ import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { hasLostData } from './lost-data.js';
 import { successors } from './successor.js';
-import { localVerdict, troubleOf } from './past-failures.js';
+import { localVerdict, pastFailureOf } from './past-failures.js';
 
 /** Applies to automatic failovers only. */
 export function isFailoverAllowed(state: State): boolean {
@@ -50,5 +50,5 @@ export function currentBackoff(state: State): Backoff | null {
   const delayMs = Math.min(BACKOFF.maxMs, BACKOFF.firstMs * 2 ** (failovers - BACKOFF.free));
   if (state.now - state.tenureSinceMs >= delayMs || hasLostData(state, healthOf(state, groupState.master))) return null;
   const [successor] = successors(state);
-  return successor === undefined || troubleOf(state, successor) === null ? null : { successor, failovers, delayMs };
+  return successor === undefined || pastFailureOf(state, successor) === null ? null : { successor, failovers, delayMs };
 }

@@ -8,7 +8,7 @@ import { lagBehind } from '../model/position.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { isAnswering, judgedReplicas, successors } from './successor.js';
+import { isAnswering, replicaEligibility, successors } from './successor.js';
 
 /** Why even an operator cannot promote the server, or null. Its lineage is never a reason. */
 export function whyNotForcible(state: State, server: ServerId): Unfit | null {
@@ -49,7 +49,7 @@ export function knownLag(state: State, server: ServerId): number | null {
 /** The refusal when there is no eligible successor. If the master is down, it suggests a server to force. */
 export function noReplica(state: State): Outcome {
   const forcible = state.isOdown ? bestForcible(state) : null;
-  return { kind: 'noReplica', replicas: judgedReplicas(state), ...(forcible === null ? {} : { forcible }) };
+  return { kind: 'noReplica', replicas: replicaEligibility(state), ...(forcible === null ? {} : { forcible }) };
 }
 
 /** The refusal of a change that needs the master. It advises waiting only for a failover that can come. */

@@ -3,7 +3,7 @@
 import { isEnough, serversOf } from '../members/members.js';
 import { highWaterMarkPeriodMs } from '../members/pace.js';
 import type { ServerId } from '../model/ids.js';
-import { confirmedPosition, furthest, hasLeft, lagBehind, reachIn } from '../model/position.js';
+import { confirmedPosition, furthest, hasDiverged, lagBehind, reachIn } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { missingMs, type ServerHealth } from '../state/detector.js';
 import { healthOf } from '../state/server-health.js';
@@ -21,13 +21,13 @@ interface Reports {
 export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { before, report }: Reports): void {
   const groupState = state.record.groupState;
   if (groupState?.phase !== 'stable' || groupState.master !== health.server || report.role !== 'master') return;
-  if (hasDroppedRemnant(state, { before, report })) save(state, { highWaterMark: report.position });
+  if (hasDroppedPartialRecord(state, { before, report })) save(state, { highWaterMark: report.position });
   if (report.position === null || hasLostData(state, health)) return;
   if (hasRestarted(state, health) && !isNewLineageSettled(state, health, report.position)) return;
   health.isRestarted = false;
   // The previous report is irrelevant if the server has since copied other data.
   const earlier = before?.position ?? null;
-  const known = earlier !== null && !hasLeft(report.position, earlier) ? earlier : state.record.highWaterMark;
+  const known = earlier !== null && !hasDiverged(report.position, earlier) ? earlier : state.record.highWaterMark;
   const position = isAlone(state)
     ? report.position
     : confirmedPosition(known, report.position, state.config.maxLagBytes);
@@ -41,11 +41,11 @@ export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { be
  * the middle of a record. PostgreSQL counts that part as received, and drops it when it forks. No write is lost by
  * that.
  */
-function hasDroppedRemnant(state: State, { before, report }: Reports): boolean {
+function hasDroppedPartialRecord(state: State, { before, report }: Reports): boolean {
   const { highWaterMark } = state.record;
   if (highWaterMark === null || report.position === null || before?.instance !== report.instance) return false;
   const isForked =
-    report.position.ancestors[0]?.lineage === highWaterMark.lineage && hasLeft(report.position, highWaterMark);
+    report.position.ancestors[0]?.lineage === highWaterMark.lineage && hasDiverged(report.position, highWaterMark);
   return isForked && before.position?.lineage === highWaterMark.lineage && !lacksData(state, before);
 }
 
@@ -61,7 +61,7 @@ function isNewLineageSettled(state: State, master: ServerHealth, position: Posit
   const others = serversOf(state).flatMap((server) => (server === master.server ? [] : healthOf(state, server)));
   if (others.some(({ report }) => report?.position?.lineage === position.lineage)) return true;
   const known = [highWaterMark, ...others.map(({ report }) => report?.position ?? null)];
-  const lacksNothing = known.every((each) => each === null || !hasLeft(position, each));
+  const lacksNothing = known.every((each) => each === null || !hasDiverged(position, each));
   return writtenBytes > 0 && lacksNothing && others.every(({ isDown }) => isDown);
 }
 
@@ -85,7 +85,7 @@ function remember(state: State, highWaterMark: Position): void {
 
 /** A master restored from an RDB snapshot or backup never reaches the high-water mark of its former lineage. */
 function nextHighWaterMark(highWaterMark: Position | null, position: Position): Position {
-  return highWaterMark !== null && hasLeft(position, highWaterMark)
+  return highWaterMark !== null && hasDiverged(position, highWaterMark)
     ? position
     : (furthest(highWaterMark, position) ?? position);
 }
@@ -112,7 +112,7 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
 
 /** False if the lineages cannot be compared, as after a restart from an append-only file: nothing may be lost then. */
 function isBelowHighWaterMark({ record: { highWaterMark } }: State, position: Position): boolean {
-  return highWaterMark !== null && hasLeft(position, highWaterMark) && lagBehind(highWaterMark, position) !== null;
+  return highWaterMark !== null && hasDiverged(position, highWaterMark) && lagBehind(highWaterMark, position) !== null;
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { serversOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
-import { hasLeft, reachIn } from '../model/position.js';
+import { hasDiverged, reachIn } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import type { ServerHealth } from '../state/detector.js';
 import { currentPause } from '../state/pause.js';
@@ -15,14 +15,14 @@ export function hasLostData(state: State, health: ServerHealth): boolean {
   const { report, server } = health;
   if (state.record.groupState?.master !== server || report?.role !== 'master' || isAlone(state)) return false;
   if (lacksData(state, report)) return true;
-  return report.position !== null && hasRestarted(state, health) && isAnotherFurther(state, report.position);
+  return report.position !== null && hasRestarted(state, health) && isAnotherAhead(state, report.position);
 }
 
 /** Whether the master has started a new lineage by a restart, and the high-water mark is still in the old one. */
 export function hasRestarted({ record: { highWaterMark } }: State, { report, isRestarted }: ServerHealth): boolean {
   const position = report?.position ?? null;
   if (highWaterMark === null || position === null || position.lineage === highWaterMark.lineage) return false;
-  return isRestarted || hasLeft(position, highWaterMark);
+  return isRestarted || hasDiverged(position, highWaterMark);
 }
 
 /** The data of a group's only server is authoritative, even after a loss. */
@@ -31,7 +31,7 @@ export function isAlone(state: State): boolean {
 }
 
 /** Whether another server has writes that the master has lost, and more than the master has taken since its restart. */
-function isAnotherFurther(state: State, master: Position): boolean {
+function isAnotherAhead(state: State, master: Position): boolean {
   const { highWaterMark } = state.record;
   return rivalsOf(state).some((server) => {
     const { isDown, report } = healthOf(state, server);

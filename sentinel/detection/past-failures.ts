@@ -3,27 +3,27 @@
 import { isPresent, localMonitorOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
-import { openFailureHere, recentLosses } from '../state/failures.js';
+import { localUnfenceFailure, recentLosses } from '../state/failures.js';
 import type { State } from '../state/state.js';
 
 /** Why a server will probably fail as the master, although it looks healthy as a replica. */
-export type Trouble =
+export type PastFailure =
   /** `reason` comes from the engine. */
   | { readonly cause: 'unfence-failed'; readonly reason: string }
   /** It was lost soon after its promotion, more than once. */
   | { readonly cause: 'short-lived' };
 
-export function troubleOf(state: State, server: ServerId): Trouble | null {
-  const reason = openFailureOf(state, server);
+export function pastFailureOf(state: State, server: ServerId): PastFailure | null {
+  const reason = unfenceFailureOf(state, server);
   if (reason !== null) return { cause: 'unfence-failed', reason };
   return recentLosses(state).filter((lost) => lost === server).length > 1 ? { cause: 'short-lived' } : null;
 }
 
 /** Why the server's local monitor recently failed to unfence it, or null. */
-export function openFailureOf(state: State, server: ServerId): string | null {
+export function unfenceFailureOf(state: State, server: ServerId): string | null {
   const localMonitor = localMonitorOf(state, server);
-  if (localMonitor === state.config.self) return openFailureHere(state);
-  return localMonitor === null ? null : (state.peers.get(localMonitor)?.heartbeat?.openFailure ?? null);
+  if (localMonitor === state.config.self) return localUnfenceFailure(state);
+  return localMonitor === null ? null : (state.peers.get(localMonitor)?.heartbeat?.unfenceFailure ?? null);
 }
 
 /**
@@ -32,14 +32,14 @@ export function openFailureOf(state: State, server: ServerId): string | null {
  */
 export function localVerdict(state: State, master: ServerId): Evidence | null {
   const localMonitor = localMonitorOf(state, master);
-  const { givenUp } = state.tenure;
+  const { abandonment } = state.tenure;
   if (localMonitor === null) return null;
   if (localMonitor === state.config.self) {
-    return givenUp !== null && state.now - givenUp.atMs < Math.max(2000, state.config.downAfterMs)
-      ? givenUp.evidence
+    return abandonment !== null && state.now - abandonment.atMs < Math.max(2000, state.config.downAfterMs)
+      ? abandonment.evidence
       : null;
   }
   const beat = state.peers.get(localMonitor)?.heartbeat;
-  const evidence = beat?.master === master ? beat.givenUp : undefined;
+  const evidence = beat?.master === master ? beat.abandonment : undefined;
   return evidence !== undefined && isPresent(state, localMonitor) ? evidence : null;
 }

@@ -35,7 +35,7 @@ export function onProbeResult(state: State, server: ServerId, reported: ProbeRes
   if (isCrash(state, health, result)) noteCrash(state);
   onProbed(health, result, state.now);
   const gapMs = result.kind === 'refused' ? state.periods.refusalGapMs : probePeriodMs(state, server);
-  // If a report was requested while a pulse was in progress, the next probe follows immediately.
+  // If a report was requested while a ping was in progress, the next probe follows immediately.
   const isOwed = health.isReportWanted && result.kind === 'alive';
   health.nextProbeAtMs = isOwed ? state.now : askedAtMs + gapMs;
   if ((health.fault?.kind ?? null) !== wasFaulty) state.isHeartbeatDue = true;
@@ -46,7 +46,9 @@ export function onProbeResult(state: State, server: ServerId, reported: ProbeRes
 function isCrash(state: State, { server, report }: ServerHealth, result: ProbeResult): boolean {
   const isNew = result.kind === 'answered' && report !== null && result.instance !== report.instance;
   if (!isNew && result.kind !== 'refused' && result.kind !== 'loading') return false;
-  return state.guard.state === 'open' && state.record.groupState?.phase === 'stable' && localMaster(state) === server;
+  return (
+    state.guard.state === 'unfenced' && state.record.groupState?.phase === 'stable' && localMaster(state) === server
+  );
 }
 
 export function probeDue(state: State): void {
@@ -95,7 +97,7 @@ function wantReport(state: State, health: ServerHealth): void {
  * is being unfenced, when back-to-back probes would slow its local monitor.
  */
 function isDue(state: State, health: ServerHealth): boolean {
-  const isExact = health.unansweredSinceMs !== null || state.leadership.state === 'opening';
+  const isExact = health.unansweredSinceMs !== null || state.leadership.state === 'activating';
   if (isExact) return state.now >= health.nextProbeAtMs;
   const { slackMs, probeMs } = state.periods;
   return state.now >= health.nextProbeAtMs - (isLocalServer(state, health.server) ? slackMs : earlyMs(state, probeMs));
@@ -106,19 +108,19 @@ function isDue(state: State, health: ServerHealth): boolean {
  * everything due before its next probe runs when it responds.
  */
 export function earlyMs(state: State, periodMs: number): number {
-  const { ownProbeMs, slackMs, tickMs } = state.periods;
-  const own = ownProbeMs > tickMs ? localServer(state) : null;
-  if (own === null || healthOf(state, own).answeredAtMs !== state.now || !isCalm(state)) return slackMs;
-  return Math.min(periodMs / 2, ownProbeMs - 2 * slackMs);
+  const { localProbeMs, slackMs, tickMs } = state.periods;
+  const own = localProbeMs > tickMs ? localServer(state) : null;
+  if (own === null || healthOf(state, own).answeredAtMs !== state.now || !isQuiescent(state)) return slackMs;
+  return Math.min(periodMs / 2, localProbeMs - 2 * slackMs);
 }
 
 /** Whether no change is in progress and every server matches the group state. */
-export function isCalm(state: State): boolean {
+export function isQuiescent(state: State): boolean {
   return isAtRest(state) && serversOf(state).every((server) => isHealthy(state, healthOf(state, server)));
 }
 
 function probe(state: State, health: ServerHealth): void {
-  const depth = isPulseEnough(state, health) ? 'pulse' : 'report';
+  const depth = isPingEnough(state, health) ? 'ping' : 'report';
   health.askedAtMs = state.now;
   health.isReportWanted = false;
   emit(state, { kind: 'probe', server: health.server, depth, timeoutMs: timeoutMs(state, health.server) });
@@ -135,7 +137,7 @@ function timeoutMs(state: State, server: ServerId): number {
 const TIMEOUTS_MS = { min: 300, max: 3000 };
 
 /** While nothing changes, a full report is needed only periodically. */
-function isPulseEnough(state: State, health: ServerHealth): boolean {
+function isPingEnough(state: State, health: ServerHealth): boolean {
   if (health.isReportWanted || health.reportedAtMs === null || !isAtRest(state) || !isHealthy(state, health))
     return false;
   return state.now - health.reportedAtMs < state.periods.reportMs - state.periods.slackMs;
@@ -158,11 +160,19 @@ function isAsInGroupState({ record: { groupState } }: State, { report, server }:
 }
 
 /** Whether no change is in progress, and the local server is being neither fenced nor unfenced. */
-function isAtRest({ corrections, leadership, guard, isBlank, record, requests, unreportedSwitch }: State): boolean {
+function isAtRest({
+  corrections,
+  leadership,
+  guard,
+  isRecovering,
+  record,
+  requests,
+  unreportedSwitch,
+}: State): boolean {
   const isIdle = leadership.state === 'idle' || leadership.state === 'leading';
-  const isGuardStill = guard.state !== 'fencing' && guard.state !== 'opening';
-  const isCalm = unreportedSwitch === null && corrections.size === 0 && requests.size === 0;
-  return isIdle && isGuardStill && isCalm && !isBlank && record.groupState?.phase === 'stable';
+  const isGuardIdle = guard.state !== 'fencing' && guard.state !== 'unfencing';
+  const isQuiescent = unreportedSwitch === null && corrections.size === 0 && requests.size === 0;
+  return isIdle && isGuardIdle && isQuiescent && !isRecovering && record.groupState?.phase === 'stable';
 }
 
 /** Updates each server's sdown verdict and reports changes. */
@@ -171,7 +181,7 @@ export function evaluateServers(state: State): void {
     maybeAcceptLoss(state, health);
     if (evaluateHealth(health, healthContext(state, health), state)) state.isHeartbeatDue = true;
     maybeReportHealth(state, health);
-    maybeCallPeers(state, health);
+    maybeAlertPeers(state, health);
   }
 }
 
@@ -235,7 +245,7 @@ function healthContext(state: State, health: ServerHealth): HealthContext {
     isLocalMonitor: localMonitor === state.config.self,
     provenGoneAtMs: localMonitor === null ? null : (state.peers.get(localMonitor)?.goneAtMs ?? null),
     isMaster,
-    givenUp: isMaster ? localVerdict(state, health.server) : null,
+    abandonment: isMaster ? localVerdict(state, health.server) : null,
     lease: leaseOf(state, localMonitor),
     usualMs: missingMs(health, state.now) === 0 ? 0 : usualMs(state, health.server),
     firstLeaseMs: health.fencedSinceMs === null ? 0 : firstLeaseMs(state),
@@ -264,10 +274,10 @@ function maybeReportHealth(state: State, health: ServerHealth): void {
 }
 
 /** When the local server stops responding, ask the peers to probe it so that their timeouts start now. */
-function maybeCallPeers(state: State, health: ServerHealth): void {
-  if (health.hasCalled || missingMs(health, state.now) <= suspicionMs(state.config)) return;
+function maybeAlertPeers(state: State, health: ServerHealth): void {
+  if (health.hasAlertedPeers || missingMs(health, state.now) <= suspicionMs(state.config)) return;
   if (!isLocalServer(state, health.server)) return;
-  health.hasCalled = true;
+  health.hasAlertedPeers = true;
   sendAll(state, { kind: 'probeRequest', server: health.server });
 }
 

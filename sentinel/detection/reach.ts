@@ -2,13 +2,13 @@
 
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isOutOfUse } from '../lease/lease.js';
+import { isUnusable } from '../lease/lease.js';
 import { canLead, isNewlyLinked, localMonitorOf, needed, serversOf } from '../members/members.js';
 import type { View } from '../model/message.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { autoSwitchover } from './successor.js';
-import { countViews, isWellReached, viewsOf } from './verdict.js';
+import { countViews, isReachableByMajority, viewsOf } from './verdict.js';
 
 /**
  * Whether enough voters to win an election cannot reach the master, so that clients probably cannot either. The master
@@ -16,16 +16,16 @@ import { countViews, isWellReached, viewsOf } from './verdict.js';
  */
 export function isAbandoned(state: State, master: ServerId): boolean {
   // Fast path: this runs several times per step, and the master is nearly always reachable.
-  if (!mayBeMissed(state, master) || countViews(state, master, isOutOfReach) < needed(state)) return false;
+  if (!mayBeMissed(state, master) || countViews(state, master, isUnreachable) < needed(state)) return false;
   return serversOf(state).some(
-    (server) => server !== master && mayReplace(state, server) && isWellReached(state, server),
+    (server) => server !== master && mayReplace(state, server) && isReachableByMajority(state, server),
   );
 }
 
 /** A cheap check with false positives: also true if a peer cannot reach some other server. */
 function mayBeMissed(state: State, master: ServerId): boolean {
   let isDown = healthOf(state, master).isDown;
-  state.peers.forEach(({ heartbeat }) => void (isDown ||= heartbeat?.views.some(isOutOfReach) === true));
+  state.peers.forEach(({ heartbeat }) => void (isDown ||= heartbeat?.views.some(isUnreachable) === true));
   return isDown;
 }
 
@@ -37,7 +37,7 @@ export function soleObserver(state: State, master: ServerId): MonitorId | null {
   if (!isAbandoned(state, master) || hasNewLink(state)) return null;
   const localMonitor = localMonitorOf(state, master);
   const seen = viewsOf(state, master).find(({ monitor }) => monitor === localMonitor);
-  return seen === undefined || isOutOfReach(seen.view) ? null : localMonitor;
+  return seen === undefined || isUnreachable(seen.view) ? null : localMonitor;
 }
 
 function hasNewLink(state: State): boolean {
@@ -59,11 +59,11 @@ function mayReplace(state: State, server: ServerId): boolean {
  * switchover that this monitor cannot lead.
  */
 export function shouldAbandon(state: State, master: ServerId): boolean {
-  if (isOutOfUse(healthOf(state, master)) || isAbandoned(state, master)) return true;
+  if (isUnusable(healthOf(state, master)) || isAbandoned(state, master)) return true;
   return autoSwitchover(state) !== null && !canLead(state);
 }
 
 /** A fenced server is reachable; it only needs a lease. */
-function isOutOfReach({ isDown, evidence }: View): boolean {
+function isUnreachable({ isDown, evidence }: View): boolean {
   return isDown && evidence !== 'fenced';
 }

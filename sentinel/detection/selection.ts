@@ -14,9 +14,9 @@ export interface Candidate {
   /** Zero-based index in the operator's order. */
   readonly place: number;
   /** Whether a majority of the voters reaches it, as clients will have to. */
-  readonly isWellReached: boolean;
+  readonly isReachableByMajority: boolean;
   /** Whether a monitor can promote it. With some engines only the monitor on the server's own host can. */
-  readonly isActedOn: boolean;
+  readonly isControllable: boolean;
   /** Whether its local monitor is present and can get a lease, to unfence it; always true without leases. */
   readonly isGuarded: boolean;
   /** Whether an operator is about to restart its host. */
@@ -24,7 +24,7 @@ export interface Candidate {
   /** Whether the configuration bars it from becoming the master. */
   readonly isBarred?: boolean;
   /** Whether it has failed as the master recently, and will probably do so again. */
-  readonly isTroubled?: boolean;
+  readonly hasFailedRecently?: boolean;
 }
 
 /** The conditions that a successor must meet. */
@@ -65,10 +65,10 @@ export function exclusion(candidate: Candidate, rules: Rules): Exclusion | null 
 
 /** Why a server cannot be the successor; null if it can. */
 export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
-  const { report, isReachable, isActedOn } = candidate;
+  const { report, isReachable, isControllable } = candidate;
   if (candidate.isBarred === true) return 'never-promote';
   if (!isReachable || report === null) return 'unreachable';
-  if (!isActedOn) return 'no-monitor';
+  if (!isControllable) return 'no-monitor';
   if (candidate.server === rules.failed) return 'failed';
   if (report.priority === 0) return 'priority-0';
   if (report.isUnpromotable === true) return 'unpromotable';
@@ -125,9 +125,9 @@ function compare(
 ): number {
   const byBacklog = Number(a.report?.hasBacklog === true) - Number(b.report?.hasBacklog === true);
   return (
-    Number(b.isWellReached) - Number(a.isWellReached) ||
+    Number(b.isReachableByMajority) - Number(a.isReachableByMajority) ||
     Number(isRefusing(a)) - Number(isRefusing(b)) ||
-    Number(a.isTroubled === true) - Number(b.isTroubled === true) ||
+    Number(a.hasFailedRecently === true) - Number(b.hasFailedRecently === true) ||
     Number(b.isGuarded) - Number(a.isGuarded) ||
     Number(a.isDrained === true) - Number(b.isDrained === true) ||
     priorityOf(a) - priorityOf(b) ||

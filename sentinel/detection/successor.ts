@@ -2,7 +2,7 @@
 
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import type { JudgedReplica, Unfit } from '../model/outcome.js';
+import type { ReplicaEligibility, Unfit } from '../model/outcome.js';
 import { furthest, sharedLineage } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { forcedTarget } from '../model/group-state.js';
@@ -15,7 +15,7 @@ import {
   livenessMs,
   serversOf,
 } from '../members/members.js';
-import { isOutOfUse } from '../lease/lease.js';
+import { isUnusable } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
 import { isTooLate, positionWaitMs, probePeriodMs, usualMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -31,8 +31,8 @@ import {
 } from './selection.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
-import { troubleOf } from './past-failures.js';
-import { isWellReached, mayBeWellReached, viewsOf } from './verdict.js';
+import { pastFailureOf } from './past-failures.js';
+import { isReachableByMajority, mayBeReachableByMajority, viewsOf } from './verdict.js';
 import { isCoveredBySync, neededWitnesses } from './witnesses.js';
 import { failedServer, isDrained } from '../state/pause.js';
 
@@ -61,7 +61,12 @@ export function likelySuccessors(state: State): readonly ServerId[] {
   const candidates = candidatesOf(state).map((candidate) => {
     const { isDown, fault, report } = healthOf(state, candidate.server);
     const isReachable = !isDown && fault === null;
-    return { ...candidate, isReachable, isWellReached: isReachable, report: report && { ...report, position: null } };
+    return {
+      ...candidate,
+      isReachable,
+      isReachableByMajority: isReachable,
+      report: report && { ...report, position: null },
+    };
   });
   return rank(candidates, rulesOf(state, { acceptLossBytes: 0 })).map((candidate) => candidate.server);
 }
@@ -96,9 +101,9 @@ export function healthierSuccessor(state: State): ServerId | null {
   const isHealthier = (server: ServerId): boolean =>
     !isRefusing(healthOf(state, server)) &&
     !isSoonFull(state, server) &&
-    (isMasterRefusing || troubleOf(state, server) === null) &&
-    isWellReached(state, server) &&
-    !isTooLate(state, latenessBeside(state, server));
+    (isMasterRefusing || pastFailureOf(state, server) === null) &&
+    isReachableByMajority(state, server) &&
+    !isTooLate(state, localMonitorDelayMs(state, server));
   return successors(state).find(isHealthier) ?? null;
 }
 
@@ -125,7 +130,7 @@ function needsSwitchover(state: State, master: ServerId): boolean {
 }
 
 /** The scheduling delay of the server's local monitor; 0 if that monitor is absent. */
-function latenessBeside(state: State, server: ServerId): number {
+function localMonitorDelayMs(state: State, server: ServerId): number {
   const localMonitor = localMonitorOf(state, server);
   return localMonitor === null || !isPresent(state, localMonitor)
     ? 0
@@ -188,7 +193,7 @@ export function isNearHighWaterMark(state: State, server: ServerId, voted: Posit
 }
 
 /** Every server but the master, with why it cannot replace the master. */
-export function judgedReplicas(state: State): readonly JudgedReplica[] {
+export function replicaEligibility(state: State): readonly ReplicaEligibility[] {
   const replicas = serversOf(state).filter((server) => server !== state.record.groupState?.master);
   return replicas.map((server) => ({ server, unfit: whyUnfit(state, server) }));
 }
@@ -228,7 +233,7 @@ export function isSeenSince(state: State, sinceMs: number): boolean {
  */
 export function presentMaster(state: State): ServerId | null {
   const master = state.record.groupState?.master ?? null;
-  if (master === null || isOutOfUse(healthOf(state, master)) || !isAnswering(state, master)) return null;
+  if (master === null || isUnusable(healthOf(state, master)) || !isAnswering(state, master)) return null;
   const { report } = healthOf(state, master);
   return report?.role === 'master' && !lacksData(state, report) ? master : null;
 }
@@ -275,12 +280,12 @@ function candidatesOf(state: State): readonly Candidate[] {
       report,
       isReachable,
       place,
-      isWellReached: isReachable && mayBeWellReached(state, server),
-      isActedOn: canActOn(state, server) && !isFaultyLocally(state, server),
+      isReachableByMajority: isReachable && mayBeReachableByMajority(state, server),
+      isControllable: canActOn(state, server) && !isFaultyLocally(state, server),
       isGuarded: state.config.lease === null || (localMonitor !== null && hearsEnough(state, localMonitor)),
       isDrained: localMonitor !== null && isDrained(state, localMonitor) && isRuleOn(state.config, 'drained-last'),
       isBarred: isNeverPromoted(state.config, server),
-      isTroubled: troubleOf(state, server) !== null,
+      hasFailedRecently: pastFailureOf(state, server) !== null,
     });
   }
   return candidates;

@@ -21,13 +21,13 @@ export function viewsOf(state: State, server: ServerId): readonly { monitor: Mon
 const CLOSED: ReadonlySet<Evidence> = new Set<Evidence>(['fenced', 'unfence-failed']);
 
 /** Whether a monitor has evidence that the server does not serve at all. */
-export function isDoubtful({ view: { evidence } }: { readonly view: View }): boolean {
+export function isSuspected({ view: { evidence } }: { readonly view: View }): boolean {
   return evidence !== null && !CLOSED.has(evidence);
 }
 
 /** Whether the quorum finds that the server does not serve at all. */
 export function isLost(state: State, views: readonly { readonly view: View }[]): boolean {
-  return views.filter((each) => each.view.isDown && isDoubtful(each)).length >= quorumOf(state);
+  return views.filter((each) => each.view.isDown && isSuspected(each)).length >= quorumOf(state);
 }
 
 /** How many monitors that are present consider the server down. */
@@ -42,7 +42,7 @@ export function countViews(state: State, server: ServerId, isSo: (view: View) =>
 }
 
 /** Whether enough voters to elect a leader reach the server now. */
-export function isWellReached(state: State, server: ServerId): boolean {
+export function isReachableByMajority(state: State, server: ServerId): boolean {
   const reaching = reachingMonitors(state, server);
   return isEnough(state, (voter) => reaching.has(voter));
 }
@@ -51,7 +51,7 @@ export function isWellReached(state: State, server: ServerId): boolean {
  * Whether enough voters reach the server, or soon may. Just after a partition a voter is still waiting for lost
  * responses, so its view is not evidence against the server.
  */
-export function mayBeWellReached(state: State, server: ServerId): boolean {
+export function mayBeReachableByMajority(state: State, server: ServerId): boolean {
   const reaching = reachingMonitors(state, server);
   return isEnough(state, (voter) => {
     const peer = state.peers.get(voter);

@@ -4,7 +4,7 @@ import type { Campaigning, Leadership, Task, Leading, Underway } from '../state/
 import { isFencedHere } from '../fencing/guard.js';
 import type { Epoch, ServerId } from '../model/ids.js';
 import { unfenceableUntilMs } from '../lease/unfenceable.js';
-import { serversOf, settledVoters } from '../members/members.js';
+import { serversOf, currentVoters } from '../members/members.js';
 import { afterChange, isSameElectorate, type MemberChange } from '../members/membership.js';
 import { furthest, sharedLineage } from '../model/position.js';
 import { soleObserver } from '../detection/reach.js';
@@ -30,7 +30,7 @@ import { healthOf } from '../state/server-health.js';
 import { isRefusing } from '../detection/selection.js';
 
 /** The votes reveal any unfinished change, which the new leader completes instead of starting its own. */
-export function takeOffice(state: State, leadership: Campaigning): Leadership {
+export function onElected(state: State, leadership: Campaigning): Leadership {
   emitEvent(state, { kind: 'leaderElected', epoch: leadership.epoch });
   adoptHighWaterMarks(state, leadership);
   const { groupState } = state.record;
@@ -50,9 +50,9 @@ export function beginRequested(state: State, epoch: Epoch, id: string): Leadersh
 /** Every task except a rollback is first recorded on a majority. */
 export function begin(state: State, epoch: Epoch, given: Pick<Underway, 'task' | 'trail'>): Underway {
   const lead = { ...given, epoch, sinceMs: state.now };
-  if (given.task.kind === 'return') {
+  if (given.task.kind === 'rollback') {
     emitPromote(state, given.task.master);
-    return { ...lead, state: 'returning', write: null };
+    return { ...lead, state: 'reverting', write: null };
   }
   if (given.task.kind === 'failover') {
     emitEvent(state, { kind: 'selectionStarted', epoch });
@@ -62,9 +62,9 @@ export function begin(state: State, epoch: Epoch, given: Pick<Underway, 'task' |
   return { ...lead, state: 'recording', write };
 }
 
-function planOf(state: State, task: Exclude<Task, { kind: 'return' }>): GroupStateChange {
+function planOf(state: State, task: Exclude<Task, { kind: 'rollback' }>): GroupStateChange {
   if (task.kind === 'members') return membersPlan(state, task);
-  if (task.kind === 'settle') {
+  if (task.kind === 'update') {
     return { phase: 'stable', master: task.master, target: null, order: task.order, pause: task.pause };
   }
   const master = state.record.groupState?.master ?? task.target;
@@ -79,7 +79,7 @@ function planOf(state: State, task: Exclude<Task, { kind: 'return' }>): GroupSta
  */
 function membersPlan(state: State, { master, next }: Extract<Task, { kind: 'members' }>): GroupStateChange {
   const stable = { phase: 'stable', master, target: null } as const;
-  const isJoint = !isSameElectorate(next.voters, settledVoters(state)) || leavingServer(state, next.order) !== null;
+  const isJoint = !isSameElectorate(next.voters, currentVoters(state)) || leavingServer(state, next.order) !== null;
   return isJoint ? { ...stable, next } : { ...stable, members: next, next: null };
 }
 
@@ -118,7 +118,7 @@ function unfinishedTask(state: State, groupState: GroupState | null): Task | nul
   const isPromoted = isSeenPromoted(state, groupState.target);
   const isServing = canServe(state, groupState.master) || mayTakeWrites(state, groupState.master);
   if (groupState.phase === 'switchover' && (isUndone || !isPromoted) && isServing) {
-    return { kind: 'return', master: groupState.master, abortCause: { kind: 'leaderLost' }, request: null };
+    return { kind: 'rollback', master: groupState.master, abortCause: { kind: 'leaderLost' }, request: null };
   }
   const canFinish = !isUndone && (isPromoted || whyUnfit(state, groupState.target) === null);
   const target = canFinish ? groupState.target : chooseSuccessor(state, []);
@@ -129,7 +129,7 @@ function unfinishedTask(state: State, groupState: GroupState | null): Task | nul
   }
   if (former === null) return failoverTo(state, target, 'resumed');
   return {
-    kind: 'return',
+    kind: 'rollback',
     master: former,
     abortCause: { kind: 'notPromoted', server: groupState.target },
     request: null,
@@ -168,13 +168,13 @@ function intendedTask(state: State, leadership: Campaigning): Task | null {
   if (!isConfirmed && canReplace(state) && isFailoverAllowed(state)) {
     return failoverTo(state, chooseSuccessor(state, []), 'master-down');
   }
-  const successor = intent.kind === 'relieve' ? autoSwitchover(state) : null;
-  if (successor !== null) return relieveBy(state, successor);
+  const successor = intent.kind === 'auto-switchover' ? autoSwitchover(state) : null;
+  if (successor !== null) return autoSwitchoverTask(state, successor);
   const master = state.record.groupState === null ? soleMaster(state) : confirmedMaster(state);
-  return master === null ? null : { kind: 'settle', master, order: serversOf(state), request: null };
+  return master === null ? null : { kind: 'update', master, order: serversOf(state), request: null };
 }
 
-function relieveBy(state: State, target: ServerId): Task | null {
+function autoSwitchoverTask(state: State, target: ServerId): Task | null {
   const { groupState } = state.record;
   if (groupState === null) return null;
   const { master: former, order } = groupState;
@@ -266,7 +266,7 @@ function orderTask(state: State, order: readonly ServerId[], request: string): T
   const [first] = order;
   if (first === undefined) return null;
   const isMaster = groupState === null ? healthOf(state, first).report?.role === 'master' : groupState.master === first;
-  if (isMaster) return { kind: 'settle', master: first, order, request };
+  if (isMaster) return { kind: 'update', master: first, order, request };
   if (groupState !== null)
     return { kind: 'switchover', former: groupState.master, target: first, order, mark: null, held: null, request };
   return { ...lostMasterTask(first), order, request };
@@ -277,7 +277,7 @@ function pauseTask(state: State, pause: Pause | null, request: string): Task | n
   const { groupState } = state.record;
   const target = pause === null && canReplace(state) ? chooseSuccessor(state, []) : null;
   if (target !== null) return { ...lostMasterTask(target), pause: null, request };
-  return groupState && { kind: 'settle', master: groupState.master, order: groupState.order, pause, request };
+  return groupState && { kind: 'update', master: groupState.master, order: groupState.order, pause, request };
 }
 
 /**

@@ -15,7 +15,7 @@ import type { PendingRequest, State } from '../state/state.js';
 const CATCH_UP_MS = 2000;
 
 /** Minimum timeout for a recorded removal. Meanwhile, commits wait for the remaining replicas. */
-export const LEAVE_MS = 5000;
+export const REMOVAL_TIMEOUT_MS = 5000;
 
 /** Time between two probes while a removal waits. */
 const PROBE_MS = 50;
@@ -40,7 +40,7 @@ export function fewAcknowledgers(state: State, order: readonly ServerId[]): Outc
 
 /** Whether a requested removal waits longer for the replicas that stay. Records the position that they must reach. */
 export function isCatchUpAwaited(state: State, request: PendingRequest): boolean {
-  if (leaverOf(state, request) === null) return false;
+  if (removedServerOf(state, request) === null) return false;
   const sinceMs = request.evaluateAfterMs ?? state.now;
   request.mark ??= masterReportSince(state, sinceMs)?.position ?? null;
   if (state.isOdown || state.now - sinceMs >= CATCH_UP_MS || whyNotCaughtUp(state, request) === null) return false;
@@ -50,11 +50,11 @@ export function isCatchUpAwaited(state: State, request: PendingRequest): boolean
 
 /** The refusal of a removal that would make commits wait, because the other replicas are behind; null otherwise. */
 export function whyNotCaughtUp(state: State, request: PendingRequest): Outcome | null {
-  const server = leaverOf(state, request);
+  const server = removedServerOf(state, request);
   return server === null ? null : shortfall(state, server, request.mark ?? null);
 }
 
-function leaverOf(state: State, { change }: PendingRequest): ServerId | null {
+function removedServerOf(state: State, { change }: PendingRequest): ServerId | null {
   if (change.kind !== 'remove') return null;
   return leavingServer(
     state,
@@ -63,7 +63,7 @@ function leaverOf(state: State, { change }: PendingRequest): ServerId | null {
 }
 
 /** Records the master's position, from its first report in which the leaving server acknowledges no more writes. */
-export function maybeMarkLeave(state: State, leadership: Underway): Underway {
+export function maybeMarkRemoval(state: State, leadership: Underway): Underway {
   const { task, sinceMs } = leadership;
   const server = leavingServer(state);
   if (task.kind !== 'members' || server === null) return leadership;
@@ -75,7 +75,7 @@ export function maybeMarkLeave(state: State, leadership: Underway): Underway {
 }
 
 /** Why the server of a planned removal may not leave yet; null if it may, or none is leaving. */
-export function whyNotLeave(state: State, { task }: Underway): Outcome | null {
+export function whyNotRemovable(state: State, { task }: Underway): Outcome | null {
   const server = leavingServer(state);
   if (task.kind !== 'members' || server === null) return null;
   if (task.mark === undefined) return { kind: 'stillAcknowledging', server, master: task.master };

@@ -1,10 +1,10 @@
 // Drives the leadership state machine: derives events from the current state, timeouts and action results.
 
 import { isVirtualAddressFree, awaitVirtualAddress, waitsForVirtualAddress } from '../fencing/virtual-address.js';
-import { causeToLead, isMyTurn } from '../consensus/candidacy.js';
+import { causeToLead, isCampaignDue } from '../consensus/candidacy.js';
 import type { Campaigning, Leadership, Looking, Underway } from '../state/leadership.js';
-import { isBeingWon, isVoid, tally } from '../consensus/election.js';
-import { LEAVE_MS, maybeMarkLeave, whyNotLeave } from './data-quorum.js';
+import { isWinning, haveVotersChanged, tally } from '../consensus/election.js';
+import { REMOVAL_TIMEOUT_MS, maybeMarkRemoval, whyNotRemovable } from './data-quorum.js';
 import { confirmByMs, needsPowerFence } from './power-fence.js';
 import { fire, type LeadershipEvent } from './transitions.js';
 import { masterAfter, awaitedAction } from './underway.js';
@@ -14,7 +14,7 @@ import {
   isLeftFenced,
   isMasterWritable,
 } from '../fencing/master-writable.js';
-import { catchUpByMs, isEqual, isNear, maybeMark } from './switchover.js';
+import { catchUpByMs, isCaughtUp, isStreaming, maybeMark } from './switchover.js';
 import { isLocalMonitorGone } from '../lease/unfenceable.js';
 import { isMember, isPresent, localMonitorOf, serversOf } from '../members/members.js';
 import { electionMs, writeMs } from '../members/pace.js';
@@ -45,7 +45,7 @@ function dueEvent(state: State): LeadershipEvent | null {
     case 'idle':
     case 'leading': {
       const cause = causeToLead(state);
-      return cause === null ? null : { kind: 'lost', cause };
+      return cause === null ? null : { kind: 'leaderNeeded', cause };
     }
     case 'looking':
       return whileLooking(state, leadership);
@@ -67,18 +67,18 @@ function isDeposed(state: State, { epoch, state: name }: Leadership & { readonly
 
 function whileLooking(state: State, leadership: Looking): LeadershipEvent | null {
   const cause = causeToLead(state);
-  if (cause === null) return { kind: 'over' };
-  if (cause !== leadership.cause) return { kind: 'lost', cause };
-  return isMyTurn(state, leadership) ? { kind: 'turn' } : null;
+  if (cause === null) return { kind: 'cancelled' };
+  if (cause !== leadership.cause) return { kind: 'leaderNeeded', cause };
+  return isCampaignDue(state, leadership) ? { kind: 'campaignDue' } : null;
 }
 
 function whileCampaigning(state: State, leadership: Campaigning): LeadershipEvent | null {
-  if (isVoid(state, leadership)) return { kind: 'deposed' };
+  if (haveVotersChanged(state, leadership)) return { kind: 'deposed' };
   const result = tally(state, leadership);
   if (result === 'won') return { kind: 'elected' };
   if (result === 'lost') return { kind: 'notElected', refusals: refusedVotes(leadership) };
   if (state.now - leadership.askedAtMs < electionMs(state)) return null;
-  return isBeingWon(state, leadership) ? { kind: 'unanswered' } : { kind: 'notElected', refusals: [] };
+  return isWinning(state, leadership) ? { kind: 'resendDue' } : { kind: 'notElected', refusals: [] };
 }
 
 function refusedVotes({ votes }: Campaigning): readonly RefusedVote[] {
@@ -88,38 +88,38 @@ function refusedVotes({ votes }: Campaigning): readonly RefusedVote[] {
 function whileUnderway(state: State, leadership: Underway): LeadershipEvent | null {
   if (leadership.write !== null) return whileWriting(state, leadership, leadership.write);
   if (leadership.state === 'confirming') return whileConfirming(state, leadership);
-  if (leadership.state === 'opening') return whileOpening(state, leadership);
+  if (leadership.state === 'activating') return whileActivating(state, leadership);
   if (leadership.promoted !== undefined && leadership.state === 'promoting') {
     if (isVirtualAddressFree(state)) return { kind: 'done', position: leadership.promoted.position };
-    return state.now >= catchUpByMs(state, leadership) ? { kind: 'late' } : null;
+    return state.now >= catchUpByMs(state, leadership) ? { kind: 'timeout' } : null;
   }
-  return leadership.state === 'nearing' || leadership.state === 'equalising'
+  return leadership.state === 'preparing' || leadership.state === 'synchronizing'
     ? whileCatchingUp(state, leadership)
     : null;
 }
 
 function whileConfirming(state: State, leadership: Underway): LeadershipEvent | null {
   if (!needsPowerFence(state, leadership)) return { kind: 'fenced' };
-  return state.now >= confirmByMs(state, leadership) ? { kind: 'late' } : null;
+  return state.now >= confirmByMs(state, leadership) ? { kind: 'timeout' } : null;
 }
 
 function whileCatchingUp(state: State, leadership: Underway): LeadershipEvent | null {
   const marked = maybeMark(state, leadership);
   state.leadership = marked;
   // After a pause the last responses may be out of date, so the timeout is checked before them.
-  if (state.now >= catchUpByMs(state, leadership)) return { kind: 'late' };
-  if (leadership.state === 'nearing' && isNear(state, marked)) return { kind: 'near' };
-  if (leadership.state === 'equalising' && isEqual(state, marked)) return { kind: 'equal' };
+  if (state.now >= catchUpByMs(state, leadership)) return { kind: 'timeout' };
+  if (leadership.state === 'preparing' && isStreaming(state, marked)) return { kind: 'streaming' };
+  if (leadership.state === 'synchronizing' && isCaughtUp(state, marked)) return { kind: 'caughtUp' };
   // If the master has come back empty, the replicas keep their data only for a moment.
   if (state.isOdown) return { kind: 'failed', abortCause: { kind: 'masterLost' } };
   if (marked.task.kind === 'switchover') hurry(state, [marked.task.former, marked.task.target]);
   return null;
 }
 
-function whileOpening(state: State, leadership: Underway): LeadershipEvent | null {
-  if (isMasterWritable(state)) return { kind: 'open' };
+function whileActivating(state: State, leadership: Underway): LeadershipEvent | null {
+  if (isMasterWritable(state)) return { kind: 'writable' };
   if (isLeftFenced(state)) return whileLeftFenced(state, masterAfter(leadership.task));
-  if (state.now - leadership.sinceMs >= ANNOUNCE_TIMEOUT_MS && !isLocalMonitorMissed(state)) return { kind: 'late' };
+  if (state.now - leadership.sinceMs >= ANNOUNCE_TIMEOUT_MS && !isLocalMonitorMissed(state)) return { kind: 'timeout' };
   // Until the local monitor has unfenced the master, probes would only take time from it.
   if (!isLocalMonitorUnfencing(state))
     hurry(
@@ -135,8 +135,8 @@ function whileOpening(state: State, leadership: Underway): LeadershipEvent | nul
  */
 function whileLeftFenced(state: State, master: ServerId): LeadershipEvent | null {
   const health = healthOf(state, master);
-  if (health.answeredAtMs === state.now) return { kind: 'unkept' };
-  if (health.isDown && !isAnswering(state, master)) return { kind: 'late' };
+  if (health.answeredAtMs === state.now) return { kind: 'unmonitored' };
+  if (health.isDown && !isAnswering(state, master)) return { kind: 'timeout' };
   hurry(state, [master]);
   return null;
 }
@@ -156,17 +156,17 @@ function whileWriting(
 ): LeadershipEvent | null {
   if (isStoredByMajority(state, write)) return whileRecorded(state, leadership);
   const isLate = state.now - leadership.sinceMs >= recordingMs(state, leadership) && !isBeingStored(state, write);
-  if (leadership.state === 'recording' && isLate) return { kind: 'late' };
-  return state.now - write.sentAtMs >= writeMs(state) ? { kind: 'unanswered' } : null;
+  if (leadership.state === 'recording' && isLate) return { kind: 'timeout' };
+  return state.now - write.sentAtMs >= writeMs(state) ? { kind: 'resendDue' } : null;
 }
 
 /** The plan of a removal stands until the remaining replicas have every write that the leaving one has acknowledged. */
 function whileRecorded(state: State, leadership: Underway): LeadershipEvent | null {
-  const marked = maybeMarkLeave(state, leadership);
+  const marked = maybeMarkRemoval(state, leadership);
   state.leadership = marked;
-  if (whyNotLeave(state, marked) === null) return { kind: 'recorded' };
-  const timeoutMs = Math.max(LEAVE_MS, recordingMs(state, leadership));
-  return state.isOdown || state.now - leadership.sinceMs >= timeoutMs ? { kind: 'late' } : null;
+  if (whyNotRemovable(state, marked) === null) return { kind: 'recorded' };
+  const timeoutMs = Math.max(REMOVAL_TIMEOUT_MS, recordingMs(state, leadership));
+  return state.isOdown || state.now - leadership.sinceMs >= timeoutMs ? { kind: 'timeout' } : null;
 }
 
 /**
@@ -182,7 +182,7 @@ function recordingMs(state: State, { task }: Underway): number {
 function hurry(state: State, servers: readonly ServerId[]): void {
   for (const server of servers) {
     const health = healthOf(state, server);
-    health.nextProbeAtMs = Math.min(health.nextProbeAtMs, state.now + state.periods.equaliseProbeMs);
+    health.nextProbeAtMs = Math.min(health.nextProbeAtMs, state.now + state.periods.catchUpProbeMs);
   }
 }
 

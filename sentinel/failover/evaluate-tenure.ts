@@ -1,10 +1,10 @@
 // Tracks whether the current master is stable, crash-looping or impossible to unfence (ADR 0062).
 
 import { successors } from '../detection/successor.js';
-import { localVerdict, troubleOf } from '../detection/past-failures.js';
+import { localVerdict, pastFailureOf } from '../detection/past-failures.js';
 import { countAgreeing, viewsOf } from '../detection/verdict.js';
 import { isMasterWritable } from '../fencing/master-writable.js';
-import { isOutOfUse, localMaster } from '../lease/lease.js';
+import { isUnusable, localMaster } from '../lease/lease.js';
 import { needed, serversOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
@@ -24,24 +24,27 @@ export function evaluateTenure(state: State): void {
   const { tenure } = state;
   const health = healthOf(state, master);
   // With a small quorum, a partitioned monitor would mistake its own isolation for a crash.
-  const isLost = state.isOdown && isOutOfUse(health) && countAgreeing(state, master) >= needed(state);
+  const isLost = state.isOdown && isUnusable(health) && countAgreeing(state, master) >= needed(state);
   if (isLost && localVerdict(state, master) === null) noteCrash(state);
   const evidence = reasonToAbandon(state, master);
   if (evidence !== null && hasBetterSuccessor(state)) {
-    tenure.givenUp = { evidence, atMs: state.now };
+    tenure.abandonment = { evidence, atMs: state.now };
     state.isHeartbeatDue = true;
   }
   if (!tenure.hasProvenStable || tenure.crashes !== null) noteHealth(state, master);
 }
 
 function reasonToAbandon(state: State, master: ServerId): Evidence | null {
-  const { tenure, unopened, now, config } = state;
-  if (tenure.openings === null && !tenure.isCrashed) return null;
+  const { tenure, lastingUnfenceFailure, now, config } = state;
+  if (tenure.unfenceFailures === null && !tenure.isCrashed) return null;
   if (localMaster(state) !== master || localVerdict(state, master) !== null) return null;
   const confirmedMs = now - (config.confirmDelayMs ?? 0);
-  const sinceMs = tenure.givenUp?.atMs ?? Number.NEGATIVE_INFINITY;
-  const isUnopened = unopened !== null && unopened.atMs === tenure.openings?.lastAtMs && unopened.atMs > sinceMs;
-  if (isUnopened && isRepeated(tenure.openings, confirmedMs)) return 'unfence-failed';
+  const sinceMs = tenure.abandonment?.atMs ?? Number.NEGATIVE_INFINITY;
+  const isUnfenceFailing =
+    lastingUnfenceFailure !== null &&
+    lastingUnfenceFailure.atMs === tenure.unfenceFailures?.lastAtMs &&
+    lastingUnfenceFailure.atMs > sinceMs;
+  if (isUnfenceFailing && isRepeated(tenure.unfenceFailures, confirmedMs)) return 'unfence-failed';
   const isNewCrash = tenure.isCrashed && tenure.crashes !== null && tenure.crashes.lastAtMs > sinceMs;
   return isNewCrash && isRepeated(tenure.crashes, confirmedMs) ? 'crash-loop' : null;
 }
@@ -49,7 +52,7 @@ function reasonToAbandon(state: State, master: ServerId): Evidence | null {
 /** An intermittent master is better than none, and no worse than a successor with the same fault. */
 function hasBetterSuccessor(state: State): boolean {
   const [successor] = currentPause(state) === null ? successors(state) : [];
-  if (successor === undefined || troubleOf(state, successor) !== null) return false;
+  if (successor === undefined || pastFailureOf(state, successor) !== null) return false;
   const { restarts } = healthOf(state, successor);
   return restarts === null || !isRepeated(restarts) || state.now - restarts.lastAtMs >= STABLE_MS;
 }

@@ -2,7 +2,7 @@
 
 import { fewAcknowledgers } from './data-quorum.js';
 import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
-import { isLive, neededOf, serversOf, settledVoters, usableVoters } from '../members/members.js';
+import { isLive, neededOf, serversOf, currentVoters, usableVoters } from '../members/members.js';
 import { afterChange, isAbout, isSameMembership, membershipOf, type MemberChange } from '../members/membership.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
@@ -15,13 +15,13 @@ import { healthOf } from '../state/server-health.js';
 type Add = Extract<Change, { kind: 'add' }>;
 
 /** How long a request waits for a new member before it is refused. The link to it may not be up yet. */
-const NEWCOMER_MS = 5000;
+const NEW_MEMBER_TIMEOUT_MS = 5000;
 
 /** Why the request is invalid, or null. */
-export function mistakenMembers(state: State, change: MemberChange): Outcome | null {
+export function invalidMemberChange(state: State, change: MemberChange): Outcome | null {
   const { voters, order, former } = membershipOf(state);
   const { monitor, server } = change;
-  if (change.kind === 'add') return doubledHost(state, change);
+  if (change.kind === 'add') return whyDuplicateHost(state, change);
   const isKnown = (monitor !== null && voters.includes(monitor)) || (server !== null && order.includes(server));
   if (isKnown || former.some((each) => isAbout(each, change))) return null;
   const member = server ?? monitor;
@@ -29,7 +29,7 @@ export function mistakenMembers(state: State, change: MemberChange): Outcome | n
 }
 
 /** The outcome if the group already has the requested members, or null. */
-export function settledMembers(state: State, change: MemberChange): Outcome | null {
+export function noopMemberChange(state: State, change: MemberChange): Outcome | null {
   const { groupState } = state.record;
   const member = change.server ?? change.monitor;
   if (groupState === null || groupState.next !== null || member === null) return null;
@@ -38,12 +38,12 @@ export function settledMembers(state: State, change: MemberChange): Outcome | nu
 }
 
 /** Whether to wait longer for a new member that is not ready yet. It is probed again until then. */
-export function isNewcomerAwaited(state: State, change: Change, sinceMs: number): boolean {
-  return change.kind === 'add' && state.now - sinceMs < NEWCOMER_MS && whyNotReady(state, change) !== null;
+export function isNewMemberAwaited(state: State, change: Change, sinceMs: number): boolean {
+  return change.kind === 'add' && state.now - sinceMs < NEW_MEMBER_TIMEOUT_MS && whyNotReady(state, change) !== null;
 }
 
 /** Why the members cannot be changed in this way now; null if they can. */
-export function impossibleMembers(state: State, change: MemberChange): Outcome | null {
+export function impossibleMemberChange(state: State, change: MemberChange): Outcome | null {
   const { groupState } = state.record;
   if (groupState === null) return { kind: 'noMaster' };
   const { master } = groupState;
@@ -63,7 +63,7 @@ export function impossibleMembers(state: State, change: MemberChange): Outcome |
 }
 
 /** A host may have one monitor and one server of a group. With more of them no monitor there may fence. */
-function doubledHost(state: State, { monitor, server }: Add): Outcome | null {
+function whyDuplicateHost(state: State, { monitor, server }: Add): Outcome | null {
   const { voters, order } = membershipOf(state);
   const beside = [...besides(voters, monitor), ...besides(order, server)];
   const [other] = beside;
@@ -76,7 +76,7 @@ function besides<T extends MonitorId | ServerId>(known: readonly T[], id: T | nu
 }
 
 function whyNotReady(state: State, { monitor, server }: Add): Outcome | null {
-  const isNewVoter = monitor !== null && !settledVoters(state).includes(monitor);
+  const isNewVoter = monitor !== null && !currentVoters(state).includes(monitor);
   const isNewServer = server !== null && !serversOf(state).includes(server);
   return (
     (isNewVoter ? whyMonitorUnready(state, monitor) : null) ?? (isNewServer ? whyServerUnready(state, server) : null)

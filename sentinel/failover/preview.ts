@@ -89,7 +89,7 @@ export function previewOf(state: State, change: PreviewedChange): Preview {
       const missing = known ?? missingBytes(healthOf(state, task.target).report, highWaterMark);
       return { kind: 'promotion', former: groupState?.master ?? null, master: task.target, missingBytes: missing };
     }
-    case 'settle':
+    case 'update':
       return { kind: 'newOrder', master: task.master, order: task.order };
     default:
       return { kind: 'answered', outcome: { kind: 'noMaster' } };

@@ -37,7 +37,7 @@ function enterMembers(state: State, leadership: Underway, task: Extract<Task, { 
   if ((state.record.groupState?.next ?? null) === null) return finish(state, leadership);
   const stable = { phase: 'stable', master: task.master, target: null } as const;
   const groupState = nextGroupState(state, leadership.epoch, { ...stable, members: task.next, next: null });
-  return proceedWriting(state, leadership, 'settling', groupState);
+  return proceedWriting(state, leadership, 'committing', groupState);
 }
 
 /** Records the successor as master. */
@@ -57,7 +57,7 @@ export function onPromoted(state: State, leadership: Underway, event: { position
     target: null,
     ...order,
   });
-  const settling = proceedWriting(state, leadership, 'settling', groupState);
+  const settling = proceedWriting(state, leadership, 'committing', groupState);
   state.record = { ...state.record, highWaterMark: event.position };
   state.votedHighWaterMark = null;
   return settling;
@@ -83,8 +83,8 @@ export function onPromotionFailed(state: State, leadership: Underway, event: { a
 }
 
 /** A majority has the master on disk: waits until the master accepts writes. */
-export function awaitOpening(state: State, leadership: Underway): Underway {
-  return proceed(state, leadership, 'opening');
+export function awaitActivation(state: State, leadership: Underway): Underway {
+  return proceed(state, leadership, 'activating');
 }
 
 /** A majority has the new master on disk, and its local monitor is dead: the leader unfences it. */
@@ -109,9 +109,9 @@ export function finish(state: State, leadership: Underway): Leading {
     });
   }
   if (task.kind === 'failover') reportEnd(state, leadership, { cause: task.cause, outcome: 'done' });
-  if (task.kind === 'return') reportEnd(state, leadership, { cause: 'switchover', outcome: 'rolled-back' });
+  if (task.kind === 'rollback') reportEnd(state, leadership, { cause: 'switchover', outcome: 'rolled-back' });
   // A failed switchover that no operator asked for is retried, but less and less often.
-  if (task.kind === 'return' && task.request === null) backOffAfterFailure(state, state.periods.retryMs);
+  if (task.kind === 'rollback' && task.request === null) backOffAfterFailure(state, state.periods.retryMs);
   else noteSuccess(state);
   releaseWriters(state, task);
   finishRequests(state, task);
@@ -126,7 +126,10 @@ function promoteNext(state: State, leadership: Underway, task: Extract<Task, { k
   const former = presentMaster(state);
   if (former !== null) {
     const abortCause = { kind: 'notPromoted', server: task.target } as const;
-    return begin(state, epoch, { task: { kind: 'return', master: former, abortCause, request: task.request }, trail });
+    return begin(state, epoch, {
+      task: { kind: 'rollback', master: former, abortCause, request: task.request },
+      trail,
+    });
   }
   emitEvent(state, { kind: 'promotionFailed', server: task.target });
   endRequests(state, { kind: 'promotionFailed', server: task.target });
@@ -136,8 +139,8 @@ function promoteNext(state: State, leadership: Underway, task: Extract<Task, { k
 
 /** Releases the writes held on the old master, now that clients can discover the current one. */
 function releaseWriters(state: State, task: Task): void {
-  if (task.kind === 'return') emit(state, { kind: 'resume', server: task.master, dismissesClients: false });
-  if (task.kind === 'switchover') emit(state, { kind: 'resume', server: task.former, dismissesClients: true });
+  if (task.kind === 'rollback') emit(state, { kind: 'resume', server: task.master, disconnectsClients: false });
+  if (task.kind === 'switchover') emit(state, { kind: 'resume', server: task.former, disconnectsClients: true });
 }
 
 function reportEnd(state: State, leadership: Underway, end: Omit<FailoverSummary, 'phases'>): void {

@@ -5,12 +5,12 @@ import { leadsEpoch } from '../consensus/heartbeat.js';
 import { probeSoon } from '../detection/probe.js';
 import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js';
 import { actionTimeoutMs, writeMs } from '../members/pace.js';
-import type { AskedAction, ServerAction } from '../model/action.js';
+import type { DelegatedAction, ServerAction } from '../model/action.js';
 import type { Effect } from '../model/effect.js';
 import type { MonitorId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
-import type { Act, Message } from '../model/message.js';
-import type { ActRefusal, AbortCause } from '../model/outcome.js';
+import type { ActionRequest, Message } from '../model/message.js';
+import type { ActionRefusal, AbortCause } from '../model/outcome.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { PendingAction } from '../state/remote-action-state.js';
 import { endAction } from './drive.js';
@@ -28,14 +28,14 @@ export function delegateActions(state: State): void {
   state.effects = state.effects.flatMap((effect) =>
     isLeadersAction(effect) && !isLocalServer(state, effect.server) ? ask(state, effect) : effect,
   );
-  maybeAskAgain(state);
+  maybeResendRequest(state);
 }
 
 /** Only the local monitor fences a server and saves its diverged writes, and power fencing needs no local monitor. */
 type LeadersAction = Exclude<ServerAction, { readonly kind: 'fence' | 'saveDivergedWrites' | 'powerOff' }>;
 
 /** Whether a leader can ask another monitor for an action. */
-const IS_ASKED: Readonly<Record<LeadersAction['kind'], boolean>> = {
+const IS_DELEGATED: Readonly<Record<LeadersAction['kind'], boolean>> = {
   promote: true,
   follow: true,
   hold: true,
@@ -44,15 +44,15 @@ const IS_ASKED: Readonly<Record<LeadersAction['kind'], boolean>> = {
 };
 
 function isLeadersAction(effect: Effect): effect is LeadersAction {
-  return Object.hasOwn(IS_ASKED, effect.kind);
+  return Object.hasOwn(IS_DELEGATED, effect.kind);
 }
 
-function isAsked(action: LeadersAction): action is AskedAction {
-  return IS_ASKED[action.kind];
+function isDelegated(action: LeadersAction): action is DelegatedAction {
+  return IS_DELEGATED[action.kind];
 }
 
 /** Allows for clock drift: at least this fraction of a locally measured interval has elapsed on every other clock. */
-const SURE_PART = 0.9;
+const CLOCK_DRIFT_FACTOR = 0.9;
 
 /** The request to the local monitor; empty if no local monitor can be asked. Then the action fails at the next step. */
 function ask(state: State, action: LeadersAction): readonly Effect[] {
@@ -62,21 +62,27 @@ function ask(state: State, action: LeadersAction): readonly Effect[] {
   const epoch = leadsEpoch(state);
   const heard = localMonitor === null ? null : latestHeard(state, localMonitor);
   asked.seq += 1;
-  if (!isAsked(action) || localMonitor === null || epoch === null || heard === null) {
+  if (!isDelegated(action) || localMonitor === null || epoch === null || heard === null) {
     asked.open.set(asked.seq, { action: kind, server, epoch, localMonitor: null, untilMs: now + 1 });
     return [];
   }
   const withinMs = actionTimeoutMs(state, server);
   const repeat = { action, atMs: now + writeMs(state), beginByMs: now + withinMs };
   asked.open.set(asked.seq, { action: kind, server, epoch, localMonitor, untilMs: now + 2 * withinMs, repeat });
-  return [{ kind: 'send', to: localMonitor, message: { kind: 'act', epoch, seq: asked.seq, heard, withinMs, action } }];
+  return [
+    {
+      kind: 'send',
+      to: localMonitor,
+      message: { kind: 'actionRequest', epoch, seq: asked.seq, heard, withinMs, action },
+    },
+  ];
 }
 
 /**
  * Reconnecting can lose a request or its reply, so the leader resends the awaited request with its remaining time.
  * Earlier requests are not resent, because they would arrive out of order.
  */
-function maybeAskAgain(state: State): void {
+function maybeResendRequest(state: State): void {
   const { asked, now } = state;
   const { seq } = asked;
   const { repeat, localMonitor = null, epoch = null } = asked.open.get(seq) ?? {};
@@ -86,14 +92,14 @@ function maybeAskAgain(state: State): void {
   const [heard, withinMs] = [latestHeard(state, localMonitor), Math.floor(repeat.beginByMs - now)];
   repeat.atMs = now + writeMs(state);
   if (isAwaited && heard !== null && withinMs > 0)
-    send(state, localMonitor, { kind: 'act', epoch, seq, heard, withinMs, action });
+    send(state, localMonitor, { kind: 'actionRequest', epoch, seq, heard, withinMs, action });
 }
 
 /** The local monitor's latest heartbeat and a lower bound on its age; null if that monitor is absent. */
-function latestHeard(state: State, localMonitor: MonitorId): Act['heard'] | null {
+function latestHeard(state: State, localMonitor: MonitorId): ActionRequest['heard'] | null {
   const { heartbeat = null, heardAtMs = null } = state.peers.get(localMonitor) ?? {};
   if (!isPresent(state, localMonitor) || heartbeat === null || heardAtMs === null) return null;
-  return { seq: heartbeat.seq, agoMs: Math.floor(SURE_PART * (state.now - heardAtMs)) };
+  return { seq: heartbeat.seq, agoMs: Math.floor(CLOCK_DRIFT_FACTOR * (state.now - heardAtMs)) };
 }
 
 /** Fails every action whose local monitor is absent, has exited or has timed out. */
@@ -109,16 +115,20 @@ export function expireActions(state: State): void {
 }
 
 /** Converts the reply to an action result; null if it is no longer awaited. */
-export function onActed(
+export function onActionResult(
   state: State,
   from: MonitorId,
-  { epoch, seq, result }: Extract<Message, { kind: 'acted' }>,
+  { epoch, seq, result }: Extract<Message, { kind: 'actionResult' }>,
 ): Performed | null {
   const asked = takePendingAction(state, from, { epoch, seq });
   return asked === null ? null : { kind: 'performed', action: asked.action, server: asked.server, result };
 }
 
-export function onActRefused(state: State, from: MonitorId, message: Extract<Message, { kind: 'actRefused' }>): void {
+export function onActionRefused(
+  state: State,
+  from: MonitorId,
+  message: Extract<Message, { kind: 'actionRefused' }>,
+): void {
   const asked = takePendingAction(state, from, message);
   const abortCause = { kind: 'localMonitorRefused', refusal: message.refusal } as const;
   if (asked !== null) endAction(state, asked, { kind: 'failed', abortCause });
@@ -128,7 +138,7 @@ export function onActRefused(state: State, from: MonitorId, message: Extract<Mes
 function takePendingAction(
   state: State,
   from: MonitorId,
-  { epoch, seq }: Pick<Act, 'epoch' | 'seq'>,
+  { epoch, seq }: Pick<ActionRequest, 'epoch' | 'seq'>,
 ): PendingAction | null {
   const asked = state.asked.open.get(seq);
   // Sequence numbers reset when a monitor restarts, but it then leads a different epoch.
@@ -138,7 +148,7 @@ function takePendingAction(
 }
 
 /** Handles a leader's request to act on the local server. A duplicate gets the original reply. */
-export function onAct(state: State, from: MonitorId, act: Act): void {
+export function onActionRequest(state: State, from: MonitorId, act: ActionRequest): void {
   const { epoch, seq, action } = act;
   const known = state.asked.received.get(from);
   if (known?.epoch === epoch && known.seq === seq) {
@@ -146,26 +156,26 @@ export function onAct(state: State, from: MonitorId, act: Act): void {
     return;
   }
   const refusal = whyNot(state, act);
-  const reply = refusal && ({ kind: 'actRefused', epoch, seq, refusal } as const);
+  const reply = refusal && ({ kind: 'actionRefused', epoch, seq, refusal } as const);
   state.asked.received.set(from, { epoch, seq, reply });
   if (reply !== null) return send(state, from, reply);
   // A majority has voted for this leader, so nobody leads an earlier epoch any more.
   if (epoch > state.record.promised) save(state, { promised: epoch, votedFor: null });
-  emit(state, { kind: 'performFor', asker: { monitor: from, epoch, seq }, action });
+  emit(state, { kind: 'performFor', requester: { monitor: from, epoch, seq }, action });
 }
 
 /** Sends the action's result to the leader. */
 export function onPerformedFor(state: State, input: Extract<Input, { readonly kind: 'performedFor' }>): void {
-  const { asker, server, result } = input;
-  const reply = { kind: 'acted', epoch: asker.epoch, seq: asker.seq, result } as const;
-  const known = state.asked.received.get(asker.monitor);
-  if (known?.epoch === asker.epoch && known.seq === asker.seq) known.reply = reply;
-  send(state, asker.monitor, reply);
+  const { requester, server, result } = input;
+  const reply = { kind: 'actionResult', epoch: requester.epoch, seq: requester.seq, result } as const;
+  const known = state.asked.received.get(requester.monitor);
+  if (known?.epoch === requester.epoch && known.seq === requester.seq) known.reply = reply;
+  send(state, requester.monitor, reply);
   probeSoon(state, server);
 }
 
 /** Why this monitor refuses the leader's request; null if it agrees. */
-function whyNot(state: State, { epoch, heard, withinMs, action }: Act): ActRefusal | null {
+function whyNot(state: State, { epoch, heard, withinMs, action }: ActionRequest): ActionRefusal | null {
   const { config, now, pace, record } = state;
   if (!isLocalServer(state, action.server)) return { kind: 'notLocalMonitor', monitor: config.self };
   if (isImpossible(state, epoch)) return { kind: 'epochImpossible', epoch };

@@ -1,14 +1,14 @@
 // Validates operator requests, forwards them to the coordinator, and starts or expires them.
 
 import { admit } from '../members/connections.js';
-import { impossibleMembers, isNewcomerAwaited, mistakenMembers, settledMembers } from './member-checks.js';
-import { askReset, resetAnswer } from './reset.js';
+import { impossibleMemberChange, isNewMemberAwaited, invalidMemberChange, noopMemberChange } from './member-checks.js';
+import { requestReset, resetAnswer } from './reset.js';
 import { isCatchUpAwaited, whyNotCaughtUp } from './data-quorum.js';
 import { fire } from './transitions.js';
 import { isFencedHere } from '../fencing/guard.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isOutOfUse, leaseForbids } from '../lease/lease.js';
+import { isUnusable, leaseForbids } from '../lease/lease.js';
 import {
   canLead,
   hasQuorum,
@@ -60,12 +60,12 @@ export function onRequest(state: State, id: string, change: Change, from: Monito
 
 function forwardRequest(state: State, id: string, request: PendingRequest & { readonly to: MonitorId }): void {
   state.requests.set(id, request);
-  send(state, request.to, { kind: 'ask', id, change: request.change });
+  send(state, request.to, { kind: 'request', id, change: request.change });
 }
 
 /** A reset needs no leader and is never forwarded. */
 function onResetRequest(state: State, id: string, from: MonitorId | null): void {
-  const outcome = absence(state) ?? askReset(state);
+  const outcome = absence(state) ?? requestReset(state);
   if (outcome !== null) return answer(state, id, from, outcome);
   const times = { sinceMs: state.now, deadlineMs: state.now + requestTimeoutMs(state), evaluateAfterMs: state.now };
   state.requests.set(id, { change: { kind: 'reset' }, from, to: null, ...times });
@@ -95,7 +95,7 @@ export function evaluateRequests(state: State): void {
     if (isTooEarlyToCampaign(state) || isBeingFenced(state)) continue;
     if (!isSeenSince(state, request.evaluateAfterMs)) continue;
     const { change } = request;
-    if (isNewcomerAwaited(state, change, request.evaluateAfterMs) || isCatchUpAwaited(state, request)) continue;
+    if (isNewMemberAwaited(state, change, request.evaluateAfterMs) || isCatchUpAwaited(state, request)) continue;
     request.evaluateAfterMs = null;
     const outcome =
       settled(state, change) ??
@@ -104,7 +104,7 @@ export function evaluateRequests(state: State): void {
       impossible(state, change) ??
       whyNotCaughtUp(state, request);
     if (outcome !== null) answer(state, id, request.from, outcome);
-    else fire(state, { kind: 'asked', id });
+    else fire(state, { kind: 'requested', id });
   }
 }
 
@@ -154,7 +154,7 @@ function isBeingFenced(state: State): boolean {
 }
 
 /** Handles the reply to a forwarded request. */
-export function onAsked(state: State, id: string, outcome: Outcome): void {
+export function onForwardedResponse(state: State, id: string, outcome: Outcome): void {
   const request = state.requests.get(id);
   if (request !== undefined && request.to !== null) answer(state, id, request.from, outcome);
 }
@@ -219,7 +219,7 @@ export function absence(state: State): Outcome | null {
 
 /** Why the request is invalid, or null. */
 function mistake(state: State, change: Change): Outcome | null {
-  if (change.kind === 'add' || change.kind === 'remove') return mistakenMembers(state, change);
+  if (change.kind === 'add' || change.kind === 'remove') return invalidMemberChange(state, change);
   const known = serversOf(state);
   if (change.kind === 'force' && !known.includes(change.server)) {
     return { kind: 'serverUnknown', server: change.server, servers: known };
@@ -247,7 +247,7 @@ function whyNoQuorum(state: State, from: MonitorId | null): Outcome | null {
 /** The response when the group already has what the request asks for. */
 function settled(state: State, change: Change): Outcome | null {
   const { groupState } = state.record;
-  if (change.kind === 'add' || change.kind === 'remove') return settledMembers(state, change);
+  if (change.kind === 'add' || change.kind === 'remove') return noopMemberChange(state, change);
   if (change.kind === 'pause' && change.pause === null && currentPause(state) === null) {
     return { kind: 'pauseSet', pause: null };
   }
@@ -281,7 +281,7 @@ function impossible(state: State, change: Change): Outcome | null {
   if (change.kind === 'pause') return impossiblePause(state, change.pause);
   if (change.kind === 'reset') return null;
   if (change.kind === 'force') return impossibleForce(state, change.server);
-  if (change.kind !== 'failover') return impossibleMembers(state, change);
+  if (change.kind !== 'failover') return impossibleMemberChange(state, change);
   if (groupState === null) return { kind: 'noMaster' };
   const { master } = groupState;
   if (change.isPlanned === true && state.isOdown) return masterDown(state, master);
@@ -318,7 +318,7 @@ function impossibleOrder(state: State, order: readonly ServerId[]): Outcome | nu
   const { groupState } = state.record;
   const [first] = order;
   if (first === undefined) return { kind: 'serversMissing', servers: [] };
-  if (groupState !== null && state.isOdown && isOutOfUse(healthOf(state, groupState.master)))
+  if (groupState !== null && state.isOdown && isUnusable(healthOf(state, groupState.master)))
     return masterDown(state, groupState.master);
   if (groupState?.master !== first && isNeverPromoted(state.config, first)) {
     return { kind: 'serverUnfit', server: first, unfit: 'never-promote' };

@@ -21,7 +21,7 @@ const REQUEST_TIMEOUTS_MS = { min: 10_000, max: 50_000 };
 export function answer(state: State, id: string, from: MonitorId | null, outcome: Outcome): void {
   state.requests.delete(id);
   if (from === null) emit(state, { kind: 'answer', id, outcome });
-  else send(state, from, { kind: 'asked', id, outcome });
+  else send(state, from, { kind: 'response', id, outcome });
 }
 
 /** Whether the request is being executed here, by the task that is in progress. */
@@ -46,13 +46,13 @@ export function finishRequests(state: State, task: Task): void {
 }
 
 function outcomeOf(state: State, task: Task): Outcome {
-  if (task.kind === 'return') return { kind: 'rolledBack', master: task.master, abortCause: task.abortCause };
+  if (task.kind === 'rollback') return { kind: 'rolledBack', master: task.master, abortCause: task.abortCause };
   if (task.request === null) return { kind: 'otherChangeFinished' };
   const { order: servers, voters } = membershipOf(state);
   if (task.kind === 'members') return { kind: 'membersSet', servers, voters };
   const { master, order } = state.record.groupState ?? { master: masterAfter(task), order: servers };
-  if (task.kind === 'settle' && task.pause !== undefined) return { kind: 'pauseSet', pause: task.pause };
-  if (task.kind === 'settle') return { kind: 'orderSet', order, master, isNew: true };
+  if (task.kind === 'update' && task.pause !== undefined) return { kind: 'pauseSet', pause: task.pause };
+  if (task.kind === 'update') return { kind: 'orderSet', order, master, isNew: true };
   const former = task.kind === 'switchover' ? task.former : null;
   const followers = order.filter((server) => server !== master && !healthOf(state, server).isDown);
   return { kind: 'masterSwitched', master, former, followers };

@@ -13,7 +13,7 @@ import {
   liveVoters,
   whyCannotPromise,
   serversOf,
-  settledVoters,
+  currentVoters,
   voterCounts,
 } from '../members/members.js';
 import { afterLoss, isSameElectorate, membershipOf } from '../members/membership.js';
@@ -35,7 +35,7 @@ export interface ResetPlan {
 }
 
 /** More epochs than the lost hosts can have used without this one, and far fewer than count as impossible. */
-const EPOCH_LEAP = 100_000;
+const RESET_EPOCH_GAP = 100_000;
 
 /** A reset that is not repeated this long after its wait is forgotten. */
 const FORGET_MS = 10_000;
@@ -50,7 +50,7 @@ export function planReset(state: State): ResetPlan | Outcome {
   if (cause !== null) return { kind: 'monitorMuted', monitor: config.self, cause };
   const beats = liveVoters(state).flatMap((voter) => state.peers.get(voter)?.heartbeat ?? []);
   if (beats.some(({ version }) => compareGroupStates(version, groupState) > 0)) return { kind: 'changeEnding' };
-  const lost = settledVoters(state).filter((voter) => !isPresent(state, voter));
+  const lost = currentVoters(state).filter((voter) => !isPresent(state, voter));
   const hosts = lostHosts(state, lost);
   const members = afterLoss(state, hosts);
   const gone = hosts.flatMap(({ server }) => server ?? []);
@@ -69,7 +69,7 @@ export function planReset(state: State): ResetPlan | Outcome {
  * a reset by not repeating it.
  * @returns the outcome; null if the reply must wait for the group state to reach the disk
  */
-export function askReset(state: State): Outcome | null {
+export function requestReset(state: State): Outcome | null {
   const plan = planReset(state);
   const earlier = state.reset;
   state.reset = null;
@@ -83,8 +83,8 @@ export function askReset(state: State): Outcome | null {
     return { kind: 'resetWaits', waitMs };
   }
   // Two monitors that reset at the same time must not write different group states of one version.
-  const index = settledVoters(state).indexOf(state.config.self) + 1;
-  const epoch = ((Math.floor(highestKnown(state) / EPOCH_LEAP) + 2) * EPOCH_LEAP + index) as Epoch;
+  const index = currentVoters(state).indexOf(state.config.self) + 1;
+  const epoch = ((Math.floor(highestKnown(state) / RESET_EPOCH_GAP) + 2) * RESET_EPOCH_GAP + index) as Epoch;
   const role = plan.isPromotion
     ? ({ phase: 'promoting', target: master, forced: master } as const)
     : ({ phase: 'stable', target: null } as const);
@@ -134,7 +134,7 @@ function isSilentSince(state: State, { lost, members }: ResetPlan, sinceMs: numb
   const peers = lost.flatMap((voter) => state.peers.get(voter) ?? []);
   const servers = serversOf(state).filter((server) => !members.order.includes(server));
   const signsMs = [
-    ...peers.flatMap(({ heardAtMs, linkTurnedAtMs }) => [heardAtMs, linkTurnedAtMs]),
+    ...peers.flatMap(({ heardAtMs, linkChangedAtMs }) => [heardAtMs, linkChangedAtMs]),
     ...servers.map((server) => healthOf(state, server).reportedAtMs),
   ];
   return signsMs.every((atMs) => atMs === null || atMs <= sinceMs);

@@ -22,20 +22,20 @@ import { emitPromote, masterAfter, proceed, proceedPromoting, proceedWriting } f
 import { healthOf } from '../state/server-health.js';
 
 export function approach(state: State, leadership: Underway): Underway {
-  return proceed(state, leadership, 'nearing');
+  return proceed(state, leadership, 'preparing');
 }
 
 /** Records the master's position, from its first report in this state. */
 export function maybeMark(state: State, leadership: Underway): Underway {
   const { task } = leadership;
-  if (leadership.state !== 'nearing' || task.kind !== 'switchover' || task.mark !== null) return leadership;
+  if (leadership.state !== 'preparing' || task.kind !== 'switchover' || task.mark !== null) return leadership;
   const { report, reportedAtMs } = healthOf(state, task.former);
   if (report === null || reportedAtMs === null || reportedAtMs < leadership.sinceMs) return leadership;
   return { ...leadership, task: { ...task, mark: report.position } };
 }
 
 /** Whether the successor has reached the position that the master had a moment ago, and could accept writes soon. */
-export function isNear(state: State, leadership: Underway): boolean {
+export function isStreaming(state: State, leadership: Underway): boolean {
   const { task } = leadership;
   if (task.kind !== 'switchover') return false;
   const isMarked = (healthOf(state, task.former).reportedAtMs ?? -1) >= leadership.sinceMs;
@@ -56,11 +56,11 @@ export function onHeld(state: State, leadership: Underway, event: { position: Po
   const { task } = leadership;
   if (task.kind !== 'switchover') return leadership;
   healthOf(state, task.target).nextProbeAtMs = state.now;
-  return proceed(state, leadership, 'equalising', { task: { ...task, held: event.position } });
+  return proceed(state, leadership, 'synchronizing', { task: { ...task, held: event.position } });
 }
 
 /** Whether the successor, by its latest report, has all that the held master has. */
-export function isEqual(state: State, leadership: Underway): boolean {
+export function isCaughtUp(state: State, leadership: Underway): boolean {
   const { task } = leadership;
   return task.kind === 'switchover' && hasReached(state, leadership, task.held);
 }
@@ -119,27 +119,27 @@ function undo(state: State, leadership: Underway, abortCause: AbortCause): Leade
   if (task.kind !== 'switchover') return leadership;
   emitEvent(state, { kind: 'switchoverRolledBack', server: task.target, abortCause });
   emitPromote(state, task.former);
-  const back: Task = { kind: 'return', master: task.former, abortCause, request: task.request };
-  return proceed(state, leadership, 'returning', { task: back });
+  const back: Task = { kind: 'rollback', master: task.former, abortCause, request: task.request };
+  return proceed(state, leadership, 'reverting', { task: back });
 }
 
 /** Records that the old master has its role back. */
-export function onReturned(state: State, leadership: Underway): Underway {
+export function onRolledBack(state: State, leadership: Underway): Underway {
   const { task } = leadership;
-  if (task.kind !== 'return') return leadership;
+  if (task.kind !== 'rollback') return leadership;
   const groupState = nextGroupState(state, leadership.epoch, { phase: 'stable', master: task.master, target: null });
-  return proceedWriting(state, leadership, 'settling', groupState);
+  return proceedWriting(state, leadership, 'committing', groupState);
 }
 
 /**
  * The old master did not confirm the rollback. Retries, or promotes another server if it can no longer accept writes.
  * If no monitor can act on it but it is still a master, the rollback counts as complete.
  */
-export function onReturnFailed(state: State, leadership: Underway): Underway | Idle {
+export function onRollbackFailed(state: State, leadership: Underway): Underway | Idle {
   const { task } = leadership;
   const former = masterAfter(task);
-  if (!canActOn(state, former) && canServe(state, former)) return onReturned(state, leadership);
-  if (task.kind === 'return' && !isOutOfLease(state, task.master)) return returnAgain(state, leadership, task);
+  if (!canActOn(state, former) && canServe(state, former)) return onRolledBack(state, leadership);
+  if (task.kind === 'rollback' && !isOutOfLease(state, task.master)) return retryRollback(state, leadership, task);
   const { request } = task;
   const target = chooseSuccessor(state, []);
   if (target === null) {
@@ -152,15 +152,15 @@ export function onReturnFailed(state: State, leadership: Underway): Underway | I
   return begin(state, leadership.epoch, { task: failover, trail: leadership.trail });
 }
 
-type Return = Extract<Task, { kind: 'return' }>;
+type Return = Extract<Task, { kind: 'rollback' }>;
 
 /** Maximum rollback attempts. With a slow disk, the old master has its role back long before it confirms. */
-const MAX_RETURNS = 3;
+const MAX_ROLLBACK_ATTEMPTS = 3;
 
-function returnAgain(state: State, leadership: Underway, task: Return): Underway | Idle {
+function retryRollback(state: State, leadership: Underway, task: Return): Underway | Idle {
   const failures = (task.failures ?? 0) + 1;
   // If the quorum considers the master down, another attempt would only delay its replacement.
-  if (failures >= MAX_RETURNS || state.isOdown) return leaveToElection(state, leadership, task);
+  if (failures >= MAX_ROLLBACK_ATTEMPTS || state.isOdown) return leaveToElection(state, leadership, task);
   emitPromote(state, task.master);
   return { ...leadership, task: { ...task, failures } };
 }

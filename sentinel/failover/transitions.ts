@@ -12,7 +12,7 @@ import type {
   Looking,
   Underway,
 } from '../state/leadership.js';
-import { askForVotes, campaign } from '../consensus/election.js';
+import { requestVotes, campaign } from '../consensus/election.js';
 import {
   demote,
   rollBack,
@@ -21,14 +21,14 @@ import {
   hold,
   onDemoted,
   onHeld,
-  onReturned,
-  onReturnFailed,
+  onRolledBack,
+  onRollbackFailed,
 } from './switchover.js';
 import { membershipOf } from '../members/membership.js';
-import { begin, beginRequested, takeOffice } from './after-election.js';
+import { begin, beginRequested, onElected } from './after-election.js';
 import {
   afterRecording,
-  awaitOpening,
+  awaitActivation,
   finish,
   onUnfenced,
   onPromoted,
@@ -39,7 +39,7 @@ import { onPoweredOff, onPowerFenceFailed, powerOff } from './power-fence.js';
 import { masterAfter, proceedPromoting } from './underway.js';
 import { backOffAfterFailure } from '../members/pace.js';
 import { promisesLeftMs, backoffAfterDefeatMs } from '../consensus/candidacy.js';
-import { whyNotLeave } from './data-quorum.js';
+import { whyNotRemovable } from './data-quorum.js';
 import { isStoredByMajority, resendWrite } from '../consensus/group-state-write.js';
 import type { RefusedVote, AbortCause } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
@@ -48,22 +48,22 @@ import { emitEvent, type State } from '../state/state.js';
 import { probeNow } from '../detection/probe.js';
 
 export type LeadershipEvent =
-  | { readonly kind: 'lost'; readonly cause: Cause }
-  | { readonly kind: 'over' }
-  | { readonly kind: 'turn' }
-  | { readonly kind: 'asked'; readonly id: string }
+  | { readonly kind: 'leaderNeeded'; readonly cause: Cause }
+  | { readonly kind: 'cancelled' }
+  | { readonly kind: 'campaignDue' }
+  | { readonly kind: 'requested'; readonly id: string }
   | { readonly kind: 'elected' }
   | { readonly kind: 'notElected'; readonly refusals: readonly RefusedVote[] }
   | { readonly kind: 'recorded' }
-  | { readonly kind: 'unanswered' }
+  | { readonly kind: 'resendDue' }
   | { readonly kind: 'done'; readonly position: Position | null }
   | { readonly kind: 'failed'; readonly abortCause: AbortCause }
   | { readonly kind: 'fenced' }
-  | { readonly kind: 'near' }
-  | { readonly kind: 'open' }
-  | { readonly kind: 'unkept' }
-  | { readonly kind: 'equal' }
-  | { readonly kind: 'late' }
+  | { readonly kind: 'streaming' }
+  | { readonly kind: 'writable' }
+  | { readonly kind: 'unmonitored' }
+  | { readonly kind: 'caughtUp' }
+  | { readonly kind: 'timeout' }
   | { readonly kind: 'deposed' };
 
 export interface Transition {
@@ -79,45 +79,45 @@ const UNDERWAY = [
   'recording',
   'confirming',
   'fencing',
-  'nearing',
+  'preparing',
   'holding',
-  'equalising',
+  'synchronizing',
   'demoting',
   'promoting',
-  'returning',
-  'settling',
-  'opening',
+  'reverting',
+  'committing',
+  'activating',
   'unfencing',
 ] as const;
 
 export const TRANSITIONS: readonly Transition[] = [
-  row('idle', 'lost', ['looking'], { why: 'the group needs a leader and nobody leads', act: startLooking }),
-  row('leading', 'lost', ['looking'], {
+  row('idle', 'leaderNeeded', ['looking'], { why: 'the group needs a leader and nobody leads', act: startLooking }),
+  row('leading', 'leaderNeeded', ['looking'], {
     why: 'the group needs an election, even under the current leader',
     act: startLooking,
   }),
-  row('looking', 'lost', ['looking'], { why: 'the cause has changed', act: startLooking }),
-  row('looking', 'over', ['idle'], { why: 'the cause is gone, or another monitor takes over', act: becomeIdle }),
-  row('looking', 'turn', ['campaigning'], {
+  row('looking', 'leaderNeeded', ['looking'], { why: 'the cause has changed', act: startLooking }),
+  row('looking', 'cancelled', ['idle'], { why: 'the cause is gone, or another monitor takes over', act: becomeIdle }),
+  row('looking', 'campaignDue', ['campaigning'], {
     why: 'all positions are known, and it is this monitor’s turn',
     act: stand,
   }),
-  row('idle', 'asked', ['campaigning'], { why: 'an operator requests a change', act: campaignForRequest }),
-  row('looking', 'asked', ['campaigning'], {
+  row('idle', 'requested', ['campaigning'], { why: 'an operator requests a change', act: campaignForRequest }),
+  row('looking', 'requested', ['campaigning'], {
     why: 'an operator requests a change that no monitor makes by itself',
     act: campaignForRequest,
   }),
-  row('leading', 'asked', ['recording', 'leading', 'campaigning'], {
+  row('leading', 'requested', ['recording', 'leading', 'campaigning'], {
     why: 'an operator asks the current leader for a change',
     act: serveRequest,
   }),
-  row('campaigning', 'elected', ['recording', 'returning', 'leading'], {
+  row('campaigning', 'elected', ['recording', 'reverting', 'leading'], {
     why: 'a majority voted for this monitor',
-    act: takeOffice,
+    act: onElected,
   }),
-  row('campaigning', 'unanswered', ['campaigning'], {
+  row('campaigning', 'resendDue', ['campaigning'], {
     why: 'enough voters are about to vote: ask them again',
-    act: askForVotes,
+    act: requestVotes,
   }),
   row('campaigning', 'notElected', ['idle'], {
     why: 'this monitor cannot get a majority in this epoch',
@@ -131,12 +131,12 @@ export const TRANSITIONS: readonly Transition[] = [
     why: 'this monitor has promised a higher epoch, or can no longer lead',
     act: becomeIdle,
   }),
-  row('recording', 'unanswered', ['recording'], { why: 'no majority has acknowledged yet: resend', act: writeAgain }),
-  row('recording', 'recorded', ['promoting', 'confirming', 'nearing', 'settling', 'leading'], {
+  row('recording', 'resendDue', ['recording'], { why: 'no majority has acknowledged yet: resend', act: writeAgain }),
+  row('recording', 'recorded', ['promoting', 'confirming', 'preparing', 'committing', 'leading'], {
     why: 'a majority has the plan on disk',
     act: afterRecording,
   }),
-  row('recording', 'late', ['recording', 'idle'], {
+  row('recording', 'timeout', ['recording', 'idle'], {
     why: 'no majority stored the plan in time, or a removal did not get its data quorum',
     act: abandonPlan,
   }),
@@ -144,42 +144,48 @@ export const TRANSITIONS: readonly Transition[] = [
     why: 'the lost master’s local monitor has confirmed its fence',
     act: (state, leadership) => proceedPromoting(state, leadership, masterAfter(leadership.task)),
   }),
-  row('confirming', 'late', ['fencing'], { why: 'no fence is confirmed, so the host is powered off', act: powerOff }),
+  row('confirming', 'timeout', ['fencing'], {
+    why: 'no fence is confirmed, so the host is powered off',
+    act: powerOff,
+  }),
   row('fencing', 'done', ['promoting'], { why: 'the host of the lost master is off', act: onPoweredOff }),
   row('fencing', 'failed', ['idle'], { why: 'the host could not be powered off', act: onPowerFenceFailed }),
-  row('fencing', 'asked', ['campaigning'], { why: 'an operator forces the promotion', act: campaignForRequest }),
-  row('nearing', 'near', ['holding'], { why: 'the successor receives the stream of writes', act: hold }),
-  row('nearing', 'late', ['returning'], { why: 'the successor is too far behind', act: rollBackLate }),
-  row('nearing', 'failed', ['returning'], { why: 'the master is down', act: rollBack }),
-  row('holding', 'done', ['equalising'], { why: 'the master holds back new writes', act: onHeld }),
-  row('holding', 'failed', ['returning'], { why: 'the master cannot hold back its writes', act: rollBack }),
-  row('equalising', 'equal', ['demoting'], { why: 'the successor has caught up', act: demote }),
-  row('equalising', 'late', ['returning'], { why: 'the successor did not catch up in time', act: rollBackLate }),
-  row('equalising', 'failed', ['returning'], { why: 'the master is down', act: rollBack }),
+  row('fencing', 'requested', ['campaigning'], { why: 'an operator forces the promotion', act: campaignForRequest }),
+  row('preparing', 'streaming', ['holding'], { why: 'the successor receives the stream of writes', act: hold }),
+  row('preparing', 'timeout', ['reverting'], { why: 'the successor is too far behind', act: rollBackLate }),
+  row('preparing', 'failed', ['reverting'], { why: 'the master is down', act: rollBack }),
+  row('holding', 'done', ['synchronizing'], { why: 'the master holds back new writes', act: onHeld }),
+  row('holding', 'failed', ['reverting'], { why: 'the master cannot hold back its writes', act: rollBack }),
+  row('synchronizing', 'caughtUp', ['demoting'], { why: 'the successor has caught up', act: demote }),
+  row('synchronizing', 'timeout', ['reverting'], { why: 'the successor did not catch up in time', act: rollBackLate }),
+  row('synchronizing', 'failed', ['reverting'], { why: 'the master is down', act: rollBack }),
   row('demoting', 'done', ['promoting'], { why: 'the old master accepts no more writes', act: onDemoted }),
-  row('demoting', 'failed', ['returning'], { why: 'the old master could not be demoted', act: rollBack }),
-  row('promoting', 'done', ['settling'], { why: 'the successor reports that it is the master', act: onPromoted }),
-  row('promoting', 'failed', ['promoting', 'settling', 'recording', 'returning', 'idle'], {
+  row('demoting', 'failed', ['reverting'], { why: 'the old master could not be demoted', act: rollBack }),
+  row('promoting', 'done', ['committing'], { why: 'the successor reports that it is the master', act: onPromoted }),
+  row('promoting', 'failed', ['promoting', 'committing', 'recording', 'reverting', 'idle'], {
     why: 'the promotion is retried, or the next replica is promoted; or the server is master already, and only answered late',
     act: onPromotionFailed,
   }),
-  row('promoting', 'late', ['returning'], {
+  row('promoting', 'timeout', ['reverting'], {
     why: 'the virtual addresses are still on the old master’s host, so no other server may become master',
     act: rollBackUnreleased,
   }),
-  row('returning', 'done', ['settling'], { why: 'the old master is the master again', act: onReturned }),
-  row('returning', 'failed', ['returning', 'settling', 'recording', 'idle'], {
+  row('reverting', 'done', ['committing'], { why: 'the old master is the master again', act: onRolledBack }),
+  row('reverting', 'failed', ['reverting', 'committing', 'recording', 'idle'], {
     why: 'the rollback is retried; or the old master has kept its role; or it is lost, and another server is promoted',
-    act: onReturnFailed,
+    act: onRollbackFailed,
   }),
-  row('settling', 'unanswered', ['settling'], { why: 'no majority has acknowledged yet: resend', act: writeAgain }),
-  row('settling', 'recorded', ['opening'], { why: 'a majority has the new group state on disk', act: awaitOpening }),
-  row('opening', 'open', ['leading'], { why: 'the master accepts writes', act: finish }),
-  row('opening', 'late', ['leading'], {
+  row('committing', 'resendDue', ['committing'], { why: 'no majority has acknowledged yet: resend', act: writeAgain }),
+  row('committing', 'recorded', ['activating'], {
+    why: 'a majority has the new group state on disk',
+    act: awaitActivation,
+  }),
+  row('activating', 'writable', ['leading'], { why: 'the master accepts writes', act: finish }),
+  row('activating', 'timeout', ['leading'], {
     why: 'the master does not accept writes yet: its local monitor will unfence it',
     act: finish,
   }),
-  row('opening', 'unkept', ['unfencing'], {
+  row('activating', 'unmonitored', ['unfencing'], {
     why: 'no local monitor can unfence the master, so the leader does it',
     act: unfenceAsLeader,
   }),
@@ -221,7 +227,7 @@ function row<S extends LeadershipState, K extends LeadershipEvent['kind']>(
   return { from, on, to, why, act: (state, leadership, event) => act(state, leadership as In<S>, event as On<K>) };
 }
 
-function startLooking(state: State, _leadership: Leadership, event: On<'lost'>): Looking {
+function startLooking(state: State, _leadership: Leadership, event: On<'leaderNeeded'>): Looking {
   state.votedHighWaterMark = null;
   probeNow(state);
   return {
@@ -242,7 +248,7 @@ function stand(state: State, leadership: Looking): Campaigning {
   return campaign(state, { kind: leadership.cause });
 }
 
-function campaignForRequest(state: State, _leadership: Leadership, event: On<'asked'>): Campaigning {
+function campaignForRequest(state: State, _leadership: Leadership, event: On<'requested'>): Campaigning {
   return campaign(state, { kind: 'request', id: event.id });
 }
 
@@ -251,7 +257,7 @@ function campaignForRequest(state: State, _leadership: Leadership, event: On<'as
  * on another host still has its virtual addresses: only an election shows that these have ended. And a monitor that has
  * promised a later epoch, even if only to itself, stores no group state of this epoch any more.
  */
-function serveRequest(state: State, leadership: Leading, event: On<'asked'>): Leadership {
+function serveRequest(state: State, leadership: Leading, event: On<'requested'>): Leadership {
   const isOver = state.isOdown || highestKnown(state) > leadership.epoch;
   if (isOver || movesRemoteVirtualAddress(state, event.id)) return campaign(state, { kind: 'request', id: event.id });
   return beginRequested(state, leadership.epoch, event.id);
@@ -280,7 +286,7 @@ function abandonPlan(state: State, leadership: Underway): Underway | Idle {
   const { next } = state.record.groupState ?? { next: null };
   if (leadership.task.kind !== 'members' || next === null) return abandonTask(state, leadership);
   const isAgreed = leadership.write !== null && isStoredByMajority(state, leadership.write);
-  endRequests(state, (isAgreed ? whyNotLeave(state, leadership) : null) ?? { kind: 'membersNotAgreed' });
+  endRequests(state, (isAgreed ? whyNotRemovable(state, leadership) : null) ?? { kind: 'membersNotAgreed' });
   const { master } = leadership.task;
   const task = { kind: 'members', master, next: membershipOf(state), request: null } as const;
   return begin(state, leadership.epoch, { task, trail: leadership.trail });

@@ -24,7 +24,7 @@ export function proceed(state: State, leadership: Underway, to: Underway['state'
 export function proceedWriting(
   state: State,
   leadership: Underway,
-  to: 'recording' | 'settling',
+  to: 'recording' | 'committing',
   groupState: GroupState,
 ): Underway {
   return proceed(state, leadership, to, { write: startWrite(state, groupState) });
@@ -44,9 +44,9 @@ export function proceedPromoting(state: State, leadership: Underway, server: Ser
  * server is already the master.
  */
 export function emitPromote(state: State, server: ServerId, witnesses = 0): void {
-  const opens = state.config.lease === null || !isRuleOn(state.config, 'fence-before-promote');
+  const unfences = state.config.lease === null || !isRuleOn(state.config, 'fence-before-promote');
   const isReturn = server === state.record.groupState?.master;
-  emit(state, { kind: 'promote', server, opens, isReturn, ...(witnesses > 0 ? { witnesses } : {}) });
+  emit(state, { kind: 'promote', server, unfences, isReturn, ...(witnesses > 0 ? { witnesses } : {}) });
 }
 
 /** The action that the leader is waiting for. It ignores the results of all others. */
@@ -55,7 +55,7 @@ export function awaitedAction({ leadership, record }: State): { action: Action; 
   const { state, task } = leadership;
   if (state === 'fencing') return record.groupState && { action: 'powerOff', server: record.groupState.master };
   if (state === 'unfencing') return { action: 'unfence', server: masterAfter(task) };
-  if (state === 'returning') return task.kind === 'return' ? { action: 'promote', server: task.master } : null;
+  if (state === 'reverting') return task.kind === 'rollback' ? { action: 'promote', server: task.master } : null;
   if (task.kind === 'failover') return state === 'promoting' ? { action: 'promote', server: task.target } : null;
   if (task.kind !== 'switchover') return null;
   if (state === 'promoting') return { action: 'promote', server: task.target };

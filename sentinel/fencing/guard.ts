@@ -2,7 +2,7 @@
 
 import { isVirtualAddressFree } from './virtual-address.js';
 import { countLinked } from './master-writable.js';
-import { holdsLease, isOutOfUse, isRegaining, localMaster, releaseLease } from '../lease/lease.js';
+import { holdsLease, isUnusable, isAcquiringLease, localMaster, releaseLease } from '../lease/lease.js';
 import { lacksToken, takeToken } from '../lease/token.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
@@ -64,8 +64,8 @@ export function reconcileGuard(state: State): void {
   if (server === null) return;
   noteProcess(state, server);
   // A pending unfence may still reach the server's next process, so hold the lease until it completes.
-  if (isGone(state, server) && !['fenced', 'opening'].includes(state.guard.state)) become(state, 'fenced');
-  if (state.guard.state === 'fenced' && isLetGo(state, server)) maybeRelease(state);
+  if (isGone(state, server) && !['fenced', 'unfencing'].includes(state.guard.state)) become(state, 'fenced');
+  if (state.guard.state === 'fenced' && isRelinquished(state, server)) maybeRelease(state);
   noteTampering(state, server);
   if (isGone(state, server)) return;
   if (shouldUnfence(state, server) && !lacksToken(state, server)) maybeUnfence(state, server);
@@ -79,7 +79,7 @@ export function awaitsToken(state: State): boolean {
 }
 
 /** What the watchdog of the local server must do. It stops the traffic of that server even if this monitor is dead. */
-export type WatchdogOrder =
+export type WatchdogCommand =
   /** Let the traffic pass until then, on the monotonic clock, and stop it afterwards. */
   | { readonly kind: 'renew'; readonly server: ServerId; readonly untilMs: number }
   /**
@@ -88,7 +88,7 @@ export type WatchdogOrder =
   | { readonly kind: 'expire' | 'disarm'; readonly server: ServerId };
 
 /** Null if this host has no server, or leases are disabled. The traffic stops before the promises of the voters end. */
-export function watchdogOrder(state: State): WatchdogOrder | null {
+export function watchdogCommand(state: State): WatchdogCommand | null {
   const server = guardedServer(state);
   if (server === null || !isRuleOn(state.config, 'watchdog')) return null;
   if (state.guard.state === 'fenced') return { kind: 'disarm', server };
@@ -102,8 +102,8 @@ export function watchdogOrder(state: State): WatchdogOrder | null {
  * The same for a monitor that is being stopped. While failovers are paused, an operator who stops the monitor wants the
  * master to continue without it.
  */
-export function lastWatchdogOrder(state: State): WatchdogOrder | null {
-  const order = watchdogOrder(state);
+export function finalWatchdogCommand(state: State): WatchdogCommand | null {
+  const order = watchdogCommand(state);
   return order?.kind === 'renew' && currentPause(state) !== null ? { kind: 'disarm', server: order.server } : order;
 }
 
@@ -122,10 +122,10 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
     become(state, isDone ? 'fenced' : 'unknown');
     if (isDone) reportGuard(state, 'serverFenced');
   }
-  if (action === 'unfence' && state.guard.state === 'opening') {
-    state.guard = { ...state.guard, obstacle: obstacleIn(result) };
+  if (action === 'unfence' && state.guard.state === 'unfencing') {
+    state.guard = { ...state.guard, obstacle: unfenceErrorIn(result) };
     noteUnfenceResult(state, server, result);
-    become(state, isDone ? 'open' : 'unknown');
+    become(state, isDone ? 'unfenced' : 'unknown');
     // A server that can be unfenced does not refuse connections: it has been started again since.
     if (isDone && isGone(state, server))
       Object.assign(healthOf(state, server), { refusals: 0, nextProbeAtMs: state.now });
@@ -141,13 +141,14 @@ function noteUnfenceResult(state: State, server: ServerId, result: ActionResult)
   const { tenure, config, now } = state;
   const { loadingSinceMs, unansweredSinceMs, report } = healthOf(state, server);
   const isReady = loadingSinceMs === null && unansweredSinceMs === null && report?.hasBacklog !== true;
-  tenure.openings = !result.isDone && result.isForbidden !== true && isReady ? extended(tenure.openings, now) : null;
-  const isLasting = isRepeated(tenure.openings, now - Math.max(config.downAfterMs, config.lease?.lengthMs ?? 0));
-  if (result.isDone) state.unopened = null;
-  else if (isLasting) state.unopened = { reason: result.reason, atMs: now };
+  tenure.unfenceFailures =
+    !result.isDone && result.isForbidden !== true && isReady ? extended(tenure.unfenceFailures, now) : null;
+  const isLasting = isRepeated(tenure.unfenceFailures, now - Math.max(config.downAfterMs, config.lease?.lengthMs ?? 0));
+  if (result.isDone) state.lastingUnfenceFailure = null;
+  else if (isLasting) state.lastingUnfenceFailure = { reason: result.reason, atMs: now };
 }
 
-function obstacleIn(result: ActionResult): Obstacle | null {
+function unfenceErrorIn(result: ActionResult): Obstacle | null {
   return result.isDone ? null : { reason: result.reason, isForbidden: result.isForbidden === true };
 }
 
@@ -155,33 +156,33 @@ function obstacleIn(result: ActionResult): Obstacle | null {
 function shouldUnfence(state: State, server: ServerId): boolean {
   const health = healthOf(state, server);
   const isMine = localMaster(state) === server && holdsLease(state);
-  return isMine && health.report?.role === 'master' && !shouldAbandon(state, server) && !isSucceeded(state, server);
+  return isMine && health.report?.role === 'master' && !shouldAbandon(state, server) && !isSuperseded(state, server);
 }
 
 /**
  * Whether the successor of a switchover has accepted writes already. All monitors may have lost the group state that
  * says so.
  */
-function isSucceeded(state: State, server: ServerId): boolean {
+function isSuperseded(state: State, server: ServerId): boolean {
   const target = state.record.groupState?.target ?? null;
   const next = target === null ? null : healthOf(state, target).report;
   const ownOffset = healthOf(state, server).report?.position?.offset ?? 0;
   return next?.role === 'master' && (next.position?.offset ?? 0) > ownOffset;
 }
 
-function isLetGo(state: State, server: ServerId): boolean {
-  return isOutOfUse(healthOf(state, server)) || (localMaster(state) === server && shouldAbandon(state, server));
+function isRelinquished(state: State, server: ServerId): boolean {
+  return isUnusable(healthOf(state, server)) || (localMaster(state) === server && shouldAbandon(state, server));
 }
 
 function maybeUnfence(state: State, server: ServerId): void {
-  if (state.guard.state === 'open') return maybeAdjust(state, server);
-  if (state.guard.state === 'opening' || state.guard.state === 'fencing') return;
+  if (state.guard.state === 'unfenced') return maybeAdjust(state, server);
+  if (state.guard.state === 'unfencing' || state.guard.state === 'fencing') return;
   if (state.guard.obstacle?.isForbidden === true && state.now - state.guard.sinceMs < FORBIDDEN_MS) return;
   if (isAwaitingVoters(state) && healthOf(state, server).report?.isFenced !== false) return;
-  if (isRepeated(state.tenure.openings) && state.now - state.guard.sinceMs < GUARD_RETRY_MS) return;
+  if (isRepeated(state.tenure.unfenceFailures) && state.now - state.guard.sinceMs < GUARD_RETRY_MS) return;
   // Replicas resynchronize from an unfenced master, which would overwrite newer data that they have not reported yet.
   if (isComparisonDue(state, healthOf(state, server), state.guard.sinceMs)) return;
-  become(state, 'opening');
+  become(state, 'unfencing');
   state.guard = { ...state.guard, minReplicas: requiredReplicas(state) };
   emit(state, { kind: 'unfence', server, ...takeToken(state) });
 }
@@ -205,7 +206,7 @@ function maybeFence(state: State, server: ServerId): void {
   const { guard } = state;
   if (guard.state === 'fenced' || guard.state === 'fencing') return;
   if (guard.state === 'unknown' && isLeftAlone(state, server)) return;
-  if (guard.state === 'open' && !isRuleOn(state.config, 'fence-before-lease-ends')) return;
+  if (guard.state === 'unfenced' && !isRuleOn(state.config, 'fence-before-lease-ends')) return;
   become(state, 'fencing');
   const { report, isMadeReplica, isDown, unansweredSinceMs } = healthOf(state, server);
   const isHarmless = report?.isFenced === true && guard.state === 'unknown' && guard.minReplicas === null;
@@ -223,7 +224,7 @@ function hungFenceTimeouts({ failures }: Guard): typeof HUNG {
 }
 
 /** The fraction of the timeout spent on the first fencing method before escalating. */
-const ASK_PART = 0.45;
+const FIRST_METHOD_FRACTION = 0.45;
 
 /**
  * A fence must complete within the remaining promises, less this monitor's scheduling delay. Two cases get the full
@@ -237,7 +238,7 @@ function fenceTimeouts(state: State, isHarmless: boolean): { askMs: number; time
   }
   const leftMs = lease.heldUntilMs > now ? lease.heldUntilMs - now - maxLateMs(state) : periods.fenceLeadMs;
   const timeoutMs = Math.max(HUNG.askMs, Math.min(periods.fenceLeadMs, leftMs));
-  return { askMs: ASK_PART * timeoutMs, timeoutMs };
+  return { askMs: FIRST_METHOD_FRACTION * timeoutMs, timeoutMs };
 }
 
 /**
@@ -251,14 +252,14 @@ function isLeftAlone(state: State, server: ServerId): boolean {
   const isSuspect = localMaster(state) === server || health.evidence === 'silent';
   const isRisk = health.answeredAtMs === null && isSuspect && !holdsLease(state);
   if (health.report === null && !health.isDown && !isRisk) return true;
-  if (isRegaining(state) && (localMaster(state) === server || state.record.groupState === null)) return true;
+  if (isAcquiringLease(state) && (localMaster(state) === server || state.record.groupState === null)) return true;
   return awaitsFirstGroupState(state, server);
 }
 
 /** Whether the group has no group state yet, and no other server can have replaced this one. */
 function awaitsFirstGroupState(state: State, server: ServerId): boolean {
   if (state.record.groupState !== null || isFounded(state)) return false;
-  return healthOf(state, server).report?.isNeverOpened === true || mayBeSoleMaster(state, server);
+  return healthOf(state, server).report?.isNeverUnfenced === true || mayBeSoleMaster(state, server);
 }
 
 /** Whether peers have a group state. This monitor has then lost its own, and its server may have been replaced. */
@@ -298,7 +299,7 @@ function noteTampering(state: State, server: ServerId): void {
   const { report, reportedAtMs } = healthOf(state, server);
   const isSince = reportedAtMs !== null && reportedAtMs > state.guard.sinceMs + state.periods.fenceLeadMs;
   if (!isSince || report?.role !== 'master') return;
-  const contrary = report.isFenced === true ? 'open' : 'fenced';
+  const contrary = report.isFenced === true ? 'unfenced' : 'fenced';
   if (report.isFenced !== null && state.guard.state === contrary) become(state, 'unknown');
 }
 
@@ -315,6 +316,6 @@ function reportGuard(state: State, kind: 'serverFenced' | 'serverUnfenced'): voi
 }
 
 function become(state: State, next: Guard['state']): void {
-  if (next === 'open' || state.guard.state === 'open') state.isHeartbeatDue = true;
+  if (next === 'unfenced' || state.guard.state === 'unfenced') state.isHeartbeatDue = true;
   state.guard = { ...state.guard, state: next, sinceMs: state.now };
 }

@@ -60,7 +60,7 @@ export function maybeAnnounceMaster(state: State): void {
 }
 
 function isUnfencedBy(state: State, localMonitor: MonitorId, groupState: GroupState): boolean {
-  if (localMonitor === state.config.self) return state.guard.state === 'open';
+  if (localMonitor === state.config.self) return state.guard.state === 'unfenced';
   const beat = state.peers.get(localMonitor)?.heartbeat;
   return (
     beat !== undefined && beat !== null && beat.heldMs !== null && compareGroupStates(beat.version, groupState) === 0

@@ -6,7 +6,7 @@ import { emit, emitEvent, type State } from '../state/state.js';
 import { newVirtualAddressHold, type VirtualAddressHold } from '../state/virtual-address-state.js';
 import type { Action } from '../model/action.js';
 import type { VirtualAddressResult } from '../model/input.js';
-import { holdsLease, isRegaining, leaseEndMs } from '../lease/lease.js';
+import { holdsLease, isAcquiringLease, leaseEndMs } from '../lease/lease.js';
 import type { Position } from '../model/report.js';
 import { hostOf } from '../model/ids.js';
 import type { VirtualAddressNote } from '../model/message.js';
@@ -33,14 +33,14 @@ export function reconcileVirtualAddress(state: State): void {
 function noteExpected(state: State): void {
   const { groupState } = state.record;
   const isTarget = groupState !== null && groupState.target !== null && isLocalServer(state, groupState.target);
-  const isExpected = isTarget || state.guard.state === 'opening';
+  const isExpected = isTarget || state.guard.state === 'unfencing';
   if (isExpected === state.virtualAddress.isExpected) return;
   state.virtualAddress = { ...state.virtualAddress, isExpected };
   if (isExpected) emit(state, { kind: 'prepareVirtualAddress' });
 }
 
 /** Handles the result of a claim or release. */
-export function onAddressed(
+export function onVirtualAddressMoved(
   state: State,
   action: 'claimVirtualAddress' | 'releaseVirtualAddress',
   result: VirtualAddressResult,
@@ -80,11 +80,17 @@ export function awaitVirtualAddress(state: State, position: Position | null): vo
  */
 function mayHold(state: State): boolean {
   const { leadership, record } = state;
-  if (state.guard.state !== 'open' || !holdsLease(state)) return false;
+  if (state.guard.state !== 'unfenced' || !holdsLease(state)) return false;
   return record.groupState?.phase !== 'switchover' || BEFORE_PROMOTION.has(leadership.state);
 }
 
-const BEFORE_PROMOTION: ReadonlySet<string> = new Set(['recording', 'nearing', 'holding', 'equalising', 'demoting']);
+const BEFORE_PROMOTION: ReadonlySet<string> = new Set([
+  'recording',
+  'preparing',
+  'holding',
+  'synchronizing',
+  'demoting',
+]);
 
 /** Claims the addresses, and extends the claim whenever the lease has grown by an eighth of its length. */
 function maybeClaim(state: State): void {
@@ -117,7 +123,7 @@ function onClaimed(state: State, result: VirtualAddressResult): void {
 /** Whether the addresses stay while a restarted local monitor asks for its lease again: it may have a right to them. */
 function isLeftAlone(state: State): boolean {
   const isOfFormerRun = state.virtualAddress.untilMs === Number.NEGATIVE_INFINITY;
-  return isRegaining(state) && isOfFormerRun && state.guard.state !== 'fenced';
+  return isAcquiringLease(state) && isOfFormerRun && state.guard.state !== 'fenced';
 }
 
 function noteProblem(state: State, reason: string): void {

@@ -9,7 +9,7 @@ import { isLinkedTo, type Shortage, type WriteRefusal } from '../model/report.js
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { isReachable } from '../detection/successor.js';
-import { openFailureOf } from '../detection/past-failures.js';
+import { unfenceFailureOf } from '../detection/past-failures.js';
 import { isLost, viewsOf } from '../detection/verdict.js';
 
 export type WriteStop =
@@ -59,14 +59,14 @@ function closure(state: State, localMonitor: MonitorId | null): WriteStop | null
   const beat = state.peers.get(localMonitor)?.heartbeat ?? null;
   const isOwn = localMonitor === state.config.self;
   if ((isOwn ? heldMs(state) : (beat?.heldMs ?? null)) !== null) return null;
-  const reason = isOwn ? obstacleHere(state) : (beat?.obstacle ?? null);
+  const reason = isOwn ? localUnfenceDenial(state) : (beat?.obstacle ?? null);
   if (reason !== null) return { cause: 'no-permission', reason };
-  const failure = hasQuorum(state) ? openFailureOf(state, master) : null;
+  const failure = hasQuorum(state) ? unfenceFailureOf(state, master) : null;
   return failure === null ? { cause: 'no-lease' } : { cause: 'unfence-failed', reason: failure };
 }
 
 /** The permission error that prevents unfencing the local server, or null. */
-export function obstacleHere({ guard: { obstacle } }: State): string | null {
+export function localUnfenceDenial({ guard: { obstacle } }: State): string | null {
   return obstacle?.isForbidden === true ? obstacle.reason : null;
 }
 

@@ -16,7 +16,7 @@ const ALWAYS_MS = 60_000;
 /**
  * The configured length, or more if renewals would come too late because the network is slow or this monitor acts late.
  */
-export function askedLengthMs(state: State, { lengthMs }: LeaseLength): number {
+export function requestedLengthMs(state: State, { lengthMs }: LeaseLength): number {
   const neededMs = 0.75 * lengthMs + 2.5 * majorityTripMs(state) + Math.min(lengthMs, 4 * maxLateMs(state));
   let askedMs = lengthMs;
   while (askedMs < neededMs) askedMs *= STEP;

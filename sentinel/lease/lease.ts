@@ -4,7 +4,7 @@
 import type { ServerHealth } from '../state/detector.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Given } from '../state/lease-state.js';
-import { askedLengthMs, maxLengthMs, noteLength } from './lease-length.js';
+import { requestedLengthMs, maxLengthMs, noteLength } from './lease-length.js';
 import { electorates, isEnough, isMember, isPresent, localMonitorOf, neededOf, votersOf } from '../members/members.js';
 import type { Heartbeat, LeaseRequest } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
@@ -14,7 +14,7 @@ import { healthOf, viewOf } from '../state/server-health.js';
 import { emitEvent, send, sendAll, type State } from '../state/state.js';
 import { compareGroupStates, type GroupState } from '../model/group-state.js';
 import { lacksToken } from './token.js';
-import { isBlind, unfenceableUntilMs } from './unfenceable.js';
+import { isLockedOut, unfenceableUntilMs } from './unfenceable.js';
 
 /** The master, if it is local and this monitor may hold a lease for it. */
 export function localMaster(state: State): ServerId | null {
@@ -37,8 +37,8 @@ export function leaseEndMs(state: State): number {
  * Whether this monitor has only just started to ask for a lease: it was started, or the group got its first group
  * state. A server that accepts writes is left alone during this time.
  */
-export function isRegaining({ now, periods, groupStateSinceMs }: State): boolean {
-  return now - groupStateSinceMs < periods.regainMs;
+export function isAcquiringLease({ now, periods, groupStateSinceMs }: State): boolean {
+  return now - groupStateSinceMs < periods.acquireLeaseMs;
 }
 
 /**
@@ -50,11 +50,11 @@ export function requestLease(state: State, seq: number): LeaseRequest | null {
   const { groupState } = state.record;
   const length = state.config.lease;
   if (master === null || groupState === null || length === null) return null;
-  if (!canPromise(state, state.config.self) || isBlind(viewOf(state, healthOf(state, master)))) return null;
+  if (!canPromise(state, state.config.self) || isLockedOut(viewOf(state, healthOf(state, master)))) return null;
   if (healthOf(state, master).isDown && !mayGetLease(state, groupState)) return null;
   // Without its disk the local monitor cannot write the group state for a token. Another server must take over.
   if (state.muted !== null && healthOf(state, master).isDown && lacksToken(state, master)) return null;
-  const lengthMs = askedLengthMs(state, length);
+  const lengthMs = requestedLengthMs(state, length);
   const { lease } = state;
   noteLength(state, lengthMs);
   lease.asked.set(seq, { atMs: state.now, lengthMs });
@@ -78,7 +78,7 @@ function mayGetLease(state: State, { epoch }: GroupState): boolean {
 }
 
 /** Whether the server is down for a reason other than a fence. A fenced master is healthy: it only needs a lease. */
-export function isOutOfUse({ isDown, evidence }: ServerHealth): boolean {
+export function isUnusable({ isDown, evidence }: ServerHealth): boolean {
   return isDown && evidence !== 'fenced';
 }
 
@@ -112,7 +112,7 @@ function canPromise(state: State, localMonitor: MonitorId): boolean {
   const { self } = state.config;
   const isFree =
     given === null || state.now >= given.untilMs || given.localMonitor === localMonitor || given.localMonitor === self;
-  return isFree && !mayOweSuccessor(state) && !state.isBlank && isMember(state, self);
+  return isFree && !mayOweSuccessor(state) && !state.isRecovering && isMember(state, self);
 }
 
 /**
@@ -222,7 +222,7 @@ export function promiseLeft(state: State): Heartbeat['promise'] {
 
 /** The remaining lease time; null unless the local server is unfenced under a lease. */
 export function heldMs(state: State): number | null {
-  const isOpen = state.guard.state === 'open' && holdsLease(state);
+  const isOpen = state.guard.state === 'unfenced' && holdsLease(state);
   return isOpen ? Math.round(leaseEndMs(state) - state.now) : null;
 }
 

@@ -12,7 +12,7 @@ import type { State } from '../state/state.js';
 
 const TOKENS_PER_VERSION = 1_000_000;
 /** After a power cut a later epoch may use the last versions again, so an epoch counts for more than they do. */
-const VERSIONS_AN_EPOCH = 10;
+const VERSIONS_PER_EPOCH = 10;
 
 /**
  * Learns which group states may be older than this run. Each epoch that has had a leader is on the disks of a majority.
@@ -21,7 +21,7 @@ const VERSIONS_AN_EPOCH = 10;
 export function noteSpentGroupStates(state: State): void {
   const { config, tokens, peers, record } = state;
   if (config.hasTokens !== true) return;
-  if (state.isBlank) tokens.spent = null;
+  if (state.isRecovering) tokens.spent = null;
   else if (tokens.spent === null && isEnough(state, (voter) => remembers(state, voter))) {
     const epoch = Math.max(record.promised, ...[...peers.values()].map(({ heartbeat }) => heartbeat?.promised ?? 0));
     tokens.spent = { epoch: epoch as Epoch, version: Number.MAX_SAFE_INTEGER };
@@ -46,13 +46,13 @@ export function takeToken(state: State): { readonly token?: number } {
  */
 export function lacksToken(state: State, server: ServerId): boolean {
   const { config, guard } = state;
-  if (config.hasTokens !== true || guard.state === 'open' || guard.state === 'opening') return false;
+  if (config.hasTokens !== true || guard.state === 'unfenced' || guard.state === 'unfencing') return false;
   const isWorking = guard.state === 'unknown' && healthOf(state, server).report?.isFenced === false;
   return !isWorking && nextToken(state) === null;
 }
 
 /** Whether the group may be older than this run, so that an earlier run may have unfenced the local server. */
-export function mayHaveOpened({ record, tokens }: State): boolean {
+export function mayHaveUnfenced({ record, tokens }: State): boolean {
   return record.groupState !== null && tokens.spent?.epoch !== 0;
 }
 
@@ -68,5 +68,5 @@ function nextToken({ config, record: { groupState }, tokens: { spent, last } }: 
 }
 
 function firstToken({ epoch, version }: Version): number {
-  return (VERSIONS_AN_EPOCH * epoch + version) * TOKENS_PER_VERSION;
+  return (VERSIONS_PER_EPOCH * epoch + version) * TOKENS_PER_VERSION;
 }

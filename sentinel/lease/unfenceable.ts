@@ -14,10 +14,10 @@ export function evaluateLocalMonitor(state: State): void {
   const answeredAtMs = healthOf(state, groupState.master).answeredAtMs ?? 0;
   // The local monitor's last heartbeat counts, even if its host has been silent since.
   const reported = localMonitor === null ? undefined : state.peers.get(localMonitor)?.heartbeat?.views;
-  const isSeeing = reported?.some((view) => view.server === groupState.master && isBlind(view)) !== true;
+  const canLogIn = reported?.some((view) => view.server === groupState.master && isLockedOut(view)) !== true;
   const isGuarded =
     localMonitor !== null &&
-    isSeeing &&
+    canLogIn &&
     (isPresent(state, localMonitor) || mayBeGuarded(state, localMonitor, answeredAtMs));
   state.unfenceableSinceMs = isGuarded ? null : (state.unfenceableSinceMs ?? state.now);
 }
@@ -41,7 +41,7 @@ export function isLocalMonitorGone(state: State, server: ServerId): boolean {
   const localMonitor = localMonitorOf(state, server);
   if (localMonitor === null || isPresent(state, localMonitor)) return localMonitor === null;
   const peer = state.peers.get(localMonitor);
-  const lastMs = Math.max(state.startedAtMs, peer?.heardAtMs ?? 0, peer?.linkTurnedAtMs ?? 0);
+  const lastMs = Math.max(state.startedAtMs, peer?.heardAtMs ?? 0, peer?.linkChangedAtMs ?? 0);
   return peer?.hasClosed === true || state.now - lastMs >= GONE_LEASES * (state.config.lease?.lengthMs ?? 0);
 }
 
@@ -77,6 +77,6 @@ export function unfenceableUntilMs(state: State): number {
 }
 
 /** Whether the monitor has never been able to log in to its server or query it, and so cannot fence it. */
-export function isBlind({ fault, role }: View): boolean {
+export function isLockedOut({ fault, role }: View): boolean {
   return fault !== null && role === null;
 }

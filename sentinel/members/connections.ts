@@ -13,13 +13,13 @@ export function newPeer(): Peer {
   return {
     isLinked: false,
     hasClosed: false,
-    linkTurnedAtMs: null,
+    linkChangedAtMs: null,
     heardAtMs: null,
     heartbeat: null,
     trips: [],
     silence: null,
     claimed: null,
-    kept: 0 as Epoch,
+    durableEpoch: 0 as Epoch,
     goneAtMs: null,
     sentVersion: null,
   };
@@ -37,7 +37,7 @@ export function reconcileConnections(state: State): void {
     connections.isStale = true;
   }
   forgetServers(state);
-  maybeKnock(state);
+  maybeContactVoters(state);
   if (connections.groupState === record.groupState && !connections.isStale) return;
   Object.assign(connections, { groupState: record.groupState, isStale: false });
   reconcileLinks(state, wantedPeers(state));
@@ -52,22 +52,22 @@ export function admit(state: State, joiner: MonitorId): void {
 }
 
 /** Interval between attempts to contact a disconnected voter. */
-const KNOCK_MS = 3000;
+const CONTACT_INTERVAL_MS = 3000;
 
 /**
  * A voter that lost its state may learn an old group state from a removed host. If that makes it the only voter, it
  * contacts nobody, so hosts that were added since must contact it (ADR 0068).
  */
-function maybeKnock(state: State): void {
+function maybeContactVoters(state: State): void {
   const { connections, record, now, peers, config } = state;
-  if (now - connections.knockedAtMs < KNOCK_MS) return;
-  connections.knockedAtMs = now;
+  if (now - connections.contactedAtMs < CONTACT_INTERVAL_MS) return;
+  connections.contactedAtMs = now;
   if (record.groupState === null || record.groupState.former.length === 0 || !isMember(state, config.self)) return;
-  for (const peer of votersOf(state)) if (peers.get(peer)?.isLinked === false) emit(state, { kind: 'knock', peer });
+  for (const peer of votersOf(state)) if (peers.get(peer)?.isLinked === false) emit(state, { kind: 'contact', peer });
 }
 
 /** A sole remaining voter accepts a link from an unknown monitor, which may have a newer group state. */
-export function onKnocked(state: State, peer: MonitorId): void {
+export function onContacted(state: State, peer: MonitorId): void {
   const { groupState } = state.record;
   if (groupState === null || groupState.former.length === 0) return;
   if (votersOf(state).every((voter) => voter === state.config.self)) admit(state, peer);

@@ -14,19 +14,19 @@ export function serversOf({ config, record: { groupState } }: State): readonly S
 
 /** Every monitor whose vote counts. While the voters change, these are the old and the new ones. */
 export function votersOf(state: State): readonly MonitorId[] {
-  return union(settledVoters(state), state.record.groupState?.next?.voters ?? []);
+  return union(currentVoters(state), state.record.groupState?.next?.voters ?? []);
 }
 
 /** The current voters by the group state. */
-export function settledVoters({ config, record: { groupState } }: State): readonly MonitorId[] {
+export function currentVoters({ config, record: { groupState } }: State): readonly MonitorId[] {
   return groupState?.voters ?? config.voters;
 }
 
 /** The sets of voters that decide: each of them by a majority of its own. Two while the voters change. */
 export function electorates(state: State): readonly (readonly MonitorId[])[] {
   const next = state.record.groupState?.next ?? null;
-  if (next === null) return [settledVoters(state)];
-  return isRuleOn(state.config, 'both-majorities') ? [settledVoters(state), next.voters] : [next.voters];
+  if (next === null) return [currentVoters(state)];
+  return isRuleOn(state.config, 'both-majorities') ? [currentVoters(state), next.voters] : [next.voters];
 }
 
 /** Whether the voters for which `holds` is true are enough to decide. */
@@ -46,7 +46,7 @@ export function needed(state: State): number {
 
 /** How many monitors must consider a server down. */
 export function quorumOf(state: State): number {
-  return state.config.quorum ?? majorityOf(settledVoters(state).length);
+  return state.config.quorum ?? majorityOf(currentVoters(state).length);
 }
 
 /**
@@ -124,8 +124,8 @@ export function isLive(state: State, peer: Peer): boolean {
  * Whether the link to the peer is new. A probe that the peer sent before may still be unanswered, so the peer cannot
  * probe again yet.
  */
-export function isNewlyLinked({ now, config }: State, { isLinked, linkTurnedAtMs }: Peer): boolean {
-  return isLinked && now - (linkTurnedAtMs ?? now) < config.downAfterMs;
+export function isNewlyLinked({ now, config }: State, { isLinked, linkChangedAtMs }: Peer): boolean {
+  return isLinked && now - (linkChangedAtMs ?? now) < config.downAfterMs;
 }
 
 /** How long a peer counts as present after a heartbeat. Its interval may be longer than this monitor's. */
@@ -169,9 +169,9 @@ export function mutedReason(state: State, monitor: MonitorId): MuteCause | null 
 }
 
 /** Why this monitor could not keep a promise; null if it could. A future voter must be able to keep one, too. */
-export function whyCannotPromise({ muted, isBlank, pace, now }: State): MuteCause | null {
+export function whyCannotPromise({ muted, isRecovering, pace, now }: State): MuteCause | null {
   if (muted !== null) return muted;
-  if (isBlank) return { kind: 'noState' };
+  if (isRecovering) return { kind: 'noState' };
   const isStuck = pace.writing !== null && now - pace.writing.sinceMs >= STUCK_MS;
   return isStuck ? { kind: 'diskStuck' } : null;
 }

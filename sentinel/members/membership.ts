@@ -1,7 +1,7 @@
 // Computes and reports membership changes.
 
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { ownRemoval, serversOf, settledVoters } from './members.js';
+import { ownRemoval, serversOf, currentVoters } from './members.js';
 import type { Removal } from '../model/event.js';
 import type { Change } from '../model/request.js';
 import { emitEvent, type State } from '../state/state.js';
@@ -11,7 +11,7 @@ export type MemberChange = Extract<Change, { kind: 'add' | 'remove' }>;
 
 /** The members by the group state, or by the configuration while there is no group state. */
 export function membershipOf(state: State): Membership {
-  return { order: serversOf(state), voters: settledVoters(state), former: state.record.groupState?.former ?? [] };
+  return { order: serversOf(state), voters: currentVoters(state), former: state.record.groupState?.former ?? [] };
 }
 
 /** The members after the change. Adding a present member or removing an absent one changes no voters and no servers. */

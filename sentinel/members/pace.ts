@@ -24,21 +24,21 @@ export function nextSeq({ pace, now }: State): number {
 
 /** Measures the round-trip time. The peer echoes the last heartbeat that it received and how long it has held it. */
 export function noteEcho(state: State, peer: Peer, beat: Heartbeat): void {
-  const silentMs = state.now - (peer.heardAtMs ?? peer.linkTurnedAtMs ?? state.now);
+  const silentMs = state.now - (peer.heardAtMs ?? peer.linkChangedAtMs ?? state.now);
   if (silentMs > LONG_SILENCE_MS) peer.silence = { endMs: state.now, ms: silentMs };
   const echo = echoTo(state, beat);
   const sentAtMs = echo === undefined ? undefined : state.pace.sentAtMs.get(echo.seq);
   if (echo === undefined || sentAtMs === undefined || echo.seq === echoTo(state, peer.heartbeat)?.seq) return;
   const ms = Math.max(0, state.now - sentAtMs - echo.heldMs);
   // A peer that was paused or partitioned answers all heartbeats that have waited. That says nothing about the network.
-  const hasWaited = peer.silence !== null && sentAtMs < peer.silence.endMs && peer.silence.ms > WAITED_PART * ms;
+  const hasWaited = peer.silence !== null && sentAtMs < peer.silence.endMs && peer.silence.ms > QUEUED_FRACTION * ms;
   if (!hasWaited) peer.trips = measured(peer.trips, ms);
 }
 
 /** Longer than the time between two heartbeats ever is. */
 const LONG_SILENCE_MS = 2500;
 /** If the network only becomes slow, the silence is half as long as the round trip. */
-const WAITED_PART = 0.75;
+const QUEUED_FRACTION = 0.75;
 
 function echoTo({ config }: State, beat: Heartbeat | null): Heartbeat['echoes'][number] | undefined {
   return beat?.echoes.find(({ monitor }) => monitor === config.self);
@@ -50,16 +50,16 @@ function echoTo({ config }: State, beat: Heartbeat | null): Heartbeat['echoes'][
  */
 export function echoesOf(state: State): Heartbeat['echoes'] {
   const echoes: Heartbeat['echoes'][number][] = [];
-  for (const [monitor, { heartbeat, heardAtMs, isLinked, kept }] of state.peers) {
+  for (const [monitor, { heartbeat, heardAtMs, isLinked, durableEpoch }] of state.peers) {
     if (heartbeat === null || !isLinked) continue;
-    if (heardAtMs === null) echoes.push({ monitor, seq: 0, heldMs: 0, kept });
-    else echoes.push({ monitor, seq: heartbeat.seq, heldMs: Math.round(state.now - heardAtMs), kept });
+    if (heardAtMs === null) echoes.push({ monitor, seq: 0, heldMs: 0, durableEpoch });
+    else echoes.push({ monitor, seq: heartbeat.seq, heldMs: Math.round(state.now - heardAtMs), durableEpoch });
   }
   return echoes;
 }
 
 /** Measures scheduling delay. A monitor that is consistently late is starved of CPU. */
-export function notePunctuality(state: State): void {
+export function measureSchedulingDelay(state: State): void {
   const { pace, now } = state;
   if (now < pace.dueAtMs) return;
   const ms = now - pace.dueAtMs;
@@ -258,5 +258,5 @@ function majorityMs(state: State, ofVoter: (voter: MonitorId) => number): number
 }
 
 export function probePeriodMs(state: State, server: ServerId): number {
-  return isLocalServer(state, server) ? state.periods.ownProbeMs : state.periods.probeMs;
+  return isLocalServer(state, server) ? state.periods.localProbeMs : state.periods.probeMs;
 }

@@ -31,7 +31,7 @@ export function requiredReplicas(state: State): number {
 }
 
 /** Whether this is the server of this removed host, and still follows a member. */
-export function isLeftBehind(state: State, server: ServerId, { upstream }: ServerReport): boolean {
+export function followsFormerGroup(state: State, server: ServerId, { upstream }: ServerReport): boolean {
   if (upstream === null || state.config.lease === null || ownRemoval(state)?.server !== server) return false;
   return serversOf(state).includes(upstream.master);
 }

@@ -5,7 +5,7 @@ import type { Position } from './report.js';
 
 export type ServerAction =
   /**
-   * Make the server a master, and confirm that it is one; idempotent. With `opens` (where there are no leases) it
+   * Make the server a master, and confirm that it is one; idempotent. With `unfences` (where there are no leases) it
    * accepts writes immediately, otherwise only after `unfence`. `isReturn`: the server is the recorded master already.
    * It stays fenced or unfenced, as it was. `witnesses`: first it must get all writes of so many other servers that
    * acknowledge no more.
@@ -13,7 +13,7 @@ export type ServerAction =
   | {
       readonly kind: 'promote';
       readonly server: ServerId;
-      readonly opens: boolean;
+      readonly unfences: boolean;
       readonly isReturn: boolean;
       readonly witnesses?: number | undefined;
     }
@@ -57,7 +57,7 @@ export type ServerAction =
   /** Hold writes for at most `timeoutMs`, and read the position. */
   | { readonly kind: 'hold'; readonly server: ServerId; readonly timeoutMs: number }
   /** Release the held writes. On a former master, then disconnect the clients. */
-  | { readonly kind: 'resume'; readonly server: ServerId; readonly dismissesClients: boolean };
+  | { readonly kind: 'resume'; readonly server: ServerId; readonly disconnectsClients: boolean };
 
 export type Action = ServerAction['kind'];
 
@@ -65,10 +65,10 @@ export type Action = ServerAction['kind'];
  * The actions that a leader can delegate. A local monitor fences, unfences and saves diverged writes on its own
  * initiative.
  */
-export type AskedAction = Extract<ServerAction, { readonly kind: 'promote' | 'follow' | 'hold' | 'resume' }>;
+export type DelegatedAction = Extract<ServerAction, { readonly kind: 'promote' | 'follow' | 'hold' | 'resume' }>;
 
 /** Who asked for an action: the leader of `epoch`. `seq` shows which of its requests is answered. */
-export interface Asker {
+export interface Requester {
   readonly monitor: MonitorId;
   readonly epoch: Epoch;
   readonly seq: number;

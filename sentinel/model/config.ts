@@ -83,10 +83,10 @@ export interface Periods {
   /** Between two probes of a server on another host. */
   readonly probeMs: number;
   /** Between two probes of the server on the local host: more often than the others, but at most ten a second. */
-  readonly ownProbeMs: number;
+  readonly localProbeMs: number;
   /** Between two refusals that count as proof when seen from another host. */
   readonly refusalGapMs: number;
-  /** How old a report may become at rest; until then a pulse is enough. */
+  /** How old a report may become at rest; until then a ping is enough. */
   readonly reportMs: number;
   /** Between two heartbeats at rest, and while this monitor leads a change. */
   readonly heartbeatMs: number;
@@ -110,20 +110,20 @@ export interface Periods {
   /** A step that comes later than this after the last one means that this process was paused. */
   readonly tiltTriggerMs: number;
   /** Between two probes of the successor while a switchover waits for it. */
-  readonly equaliseProbeMs: number;
+  readonly catchUpProbeMs: number;
   /** How long before its end a lease counts as lost, so that the server is fenced in time. */
   readonly fenceLeadMs: number;
   /**
    * How long a local monitor leaves a serving master unfenced while it asks for a lease, after its start or after its
    * first group state.
    */
-  readonly regainMs: number;
+  readonly acquireLeaseMs: number;
   /** How much earlier than planned a regular task may run, so that it runs together with another one. */
   readonly slackMs: number;
   /** The longest time between two ticks: work without a deadline of its own is done at least this often. */
   readonly tickMs: number;
   /** Replaces `tickMs` while the group is healthy. If local probes are infrequent, they are then the only ticks. */
-  readonly calmTickMs: number;
+  readonly idleTickMs: number;
   /** Between two writes of the master's position to the disk. */
   readonly highWaterMarkMs: number;
 }
@@ -132,14 +132,14 @@ export function periodsOf(config: CoreConfig): Periods {
   const probeMs = clamp(config.downAfterMs / 4, 50, 2000);
   const lengthMs = config.lease?.lengthMs ?? config.downAfterMs;
   const heartbeatMs = clamp(lengthMs / 4, 50, 2000);
-  const ownProbeMs = Math.max(100, probeMs / (config.localProbeFactor ?? 10));
+  const localProbeMs = Math.max(100, probeMs / (config.localProbeFactor ?? 10));
   const tiltTriggerMs = clamp(config.downAfterMs / 2, 250, 2000);
   // Half of the time that counts as a pause, so that a slightly late tick does not count as one.
   const tickMs = Math.min(250, tiltTriggerMs / 2);
   const slackMs = 25;
   return {
     probeMs,
-    ownProbeMs,
+    localProbeMs,
     refusalGapMs: 100,
     reportMs: Math.max(probeMs, Math.min(1000, config.downAfterMs)),
     heartbeatMs,
@@ -153,12 +153,12 @@ export function periodsOf(config: CoreConfig): Periods {
     retryMs: 1000,
     graceMs: 500,
     tiltTriggerMs,
-    equaliseProbeMs: 4,
+    catchUpProbeMs: 4,
     fenceLeadMs: lengthMs / 5,
-    regainMs: Math.min(lengthMs, Math.max(500, lengthMs / 10)),
+    acquireLeaseMs: Math.min(lengthMs, Math.max(500, lengthMs / 10)),
     slackMs,
     tickMs,
-    calmTickMs: clamp(ownProbeMs + slackMs, tickMs, Math.min(500, tiltTriggerMs / 2)),
+    idleTickMs: clamp(localProbeMs + slackMs, tickMs, Math.min(500, tiltTriggerMs / 2)),
     highWaterMarkMs: 1000,
   };
 }

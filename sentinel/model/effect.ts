@@ -1,6 +1,6 @@
 // The effects that the core asks the shell to perform.
 
-import type { AskedAction, Asker, ServerAction } from './action.js';
+import type { DelegatedAction, Requester, ServerAction } from './action.js';
 import type { GroupEvent } from './event.js';
 import type { MonitorId, ServerId } from './ids.js';
 import type { Message } from './message.js';
@@ -12,19 +12,19 @@ export type Effect =
   | { readonly kind: 'persist'; readonly record: DurableRecord }
   | { readonly kind: 'send'; readonly to: MonitorId; readonly message: Message }
   /**
-   * Probe a server now and report with `probed`. A `pulse` only has to show that the process of the last report still
+   * Probe a server now and report with `probed`. A `ping` only has to show that the process of the last report still
    * responds.
    */
   | {
       readonly kind: 'probe';
       readonly server: ServerId;
-      readonly depth: 'pulse' | 'report';
+      readonly depth: 'ping' | 'report';
       readonly timeoutMs: number;
     }
   /** Act on a server; report with `performed`. */
   | ServerAction
-  /** Act on the local server, because the leader has asked for it (`act`); report with `performedFor`. */
-  | { readonly kind: 'performFor'; readonly asker: Asker; readonly action: AskedAction }
+  /** Act on the local server, because the leader has asked for it (`actionRequest`); report with `performedFor`. */
+  | { readonly kind: 'performFor'; readonly requester: Requester; readonly action: DelegatedAction }
   /**
    * Keep a link to the monitor from now on. A former member is contacted only periodically, to tell it that it was
    * removed.
@@ -32,7 +32,7 @@ export type Effect =
   | { readonly kind: 'link'; readonly peer: MonitorId; readonly isFormer: boolean }
   | { readonly kind: 'unlink'; readonly peer: MonitorId }
   /** Contact a disconnected voter, which may have forgotten this monitor. No result is reported. */
-  | { readonly kind: 'knock'; readonly peer: MonitorId }
+  | { readonly kind: 'contact'; readonly peer: MonitorId }
   /** Close the connections to a server that does not belong to the group any more. */
   | { readonly kind: 'detach'; readonly server: ServerId }
   /** The virtual addresses are likely to move here: make the preparations that need no lease. No result is reported. */

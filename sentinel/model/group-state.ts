@@ -116,9 +116,9 @@ export function forcedTarget(groupState: GroupState | null): ServerId | null {
 }
 
 /** Validates a group state from outside: whether a leader could have written it. */
-export function isSound({ phase, master, target, order, voters, next }: GroupState): boolean {
+export function isWellFormed({ phase, master, target, order, voters, next }: GroupState): boolean {
   const named = target === null ? [master] : [master, target];
-  const isWhole = isWholeFor(named, { order, voters }) && (next === null || isWholeFor(named, next));
+  const isWhole = coversServers(named, { order, voters }) && (next === null || coversServers(named, next));
   return isWhole && (target === null) === (phase === 'stable') && (next === null || isOneStep(voters, next.voters));
 }
 
@@ -128,9 +128,9 @@ export function isOneStep(a: readonly MonitorId[], b: readonly MonitorId[]): boo
   return differing <= 1;
 }
 
-function isWholeFor(named: readonly ServerId[], { order, voters }: Pick<Membership, 'order' | 'voters'>): boolean {
-  const isDoubled = new Set(order).size < order.length || new Set(voters).size < voters.length;
-  return named.every((server) => order.includes(server)) && voters.length > 0 && !isDoubled;
+function coversServers(named: readonly ServerId[], { order, voters }: Pick<Membership, 'order' | 'voters'>): boolean {
+  const hasDuplicates = new Set(order).size < order.length || new Set(voters).size < voters.length;
+  return named.every((server) => order.includes(server)) && voters.length > 0 && !hasDuplicates;
 }
 
 export function isSameOrder(a: readonly ServerId[], b: readonly ServerId[]): boolean {

@@ -1,6 +1,6 @@
 // The inputs that the shell feeds to the core.
 
-import type { Action, ActionResult, Asker } from './action.js';
+import type { Action, ActionResult, Requester } from './action.js';
 import type { MonitorId, ServerId } from './ids.js';
 import type { Message } from './message.js';
 import type { DurableRecord } from './record.js';
@@ -17,13 +17,13 @@ export type Input =
   /** `isClosed`: the peer closed the link, so its process has exited. Otherwise the link timed out. */
   | { readonly kind: 'unlinked'; readonly peer: MonitorId; readonly isClosed: boolean }
   /** An unknown monitor that has the cluster secret is trying to connect. */
-  | { readonly kind: 'knocked'; readonly peer: MonitorId }
+  | { readonly kind: 'contacted'; readonly peer: MonitorId }
   /** How an action on a server ended; exactly one per effect of these kinds (see `Action`). */
   | { readonly kind: 'performed'; readonly action: Action; readonly server: ServerId; readonly result: ActionResult }
   /** How the action of a `performFor` effect ended; exactly one per effect. */
   | {
       readonly kind: 'performedFor';
-      readonly asker: Asker;
+      readonly requester: Requester;
       readonly server: ServerId;
       readonly result: ActionResult;
     }

@@ -1,8 +1,8 @@
 // The messages that monitors exchange about a group.
 
-import type { ActionResult, AskedAction } from './action.js';
+import type { ActionResult, DelegatedAction } from './action.js';
 import type { Epoch, MonitorId, ServerId } from './ids.js';
-import type { ActRefusal, MuteCause, Outcome, VoteRefusal } from './outcome.js';
+import type { ActionRefusal, MuteCause, Outcome, VoteRefusal } from './outcome.js';
 import type { Concern, Fault, Position, WriteRefusal } from './report.js';
 import type { Change } from './request.js';
 import type { GroupState, Version } from './group-state.js';
@@ -22,31 +22,31 @@ export type Message =
   | Vote
   | { readonly kind: 'write'; readonly epoch: Epoch; readonly groupState: GroupState }
   | Written
-  | Act
-  /** How an action ended. The leader of `epoch` had asked for it in the `act` with this `seq`. */
-  | { readonly kind: 'acted'; readonly epoch: Epoch; readonly seq: number; readonly result: ActionResult }
-  /** The monitor refuses that `act`. */
-  | { readonly kind: 'actRefused'; readonly epoch: Epoch; readonly seq: number; readonly refusal: ActRefusal }
+  | ActionRequest
+  /** How an action ended. The leader of `epoch` had asked for it in the `actionRequest` with this `seq`. */
+  | { readonly kind: 'actionResult'; readonly epoch: Epoch; readonly seq: number; readonly result: ActionResult }
+  /** The monitor refuses that `actionRequest`. */
+  | { readonly kind: 'actionRefused'; readonly epoch: Epoch; readonly seq: number; readonly refusal: ActionRefusal }
   /** An operator's request, forwarded to the monitor that can carry it out, and the response to it. */
-  | { readonly kind: 'ask'; readonly id: string; readonly change: Change }
-  | { readonly kind: 'asked'; readonly id: string; readonly outcome: Outcome }
+  | { readonly kind: 'request'; readonly id: string; readonly change: Change }
+  | { readonly kind: 'response'; readonly id: string; readonly outcome: Outcome }
   | Observation;
 
 /**
  * A leader's request that a local monitor act on its server. The action starts on time or not at all. The deadline is
  * relative to the local monitor's own heartbeat, so clock skew and network delay are harmless.
  */
-export interface Act {
-  readonly kind: 'act';
+export interface ActionRequest {
+  readonly kind: 'actionRequest';
   /** The epoch that the sender leads. */
   readonly epoch: Epoch;
-  /** Grows with every `act` of a leader. */
+  /** Grows with every `actionRequest` of a leader. */
   readonly seq: number;
   /** The latest heartbeat of the local monitor that the sender has heard, and how long ago that was at least, in ms. */
   readonly heard: { readonly seq: number; readonly agoMs: number };
   /** How long after this message was sent the local monitor may still start. The sender waits for twice as long. */
   readonly withinMs: number;
-  readonly action: AskedAction;
+  readonly action: DelegatedAction;
 }
 
 /** One monitor's whole view, sent immediately when it changes and periodically otherwise. */
@@ -66,7 +66,7 @@ export interface Heartbeat {
   readonly lateMs: number;
   readonly promised: Epoch;
   /** The promised epoch on the sender's disk: only that is remembered after a crash. */
-  readonly kept: Epoch;
+  readonly durableEpoch: Epoch;
   readonly version: Version | null;
   /** The master in the sender's group state: two group states of the same version must name the same master. */
   readonly master: ServerId | null;
@@ -94,9 +94,9 @@ export interface Heartbeat {
   /** The permission error that prevents the sender from unfencing its server, or null. */
   readonly obstacle: string | null;
   /** Why the sender's server could not be unfenced recently, although the sender had the lease; absent if it could. */
-  readonly openFailure?: string | undefined;
+  readonly unfenceFailure?: string | undefined;
   /** Why the sender has abandoned the master on its host; absent if it has not. */
-  readonly givenUp?: Evidence | undefined;
+  readonly abandonment?: Evidence | undefined;
   /** As in the sender's record. */
   readonly highestTimeline?: number | undefined;
   /**
@@ -133,7 +133,7 @@ export interface Echo {
   readonly seq: number;
   readonly heldMs: number;
   /** The highest promised epoch that the peer ever reported to be on its disk. */
-  readonly kept: Epoch;
+  readonly durableEpoch: Epoch;
 }
 
 /** Asks voters to promise not to vote for a replacement of the master. */

@@ -6,7 +6,16 @@ import type { WriteRefusal } from './report.js';
 import type { Change } from './request.js';
 import type { Pause } from './group-state.js';
 
-export type Outcome = Done | Mistake | Busy | NoMajority | NoMove | NoChange | NotReady | Late | WentBack;
+export type Outcome =
+  | Done
+  | Mistake
+  | Busy
+  | NoMajority
+  | MasterChangeRefused
+  | MemberChangeRefused
+  | NotReady
+  | Late
+  | RolledBack;
 
 /** The request succeeded. */
 export type Done =
@@ -123,13 +132,13 @@ export type VoteRefusal =
   | { readonly kind: 'busy' };
 
 /** The master cannot be replaced, or not by the named server. */
-export type NoMove =
+export type MasterChangeRefused =
   | { readonly kind: 'noMaster' }
   | { readonly kind: 'onlyServer'; readonly server: ServerId }
   /** `forcible`: the best server for a forced promotion; absent while the master is up, or if no server responds. */
   | {
       readonly kind: 'noReplica';
-      readonly replicas: readonly JudgedReplica[];
+      readonly replicas: readonly ReplicaEligibility[];
       readonly forcible?: ServerId | undefined;
     }
   /** A master that is up is not replaced by force. */
@@ -147,7 +156,7 @@ export type NoMove =
     };
 
 /** A replica, and why it cannot be promoted; null if it can. */
-export interface JudgedReplica {
+export interface ReplicaEligibility {
   readonly server: ServerId;
   readonly unfit: Unfit | null;
 }
@@ -173,7 +182,7 @@ export type Unfit =
   | 'unconfirmed';
 
 /** The members cannot be changed as the request asks. */
-export type NoChange =
+export type MemberChangeRefused =
   /** The host that is to be removed has the master. `others`: the servers that could replace it. */
   | { readonly kind: 'memberIsMaster'; readonly master: ServerId; readonly others: readonly ServerId[] }
   /** A host that the reset would remove is still alive: its server responds, or another monitor hears from it. */
@@ -235,7 +244,7 @@ export interface PowerFenceFailed {
 }
 
 /** A switchover was rolled back: the old master serves as before. */
-export interface WentBack {
+export interface RolledBack {
   readonly kind: 'rolledBack';
   readonly master: ServerId;
   readonly abortCause: AbortCause;
@@ -252,12 +261,12 @@ export type AbortCause =
   /** Only the server's local monitor could have acted on it. */
   | { readonly kind: 'localMonitorAbsent'; readonly server: ServerId }
   | { readonly kind: 'localMonitorLate'; readonly localMonitor: MonitorId }
-  | { readonly kind: 'localMonitorRefused'; readonly refusal: ActRefusal }
+  | { readonly kind: 'localMonitorRefused'; readonly refusal: ActionRefusal }
   | { readonly kind: 'leaderLost' }
   | { readonly kind: 'notPromoted'; readonly server: ServerId };
 
 /** Why a monitor refuses an action that a leader asks for. */
-export type ActRefusal =
+export type ActionRefusal =
   /** The server is on another host than this monitor. */
   | { readonly kind: 'notLocalMonitor'; readonly monitor: MonitorId }
   /** The leader's epoch is implausibly high. */

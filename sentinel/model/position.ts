@@ -42,7 +42,7 @@ export function confirmedPosition(before: Position | null, latest: Position, max
 }
 
 /** Whether `position` is in another lineage than `earlier`, and is missing some of its writes. */
-export function hasLeft(position: Position, earlier: Position): boolean {
+export function hasDiverged(position: Position, earlier: Position): boolean {
   return position.lineage !== earlier.lineage && lagBehind(earlier, position) !== 0;
 }
 

@@ -4,7 +4,7 @@ import type { ServerId } from './ids.js';
 
 export type ProbeResult =
   | ServerReport
-  /** The response to a pulse: the process of the last report still responds. */
+  /** The response to a ping: the process of the last report still responds. */
   | { readonly kind: 'alive' }
   /** The server responds only that it is still loading its data. */
   | { readonly kind: 'loading' }
@@ -96,7 +96,7 @@ export interface ServerReport {
   /** Those of them that count for its write limits. Absent: none, or the engine counts only members. */
   readonly countedReplicas?: readonly ServerId[];
   /** The server knows that no monitor has ever unfenced it. So no other server can have replaced it. */
-  readonly isNeverOpened?: true;
+  readonly isNeverUnfenced?: true;
   /** Its commits wait for replicas, and will never continue without them. */
   readonly isSyncAssured?: true;
   /** Its lineage's number, if the engine has one. A promotion must use a higher number than any before. */

@@ -51,7 +51,7 @@ function isLocalMonitorAwaited(state: State, server: ServerId, { isFenced }: Ser
 export function mayDiscard(state: State, server: ServerId): boolean {
   const { report } = healthOf(state, server);
   const known = report === null ? null : divergenceOf(state, server, report);
-  return known?.state === 'kept' || known?.state === 'givenUp';
+  return known?.state === 'saved' || known?.state === 'discarded';
 }
 
 export function onSaveResult(state: State, server: ServerId, result: ActionResult): void {
@@ -59,7 +59,7 @@ export function onSaveResult(state: State, server: ServerId, result: ActionResul
   if (known?.state !== 'underway') return;
   state.isHeartbeatDue = true;
   if (result.isDone) {
-    state.divergences.set(server, { ...known, state: 'kept', sinceMs: state.now, percent: null, reason: '' });
+    state.divergences.set(server, { ...known, state: 'saved', sinceMs: state.now, percent: null, reason: '' });
     if (result.text !== undefined) emitEvent(state, { kind: 'divergedWritesSaved', server, text: result.text });
     return;
   }
@@ -80,7 +80,7 @@ export function onSaveProgress(state: State, server: ServerId, percent: number |
 export function onDivergedWritesDiscarded(state: State, server: ServerId): void {
   const known = state.divergences.get(server);
   if (known?.state !== 'failed') return;
-  state.divergences.set(server, { ...known, state: 'givenUp', sinceMs: state.now });
+  state.divergences.set(server, { ...known, state: 'discarded', sinceMs: state.now });
   emitEvent(state, { kind: 'divergedWritesDiscarded', server, text: known.reason });
 }
 

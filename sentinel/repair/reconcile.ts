@@ -11,7 +11,7 @@ import {
   mutedReason,
   neededOf,
   serversOf,
-  settledVoters,
+  currentVoters,
   usableVoters,
 } from '../members/members.js';
 import { holdsLease } from '../lease/lease.js';
@@ -25,11 +25,11 @@ import { healthOf } from '../state/server-health.js';
 import { failedServer } from '../state/pause.js';
 
 /** Retry interval for a `follow` command. Until then it counts as a sync in progress. */
-const ORDER_MS = 5000;
+const FOLLOW_RETRY_MS = 5000;
 
 export function correctServers(state: State): void {
   const { groupState } = state.record;
-  if (groupState?.phase !== 'stable' || !isAtRest(state) || !isAnythingOdd(state, groupState)) return;
+  if (groupState?.phase !== 'stable' || !isAtRest(state) || !hasDrift(state, groupState)) return;
   if (isAwaitingVoters(state)) return;
   // A server that follows a master without the data would delete its own.
   if (hasLostData(state, healthOf(state, groupState.master)) || !isConfirmed(state, groupState)) return;
@@ -37,21 +37,21 @@ export function correctServers(state: State): void {
     if (server === groupState.master) forgetDivergence(state, server);
     else if (isAsInGroupState(state, server, groupState)) noteAgreement(state, server);
     else if (isReachable(state, server) && canActOn(state, server)) correct(state, server, groupState);
-    else if (healthOf(state, server).isDown) forgetUnordered(state, server);
+    else if (healthOf(state, server).isDown) forgetUnsentCorrection(state, server);
   }
 }
 
 /** A correction's timers restart when the server returns. */
-function forgetUnordered({ corrections }: State, server: ServerId): void {
-  if (corrections.get(server)?.orderedAtMs === null) corrections.delete(server);
+function forgetUnsentCorrection({ corrections }: State, server: ServerId): void {
+  if (corrections.get(server)?.followSentAtMs === null) corrections.delete(server);
 }
 
 /** States in which no change is in progress, or the group state already shows its result. */
 const AT_REST: ReadonlySet<LeadershipState> = new Set<LeadershipState>([
   'idle',
   'leading',
-  'settling',
-  'opening',
+  'committing',
+  'activating',
   'unfencing',
 ]);
 
@@ -63,7 +63,7 @@ function isAtRest({ leadership }: State): boolean {
 /**
  * Whether any server differs from the group state. Nearly always none does, and then the voters need not be counted.
  */
-function isAnythingOdd(state: State, groupState: GroupState): boolean {
+function hasDrift(state: State, groupState: GroupState): boolean {
   if (state.corrections.size > 0 || state.divergences.size > 0) return true;
   for (const server of serversOf(state))
     if (server !== groupState.master && !isAsInGroupState(state, server, groupState)) return true;
@@ -82,7 +82,7 @@ function isConfirmed(state: State, groupState: GroupState, sinceMs = Number.NEGA
       ? 0
       : compareGroupStates(groupState, state.peers.get(voter)?.heartbeat?.version ?? null);
   if (!knowing.includes(state.config.self) || knowing.some((voter) => orderOf(voter) < 0)) return false;
-  const voters = settledVoters(state);
+  const voters = currentVoters(state);
   const isHeard = (voter: MonitorId): boolean =>
     voter === state.config.self || (state.peers.get(voter)?.heardAtMs ?? sinceMs) > sinceMs;
   return (
@@ -94,7 +94,7 @@ function isConfirmed(state: State, groupState: GroupState, sinceMs = Number.NEGA
 /** A monitor whose disk has failed cannot vote, but it has forgotten nothing. */
 function knowsItsGroupState(state: State, voter: MonitorId): boolean {
   const cause = mutedReason(state, voter)?.kind;
-  return cause !== 'noState' && cause !== 'notMember' && (voter !== state.config.self || !state.isBlank);
+  return cause !== 'noState' && cause !== 'notMember' && (voter !== state.config.self || !state.isRecovering);
 }
 
 function isAsInGroupState(state: State, server: ServerId, groupState: GroupState): boolean {
@@ -106,21 +106,21 @@ function noteAgreement(state: State, server: ServerId): void {
   forgetDivergence(state, server);
   const correction = state.corrections.get(server);
   if (correction === undefined || healthOf(state, server).report?.upstream?.isLinked !== true) return;
-  if (correction.orderedAtMs !== null) emitEvent(state, { kind: 'replicaConnected', server });
+  if (correction.followSentAtMs !== null) emitEvent(state, { kind: 'replicaConnected', server });
   state.corrections.delete(server);
 }
 
 function correct(state: State, server: ServerId, groupState: GroupState): void {
   if (enforcerOf(state, server, groupState) !== state.config.self || server === failedServer(state)) return;
-  const correction = state.corrections.get(server) ?? { sinceMs: state.now, orderedAtMs: null };
+  const correction = state.corrections.get(server) ?? { sinceMs: state.now, followSentAtMs: null };
   state.corrections.set(server, correction);
   if (state.now - correction.sinceMs < graceMs(state)) return;
   // The others may have promoted this server since their last heartbeats.
   if (mayBeSuccessor(state, server) && !isConfirmed(state, groupState, correction.sinceMs)) return;
-  if (correction.orderedAtMs !== null && state.now - correction.orderedAtMs < ORDER_MS) return;
+  if (correction.followSentAtMs !== null && state.now - correction.followSentAtMs < FOLLOW_RETRY_MS) return;
   if (countUnderway(state) >= state.config.parallelSyncs) return;
   if (isRuleOn(state.config, 'save-before-follow') && !mayFollow(state, server, groupState.master)) return;
-  correction.orderedAtMs = state.now;
+  correction.followSentAtMs = state.now;
   reportCorrection(state, server);
   const follow = { kind: 'follow', server, master: groupState.master, keepsClients: false } as const;
   emit(state, mayDiscard(state, server) ? { ...follow, mayDiscard: true } : follow);
@@ -163,7 +163,7 @@ function graceMs(state: State): number {
 function countUnderway(state: State): number {
   let count = 0;
   for (const each of state.corrections.values()) {
-    if (each.orderedAtMs !== null && state.now - each.orderedAtMs < ORDER_MS) count += 1;
+    if (each.followSentAtMs !== null && state.now - each.followSentAtMs < FOLLOW_RETRY_MS) count += 1;
   }
   return count;
 }

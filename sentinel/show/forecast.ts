@@ -2,7 +2,7 @@
 
 import { successors, whyExcluded, isReachable } from '../detection/successor.js';
 import type { Exclusion } from '../detection/selection.js';
-import { troubleOf, type Trouble } from '../detection/past-failures.js';
+import { pastFailureOf, type PastFailure } from '../detection/past-failures.js';
 import {
   isMember,
   serversOf,
@@ -18,7 +18,7 @@ import { hostOf, type ServerId, type MonitorId } from '../model/ids.js';
 import type { ServerHealth } from '../state/detector.js';
 import type { State } from '../state/state.js';
 import { ANNOUNCE_TIMEOUT_MS } from '../fencing/master-writable.js';
-import { askedLengthMs } from '../lease/lease-length.js';
+import { requestedLengthMs } from '../lease/lease-length.js';
 import { freeAtMs } from '../lease/lease.js';
 import { actionTimeoutMs, electionMs, majorityTripMs, positionWaitMs, usualMs, writeMs } from '../members/pace.js';
 import { currentBackoff, type Backoff } from '../detection/confirmation.js';
@@ -32,7 +32,7 @@ import { viewsOf } from '../detection/verdict.js';
 /** Computed from this monitor's view by the same functions that make the real decisions. */
 export interface Forecast {
   /** In the order of the group state; empty before the first group state. */
-  readonly servers: readonly ServerProspect[];
+  readonly servers: readonly ServerOutlook[];
   /** Every host with a server or a monitor. Empty while the master is down or is being changed. */
   readonly hosts: readonly ({ readonly host: string } & HostLoss)[];
   /** Null if no server would replace the master. */
@@ -40,21 +40,21 @@ export interface Forecast {
 }
 
 /** Whether a server would be promoted if the master were lost. */
-export type ServerProspect = { readonly server: ServerId } & (
+export type ServerOutlook = { readonly server: ServerId } & (
   | { readonly kind: 'isMaster' }
   /** `rank`: 1 for the server that is chosen first. `pastFailure`: why it comes after those that have none. */
-  | { readonly kind: 'successor'; readonly rank: number; readonly pastFailure?: Trouble }
+  | { readonly kind: 'successor'; readonly rank: number; readonly pastFailure?: PastFailure }
   | ({ readonly kind: 'excluded' } & Exclusion)
 );
 
 /** Has no side effects. */
 export function forecast(observed: State): Forecast {
-  const state = atOneMoment(observed);
+  const state = withAlignedPositions(observed);
   const { groupState } = state.record;
   if (groupState === null || !isMember(state, state.config.self)) return { servers: [], hosts: [], budget: null };
   const { master } = groupState;
   const ranked = successors(state);
-  const servers = serversOf(state).map((server) => prospectOf(state, server, ranked));
+  const servers = serversOf(state).map((server) => outlookOf(state, server, ranked));
   if (groupState.phase !== 'stable' || state.isOdown) return { servers, hosts: [], budget: null };
   const names = new Set([...serversOf(state), ...votersOf(state)].map(hostOf));
   const hosts = [...names].map((host) => ({ host, ...lossOf(state, master, host) }));
@@ -66,7 +66,7 @@ export function forecast(observed: State): Forecast {
  * Reports differ in age, and between monitors. A replica that keeps up is therefore assumed to be at the master's
  * position, as if all servers were probed simultaneously.
  */
-function atOneMoment(state: State): State {
+function withAlignedPositions(state: State): State {
   const { groupState } = state.record;
   const master = groupState?.phase === 'stable' ? state.serverHealth.get(groupState.master) : undefined;
   const position = master?.evidence === null ? (master.report?.position ?? null) : null;
@@ -76,10 +76,10 @@ function atOneMoment(state: State): State {
   return { ...state, serverHealth: new Map([...state.serverHealth].map(([id, health]) => [id, levelled(health)])) };
 }
 
-function prospectOf(state: State, server: ServerId, ranked: readonly ServerId[]): ServerProspect {
+function outlookOf(state: State, server: ServerId, ranked: readonly ServerId[]): ServerOutlook {
   if (server === state.record.groupState?.master) return { server, kind: 'isMaster' };
   const exclusion = whyExcluded(state, server);
-  const pastFailure = troubleOf(state, server);
+  const pastFailure = pastFailureOf(state, server);
   return exclusion === null
     ? { server, kind: 'successor', rank: ranked.indexOf(server) + 1, ...(pastFailure === null ? {} : { pastFailure }) }
     : { server, kind: 'excluded', ...exclusion };
@@ -109,7 +109,7 @@ function failoverBudget(state: State, master: ServerId): FailoverBudget | null {
   if (after === null || successor === undefined) return null;
   const { config, periods, now } = after;
   const noticeMs = periods.probeMs + config.downAfterMs + usualMs(state, master) + majorityTripMs(after);
-  const boundMs = config.lease === null ? 0 : Math.max(askedLengthMs(after, config.lease), freeAtMs(after) - now);
+  const boundMs = config.lease === null ? 0 : Math.max(requestedLengthMs(after, config.lease), freeAtMs(after) - now);
   const openMs = config.lease === null ? 0 : ANNOUNCE_TIMEOUT_MS;
   return {
     noticeMs: Math.round(noticeMs + (config.confirmDelayMs ?? 0) + positionWaitMs(after)),
@@ -188,7 +188,8 @@ function withoutHost(state: State, host: string): State | null {
   const isLost = (id: MonitorId | ServerId): boolean => hostOf(id) === host;
   const self = isLost(config.self) ? usableVoters(state).find((voter) => !isLost(voter)) : config.self;
   if (self === undefined) return null;
-  const ability = self === config.self ? {} : { muted: null, isBlank: false, pace: { ...state.pace, writing: null } };
+  const ability =
+    self === config.self ? {} : { muted: null, isRecovering: false, pace: { ...state.pace, writing: null } };
   return {
     ...state,
     ...ability,
@@ -208,9 +209,12 @@ function withoutHost(state: State, host: string): State | null {
 }
 
 /** What only `viewer` remembers of the server on its host, as far as its heartbeat tells it. */
-function failuresOf({ peers, now, tenure }: State, viewer: MonitorId): Pick<State, 'unopened' | 'tenure'> {
-  const reason = peers.get(viewer)?.heartbeat?.openFailure;
-  return { unopened: reason === undefined ? null : { reason, atMs: now }, tenure: { ...tenure, openings: null } };
+function failuresOf({ peers, now, tenure }: State, viewer: MonitorId): Pick<State, 'lastingUnfenceFailure' | 'tenure'> {
+  const reason = peers.get(viewer)?.heartbeat?.unfenceFailure;
+  return {
+    lastingUnfenceFailure: reason === undefined ? null : { reason, atMs: now },
+    tenure: { ...tenure, unfenceFailures: null },
+  };
 }
 
 /**

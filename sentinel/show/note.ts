@@ -5,7 +5,7 @@ import type { WriteStop } from '../fencing/write-stop.js';
 import type { Removal } from '../model/event.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { VirtualAddressNote } from '../model/message.js';
-import type { JudgedReplica, MuteCause } from '../model/outcome.js';
+import type { ReplicaEligibility, MuteCause } from '../model/outcome.js';
 import type { VoterCount } from '../model/quorum.js';
 import type { Failure, PauseNotice } from '../model/group-state.js';
 
@@ -68,7 +68,7 @@ export type Note =
   | {
       readonly kind: 'noSuccessor';
       readonly master: ServerId;
-      readonly replicas: readonly JudgedReplica[];
+      readonly replicas: readonly ReplicaEligibility[];
       readonly isLossEnough: boolean;
       /** The master responds, but as a replica or without its data. */
       readonly isMasterRunning: boolean;

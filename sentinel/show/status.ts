@@ -5,7 +5,7 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
 import type { CopyProgress, Fault } from '../model/report.js';
 import { knownLag } from '../detection/force.js';
-import { isDoubtful, isLost, viewsOf } from '../detection/verdict.js';
+import { isSuspected, isLost, viewsOf } from '../detection/verdict.js';
 import type { State } from '../state/state.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { healthOf } from '../state/server-health.js';
@@ -59,7 +59,7 @@ export type PlainStatus =
 export function statusOf(state: State, server: ServerId): Status {
   if (server === failedServer(state)) return { kind: 'failed' };
   const views = viewsOf(state, server);
-  const doubtful = views.filter(isDoubtful);
+  const doubtful = views.filter(isSuspected);
   const down = doubtful.filter(({ view }) => view.isDown);
   if (isLost(state, views)) return { kind: 'down', evidence: mostFrequent(down.map(({ view }) => view.evidence)) };
   const divergence = views.find(({ view }) => view.divergence !== null)?.view.divergence ?? null;
@@ -131,19 +131,19 @@ function isDegraded(state: State, master: ServerId): boolean {
 function isHealthy(state: State, server: ServerId): boolean {
   const views = viewsOf(state, server);
   const view = bestView(state, server, views);
-  return !views.some((each) => each.view.isDown) && (view.isLinked || isTurning(state, view));
+  return !views.some((each) => each.view.isDown) && (view.isLinked || isReconnecting(state, view));
 }
 
 /** Shortly after a change, replicas are still connecting to the new master. */
-function isTurning(state: State, { follows, isSyncing }: View): boolean {
+function isReconnecting(state: State, { follows, isSyncing }: View): boolean {
   const { groupState } = state.record;
   if (groupState === null || isSyncing) return false;
   const changedAtMs = Math.max(state.tenureSinceMs, state.groupStateSinceMs);
-  const isNew = changedAtMs > state.startedAtMs && state.now - changedAtMs < TURNING_MS;
+  const isNew = changedAtMs > state.startedAtMs && state.now - changedAtMs < RECONNECT_GRACE_MS;
   return isNew && (follows === groupState.master || !groupState.order.includes(follows ?? groupState.master));
 }
 
-const TURNING_MS = 5000;
+const RECONNECT_GRACE_MS = 5000;
 
 /**
  * The view of the server's local monitor; otherwise that of the first monitor that knows something about the server.

@@ -36,7 +36,7 @@ export interface ServerHealth {
   /** When the probe in progress was sent; null if there is none. At most one is in progress. */
   askedAtMs: number | null;
   nextProbeAtMs: number;
-  /** Whether a full report is needed: then a pulse is not enough. */
+  /** Whether a full report is needed: then a ping is not enough. */
   isReportWanted: boolean;
   /** When the oldest unanswered probe was sent; null after a response. */
   unansweredSinceMs: number | null;
@@ -49,7 +49,7 @@ export interface ServerHealth {
   /** Since when the server reports that it is a replica, although it is the recorded master. */
   mismatchSinceMs: number | null;
   /** Whether peers were already asked to probe the server since it stopped answering. */
-  hasCalled: boolean;
+  hasAlertedPeers: boolean;
   evidence: Evidence | null;
   isDown: boolean;
   downSinceMs: number | null;
@@ -84,7 +84,7 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     loadingSinceMs: null,
     fencedSinceMs: null,
     mismatchSinceMs: null,
-    hasCalled: false,
+    hasAlertedPeers: false,
     evidence: null,
     isDown: false,
     downSinceMs: null,
@@ -119,7 +119,7 @@ export interface HealthContext {
   /** The server claims to be the master that this monitor knew, but it does not hold that master's data. */
   readonly hasLostData: boolean;
   /** Why the local monitor has abandoned this master; absent or null if it has not. */
-  readonly givenUp?: Evidence | null;
+  readonly abandonment?: Evidence | null;
 }
 
 export function onProbed(health: ServerHealth, result: ProbeResult, now: number): void {
@@ -136,7 +136,7 @@ export function onProbed(health: ServerHealth, result: ProbeResult, now: number)
   health.unansweredSinceMs = null;
   health.refusedSinceMs = null;
   health.refusals = 0;
-  health.hasCalled = false;
+  health.hasAlertedPeers = false;
   health.isForgotten = false;
   if (result.kind === 'alive') return;
   health.loadingSinceMs = result.kind === 'loading' ? (health.loadingSinceMs ?? now) : null;
@@ -192,8 +192,8 @@ function verdictOf(health: ServerHealth, from: HealthContext, at: Moment): Verdi
     // A master that was down only for lack of a lease is not lost because a response is late.
     return { evidence: 'silent', isDown: health.isDown && health.evidence !== 'fenced' };
   }
-  const { givenUp = null } = from;
-  if (givenUp !== null) return { evidence: givenUp, isDown: true };
+  const { abandonment = null } = from;
+  if (abandonment !== null) return { evidence: abandonment, isDown: true };
   if (health.loadingSinceMs !== null) {
     return { evidence: 'loading', isDown: at.now - health.loadingSinceMs > at.config.rebootAfterMs };
   }

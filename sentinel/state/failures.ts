@@ -11,7 +11,7 @@ export const STABLE_MS = 30_000;
 const REPEATED = 3;
 
 /** How long a server that could not be unfenced is chosen last. */
-const UNOPENED_MS = 600_000;
+const UNFENCE_FAILURE_MEMORY_MS = 600_000;
 
 /** The streak with one more failure. */
 export function extended(streak: Streak | null, now: number): Streak {
@@ -37,7 +37,9 @@ export function recentLosses({ tenure, record }: State): readonly ServerId[] {
 }
 
 /** Why unfencing the local server is failing, or recently failed for a long time; otherwise null. */
-export function openFailureHere({ unopened, now, tenure, guard }: State): string | null {
-  if (isRepeated(tenure.openings) && guard.obstacle !== null) return guard.obstacle.reason;
-  return unopened !== null && now - unopened.atMs < UNOPENED_MS ? unopened.reason : null;
+export function localUnfenceFailure({ lastingUnfenceFailure, now, tenure, guard }: State): string | null {
+  if (isRepeated(tenure.unfenceFailures) && guard.obstacle !== null) return guard.obstacle.reason;
+  return lastingUnfenceFailure !== null && now - lastingUnfenceFailure.atMs < UNFENCE_FAILURE_MEMORY_MS
+    ? lastingUnfenceFailure.reason
+    : null;
 }

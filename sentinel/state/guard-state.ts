@@ -1,8 +1,8 @@
 // The state of the local server's fence. The rules are in fencing/guard.ts.
 
-/** `unknown` until the server's current process has been fenced or unfenced; `open` only under a lease. */
+/** `unknown` until the server's current process has been fenced or unfenced; `unfenced` only under a lease. */
 export interface Guard {
-  readonly state: 'unknown' | 'fencing' | 'fenced' | 'opening' | 'open';
+  readonly state: 'unknown' | 'fencing' | 'fenced' | 'unfencing' | 'unfenced';
   readonly sinceMs: number;
   /** The process of the server that this state belongs to. A new process must be fenced or unfenced again. */
   readonly instance: string | null;

@@ -50,14 +50,14 @@ export interface Underway {
     | 'recording'
     | 'confirming'
     | 'fencing'
-    | 'nearing'
+    | 'preparing'
     | 'holding'
-    | 'equalising'
+    | 'synchronizing'
     | 'demoting'
     | 'promoting'
-    | 'returning'
-    | 'settling'
-    | 'opening'
+    | 'reverting'
+    | 'committing'
+    | 'activating'
     | 'unfencing';
   readonly epoch: Epoch;
   readonly task: Task;
@@ -71,7 +71,7 @@ export interface Underway {
 }
 
 /** Why the group needs a leader. */
-export type Cause = 'failover' | 'resume' | 'found' | 'confirm' | 'relieve';
+export type Cause = 'failover' | 'resume' | 'bootstrap' | 'confirm' | 'auto-switchover';
 
 export type Intent =
   | { readonly kind: Cause }
@@ -110,7 +110,7 @@ export type Task =
     }
   /** Write the first group state, another order, or a pause; the master stays the same. */
   | {
-      readonly kind: 'settle';
+      readonly kind: 'update';
       readonly master: ServerId;
       readonly order: readonly ServerId[];
       /** Undefined: it stays as it is. */
@@ -128,7 +128,7 @@ export type Task =
     }
   /** Undo a switchover: the old master stays. */
   | {
-      readonly kind: 'return';
+      readonly kind: 'rollback';
       readonly master: ServerId;
       readonly abortCause: AbortCause;
       readonly request: string | null;

@@ -52,14 +52,14 @@ export function maybeSavePause(state: State): void {
 }
 
 /** Up to this difference all monitors show the planned end of a pause, and so the same text. */
-const SHOWN_EXACT_MS = 60_000;
+const PAUSE_END_TOLERANCE_MS = 60_000;
 
 /** The pause that is in force, with its end by this host's clock. */
 export function pauseNotice(state: State): PauseNotice | null {
   const pause = currentPause(state);
   if (pause === null) return null;
   const endUnixMs = Math.round(state.now + state.unixOffsetMs + pauseLeftMs(state));
-  const isAsPlanned = Math.abs(endUnixMs - pause.untilUnixMs) < SHOWN_EXACT_MS;
+  const isAsPlanned = Math.abs(endUnixMs - pause.untilUnixMs) < PAUSE_END_TOLERANCE_MS;
   return { untilUnixMs: isAsPlanned ? pause.untilUnixMs : endUnixMs, reason: pause.reason };
 }
 

@@ -1,6 +1,6 @@
 // The state of actions delegated to or by this monitor. The rules are in failover/remote-actions.ts.
 
-import type { Action, AskedAction } from '../model/action.js';
+import type { Action, DelegatedAction } from '../model/action.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { Message } from '../model/message.js';
 
@@ -23,7 +23,7 @@ export interface PendingAction {
   /** When it counts as failed, on the monotonic clock. */
   readonly untilMs: number;
   /** For a request that was sent: when it is repeated, and until when the local monitor may start. */
-  readonly repeat?: { readonly action: AskedAction; atMs: number; readonly beginByMs: number };
+  readonly repeat?: { readonly action: DelegatedAction; atMs: number; readonly beginByMs: number };
 }
 
 export function newRemoteActions(): RemoteActions {

@@ -50,7 +50,7 @@ export interface State {
   /** The virtual addresses on this host. */
   virtualAddress: VirtualAddressHold;
   /** Started without persistent state: takes no part in votes until it has learned what it may have promised. */
-  isBlank: boolean;
+  isRecovering: boolean;
   /** Why this monitor cannot keep its promises (its disk); null if it can. */
   muted: MuteCause | null;
   /**
@@ -98,13 +98,13 @@ export interface State {
   tenureSinceMs: number;
   tenure: Tenure;
   /** Why the local server could not be unfenced for a long time, and when that was last tried; null if it could. */
-  unopened: { readonly reason: string; readonly atMs: number } | null;
+  lastingUnfenceFailure: { readonly reason: string; readonly atMs: number } | null;
   /** Cached, because each step looks them up many times. */
   readonly localMonitors: LocalMonitorCache;
   /** Monitors that an operator requests to add, and until when this monitor keeps a link to them for that. */
   readonly joining: Map<MonitorId, number>;
   /** Candidates that get their response when a promise of this monitor has ended. */
-  readonly waitingCandidates: Map<MonitorId, VoteRequest>;
+  readonly deferredVoteRequests: Map<MonitorId, VoteRequest>;
   readonly connections: Connections;
   readonly requests: Map<string, PendingRequest>;
   /** The reset that an operator has confirmed here, and that waits for the end of all leases; null if there is none. */
@@ -133,7 +133,7 @@ export interface Connections {
   /** Whether each of these monitors is a former member. */
   readonly wanted: Map<MonitorId, boolean>;
   /** When it last tried to contact disconnected voters. */
-  knockedAtMs: number;
+  contactedAtMs: number;
 }
 
 /** What this monitor knows of another one. */
@@ -145,7 +145,7 @@ export interface Peer {
    * When the current link started or came back after a silence, or the last one ended; null if there was none in this
    * run.
    */
-  linkTurnedAtMs: number | null;
+  linkChangedAtMs: number | null;
   /** When its last heartbeat came; null if never in this run. */
   heardAtMs: number | null;
   heartbeat: Heartbeat | null;
@@ -156,7 +156,7 @@ export interface Peer {
   /** The epoch that the peer last named, believed or not. */
   claimed: Epoch | null;
   /** The highest promised epoch that the peer ever reported to be on its disk. */
-  kept: Epoch;
+  durableEpoch: Epoch;
   /** When it first said that the process of the server on its host is gone; null if it does not say so. */
   goneAtMs: number | null;
   /** The version of the group state that was last sent to it unasked. */
@@ -201,7 +201,7 @@ interface UnreportedSwitch {
 export interface Correction {
   readonly sinceMs: number;
   /** When the server was last told to follow; null if not yet. */
-  orderedAtMs: number | null;
+  followSentAtMs: number | null;
 }
 
 /** Adds an effect. Effects start in the order in which they are emitted. */
@@ -242,7 +242,7 @@ export function emitEvent(state: State, data: EventData, given: Version | null =
 export function save(state: State, change: Partial<DurableRecord>): void {
   const longestLeaseMs = Math.max(state.record.longestLeaseMs, state.config.lease?.lengthMs ?? 0);
   state.record = { ...state.record, longestLeaseMs, ...change };
-  if (state.muted !== null || state.isBlank) return;
+  if (state.muted !== null || state.isRecovering) return;
   persistRecord(state);
 }
 
@@ -255,7 +255,7 @@ export function persistRecord({ pace, now, record, effects }: State): void {
 export interface Divergence {
   /** The server process that holds them: another process may hold something else. */
   readonly instance: string;
-  readonly state: 'underway' | 'kept' | 'failed' | 'givenUp';
+  readonly state: 'underway' | 'saved' | 'failed' | 'discarded';
   readonly sinceMs: number;
   /** Null if unknown. */
   readonly percent: number | null;

@@ -15,9 +15,9 @@ export interface Tenure {
   /** Whether it has not come back from the last of them. */
   isCrashed: boolean;
   /** On its local monitor: the attempts to unfence it that have failed in a row; null without any. */
-  openings: Streak | null;
+  unfenceFailures: Streak | null;
   /** On its local monitor: why it was last abandoned, and when; null if it never was. */
-  givenUp: { readonly evidence: Evidence; readonly atMs: number } | null;
+  abandonment: { readonly evidence: Evidence; readonly atMs: number } | null;
 }
 
 /** Consecutive failures of one kind. */
@@ -29,5 +29,5 @@ export interface Streak {
 
 export function newTenure(): Tenure {
   const well = { healthySinceMs: null, replicatedSinceMs: null, hasProvenStable: false };
-  return { ...well, crashes: null, isCrashed: false, openings: null, givenUp: null };
+  return { ...well, crashes: null, isCrashed: false, unfenceFailures: null, abandonment: null };
 }

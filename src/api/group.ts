@@ -1,7 +1,7 @@
 // The group resource: its state, monitors and lease, and its summary in the list of groups.
 
 import * as z from 'zod/mini';
-import type { GroupSnapshot, ServerProspect, MonitorSnapshot } from '../../sentinel/index.js';
+import type { GroupSnapshot, ServerOutlook, MonitorSnapshot } from '../../sentinel/index.js';
 import { compareAddresses } from '../platform/endpoint/address-order.js';
 import { shownAddresses } from '../platform/endpoint/host-port.js';
 import { isoTime, toSeconds } from '../platform/values/times.js';
@@ -64,7 +64,7 @@ export interface GroupDocumentSource {
   /** Whether the summary counts the members that are ready. */
   readonly countsMembers?: boolean;
   /** Each server's eligibility for promotion. Needed only for the `noSuccessor` note. */
-  readonly prospects?: readonly ServerProspect[];
+  readonly prospects?: readonly ServerOutlook[];
   readonly nowUnixMs: number;
 }
 

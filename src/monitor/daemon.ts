@@ -150,7 +150,7 @@ export class Daemon {
       seed: Math.floor(random() * 2 ** 31),
       persist: (record) => this.#persist(group.name, record),
       unlink: (peer) => this.#wanted.release(group.name, peer),
-      knock: (peer) => this.links.knock(peer),
+      contact: (peer) => this.links.contact(peer),
     });
   }
 
@@ -193,8 +193,8 @@ export class Daemon {
       random,
       onMessage: (from, group, message) => this.#groups.get(group)?.feed({ kind: 'received', from, message }),
       onTopicMessage: (from, message) => [this.#events, this.relays].forEach((part) => part.receive(from, message)),
-      onKnocked: (peer) => {
-        for (const [, group] of this.#groups) group.feed({ kind: 'knocked', peer });
+      onContacted: (peer) => {
+        for (const [, group] of this.#groups) group.feed({ kind: 'contacted', peer });
       },
       onDuplicate: (peer, names) => this.#duplicates.found(peer, names),
       onLinked: (peer, info) => {

@@ -5,7 +5,7 @@ import {
   holdsLease,
   leaseEndMs,
   leavingServer,
-  mayHaveOpened,
+  mayHaveUnfenced,
   serversOf,
   votersOf,
   type State,
@@ -21,7 +21,7 @@ export function engineNotifier(engine: Engine): (state: State) => void {
   return (state) => {
     const { groupState, highestTimeline } = state.record;
     const untilMs = holdsLease(state) ? leaseEndMs(state) : 0;
-    engine.noteLease?.({ untilMs, hasGroupState: groupState !== null, mayHaveOpened: mayHaveOpened(state) });
+    engine.noteLease?.({ untilMs, hasGroupState: groupState !== null, mayHaveUnfenced: mayHaveUnfenced(state) });
     const detachment = detachmentHere(state);
     if (groupState === notified && wasWitness === (detachment !== null) && highestTimeline === notifiedTimeline) return;
     notifiedTimeline = highestTimeline;

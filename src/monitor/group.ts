@@ -8,8 +8,8 @@ import {
   forecast,
   inspect,
   isFenceConfirmed,
-  isLeftBehind,
-  lastWatchdogOrder,
+  followsFormerGroup,
+  finalWatchdogCommand,
   MAX_CONCERNS,
   newPipeline,
   previewOf,
@@ -18,7 +18,7 @@ import {
   step,
   takeEffects,
   tick,
-  watchdogOrder,
+  watchdogCommand,
   type Action,
   type ActionResult,
   type GroupEvent,
@@ -70,7 +70,7 @@ export interface GroupOptions {
   readonly send: (to: MonitorId, message: Message) => void;
   readonly link: (peer: MonitorId, isFormer: boolean) => void;
   readonly unlink: (peer: MonitorId) => void;
-  readonly knock: (peer: MonitorId) => void;
+  readonly contact: (peer: MonitorId) => void;
   readonly emitEvent: (event: GroupEvent) => void;
   readonly answer: (id: string, outcome: Outcome) => void;
 }
@@ -167,7 +167,7 @@ class RunningGroup implements Group {
     this.#isClosed = true;
     this.#cancelTick();
     const { watchdogs = [] } = this.#options;
-    for (const watchdog of watchdogs) watchdog.end(lastWatchdogOrder(this.#state));
+    for (const watchdog of watchdogs) watchdog.end(finalWatchdogCommand(this.#state));
     this.#options.lostAndFound?.close();
     await this.#options.mover?.close();
     while (this.#pipeline.writing !== null) await this.#writing;
@@ -188,7 +188,7 @@ class RunningGroup implements Group {
     }
     this.#isStepping = false;
     this.#noteGroup(this.#state);
-    for (const watchdog of this.#options.watchdogs ?? []) watchdog.follow(watchdogOrder(this.#state));
+    for (const watchdog of this.#options.watchdogs ?? []) watchdog.follow(watchdogCommand(this.#state));
     pushEffects(this.#pipeline, takeEffects(this.#state), this.#performer);
     this.#planTick();
   }
@@ -231,8 +231,8 @@ class RunningGroup implements Group {
         return this.#options.link(effect.peer, effect.isFormer);
       case 'unlink':
         return this.#options.unlink(effect.peer);
-      case 'knock':
-        return this.#options.knock(effect.peer);
+      case 'contact':
+        return this.#options.contact(effect.peer);
       case 'detach':
         return this.#detach(effect.server);
       case 'probe':
@@ -253,10 +253,10 @@ class RunningGroup implements Group {
     const { lostAndFound, timers } = this.#options;
     const startedAtMs = timers.nowMs();
     const reached = this.#reach(server);
-    const result = await (depth === 'pulse' ? reached.pulse(timeoutMs) : reached.probe(timeoutMs));
+    const result = await (depth === 'ping' ? reached.ping(timeoutMs) : reached.probe(timeoutMs));
     if (result.kind === 'answered') this.#probeMs.set(server, timers.nowMs() - startedAtMs);
     if (result.kind === 'answered' && result.position !== null) lostAndFound?.note(server, result.position);
-    if (result.kind === 'answered' && isLeftBehind(this.#state, server, result)) void reached.leave?.(timeoutMs);
+    if (result.kind === 'answered' && followsFormerGroup(this.#state, server, result)) void reached.leave?.(timeoutMs);
     const seen = this.#options.fencer?.completeProbe(server, result);
     this.#options.powerFence?.maybeCheck(server);
     this.feed({ kind: 'probed', server, result: this.#withConcerns(server, seen ?? result) });
@@ -288,9 +288,9 @@ class RunningGroup implements Group {
     this.feed({ kind: 'performed', action, server, result });
   }
 
-  async #performFor({ asker, action }: Extract<Effect, { kind: 'performFor' }>): Promise<void> {
+  async #performFor({ requester, action }: Extract<Effect, { kind: 'performFor' }>): Promise<void> {
     const result = await this.#execute(action);
-    this.feed({ kind: 'performedFor', asker, server: action.server, result });
+    this.feed({ kind: 'performedFor', requester, server: action.server, result });
   }
 
   #execute(effect: Extract<Effect, { kind: Action }>): Promise<ActionResult> {

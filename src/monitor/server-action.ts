@@ -47,20 +47,20 @@ export function actOnServer(
     case 'hold':
       return server.hold(effect.timeoutMs, timeoutMs);
     case 'resume':
-      return server.resume({ dismissesClients: effect.dismissesClients, timeoutMs });
+      return server.resume({ disconnectsClients: effect.disconnectsClients, timeoutMs });
   }
 }
 
 async function promote(
-  { opens, isReturn, witnesses = 0 }: Extract<Effect, { kind: 'promote' }>,
+  { unfences, isReturn, witnesses = 0 }: Extract<Effect, { kind: 'promote' }>,
   dependencies: ActionDependencies,
 ): Promise<ActionResult> {
   const { server, timeoutMs, fencer } = dependencies;
   const shortfall =
     witnesses === 0 ? null : await gatherWrites({ ...dependencies, witnesses, timeoutMs: timeoutMs / 2 });
   if (shortfall !== null) return { isDone: false, reason: shortfall };
-  if (fencer === null) return server.promote({ timeoutMs, opens: true, isReturn });
-  return server.promote({ timeoutMs, opens, isReturn });
+  if (fencer === null) return server.promote({ timeoutMs, unfences: true, isReturn });
+  return server.promote({ timeoutMs, unfences, isReturn });
 }
 
 function saveDivergedWrites(

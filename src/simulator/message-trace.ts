@@ -1,6 +1,6 @@
 import { hostOf, type Effect, type Message } from '../../sentinel/index.js';
 import type { Observer, Site } from './model/site.js';
-import { actRefusalText } from '../texts/refusals.js';
+import { actionRefusalText } from '../texts/refusals.js';
 import { voteRefusalText } from '../texts/voting-text.js';
 
 /** Adds the messages of the monitors to the trace, without heartbeats. */
@@ -29,12 +29,12 @@ function describe(message: Message): string | null {
       return `write ${message.epoch}/${message.groupState.version}: ${message.groupState.phase} ${hostOf(message.groupState.target ?? message.groupState.master)}`;
     case 'written':
       return `${message.isStored ? 'stored' : 'did not store'} ${message.epoch}/${message.version}`;
-    case 'act':
+    case 'actionRequest':
       return `asks for ${message.action.kind} ${hostOf(message.action.server)} in epoch ${message.epoch}`;
-    case 'acted':
+    case 'actionResult':
       return message.result.isDone ? 'has done it' : `has not done it: ${message.result.reason}`;
-    case 'actRefused':
-      return `does not do it: ${actRefusalText(message.refusal)}`;
+    case 'actionRefused':
+      return `does not do it: ${actionRefusalText(message.refusal)}`;
     case 'release':
       return 'releases the lease';
     case 'heartbeat':
@@ -42,8 +42,8 @@ function describe(message: Message): string | null {
     case 'invite':
     case 'probeRequest':
     case 'leased':
-    case 'ask':
-    case 'asked':
+    case 'request':
+    case 'response':
     case 'observation':
       return null;
   }

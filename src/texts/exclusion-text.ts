@@ -1,6 +1,6 @@
 // Explains why a replica cannot be promoted, and suggests the commands with which an operator can pick a master.
 
-import type { Exclusion, JudgedReplica, ServerId, ServerProspect } from '../../sentinel/index.js';
+import type { Exclusion, ReplicaEligibility, ServerId, ServerOutlook } from '../../sentinel/index.js';
 import { durationText, sizeText } from '../platform/values/measure-text.js';
 import { shownAddresses } from '../platform/endpoint/host-port.js';
 
@@ -36,8 +36,8 @@ const UNFIT: Readonly<Record<Exclusion['unfit'], string>> = {
 };
 
 /** Why each replica cannot be promoted. `prospects` supplies the figures, and may be empty. */
-export function replicasText(replicas: readonly JudgedReplica[], prospects: readonly ServerProspect[]): string {
-  const reasonOf = ({ server, unfit }: JudgedReplica): string => {
+export function replicasText(replicas: readonly ReplicaEligibility[], prospects: readonly ServerOutlook[]): string {
+  const reasonOf = ({ server, unfit }: ReplicaEligibility): string => {
     if (unfit === null) return 'it can be promoted';
     const exact = prospects.filter(isExcluded).find((each) => each.server === server && each.unfit === unfit);
     return exact === undefined ? unfitText(unfit) : exclusionText(exact);
@@ -46,7 +46,7 @@ export function replicasText(replicas: readonly JudgedReplica[], prospects: read
 }
 
 /** The command that accepts the smallest loss; null if accepting a loss would not help. */
-export function acceptLossText(prospects: readonly ServerProspect[]): string | null {
+export function acceptLossText(prospects: readonly ServerOutlook[]): string | null {
   const excluded = prospects.filter(isExcluded);
   if (excluded.some(({ unfit }) => unfit === 'link-down-too-long'))
     return 'accept the loss of all writes since its link went down with: ts failover --accept-loss 1';
@@ -62,7 +62,7 @@ export function forceText(server: ServerId): string {
   return `preview a forced promotion with: ts failover ${server} --force`;
 }
 
-function isExcluded(prospect: ServerProspect): prospect is Extract<ServerProspect, { readonly kind: 'excluded' }> {
+function isExcluded(prospect: ServerOutlook): prospect is Extract<ServerOutlook, { readonly kind: 'excluded' }> {
   return prospect.kind === 'excluded';
 }
 

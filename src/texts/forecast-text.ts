@@ -1,6 +1,6 @@
 // Describes what would happen if a server or host failed (`ts why`), or if a change were applied (`--dry-run`).
 
-import type { HostLoss, ServerProspect, Fate, Loss, Preview } from '../../sentinel/index.js';
+import type { HostLoss, ServerOutlook, Fate, Loss, Preview } from '../../sentinel/index.js';
 import { exclusionText } from './exclusion-text.js';
 import { backoffText, pauseText } from './maintenance-text.js';
 import { stopText } from './status-text.js';
@@ -9,7 +9,7 @@ import { durationText, sizeText } from '../platform/values/measure-text.js';
 import { printable } from '../platform/values/printable.js';
 
 /** Whether a server would be promoted now; the server is the subject of the sentence. */
-export function prospectText(prospect: ServerProspect): string {
+export function prospectText(prospect: ServerOutlook): string {
   switch (prospect.kind) {
     case 'isMaster':
       return 'is the master';
@@ -20,7 +20,7 @@ export function prospectText(prospect: ServerProspect): string {
   }
 }
 
-function lastResortText({ pastFailure }: Extract<ServerProspect, { readonly kind: 'successor' }>): string {
+function lastResortText({ pastFailure }: Extract<ServerOutlook, { readonly kind: 'successor' }>): string {
   if (pastFailure === undefined) return '';
   const what =
     pastFailure.cause === 'unfence-failed' ? `could not be unfenced (${pastFailure.reason})` : 'failed repeatedly';

@@ -1,6 +1,6 @@
 // The wording of the notes below the table. Each states a problem and what to do about it.
 
-import type { FirstStart, MonitorId, Note, Removal, ServerId, ServerProspect } from '../../sentinel/index.js';
+import type { FirstStart, MonitorId, Note, Removal, ServerId, ServerOutlook } from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { backoffText, pauseText } from './maintenance-text.js';
 import { orderCommand, acceptLossText, forceText, replicasText } from './exclusion-text.js';
@@ -12,7 +12,7 @@ import { durationText } from '../platform/values/measure-text.js';
 type NoteOf<K extends Note['kind']> = Extract<Note, { readonly kind: K }>;
 
 /** `prospects` supplies the figures for excluded replicas, and may be empty. */
-export function noteText(note: Note, prospects: readonly ServerProspect[] = []): string {
+export function noteText(note: Note, prospects: readonly ServerOutlook[] = []): string {
   switch (note.kind) {
     case 'removed':
       return `${removalText(note)}.`;
@@ -175,7 +175,7 @@ function electedText(masters: readonly ServerId[]): string {
   return `${found}. The cluster elects its own master: if this persists, investigate with its own tools.`;
 }
 
-function successorText(note: NoteOf<'noSuccessor'>, prospects: readonly ServerProspect[]): string {
+function successorText(note: NoteOf<'noSuccessor'>, prospects: readonly ServerOutlook[]): string {
   const { master, replicas, isLossEnough, isMasterRunning, forcible } = note;
   const accept = acceptLossText(prospects) ?? 'accept a loss with: ts failover --accept-loss BYTES';
   const way = isLossEnough ? accept : forcible && forceText(forcible);

@@ -1,6 +1,6 @@
 // The message and error code for each outcome of an operator's request.
 
-import type { ActRefusal, Change, Outcome, ServerProspect, AbortCause } from '../../sentinel/index.js';
+import type { ActionRefusal, Change, Outcome, ServerOutlook, AbortCause } from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { ErrorCode } from '../platform/errors.js';
 import { durationText } from '../platform/values/measure-text.js';
@@ -34,14 +34,14 @@ export type RefusalCode = Extract<
 >;
 
 /** `prospects` supplies the figures for excluded replicas, and may be empty. */
-export function answerOf(outcome: Outcome, prospects: readonly ServerProspect[] = []): Answer {
+export function answerOf(outcome: Outcome, prospects: readonly ServerOutlook[] = []): Answer {
   const [code, write] = ANSWERS[outcome.kind];
   const text = (write as WriteText<Outcome>)(outcome, prospects);
   return code === 'done' ? { isDone: true, text } : { isDone: false, code, text };
 }
 
 type OutcomeOf<K extends Outcome['kind']> = Extract<Outcome, { readonly kind: K }>;
-type WriteText<O extends Outcome> = (outcome: O, prospects: readonly ServerProspect[]) => string;
+type WriteText<O extends Outcome> = (outcome: O, prospects: readonly ServerOutlook[]) => string;
 type Row<K extends Outcome['kind']> = readonly [code: RefusalCode | 'done', write: WriteText<OutcomeOf<K>>];
 
 const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
@@ -294,7 +294,7 @@ function masterText({ master, others }: OutcomeOf<'memberIsMaster'>): string {
   return `${splitAddress(master).host} is the master; ${advice}. Nothing was changed`;
 }
 
-function noReplicaText({ replicas, forcible }: OutcomeOf<'noReplica'>, prospects: readonly ServerProspect[]): string {
+function noReplicaText({ replicas, forcible }: OutcomeOf<'noReplica'>, prospects: readonly ServerOutlook[]): string {
   const advice = acceptLossText(prospects) ?? (forcible === undefined ? null : forceText(forcible));
   const reasons = `no replica can be promoted: ${replicasText(replicas, prospects)}`;
   return advice === null ? reasons : `${reasons}; to promote one anyway, ${advice}`;
@@ -321,7 +321,7 @@ export function abortCauseText(abortCause: AbortCause): string {
     case 'localMonitorLate':
       return `${abortCause.localMonitor} did not respond in time`;
     case 'localMonitorRefused':
-      return actRefusalText(abortCause.refusal);
+      return actionRefusalText(abortCause.refusal);
     case 'leaderLost':
       return 'the leader failed during the switchover';
     case 'notPromoted':
@@ -330,7 +330,7 @@ export function abortCauseText(abortCause: AbortCause): string {
 }
 
 /** Why a monitor rejected a leader's action. */
-export function actRefusalText(refusal: ActRefusal): string {
+export function actionRefusalText(refusal: ActionRefusal): string {
   switch (refusal.kind) {
     case 'notLocalMonitor':
       return `${refusal.monitor} is not its local monitor`;

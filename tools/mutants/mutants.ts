@@ -113,7 +113,7 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a monitor without persistent state writes no record',
     'state/state.ts',
-    ' || state.isBlank) return;',
+    ' || state.isRecovering) return;',
     ') return;',
   ),
   mutant('a lease takes a majority', 'lease/lease.ts', 'sorted[neededOf(state, voters) - 1]', 'sorted[0]'),
@@ -126,8 +126,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'the voters of a lost master are free only when it is fenced',
     'fencing/guard.ts',
-    "if (state.guard.state === 'fenced' && isLetGo(state, server))",
-    'if (isLetGo(state, server))',
+    "if (state.guard.state === 'fenced' && isRelinquished(state, server))",
+    'if (isRelinquished(state, server))',
   ),
   mutant(
     'a local monitor fences its own master before it campaigns to replace it',
@@ -169,7 +169,7 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'while voters change it takes both majorities',
     'members/members.ts',
-    '[settledVoters(state), next.voters] : [next.voters]',
+    '[currentVoters(state), next.voters] : [next.voters]',
     '[next.voters] : [next.voters]',
   ),
   mutant(
@@ -193,8 +193,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a monitor that hears of promises that it has forgotten starts without persistent state',
     'consensus/persistence.ts',
-    'if (reported > record.promised && !state.isBlank)',
-    'if (reported < 0 && !state.isBlank)',
+    'if (reported > record.promised && !state.isRecovering)',
+    'if (reported < 0 && !state.isRecovering)',
   ),
   mutant(
     'no group state of a leader below the promised epoch is stored',

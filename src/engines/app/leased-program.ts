@@ -96,8 +96,8 @@ export class LeasedProgram implements LocalMember {
     if (master !== null && master !== this.#context.server) this.#former = null;
   }
 
-  noteLease({ untilMs, mayHaveOpened }: LeaseNote): void {
-    if (mayHaveOpened && this.#inheritedUntilMs > 0)
+  noteLease({ untilMs, mayHaveUnfenced }: LeaseNote): void {
+    if (mayHaveUnfenced && this.#inheritedUntilMs > 0)
       [this.#former, this.#inheritedUntilMs] = [{ untilMs: this.#inheritedUntilMs }, 0];
     const isLonger = untilMs > this.#leaseUntilMs;
     this.#leaseUntilMs = untilMs;

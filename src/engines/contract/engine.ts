@@ -80,7 +80,7 @@ export interface LeaseNote {
   /** False until the group has its first master. */
   readonly hasGroupState: boolean;
   /** Whether this monitor may have unfenced the server before it restarted. Only for engines with fencing tokens. */
-  readonly mayHaveOpened: boolean;
+  readonly mayHaveUnfenced: boolean;
 }
 
 /** The members of a group, as this monitor knows them. */
@@ -104,7 +104,7 @@ export interface EngineServer extends WatchedServer {
    * A cheap liveness check. Returns `alive` if the process from the last report still responds; otherwise falls back to
    * a full probe.
    */
-  pulse(timeoutMs: number): Promise<ProbeResult>;
+  ping(timeoutMs: number): Promise<ProbeResult>;
   /** Makes the server a master and verifies its role. A server that is already a master is only fenced or unfenced. */
   promote(options: PromoteOptions): Promise<ActionResult>;
   /** Makes the server refuse writes but not reads. Verified by its settings and, on a master, by a test write. */
@@ -154,14 +154,14 @@ export interface FollowOptions {
 }
 
 export interface ResumeOptions {
-  readonly dismissesClients: boolean;
+  readonly disconnectsClients: boolean;
   readonly timeoutMs: number;
 }
 
 export interface PromoteOptions {
   readonly timeoutMs: number;
   /** If false, the server is fenced atomically with the promotion. */
-  readonly opens: boolean;
+  readonly unfences: boolean;
   /** Restores the role of the master in the group state. Changes nothing if it never lost the role. */
   readonly isReturn?: boolean;
 }

@@ -74,7 +74,7 @@ export function createMemberEngine({ settings, caller, createLocal, complete }: 
       return {
         server,
         probe,
-        pulse: probe,
+        ping: probe,
         ...((server === localServer ? local?.actions : undefined) ?? refusedActions(server)),
         // An inactive server rejects clients on its own.
         dismiss: () => Promise.resolve({ isDone: true, position: null }),

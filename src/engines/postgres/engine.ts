@@ -67,7 +67,7 @@ function remoteServer(server: ServerId, prober: Prober, isLed: boolean): Omit<En
   return {
     server,
     probe: (timeoutMs) => prober.probe('report', timeoutMs).then(distrustRefusal),
-    pulse: (timeoutMs) => prober.probe('pulse', timeoutMs).then(distrustRefusal),
+    ping: (timeoutMs) => prober.probe('ping', timeoutMs).then(distrustRefusal),
     promote: refuse,
     fence: () => Promise.resolve({ ...failure, server: 'answers' }),
     dismiss: refuse,

@@ -81,13 +81,13 @@ export class LocalServer implements EngineServer {
     return this.#probe('report', timeoutMs);
   }
 
-  pulse(timeoutMs: number): Promise<ProbeResult> {
-    return this.#probe('pulse', timeoutMs);
+  ping(timeoutMs: number): Promise<ProbeResult> {
+    return this.#probe('ping', timeoutMs);
   }
 
-  async promote({ timeoutMs, opens }: PromoteOptions): Promise<ActionResult> {
+  async promote({ timeoutMs, unfences }: PromoteOptions): Promise<ActionResult> {
     const promoted = await this.#act({ kind: 'promote' }, timeoutMs);
-    return this.#withPosition(promoted.isDone && opens ? await this.#sendUnfence(timeoutMs) : promoted, timeoutMs);
+    return this.#withPosition(promoted.isDone && unfences ? await this.#sendUnfence(timeoutMs) : promoted, timeoutMs);
   }
 
   async fence({ timeoutMs }: FenceOptions): Promise<FenceResult> {
@@ -139,14 +139,14 @@ export class LocalServer implements EngineServer {
     return Promise.resolve(this.#options.prober.close());
   }
 
-  async #probe(depth: 'pulse' | 'report', timeoutMs: number): Promise<ProbeResult> {
+  async #probe(depth: 'ping' | 'report', timeoutMs: number): Promise<ProbeResult> {
     const { agent, prober } = this.#options;
     const untilMs = agent.timers.nowMs() + timeoutMs;
     const problem = this.#fault?.kind === 'faulty' && this.#fault.fault !== 'no-agent' ? this.#fault : null;
     // A timeout would count against a server that is not prepared yet, and could get it killed.
     const result = this.#withConcerns(await prober.probe(depth, problem === null ? timeoutMs : timeoutMs / 2));
     this.#hasResponded ||= result.kind === 'answered';
-    if (result.kind === 'answered' && result.isNeverOpened === true && problem?.fault !== 'other-cluster')
+    if (result.kind === 'answered' && result.isNeverUnfenced === true && problem?.fault !== 'other-cluster')
       return result;
     if (problem !== null) return problem;
     if (result.kind === 'refused') return this.#confirmExit(Math.max(1, untilMs - agent.timers.nowMs()));

@@ -13,7 +13,7 @@ import type { Failure } from './connection/failure.js';
 import { hold, resume } from './actions/switchover.js';
 import type { MasterLimits } from './limits/master-limits.js';
 import { isFence, limitsIn, READ_LIMITS } from './limits/write-limits.js';
-import { probe, pulse } from './session/probe.js';
+import { probe, ping } from './session/probe.js';
 import { promote } from './actions/promote.js';
 import { createSession, type RedisPeer, type Session, type SessionOptions } from './session/session.js';
 
@@ -45,7 +45,7 @@ export function createRedisServer({ server, isAudited, limits, ...options }: Red
   return {
     server,
     probe: (timeoutMs) => query(timeoutMs, probe),
-    pulse: (timeoutMs) => query(timeoutMs, pulse),
+    ping: (timeoutMs) => query(timeoutMs, ping),
     promote: ({ timeoutMs, ...request }) => {
       const target = {
         ...request,
@@ -61,7 +61,7 @@ export function createRedisServer({ server, isAudited, limits, ...options }: Red
       return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
     },
     interrupt: (timeoutMs) => killScript(access, timeoutMs),
-    leave: (timeoutMs) => act(timeoutMs, (peer) => promote(peer, { opens: false, limits: null })),
+    leave: (timeoutMs) => act(timeoutMs, (peer) => promote(peer, { unfences: false, limits: null })),
     dismiss: (timeoutMs) => act(timeoutMs, dismiss),
     unfence: async ({ timeoutMs, isWanted }) => {
       let given = limits.of(server);
@@ -83,7 +83,7 @@ export function createRedisServer({ server, isAudited, limits, ...options }: Red
     copyDivergedWrites: (request) => copyDivergedWrites(copyContextOf({ session, request, options, server })),
     advise: (timeoutMs) => advise(session, access, timeoutMs),
     hold: (forMs, timeoutMs) => act(timeoutMs, (peer) => hold(peer, forMs)),
-    resume: ({ dismissesClients, timeoutMs }) => act(timeoutMs, (peer) => resume(peer, dismissesClients)),
+    resume: ({ disconnectsClients, timeoutMs }) => act(timeoutMs, (peer) => resume(peer, disconnectsClients)),
     onConnectionLost: (listener) => session.onLost(listener),
     onProcess: (listener) => {
       session.onIdentified(({ processId }) => {

@@ -1,7 +1,7 @@
 // Drives the watchdogs that stop a master whose monitor has died or hung: the packet filter (bin/quorate-block) drops
 // its traffic, and the device (bin/quorate-watchdog) resets the host. Both take the same commands, which come from
 // sentinel/fencing/guard.ts.
-import type { Concern, ServerId, WatchdogOrder } from '../../../sentinel/index.js';
+import type { Concern, ServerId, WatchdogCommand } from '../../../sentinel/index.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
@@ -42,8 +42,8 @@ export async function prepareWatchdogs(
 /** The watchdog of one group's local server. Sends one request at a time; the latest command wins. */
 export class Watchdog {
   readonly #options: WatchdogOptions;
-  #wanted: WatchdogOrder | null = null;
-  #sent: WatchdogOrder | null = null;
+  #wanted: WatchdogCommand | null = null;
+  #sent: WatchdogCommand | null = null;
   /** When to resend `#sent`. */
   #repeatAtMs = Number.POSITIVE_INFINITY;
   /** The latest time at which the kernel stops the traffic; infinite unless known to be armed. */
@@ -56,13 +56,13 @@ export class Watchdog {
   }
 
   /** Called after each step of the core. Does nothing unless the command has changed or is due to be repeated. */
-  follow(command: WatchdogOrder | null): void {
+  follow(command: WatchdogCommand | null): void {
     this.#wanted = command;
     if (this.#sending === null && this.#due() !== null) this.#sending = this.#sendAll();
   }
 
   /** Sends the final command at shutdown. A device is always disarmed, because a clean stop must not reset the host. */
-  end(command: WatchdogOrder | null): void {
+  end(command: WatchdogCommand | null): void {
     this.follow(
       command === null || this.#options.device === undefined ? command : { kind: 'disarm', server: command.server },
     );
@@ -96,7 +96,7 @@ export class Watchdog {
     return [{ word: null, text }];
   }
 
-  #due(): WatchdogOrder | null {
+  #due(): WatchdogCommand | null {
     const [wanted, sent] = [this.#wanted, this.#sent];
     const isSent = wanted?.kind === sent?.kind && wanted?.server === sent?.server && untilOf(wanted) === untilOf(sent);
     return isSent && this.#options.timers.nowMs() < this.#repeatAtMs ? null : wanted;
@@ -112,7 +112,7 @@ export class Watchdog {
     this.#sending = null;
   }
 
-  #record(command: WatchdogOrder, { result, detail }: FenceOutcome): void {
+  #record(command: WatchdogCommand, { result, detail }: FenceOutcome): void {
     const { log, timers } = this.#options;
     const failure = result === 'done' ? null : detail;
     const { server } = command;
@@ -129,12 +129,12 @@ export class Watchdog {
   }
 }
 
-function untilOf(command: WatchdogOrder | null): number {
+function untilOf(command: WatchdogCommand | null): number {
   return command?.kind === 'renew' ? command.untilMs : Number.POSITIVE_INFINITY;
 }
 
 /** Times are absolute, so a delayed request cannot extend the lease. */
-function requestOf(command: WatchdogOrder, nowMs: number): string {
+function requestOf(command: WatchdogCommand, nowMs: number): string {
   if (command.kind === 'renew') return `renew ${command.server} ${uptimeAfter(command.untilMs - nowMs)}`;
   return command.kind === 'expire' ? admissionOf(command.server) : `disarm ${command.server}`;
 }

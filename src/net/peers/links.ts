@@ -41,7 +41,7 @@ export interface PeerLinksOptions extends ConnectorOptions {
   /** Called as soon as the connection is lost; always after `onLinked` for the same link. */
   readonly onUnlinked: (peer: MonitorId, reason: string, isClosed: boolean) => void;
   /** An unknown monitor has sent a greeting with a valid secret. It gets no link. */
-  readonly onKnocked?: (peer: MonitorId) => void;
+  readonly onContacted?: (peer: MonitorId) => void;
   /** Two processes with the same ID are connecting alternately. `names` describes both. */
   readonly onDuplicate: (peer: MonitorId, names: readonly string[]) => void;
 }
@@ -111,7 +111,7 @@ export class PeerLinks {
   }
 
   /** Connects once to a peer that should be the dialler, to announce this monitor. No link results. */
-  knock(id: MonitorId): void {
+  contact(id: MonitorId): void {
     const [peer, address] = [this.#peers.get(id), readAddress(id)];
     if (peer?.dialler !== null || peer.link !== null || address === null || this.#isClosed) return;
     const socket = this.#connector.open(address).unref();
@@ -254,7 +254,7 @@ export class PeerLinks {
     const peer = refused.dialled === null ? undefined : this.#peers.get(refused.dialled);
     const { reason, claimed } = refused.refusal;
     const caller = refused.dialled === null && claimed !== null ? monitorId(claimed) : null;
-    if (caller !== null && reason === 'unknown-here') this.#options.onKnocked?.(caller);
+    if (caller !== null && reason === 'unknown-here') this.#options.onContacted?.(caller);
     // An announcement is always refused.
     if (peer?.dialler === null || (caller !== null && reason === 'wrong-direction' && this.#peers.has(caller))) return;
     if (peer === undefined) logRefusal(this.#unknownPeersLog, refused);

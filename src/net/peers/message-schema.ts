@@ -6,7 +6,7 @@ import {
   MAX_MEMBERS,
   type ActionResult,
   type VirtualAddressNote,
-  type AskedAction,
+  type DelegatedAction,
   type Evidence,
   type Fault,
   type SaveProgress,
@@ -28,7 +28,7 @@ import {
   timeMsSchema as timeMs,
 } from '../../platform/values/schemas.js';
 import {
-  actRefusalSchema,
+  actionRefusalSchema,
   changeSchema as change,
   muteCauseSchema as muteCause,
   pauseSchema as pause,
@@ -122,17 +122,17 @@ const addressNote: z.ZodMiniType<VirtualAddressNote> = z.object({
 
 export const isValidNote = (value: unknown): boolean => addressNote.safeParse(value).success;
 
-const action: z.ZodMiniType<AskedAction> = z.discriminatedUnion('kind', [
+const action: z.ZodMiniType<DelegatedAction> = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('promote'),
     server,
-    opens: z.boolean(),
+    unfences: z.boolean(),
     isReturn: z.boolean(),
     witnesses: z.optional(z.int().check(z.gte(0), z.lte(MAX_MEMBERS))),
   }),
   z.object({ kind: z.literal('follow'), server, master: server, keepsClients: z.boolean() }),
   z.object({ kind: z.literal('hold'), server, timeoutMs: timeMs }),
-  z.object({ kind: z.literal('resume'), server, dismissesClients: z.boolean() }),
+  z.object({ kind: z.literal('resume'), server, disconnectsClients: z.boolean() }),
 ]);
 const actionResult: z.ZodMiniType<ActionResult> = z.union([
   z.object({ isDone: z.literal(true), position: z.nullable(position) }),
@@ -147,11 +147,11 @@ export const MESSAGE_SCHEMAS: { readonly [K in Message['kind']]: z.ZodMiniType<E
     kind: z.literal('heartbeat'),
     seq: count,
     everyMs: timeMs,
-    echoes: list(z.object({ monitor, seq: count, heldMs: timeMs, kept: epoch })),
+    echoes: list(z.object({ monitor, seq: count, heldMs: timeMs, durableEpoch: epoch })),
     diskMs: timeMs,
     lateMs: timeMs,
     promised: epoch,
-    kept: epoch,
+    durableEpoch: epoch,
     version: z.nullable(z.object({ epoch, version: count })),
     master: z.nullable(server),
     leads: z.nullable(epoch),
@@ -163,8 +163,8 @@ export const MESSAGE_SCHEMAS: { readonly [K in Message['kind']]: z.ZodMiniType<E
     highWaterMark: z.nullable(position),
     heldMs: z.nullable(timeMs),
     obstacle: z.nullable(text),
-    openFailure: z.optional(text),
-    givenUp: z.optional(evidence),
+    unfenceFailure: z.optional(text),
+    abandonment: z.optional(evidence),
     muted: z.nullable(muteCause),
     virtualAddressNotes: list(addressNote),
     pausedMs: z.optional(count),
@@ -202,18 +202,18 @@ export const MESSAGE_SCHEMAS: { readonly [K in Message['kind']]: z.ZodMiniType<E
     isStored: z.boolean(),
     promised: epoch,
   }),
-  act: z.object({
-    kind: z.literal('act'),
+  actionRequest: z.object({
+    kind: z.literal('actionRequest'),
     epoch,
     seq: count,
     heard: z.object({ seq: count, agoMs: timeMs }),
     withinMs: timeMs,
     action,
   }),
-  acted: z.object({ kind: z.literal('acted'), epoch, seq: count, result: actionResult }),
-  actRefused: z.object({ kind: z.literal('actRefused'), epoch, seq: count, refusal: actRefusalSchema }),
-  ask: z.object({ kind: z.literal('ask'), id: name, change }),
-  asked: z.object({ kind: z.literal('asked'), id: name, outcome }),
+  actionResult: z.object({ kind: z.literal('actionResult'), epoch, seq: count, result: actionResult }),
+  actionRefused: z.object({ kind: z.literal('actionRefused'), epoch, seq: count, refusal: actionRefusalSchema }),
+  request: z.object({ kind: z.literal('request'), id: name, change }),
+  response: z.object({ kind: z.literal('response'), id: name, outcome }),
   observation: z.object({
     kind: z.literal('observation'),
     views: list(view),

@@ -3,7 +3,7 @@
 import * as z from 'zod/mini';
 import {
   MAX_MEMBERS,
-  type ActRefusal,
+  type ActionRefusal,
   type Change,
   type MuteCause,
   type Outcome,
@@ -62,7 +62,7 @@ const unfit = z.enum([
 ]);
 const voterCount = z.object({ voters: count, needed: count, usable: count, missing: list(monitor) });
 
-export const actRefusalSchema: z.ZodMiniType<ActRefusal> = z.discriminatedUnion('kind', [
+export const actionRefusalSchema: z.ZodMiniType<ActionRefusal> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('notLocalMonitor'), monitor }),
   z.object({ kind: z.literal('epochImpossible'), epoch }),
   z.object({ kind: z.literal('epochPromised'), epoch }),
@@ -76,7 +76,7 @@ const abortCause: z.ZodMiniType<AbortCause> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('actionFailed'), reason: text }),
   z.object({ kind: z.literal('localMonitorAbsent'), server }),
   z.object({ kind: z.literal('localMonitorLate'), localMonitor: monitor }),
-  z.object({ kind: z.literal('localMonitorRefused'), refusal: actRefusalSchema }),
+  z.object({ kind: z.literal('localMonitorRefused'), refusal: actionRefusalSchema }),
   z.object({ kind: z.literal('leaderLost') }),
   z.object({ kind: z.literal('notPromoted'), server }),
 ]);

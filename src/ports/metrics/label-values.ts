@@ -21,16 +21,16 @@ export const OUTCOMES = namesOf<FailoverSummary['outcome']>({
 export const PHASES = namesOf<'election' | Exclude<LeadershipState, 'idle' | 'looking' | 'campaigning' | 'leading'>>({
   election: 1,
   recording: 1,
-  nearing: 1,
+  preparing: 1,
   holding: 1,
-  equalising: 1,
+  synchronizing: 1,
   demoting: 1,
   promoting: 1,
   confirming: 1,
   fencing: 1,
-  returning: 1,
-  settling: 1,
-  opening: 1,
+  reverting: 1,
+  committing: 1,
+  activating: 1,
   unfencing: 1,
 });
 export const FENCE_METHODS = namesOf<FenceMethod>({ refuse: 1, disconnect: 1, block: 1, stop: 1 });

@@ -56,11 +56,11 @@ export function unbacked(message: Message, { to, disk, lengthMs }: Backing): str
     case 'invite':
     case 'probeRequest':
     case 'release':
-    case 'act':
-    case 'acted':
-    case 'actRefused':
-    case 'ask':
-    case 'asked':
+    case 'actionRequest':
+    case 'actionResult':
+    case 'actionRefused':
+    case 'request':
+    case 'response':
     case 'observation':
       return null;
   }

@@ -1,4 +1,4 @@
-import type { Asker } from '../../../sentinel/index.js';
+import type { Requester } from '../../../sentinel/index.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 
@@ -10,24 +10,24 @@ export function watchLateActions(site: Site): Observer {
   const waitsUntilMs = new Map<string, number>();
   return {
     onEffect: (host, effect) => {
-      if (effect.kind === 'send' && effect.message.kind === 'act') {
+      if (effect.kind === 'send' && effect.message.kind === 'actionRequest') {
         const { epoch, seq, withinMs } = effect.message;
         const key = keyOf({ monitor: host.monitor, epoch, seq });
         // A repetition does not change for how long the leader waits.
         if (!waitsUntilMs.has(key)) waitsUntilMs.set(key, site.agenda.now + (2 * withinMs) / host.clock.rate);
       }
       if (effect.kind !== 'performFor') return;
-      const { asker, action } = effect;
-      const text = `${host.monitor} begins to ${action.kind} ${action.server} for ${asker.monitor}`;
+      const { requester, action } = effect;
+      const text = `${host.monitor} begins to ${action.kind} ${action.server} for ${requester.monitor}`;
       const promised = host.disk?.promised ?? 0;
-      if (asker.epoch < promised)
-        throw new Violation('late-action', `${text} in epoch ${asker.epoch}, and has promised ${promised}`);
-      const lateMs = site.agenda.now - (waitsUntilMs.get(keyOf(asker)) ?? Number.NEGATIVE_INFINITY);
+      if (requester.epoch < promised)
+        throw new Violation('late-action', `${text} in epoch ${requester.epoch}, and has promised ${promised}`);
+      const lateMs = site.agenda.now - (waitsUntilMs.get(keyOf(requester)) ?? Number.NEGATIVE_INFINITY);
       if (lateMs > 0) throw new Violation('late-action', `${text}, which gave up ${lateMs} ms ago`);
     },
   };
 }
 
-function keyOf({ monitor, epoch, seq }: Asker): string {
+function keyOf({ monitor, epoch, seq }: Requester): string {
   return `${monitor} ${epoch} ${seq}`;
 }

@@ -158,9 +158,9 @@ interface Guard {
 
 function guardOf(site: Site, server: ModelServer): Guard {
   const leaseMs = leaseMsOf(site);
-  const regainMs = Math.min(leaseMs, REGAIN_MS) + 50;
-  const unawareMs = regainMs + 2 * downAfterMsOf(site);
-  return { localMonitor: localMonitorOf(site, server), graceMs: regainMs + leaseMs / 5, unawareMs };
+  const acquireLeaseMs = Math.min(leaseMs, REGAIN_MS) + 50;
+  const unawareMs = acquireLeaseMs + 2 * downAfterMsOf(site);
+  return { localMonitor: localMonitorOf(site, server), graceMs: acquireLeaseMs + leaseMs / 5, unawareMs };
 }
 
 function downAfterMsOf(site: Site): number {

@@ -117,7 +117,7 @@ export function watchRejoin(site: Site): Observer {
     ...decisions,
     onEffect: (host, effect) => {
       decisions.onEffect?.(host, effect);
-      const action = effect.kind === 'send' && effect.message.kind === 'act' ? effect.message.action : effect;
+      const action = effect.kind === 'send' && effect.message.kind === 'actionRequest' ? effect.message.action : effect;
       if (action.kind !== 'follow' || action.server !== failedIn(host.state?.record.groupState ?? null)) return;
       throw new Violation('manual-rejoin', `${host.monitor} tells the failed ${action.server} to follow`);
     },

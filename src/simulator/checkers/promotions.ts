@@ -35,5 +35,5 @@ export function watchPromotions(site: Site): Observer {
 
 /** The action that a leader wants, whether it acts itself or asks the local monitor of the server. */
 function wantedIn(effect: Effect): Effect {
-  return effect.kind === 'send' && effect.message.kind === 'act' ? effect.message.action : effect;
+  return effect.kind === 'send' && effect.message.kind === 'actionRequest' ? effect.message.action : effect;
 }

@@ -212,7 +212,7 @@ function whyPassedOver(choice: Choice, other: ModelServer): Excuse | null {
   if ((localMonitorOf(site, other)?.drainedSinceMs ?? null) !== null) return 'best-successor/drained';
   const losses = (groupState.shortLived ?? []).filter((lost) => lost === other.id).length;
   if (losses > 1 || groupState.failed?.server === other.id) return 'best-successor/failed-before';
-  if ((choice.openings.get(other.id) ?? 0) >= FAILED_OPENINGS) return 'best-successor/not-opened';
+  if ((choice.openings.get(other.id) ?? 0) >= FAILED_OPENINGS) return 'best-successor/unfence-failed';
   if (!isGuarded(choice, other)) return 'best-successor/local-monitor-absent';
   if (site.agenda.now - calmSinceMs(host.monitor, other.id) < CALM_MS || !isWellKnown(choice, other))
     return 'best-successor/not-known-yet';

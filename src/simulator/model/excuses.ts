@@ -25,7 +25,7 @@ export const EXCUSES = [
   'best-successor/second-master',
   'best-successor/drained',
   'best-successor/failed-before',
-  'best-successor/not-opened',
+  'best-successor/unfence-failed',
   'needless-failover/after-switchover',
   'needless-failover/looks-empty',
   'acknowledged-writes/came-back-empty',

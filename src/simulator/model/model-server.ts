@@ -188,14 +188,14 @@ export class ModelServer {
     this.hasSynced = this.role === 'master';
   }
 
-  promote({ opens, isReturn }: Pick<Extract<Effect, { kind: 'promote' }>, 'opens' | 'isReturn'>): ActionResult {
+  promote({ unfences, isReturn }: Pick<Extract<Effect, { kind: 'promote' }>, 'unfences' | 'isReturn'>): ActionResult {
     if (this.failsToPromote) return { isDone: false, reason: 'ERR cannot be promoted' };
     if (this.role === 'replica') {
-      this.isFenced = !opens;
+      this.isFenced = !unfences;
       this.#promotions += 1;
       this.#beginHistory(`${this.id}/${this.#promotions}`);
       this.#becomeMaster();
-    } else if (!isReturn) this.isFenced = !opens;
+    } else if (!isReturn) this.isFenced = !unfences;
     return this.#done();
   }
 

@@ -2,7 +2,7 @@ import {
   actionTimeoutMs,
   minReplicas,
   type ActionResult,
-  type Asker,
+  type Requester,
   type Effect,
   type Input,
   type ProbeResult,
@@ -52,7 +52,7 @@ export function probe(host: Host, { server: id, depth, timeoutMs }: ProbeEffect,
   });
 }
 
-/** The answer to a pulse is `alive` if the monitor already has a report of this process. */
+/** The answer to a ping is `alive` if the monitor already has a report of this process. */
 function answerOf(
   host: Host,
   { id }: ModelServer,
@@ -62,14 +62,14 @@ function answerOf(
   if (whole.kind !== 'answered') return whole;
   const isKnown = host.met.get(id) === whole.instance;
   host.met.set(id, whole.instance);
-  return depth === 'pulse' && isKnown ? { kind: 'alive' } : whole;
+  return depth === 'ping' && isKnown ? { kind: 'alive' } : whole;
 }
 
 /**
- * A monitor tells a server to do something, perhaps for `asker`. The server may do it although the monitor gets no
+ * A monitor tells a server to do something, perhaps for `requester`. The server may do it although the monitor gets no
  * answer.
  */
-export function act(host: Host, action: ModelAction, context: ActionContext, asker: Asker | null = null): void {
+export function act(host: Host, action: ModelAction, context: ActionContext, requester: Requester | null = null): void {
   const { site } = context;
   const server = serverOf(site, action.server);
   const timeoutMs = limitOf(host, action);
@@ -79,8 +79,8 @@ export function act(host: Host, action: ModelAction, context: ActionContext, ask
     if (isOver) return;
     isOver = true;
     const { kind, server: acted } = action;
-    if (asker === null) context.feed(host, { kind: 'performed', action: kind, server: acted, result });
-    else context.feed(host, { kind: 'performedFor', asker, server: acted, result });
+    if (requester === null) context.feed(host, { kind: 'performed', action: kind, server: acted, result });
+    else context.feed(host, { kind: 'performedFor', requester, server: acted, result });
   };
   const { instance } = server;
   context.later(host, timeoutMs, () => {

@@ -8,7 +8,7 @@ import {
   step,
   takeEffects,
   tick,
-  watchdogOrder,
+  watchdogCommand,
   type ActionResult,
   type DurableRecord,
   type Effect,
@@ -124,10 +124,10 @@ export class Processes {
     this.link(host, other);
   }
 
-  #knock(host: Host, peer: MonitorId): void {
+  #contact(host: Host, peer: MonitorId): void {
     const other = this.#site.hosts.get(peer);
     if (other === undefined || other.wants.has(host.monitor) || !this.#site.network.carries(host.n, other.n)) return;
-    this.#later(other, NOTICE_MS, () => this.feed(other, { kind: 'knocked', peer: host.monitor }));
+    this.#later(other, NOTICE_MS, () => this.feed(other, { kind: 'contacted', peer: host.monitor }));
   }
 
   /** Ends a link between two monitors. `isClosed`: because the process at the other end has ended. */
@@ -149,7 +149,7 @@ export class Processes {
   }
 
   #tellWatchdog(host: Host): void {
-    const order = host.state === null ? null : watchdogOrder(host.state);
+    const order = host.state === null ? null : watchdogCommand(host.state);
     const server = order === null ? undefined : this.#site.servers.get(order.server);
     if (order === null || server === undefined || order.kind === 'expire') return;
     server.passesUntilMs = order.kind === 'renew' ? worldTime(host, order.untilMs) : Number.POSITIVE_INFINITY;
@@ -264,8 +264,8 @@ export class Processes {
       case 'link':
       case 'unlink':
         return this.#want(host, effect);
-      case 'knock':
-        return this.#knock(host, effect.peer);
+      case 'contact':
+        return this.#contact(host, effect.peer);
       case 'detach':
         return undefined;
       case 'prepareVirtualAddress':
@@ -278,7 +278,7 @@ export class Processes {
         return this.#powerOff(host, effect.server);
       case 'performFor':
         site.note(host, () => `${effect.action.kind} ${hostOf(effect.action.server)}`);
-        return act(host, effect.action, this.#context, effect.asker);
+        return act(host, effect.action, this.#context, effect.requester);
       default:
         site.note(host, () => `${effect.kind} ${hostOf(effect.server)}`);
         return act(host, effect, this.#context);

@@ -260,7 +260,7 @@ function coreRules(all: ReadonlySet<BreakableRule>): NonNullable<CoreConfig['sab
 }
 
 /** Effects that only change the monitor's own sockets. A monitor does not crash before these. */
-const ABOUT_LINKS: ReadonlySet<string> = new Set(['link', 'unlink', 'knock', 'detach']);
+const ABOUT_LINKS: ReadonlySet<string> = new Set(['link', 'unlink', 'contact', 'detach']);
 
 function isNoticed(effect: Effect): boolean {
   if (effect.kind === 'probe' || effect.kind === 'event') return false;

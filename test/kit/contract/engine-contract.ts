@@ -24,7 +24,7 @@ export interface EngineFixture {
 }
 
 const TIMEOUT_MS = 5000;
-const PROMOTE = { timeoutMs: TIMEOUT_MS, opens: true };
+const PROMOTE = { timeoutMs: TIMEOUT_MS, unfences: true };
 
 /** The behaviour that the core needs from every engine, tested with real servers. */
 export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: EngineFixture): void {
@@ -101,15 +101,15 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
         answered(await server.probe(TIMEOUT_MS));
       });
 
-      it('answers a pulse with a full report until one was made, and again for a new process', async () => {
+      it('answers a ping with a full report until one was made, and again for a new process', async () => {
         const master = await fixture.startMaster();
         const server = attach(master.id);
-        const { instance } = answered(await server.pulse(TIMEOUT_MS));
-        expect(await server.pulse(TIMEOUT_MS)).to.deep.equal({ kind: 'alive' });
+        const { instance } = answered(await server.ping(TIMEOUT_MS));
+        expect(await server.ping(TIMEOUT_MS)).to.deep.equal({ kind: 'alive' });
         await master.kill('SIGKILL');
-        expect(await server.pulse(TIMEOUT_MS)).to.deep.equal({ kind: 'refused' });
+        expect(await server.ping(TIMEOUT_MS)).to.deep.equal({ kind: 'refused' });
         await master.restart();
-        const again = answered(await server.pulse(TIMEOUT_MS));
+        const again = answered(await server.ping(TIMEOUT_MS));
         expect(again.instance).to.not.equal(instance);
       });
 
@@ -215,7 +215,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
         expect(done(await server.hold(TIMEOUT_MS, TIMEOUT_MS))?.offset).to.equal(position?.offset);
         expect(await master.has('held')).to.equal(false);
         if (heldWrites === 'fail') expect(await written).to.equal(false);
-        done(await server.resume({ dismissesClients: false, timeoutMs: TIMEOUT_MS }));
+        done(await server.resume({ disconnectsClients: false, timeoutMs: TIMEOUT_MS }));
         expect(await written).to.equal(heldWrites === 'wait');
         expect(await master.has('held')).to.equal(heldWrites === 'wait');
         expect(await master.write('after')).to.equal(true);
@@ -238,7 +238,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       });
       done(await toMaster.follow(replica.id, { keepsClients: true, timeoutMs: TIMEOUT_MS }));
       done(await toReplica.promote(PROMOTE));
-      done(await toMaster.resume({ dismissesClients: true, timeoutMs: TIMEOUT_MS }));
+      done(await toMaster.resume({ disconnectsClients: true, timeoutMs: TIMEOUT_MS }));
       expect(await waiting).to.equal(false);
       expect(await replica.has('before')).to.equal(true);
       expect(await replica.write('after')).to.equal(true);

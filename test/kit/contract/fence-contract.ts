@@ -53,10 +53,10 @@ export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
       await waitFor('the replica is linked', async () => {
         return answered(await toReplica.probe(TIMEOUT_MS)).upstream?.isLinked === true;
       });
-      done(await toReplica.promote({ timeoutMs: TIMEOUT_MS, opens: false }));
+      done(await toReplica.promote({ timeoutMs: TIMEOUT_MS, unfences: false }));
       expect(answered(await toReplica.probe(TIMEOUT_MS))).to.deep.include({ role: 'master', isFenced: true });
       expect(await replica.write('early')).to.equal(false);
-      done(await toReplica.promote({ timeoutMs: TIMEOUT_MS, opens: true }));
+      done(await toReplica.promote({ timeoutMs: TIMEOUT_MS, unfences: true }));
       expect(await replica.write('late')).to.equal(true);
     });
 

@@ -4,7 +4,7 @@ import {
   monitorId,
   smallGroup,
   type ActionResult,
-  type AskedAction,
+  type DelegatedAction,
   type Message,
   type ServerId,
 } from '../../../sentinel/index.js';
@@ -12,7 +12,7 @@ import { startGroup } from '../../../src/monitor/group.js';
 import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
 import { decodeBatch, encodeBatch, encodeMessage } from '../../../src/net/peers/message-codec.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { actRefusalText } from '../../../src/texts/refusals.js';
+import { actionRefusalText } from '../../../src/texts/refusals.js';
 import type { EngineFixture } from './engine-contract.js';
 
 /**
@@ -33,7 +33,7 @@ export function throughLocalMonitor(fixture: EngineFixture): EngineFixture {
 function askedServer(engine: Engine, server: ServerId): EngineServer {
   const near = engine.attach(server);
   const localMonitors = new Map<number, LocalMonitor>();
-  const ask = (action: AskedAction, timeoutMs: number): Promise<ActionResult> => {
+  const ask = (action: DelegatedAction, timeoutMs: number): Promise<ActionResult> => {
     const localMonitor = localMonitors.get(timeoutMs) ?? startLocalMonitor(engine, server, timeoutMs);
     localMonitors.set(timeoutMs, localMonitor);
     return localMonitor.ask(action);
@@ -41,16 +41,17 @@ function askedServer(engine: Engine, server: ServerId): EngineServer {
   return {
     server,
     probe: (timeoutMs) => near.probe(timeoutMs),
-    pulse: (timeoutMs) => near.pulse(timeoutMs),
+    ping: (timeoutMs) => near.ping(timeoutMs),
     fence: (options) => near.fence(options),
     dismiss: (timeoutMs) => near.dismiss(timeoutMs),
     unfence: (options) => near.unfence(options),
     onConnectionLost: (listener) => near.onConnectionLost(listener),
     onProcess: (listener) => near.onProcess?.(listener),
-    promote: ({ timeoutMs, opens, isReturn = false }) => ask({ kind: 'promote', server, opens, isReturn }, timeoutMs),
+    promote: ({ timeoutMs, unfences, isReturn = false }) =>
+      ask({ kind: 'promote', server, unfences, isReturn }, timeoutMs),
     follow: (master, { keepsClients, timeoutMs }) => ask({ kind: 'follow', server, master, keepsClients }, timeoutMs),
     hold: (forMs, timeoutMs) => ask({ kind: 'hold', server, timeoutMs: forMs }, timeoutMs),
-    resume: ({ dismissesClients, timeoutMs }) => ask({ kind: 'resume', server, dismissesClients }, timeoutMs),
+    resume: ({ disconnectsClients, timeoutMs }) => ask({ kind: 'resume', server, disconnectsClients }, timeoutMs),
     close: async () => {
       await Promise.all([near, ...localMonitors.values()].map((each) => each.close()));
     },
@@ -59,7 +60,7 @@ function askedServer(engine: Engine, server: ServerId): EngineServer {
 
 /** The monitor on the server's host. */
 interface LocalMonitor {
-  ask(action: AskedAction): Promise<ActionResult>;
+  ask(action: DelegatedAction): Promise<ActionResult>;
   close(): Promise<void>;
 }
 
@@ -85,14 +86,14 @@ function startLocalMonitor(engine: Engine, server: ServerId, actionTimeoutMs: nu
     send: (_to, sent) => {
       const message = asReceived(sent);
       if (message.kind === 'heartbeat') heard = { seq: message.seq, agoMs: 0 };
-      if (message.kind === 'acted') waiting.get(message.seq)?.(message.result);
-      if (message.kind === 'actRefused') {
-        waiting.get(message.seq)?.({ isDone: false, reason: actRefusalText(message.refusal) });
+      if (message.kind === 'actionResult') waiting.get(message.seq)?.(message.result);
+      if (message.kind === 'actionRefused') {
+        waiting.get(message.seq)?.({ isDone: false, reason: actionRefusalText(message.refusal) });
       }
     },
     link: () => undefined,
     unlink: () => undefined,
-    knock: () => undefined,
+    contact: () => undefined,
     emitEvent: () => undefined,
     answer: () => undefined,
   });
@@ -102,7 +103,14 @@ function startLocalMonitor(engine: Engine, server: ServerId, actionTimeoutMs: nu
       new Promise((resolve) => {
         seq += 1;
         waiting.set(seq, resolve);
-        const message = asReceived({ kind: 'act', epoch: epoch(1), seq, heard, withinMs: actionTimeoutMs, action });
+        const message = asReceived({
+          kind: 'actionRequest',
+          epoch: epoch(1),
+          seq,
+          heard,
+          withinMs: actionTimeoutMs,
+          action,
+        });
         group.feed({ kind: 'received', from: LEADER, message });
       }),
     close: () => group.close(),

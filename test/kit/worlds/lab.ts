@@ -79,7 +79,17 @@ export function beatOf(change: Partial<Heartbeat> = {}): Heartbeat {
   const views = [viewOf(S(5), { role: 'master', follows: null }), viewOf(S(6)), viewOf(S(7))];
   const version = { epoch: E(1), version: 1 };
   const quick = { kind: 'heartbeat', seq: 7, everyMs: 0, echoes: [], diskMs: 0, lateMs: 0, master: S(5) } as const;
-  return { ...quick, promised: E(1), kept: E(1), version, leads: null, views, ...NO_LEASE, muted: null, ...change };
+  return {
+    ...quick,
+    promised: E(1),
+    durableEpoch: E(1),
+    version,
+    leads: null,
+    views,
+    ...NO_LEASE,
+    muted: null,
+    ...change,
+  };
 }
 
 export interface LabOptions {
@@ -144,7 +154,7 @@ export class Lab {
     for (const [server, { report, askedAtMs, isDown }] of this.state.serverHealth) {
       if (report === null || askedAtMs === null || isDown) continue;
       const depth = this.wanted('probe').findLast((effect) => effect.server === server)?.depth;
-      this.probed(server, depth === 'pulse' ? { kind: 'alive' } : report);
+      this.probed(server, depth === 'ping' ? { kind: 'alive' } : report);
     }
     return this;
   }

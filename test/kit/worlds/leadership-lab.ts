@@ -7,12 +7,12 @@ const MOVE: readonly (readonly [LeadershipState, (lab: Lab) => void])[] = [
   ['idle', (lab) => lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] })],
   ['campaigning', (lab) => vote(lab, true)],
   ['recording', (lab) => stored(lab.pass(5))],
-  ['nearing', (lab) => lab.see(5, reportOf('master')).see(6, reportOf('replica'))],
+  ['preparing', (lab) => lab.see(5, reportOf('master')).see(6, reportOf('replica'))],
   ['holding', (lab) => ended(lab.pass(5), 'hold', 5)],
-  ['equalising', (lab) => lab.see(6, reportOf('replica'))],
+  ['synchronizing', (lab) => lab.see(6, reportOf('replica'))],
   ['demoting', (lab) => ended(lab, 'follow', 5)],
   ['promoting', (lab) => ended(lab, 'promote', 6)],
-  ['settling', (lab) => stored(lab)],
+  ['committing', (lab) => stored(lab)],
   ['leading', () => undefined],
 ];
 
@@ -89,7 +89,7 @@ export function inFencing(): Lab {
 export function beatUnderPlan({ state }: Lab, more: Parameters<typeof beatOf>[0] = {}): ReturnType<typeof beatOf> {
   const { epoch, version } = state.record.groupState ?? groupStateOf();
   const views = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
-  return beatOf({ views, version: { epoch, version }, promised: epoch, kept: epoch, ...more });
+  return beatOf({ views, version: { epoch, version }, promised: epoch, durableEpoch: epoch, ...more });
 }
 
 export function vote(lab: Lab, isGranted: boolean): void {

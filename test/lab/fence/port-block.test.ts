@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { serverId, type WatchdogOrder } from '../../../sentinel/index.js';
+import { serverId, type WatchdogCommand } from '../../../sentinel/index.js';
 import { createPortBlock, type PortBlock } from '../../../src/host/fence/port-block.js';
 import { prepareWatchdogs, Watchdog } from '../../../src/host/fence/watchdog.js';
 import { openLineCoprocess, type LineCoprocess } from '../../../src/platform/processes/coprocess.js';
@@ -142,12 +142,12 @@ describe('a port block', function () {
 
   describe('by the watchdog', () => {
     const server = SERVER4;
-    const forMs = (ms: number): WatchdogOrder => ({ kind: 'renew', server, untilMs: timers.nowMs() + ms });
+    const forMs = (ms: number): WatchdogCommand => ({ kind: 'renew', server, untilMs: timers.nowMs() + ms });
     const start = async (servers = [server]) => {
       const options = { program: openOn(wire.near), timers, log: listLog([]) };
       expect(await prepareWatchdogs(options, servers)).to.equal(true);
       const watchdog = new Watchdog(options);
-      return async (order: WatchdogOrder): Promise<Watchdog> => {
+      return async (order: WatchdogCommand): Promise<Watchdog> => {
         watchdog.follow(order);
         await watchdog.settled();
         expect(watchdog.concerns(server)).to.deep.equal([]);

@@ -48,7 +48,7 @@ interface Host {
 
 /** The clauses that cannot apply to a server behind a member socket, and why. */
 const EXCEPTIONS = {
-  'answers a pulse with a full report until one was made, and again for a new process': 'a report costs no more',
+  'answers a ping with a full report until one was made, and again for a new process': 'a report costs no more',
   'reports a fault for a server of another kind': 'the monitor never connects to the port',
   'gets the process that would have to be killed': 'the lease ends the work, and no signal of the monitor',
   'distinguishes a server that hangs from one that is gone': 'the fence of a server that is gone succeeds',
@@ -114,7 +114,7 @@ function fixtureOf(kind: LedKind, start: (host: Host) => Promise<Started>): Engi
     const home = { address: hostOf(id), directory, group: hostOf(id), log: listLog([]) };
     const engine = kind.open({ ...settings, servers: [id] }, { ...caller, home });
     await engine.start?.();
-    engine.noteLease?.({ untilMs: timers.nowMs() + LEASE_MS, hasGroupState: true, mayHaveOpened: false });
+    engine.noteLease?.({ untilMs: timers.nowMs() + LEASE_MS, hasGroupState: true, mayHaveUnfenced: false });
     const socket = memberSocketOf(directory, home.group);
     const started = await start({
       id,
@@ -152,8 +152,8 @@ function asLocalMonitor(server: EngineServer, started: Started): EngineServer {
     unfence,
     resume: async (options) => heard(await server.resume(options)),
     promote: async (options) => {
-      const result = await server.promote({ ...options, opens: false });
-      return result.isDone && options.opens ? unfence(OPEN) : result;
+      const result = await server.promote({ ...options, unfences: false });
+      return result.isDone && options.unfences ? unfence(OPEN) : result;
     },
   };
 }

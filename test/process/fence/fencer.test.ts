@@ -59,7 +59,7 @@ describe('the fencer', () => {
   it("restores the operator's limits after a fenced promotion", async () => {
     const server = await startServer('replicaof 127.0.0.1 1', 'min-replicas-to-write 2', 'min-replicas-max-lag 5');
     const { fencer, toServer } = await bed.start(server);
-    done(await toServer.promote({ timeoutMs: TIMEOUT_MS, opens: false }));
+    done(await toServer.promote({ timeoutMs: TIMEOUT_MS, unfences: false }));
     expect(await limitsOf(server)).to.equal('1000000/5');
     done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('2/5');

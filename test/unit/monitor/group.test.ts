@@ -22,7 +22,7 @@ const IDLE = {
   send: () => undefined,
   link: () => undefined,
   unlink: () => undefined,
-  knock: () => undefined,
+  contact: () => undefined,
   emitEvent: () => undefined,
   answer: () => undefined,
 };
@@ -76,7 +76,7 @@ describe('a monitor that is still to be added to its group', () => {
       return {
         server,
         probe,
-        pulse: probe,
+        ping: probe,
         close,
         onConnectionLost: () => undefined,
       } as Partial<EngineServer> as EngineServer;

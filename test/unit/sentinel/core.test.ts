@@ -88,7 +88,7 @@ describe('the core', () => {
     const groupState = groupStateOf({ epoch: E(7), version: 12, master: S(7) });
     const lab = new Lab({ record: recordOf({ promised: E(8), votedFor: null, groupState }) });
     expect(inspect(lab.state)).to.include({ epoch: 7, version: 12, master: S(7), phase: 'stable' });
-    expect(lab.state.isBlank).to.equal(false);
+    expect(lab.state.isRecovering).to.equal(false);
   });
 });
 

@@ -47,7 +47,7 @@ describe('a pause of the monitor', () => {
     expect(lab.leadership).to.equal('promoting');
     const server = lab.state.record.groupState?.target ?? S(6);
     lab.feed({ kind: 'performed', action: 'promote', server, result: { isDone: true, position: at(1000) } });
-    expect(lab.leadership).to.equal('settling');
+    expect(lab.leadership).to.equal('committing');
     lab.take();
     tick(lab.state, lab.now + 5000);
     expect(lab.leadership).to.equal('idle');
@@ -55,7 +55,7 @@ describe('a pause of the monitor', () => {
   });
 
   it('ends a switchover, although a response from before the pause reports that the successor has everything', () => {
-    const lab = inMove('equalising');
+    const lab = inMove('synchronizing');
     lab.take();
     step(lab.state, { kind: 'probed', server: S(6), result: reportOf('replica') }, lab.now + 5000);
     expect(lab.leadership).to.equal('idle');

@@ -26,7 +26,9 @@ function roleAfterQuestion(sabotage: readonly BreakableRule[]): string {
     settings: { actsFrom: 'own-host' },
     sabotage: new Set(sabotage),
     watch: [
-      () => ({ onEffect: (_, effect) => void (isAsked ||= effect.kind === 'send' && effect.message.kind === 'act') }),
+      () => ({
+        onEffect: (_, effect) => void (isAsked ||= effect.kind === 'send' && effect.message.kind === 'actionRequest'),
+      }),
     ],
   });
   const server = world.server(7);

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { monitorId, type GroupEvent, type ServerProspect } from '../../../sentinel/index.js';
+import { monitorId, type GroupEvent, type ServerOutlook } from '../../../sentinel/index.js';
 import { eventDetail, remarkOn, eventName, EVENTS, EVENT_SECTIONS } from '../../../src/texts/events.js';
 import { listFiles, readText } from '../../kit/source/source-tree.js';
 import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
@@ -38,7 +38,7 @@ function groupWith(lagBytes: number | null, isOdown: boolean) {
     lagBytes,
     isOdown: isOdown && each.server === S(5),
   }));
-  const excluded: ServerProspect = { server: S(6), kind: 'excluded', unfit: 'priority-0' };
+  const excluded: ServerOutlook = { server: S(6), kind: 'excluded', unfit: 'priority-0' };
   return {
     snapshot: () => sampleSnapshot({ servers }),
     forecast: () => ({ servers: [excluded], hosts: [], budget: null }),
@@ -59,7 +59,7 @@ describe('the remark on an event', () => {
   });
 
   it('has the number that the operator accepted', () => {
-    const behind: ServerProspect = {
+    const behind: ServerOutlook = {
       server: S(6),
       kind: 'excluded',
       unfit: 'too-far-behind',

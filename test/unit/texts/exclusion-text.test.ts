@@ -1,15 +1,15 @@
 import { expect } from 'chai';
-import { serverId, type JudgedReplica, type Note, type ServerProspect } from '../../../sentinel/index.js';
+import { serverId, type ReplicaEligibility, type Note, type ServerOutlook } from '../../../sentinel/index.js';
 import { noteText } from '../../../src/texts/notes.js';
 import { answerOf } from '../../../src/texts/refusals.js';
 import { S } from '../../kit/worlds/lab.js';
 import { orderCommand } from '../../../src/texts/exclusion-text.js';
 
-const replicas: readonly JudgedReplica[] = [
+const replicas: readonly ReplicaEligibility[] = [
   { server: S(6), unfit: 'too-far-behind' },
   { server: S(7), unfit: 'priority-0' },
 ];
-const prospects: readonly ServerProspect[] = [
+const prospects: readonly ServerOutlook[] = [
   { server: S(5), kind: 'isMaster' },
   { server: S(6), kind: 'excluded', unfit: 'too-far-behind', missingBytes: 6_100_000, allowedBytes: 0 },
   { server: S(7), kind: 'excluded', unfit: 'priority-0' },

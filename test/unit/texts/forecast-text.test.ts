@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import type { HostLoss, ServerProspect } from '../../../sentinel/index.js';
+import type { HostLoss, ServerOutlook } from '../../../sentinel/index.js';
 import { lossText, prospectText, previewText } from '../../../src/texts/forecast-text.js';
 import { inTimeZone } from '../../kit/time-zone.js';
 import { M, S } from '../../kit/worlds/lab.js';
 
-const PROSPECTS: readonly (readonly [string, ServerProspect])[] = [
+const PROSPECTS: readonly (readonly [string, ServerOutlook])[] = [
   ['is the master', { server: S(5), kind: 'isMaster' }],
   ['would take over', { server: S(6), kind: 'successor', rank: 1 }],
   ['is number 2 in line', { server: S(6), kind: 'successor', rank: 2 }],

@@ -141,7 +141,7 @@ function perform(world: SmallWorld, monitor: SmallMonitor, effect: OutgoingEffec
     case 'powerOff':
     case 'link':
     case 'unlink':
-    case 'knock':
+    case 'contact':
     case 'detach':
     case 'prepareVirtualAddress':
     case 'claimVirtualAddress':

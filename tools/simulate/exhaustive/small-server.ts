@@ -50,7 +50,7 @@ export function carryOut(server: SmallServer, action: SmallAction): { server: Sm
 function after(server: SmallServer, action: SmallAction): SmallServer {
   switch (action.kind) {
     case 'promote':
-      return server.role === 'master' ? server : promoted(server, action.opens);
+      return server.role === 'master' ? server : promoted(server, action.unfences);
     case 'follow':
       return { ...server, role: 'replica', master: action.master };
     case 'fence':
@@ -64,8 +64,8 @@ function after(server: SmallServer, action: SmallAction): SmallServer {
   }
 }
 
-function promoted(server: SmallServer, opens: boolean): SmallServer {
+function promoted(server: SmallServer, unfences: boolean): SmallServer {
   const { lineage, offset } = server.position;
   const position = { lineage: `${lineage}/${server.id}`, offset, ancestors: [{ lineage, forkOffset: offset }] };
-  return { ...server, role: 'master', master: null, isFenced: !opens, position };
+  return { ...server, role: 'master', master: null, isFenced: !unfences, position };
 }

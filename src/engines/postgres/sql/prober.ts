@@ -60,7 +60,7 @@ export class Prober {
   }
 
   /** Never rejects. */
-  probe(depth: 'pulse' | 'report', timeoutMs: number): Promise<ProbeResult> {
+  probe(depth: 'ping' | 'report', timeoutMs: number): Promise<ProbeResult> {
     const { timers } = this.#options;
     const attempt = { isOver: false, timeoutMs, startupProbe: null };
     const onTimeout = (): ProbeResult => {
@@ -76,7 +76,7 @@ export class Prober {
     this.#drop();
   }
 
-  async #try(depth: 'pulse' | 'report', attempt: Attempt): Promise<ProbeResult> {
+  async #try(depth: 'ping' | 'report', attempt: Attempt): Promise<ProbeResult> {
     for (let tries = 0; tries < TRIES && !attempt.isOver && !this.#isClosed; tries += 1) {
       try {
         return await this.#query(depth, attempt);
@@ -90,7 +90,7 @@ export class Prober {
     return { kind: 'silent' };
   }
 
-  async #query(depth: 'pulse' | 'report', attempt: Attempt): Promise<ProbeResult> {
+  async #query(depth: 'ping' | 'report', attempt: Attempt): Promise<ProbeResult> {
     const { server, isRemote, timers } = this.#options;
     if (this.#link?.session.isOpen() === false) this.#drop();
     const gapMs =

@@ -58,7 +58,7 @@ export function reportOf(reading: Reading): ServerReport {
     upstream: master && { master, isLinked, downMs: isLinked ? 0 : downMs, isSyncing: false, ...detached },
     replicas: master === null ? replicas.map(({ name }) => serverId(name)) : [],
     details: detailsOf(reading),
-    ...(hasFlag('never-opened') ? { isNeverOpened: true } : {}),
+    ...(hasFlag('never-opened') ? { isNeverUnfenced: true } : {}),
     ...(isSync && reading.waitsWhenAlone ? { isSyncAssured: true } : {}),
     ...(reading.acknowledgements > 0 && !facts.is_standby ? { acknowledgers: acknowledgersOf(facts) } : {}),
     ...failoverFactsOf(reading),

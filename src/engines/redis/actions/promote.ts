@@ -23,7 +23,7 @@ export async function promote(peer: RedisPeer, request: PromoteRequest): Promise
   if (before.kind === 'failure') return { isDone: false, reason: before.why };
   if (before.role === 'master' && request.isReturn === true) return { isDone: true, position: before.position };
   if (before.role === 'master') return settle(peer, before, request);
-  if (!request.opens && limitsReply.kind === 'error')
+  if (!request.unfences && limitsReply.kind === 'error')
     return { isDone: false, reason: refusalText('CONFIG GET', limitsReply), isForbidden: isForbidding(limitsReply) };
   const former = limitsIn(limitsReply);
   if (former !== null && !isFence(former)) await request.saveLimits?.(former);
@@ -35,7 +35,7 @@ export async function promote(peer: RedisPeer, request: PromoteRequest): Promise
 
 /** The server is already a master, so only its limits may need to change. */
 async function settle(peer: RedisPeer, report: ServerReport, request: PromoteRequest): Promise<ActionResult> {
-  if (!request.opens) return fence(peer, request.saveLimits);
+  if (!request.unfences) return fence(peer, request.saveLimits);
   if (request.limits !== null && report.isFenced !== null) return unfence(peer, request.limits);
   return { isDone: true, position: report.position };
 }
@@ -44,24 +44,28 @@ async function settle(peer: RedisPeer, report: ServerReport, request: PromoteReq
  * redis.conf is always rewritten in the fenced state, so that the server restarts fenced and withholds full syncs.
  * Without `limits` the server will not be the group's master, and keeps withholding them.
  */
-function changeOf({ fullSync }: RedisPeer, { opens, limits }: PromoteRequest, former: WriteLimits | null): Transaction {
+function changeOf(
+  { fullSync }: RedisPeer,
+  { unfences, limits }: PromoteRequest,
+  former: WriteLimits | null,
+): Transaction {
   const becomeMaster: Command = ['REPLICAOF', 'NO', 'ONE'];
   const rewrite: Command = ['CONFIG', 'REWRITE'];
   const keepRole =
     fullSync === null ? [rewrite] : [WITHHOLD_FULL_SYNC, rewrite, ...(limits === null ? [] : [ALLOW_FULL_SYNC])];
   const fencing = commandsToSet(fenceOver(former));
-  if (!opens || limits === null) return { essential: [...fencing, becomeMaster], optional: keepRole };
+  if (!unfences || limits === null) return { essential: [...fencing, becomeMaster], optional: keepRole };
   return { essential: [becomeMaster], optional: [...fencing, ...keepRole, ...commandsToSet(limits)] };
 }
 
 function confirm(
   after: Awaited<ReturnType<typeof readReport>>,
-  { opens }: PromoteRequest,
+  { unfences }: PromoteRequest,
   reply: ErrorReply | null,
 ): ActionResult {
   if (after.kind === 'failure' || after.role !== 'master') return { isDone: false, reason: whyNotPromoted(reply) };
-  if (!opens && after.isFenced !== true) return { isDone: false, reason: 'was promoted but is not fenced' };
-  if (opens && after.isFenced === true) {
+  if (!unfences && after.isFenced !== true) return { isDone: false, reason: 'was promoted but is not fenced' };
+  if (unfences && after.isFenced === true) {
     return { isDone: false, reason: 'was promoted but is still fenced' };
   }
   return { isDone: true, position: after.position };

@@ -20,10 +20,10 @@ export async function hold(peer: RedisPeer, forMs: number): Promise<ActionResult
  * Releases the blocked writes. Clients are disconnected one round trip later, by which time a former master has sent
  * them its READONLY errors.
  */
-export async function resume(peer: RedisPeer, dismissesClients: boolean): Promise<ActionResult> {
+export async function resume(peer: RedisPeer, disconnectsClients: boolean): Promise<ActionResult> {
   const [unpaused, report] = await Promise.all([peer.link.call('CLIENT', 'UNPAUSE'), readReport(peer)]);
   const result = resultOf('CLIENT UNPAUSE', unpaused, report);
-  if (!result.isDone || !dismissesClients) return result;
+  if (!result.isDone || !disconnectsClients) return result;
   const dismissed = await Promise.all(KILL_CLIENTS.map((args) => peer.link.call(...args)));
   const refusal = dismissed.find((reply): reply is ErrorReply => reply.kind === 'error');
   return refusal === undefined ? result : resultOf('CLIENT KILL', refusal, report);

@@ -173,7 +173,7 @@ export function copyContextOf({ session, request, server, options: { auth, tls, 
       session.run({
         kind: 'action',
         timeoutMs: DETACH_TIMEOUT_MS,
-        task: (peer) => promote(peer, { opens: false, limits: null }),
+        task: (peer) => promote(peer, { unfences: false, limits: null }),
         otherwise: ({ why }) => ({ isDone: false, reason: why }),
       }),
     allowingCopy: async (start) => {

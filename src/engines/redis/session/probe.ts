@@ -25,7 +25,7 @@ export async function probe(peer: RedisPeer): Promise<ProbeResult> {
 }
 
 /** Sends only PING if the last probe on this connection succeeded: PONG proves that it is still the same process. */
-export async function pulse(peer: RedisPeer): Promise<ProbeResult> {
+export async function ping(peer: RedisPeer): Promise<ProbeResult> {
   if (!peer.latestProbe.hasReported) return probe(peer);
   const ping = await peer.link.ping();
   return ping.kind === 'value' ? { kind: 'alive' } : probe(peer);

@@ -28,7 +28,7 @@ describe('the report of a PostgreSQL server', () => {
     ['a fenced primary', { agent: 'quorate-postgres closed' }, { role: 'master', isFenced: true }],
     ['a primary without an agent', { agent: null }, { role: 'master', isFenced: null }],
     ['a primary that is being unfenced', { agent: 'quorate-postgres opening' }, { isFenced: null }],
-    ['a first primary', { agent: 'quorate-postgres open never-opened' }, { isNeverOpened: true }],
+    ['a first primary', { agent: 'quorate-postgres open never-opened' }, { isNeverUnfenced: true }],
     ['a full disk', { agent: 'quorate-postgres open disk-full' }, { refusal: 'cannot-save' }],
     ['a standby without an upstream', { is_standby: true }, { role: 'master', isFenced: true, upstream: null }],
     ['a primary that names a former master', { conninfo: FOLLOWING.conninfo }, { role: 'master' }],

@@ -6,8 +6,8 @@ const phases = [
   ['election', 3],
   ['recording', 4],
   ['promoting', 20],
-  ['settling', 5],
-  ['opening', 6],
+  ['committing', 5],
+  ['activating', 6],
 ] as const;
 
 /** The end of a failover, as the monitor on host 6 reports it. */

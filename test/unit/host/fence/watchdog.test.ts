@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 
-import { serverId, type WatchdogOrder } from '../../../../sentinel/index.js';
+import { serverId, type WatchdogCommand } from '../../../../sentinel/index.js';
 import { Watchdog } from '../../../../src/host/fence/watchdog.js';
 import { openLineCoprocess } from '../../../../src/platform/processes/coprocess.js';
 import { launcherFor } from '../../../../src/platform/processes/launcher.js';
@@ -11,7 +11,7 @@ const [REDIS, VOLUME] = [serverId('10.0.0.6:6379'), serverId('10.0.0.6:2049')];
 /** Linux has at most 32 watchdog devices. */
 const device = '/dev/watchdog99';
 
-async function concernsAfter(watchdog: Watchdog, order: WatchdogOrder): Promise<string> {
+async function concernsAfter(watchdog: Watchdog, order: WatchdogCommand): Promise<string> {
   watchdog.follow(order);
   await watchdog.settled();
   return watchdog.concerns(order.server)[0]?.text ?? 'none';

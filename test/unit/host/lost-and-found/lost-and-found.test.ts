@@ -252,7 +252,7 @@ function plainServer(fenced: FenceResult): EngineServer {
   return {
     server: S(5),
     probe: SILENT,
-    pulse: async () => ({ kind: 'silent' }),
+    ping: async () => ({ kind: 'silent' }),
     promote: done,
     fence: async () => fenced,
     dismiss: done,

@@ -99,10 +99,10 @@ const outcome = fc.oneof(
 );
 
 const action = fc.oneof(
-  fc.record({ kind: fc.constant('promote'), server, opens: fc.boolean(), isReturn: fc.boolean() }),
+  fc.record({ kind: fc.constant('promote'), server, unfences: fc.boolean(), isReturn: fc.boolean() }),
   fc.record({ kind: fc.constant('follow'), server, master: server, keepsClients: fc.boolean() }),
   fc.record({ kind: fc.constant('hold'), server, timeoutMs: timeMs }),
-  fc.record({ kind: fc.constant('resume'), server, dismissesClients: fc.boolean() }),
+  fc.record({ kind: fc.constant('resume'), server, disconnectsClients: fc.boolean() }),
 );
 const result = fc.oneof(
   fc.record({ isDone: fc.constant(true), position: orNull(position) }),
@@ -121,13 +121,13 @@ export const aMessage: fc.Arbitrary<Message> = fc.oneof(
     kind: fc.constant('heartbeat'),
     seq: count,
     everyMs: timeMs,
-    echoes: fc.array(fc.record({ monitor: monitor, seq: count, heldMs: timeMs, kept: anEpoch }), {
+    echoes: fc.array(fc.record({ monitor: monitor, seq: count, heldMs: timeMs, durableEpoch: anEpoch }), {
       maxLength: 4,
     }),
     diskMs: timeMs,
     lateMs: timeMs,
     promised: anEpoch,
-    kept: anEpoch,
+    durableEpoch: anEpoch,
     version: orNull(fc.record({ epoch: anEpoch, version: count })),
     master: orNull(server),
     leads: orNull(anEpoch),
@@ -172,17 +172,17 @@ export const aMessage: fc.Arbitrary<Message> = fc.oneof(
     promised: anEpoch,
   }),
   fc.record({
-    kind: fc.constant('act'),
+    kind: fc.constant('actionRequest'),
     epoch: anEpoch,
     seq: count,
     heard: fc.record({ seq: count, agoMs: timeMs }),
     withinMs: timeMs,
     action,
   }),
-  fc.record({ kind: fc.constant('acted'), epoch: anEpoch, seq: count, result }),
-  fc.record({ kind: fc.constant('actRefused'), epoch: anEpoch, seq: count, refusal: actRefusal }),
-  fc.record({ kind: fc.constant('ask'), id: name, change }),
-  fc.record({ kind: fc.constant('asked'), id: name, outcome }),
+  fc.record({ kind: fc.constant('actionResult'), epoch: anEpoch, seq: count, result }),
+  fc.record({ kind: fc.constant('actionRefused'), epoch: anEpoch, seq: count, refusal: actRefusal }),
+  fc.record({ kind: fc.constant('request'), id: name, change }),
+  fc.record({ kind: fc.constant('response'), id: name, outcome }),
   fc.record({
     kind: fc.constant('observation'),
     views: fc.array(view, { maxLength: 3 }),

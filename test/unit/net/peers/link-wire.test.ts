@@ -79,7 +79,7 @@ describe('peers/links, tested by a program at the other end', () => {
     const stranger = await shakeHands(acceptor, STRANGER);
     stranger.socket.pause();
     const change = { kind: 'failover', acceptLossBytes: 0 } as const;
-    const message: Message = { kind: 'ask', id: 'x'.repeat(4000), change };
+    const message: Message = { kind: 'request', id: 'x'.repeat(4000), change };
     await waitFor('dropped', () => {
       for (let number = 0; number < 200; number += 1) acceptor.links.send(STRANGER, 'g', message);
       return acceptor.events.length === 2;

@@ -9,7 +9,7 @@ import { PROBE_REQUEST } from './arbitrary-message.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
-const ask = (id: string): Message => ({ kind: 'ask', id, change: { kind: 'failover', acceptLossBytes: 0 } });
+const ask = (id: string): Message => ({ kind: 'request', id, change: { kind: 'failover', acceptLossBytes: 0 } });
 
 function setUp() {
   const timers = createManualTimers();

@@ -49,19 +49,19 @@ describe('peers/links', () => {
   });
 
   it('notify a monitor of an unknown one that connects with the secret, whichever of them would dial', async () => {
-    const knocked: MonitorId[] = [];
-    const forgetful = await start('127.0.66.2', { secret: 's', onKnocked: (peer) => void knocked.push(peer) });
+    const contacted: MonitorId[] = [];
+    const forgetful = await start('127.0.66.2', { secret: 's', onContacted: (peer) => void contacted.push(peer) });
     const stranger = await start('127.0.66.4', { secret: 'other' });
     const callers = [await start('127.0.66.1', { secret: 's' }), await start('127.0.66.3', { secret: 's' })];
     for (const { links } of [stranger, ...callers]) {
       links.add(forgetful.id);
-      links.knock(forgetful.id);
+      links.contact(forgetful.id);
     }
     await waitFor('the refusal of the stranger', () =>
       forgetful.logged.some(({ fields }) => fields['reason'] === 'wrong-secret'),
     );
-    await waitFor('both knocks', () => callers.every(({ id }) => knocked.includes(id)));
-    expect(knocked).not.to.include(stranger.id);
+    await waitFor('both contacts', () => callers.every(({ id }) => contacted.includes(id)));
+    expect(contacted).not.to.include(stranger.id);
     expect(callers.map(({ id }) => forgetful.links.isLinked(id))).to.deep.equal([false, false]);
   });
 

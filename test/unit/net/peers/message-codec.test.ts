@@ -26,7 +26,7 @@ const HEARTBEAT = {
   diskMs: 0,
   lateMs: 0,
   promised: 1,
-  kept: 1,
+  durableEpoch: 1,
   version: null,
   master: null,
   leads: null,

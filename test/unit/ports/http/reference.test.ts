@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
-import type { HostLoss, Preview, ServerProspect } from '../../../../sentinel/index.js';
+import type { HostLoss, Preview, ServerOutlook } from '../../../../sentinel/index.js';
 import { AppError, ERROR_CODES } from '../../../../src/platform/errors.js';
 import { errorAnswer } from '../../../../src/api/error.js';
 import { factDocument } from '../../../../src/api/fact.js';
@@ -28,7 +28,7 @@ if (process.env['UPDATE_DOCS'] === '1')
 const page = readFileSync(PAGE, 'utf8');
 const document = groupDocument({ snapshot: sampleSnapshot(), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
 
-type Kind = ServerProspect['kind'] | HostLoss['kind'] | Exclude<Preview['kind'], 'answered'>;
+type Kind = ServerOutlook['kind'] | HostLoss['kind'] | Exclude<Preview['kind'], 'answered'>;
 
 /** The compiler refuses this list if a kind is missing. */
 const FORECASTS: Readonly<Record<Kind, 1>> = {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isMyTurn } from '../../../../sentinel/consensus/candidacy.js';
+import { isCampaignDue } from '../../../../sentinel/consensus/candidacy.js';
 import { writableServers } from '../../../../src/simulator/model/group-health.js';
 import { startClients } from '../../../../src/simulator/world/clients.js';
 import { World } from '../../../../src/simulator/world/world.js';
@@ -36,7 +36,7 @@ describe('the turn of a candidate', () => {
     const { state } = lab.hear(7, beatOf({ views }));
     const isTurnAfter = (ms: number): boolean => {
       const sinceMs = state.now - ms;
-      return isMyTurn(state, {
+      return isCampaignDue(state, {
         state: 'looking',
         cause: 'failover',
         sinceMs,

@@ -155,8 +155,8 @@ describe('an election', () => {
     const { promised } = lab.state.record;
     for (const n of [5, 7])
       lab.hear(n, voteOf({ epoch: promised, isGranted: false, refusal: { kind: 'busy' }, promised }));
-    const wait = (kept: number): void => {
-      const beat = { promised, kept: E(kept), views: down() };
+    const wait = (durableEpoch: number): void => {
+      const beat = { promised, durableEpoch: E(durableEpoch), views: down() };
       for (let n = 0; n < 60; n++) lab.meet(beat, beat).see(5, REFUSED).seeReplicas().pass(50);
     };
     wait(promised - 1);
@@ -181,7 +181,7 @@ describe('an election', () => {
       7,
       voteOf({ epoch: lab.state.record.promised, isGranted: false, refusal: { kind: 'busy' }, promised: E(40) }),
     );
-    const beat = { promised: E(40), kept: E(40), views: down() };
+    const beat = { promised: E(40), durableEpoch: E(40), views: down() };
     for (let n = 0; n < 12; n++) lab.meet(beat, beat).see(5, REFUSED).seeReplicas().pass(50);
     expect(lab.state.record.promised).to.equal(41);
   });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { onWritten } from '../../../../sentinel/consensus/group-state-write.js';
 import type { Written } from '../../../../sentinel/model/message.js';
-import { compareGroupStates, isSound, type GroupState } from '../../../../sentinel/model/group-state.js';
+import { compareGroupStates, isWellFormed, type GroupState } from '../../../../sentinel/model/group-state.js';
 import { E, Lab, M, S, at, beatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 function write(groupState: GroupState, epoch = groupState.epoch) {
@@ -52,7 +52,7 @@ describe('a write of the group state', () => {
   for (const [what, change] of unsound) {
     it(`with ${what} is ignored in every kind of message`, () => {
       const groupState = groupStateOf({ epoch: E(3), version: 9, ...change });
-      expect(isSound(groupState)).to.equal(false);
+      expect(isWellFormed(groupState)).to.equal(false);
       const lab = new Lab();
       lab.hear(7, write(groupState)).hear(7, { kind: 'groupState', groupState });
       lab.hear(7, { kind: 'voteRequest', epoch: E(4), purpose: 'change', groupState });

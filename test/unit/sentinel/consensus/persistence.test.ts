@@ -8,14 +8,14 @@ describe('a monitor without persistent state', () => {
     const lab = new Lab({ record: null });
     lab.feed({ kind: 'linked', peer: M(5) }).hear(5, beatOf({ promised: E(4) }));
     lab.hear(5, { kind: 'groupState', groupState: groupStateOf() });
-    expect(lab.state.isBlank).to.equal(true);
+    expect(lab.state.isRecovering).to.equal(true);
     lab.feed({ kind: 'linked', peer: M(7) }).hear(7, beatOf({ promised: E(9) }));
-    expect(lab.state.isBlank).to.equal(true);
+    expect(lab.state.isRecovering).to.equal(true);
     lab
       .pass(lab.state.periods.electionMs)
       .hear(5, beatOf({ promised: E(4) }))
       .hear(7, beatOf({ promised: E(9) }));
-    expect(lab.state.isBlank).to.equal(false);
+    expect(lab.state.isRecovering).to.equal(false);
     expect(lab.state.record).to.include({ promised: 9, votedFor: null });
     expect(lab.wanted('persist').at(-1)?.record.promised).to.equal(9);
   });
@@ -27,16 +27,16 @@ describe('a monitor without persistent state', () => {
     lab.pass(lab.state.periods.electionMs + 50);
     for (const n of [5, 6]) lab.hear(n, beatOf({ promised: E(4), version }));
     lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ ...version, voters: [M(7), M(8), M(9)] }) });
-    expect(lab.state.isBlank).to.equal(true);
+    expect(lab.state.isRecovering).to.equal(true);
     for (const n of [8, 9]) lab.feed({ kind: 'linked', peer: M(n) }).hear(n, beatOf({ promised: E(10), version }));
-    expect(lab.state.isBlank).to.equal(false);
+    expect(lab.state.isRecovering).to.equal(false);
     expect(lab.state.record).to.include({ promised: 10, votedFor: null });
   });
 
   it('starts a new group when the other monitors have no persistent state either', () => {
     const lab = new Lab({ record: null });
     lab.meet(blankBeat, blankBeat);
-    expect(lab.state.isBlank).to.equal(false);
+    expect(lab.state.isRecovering).to.equal(false);
   });
 
   it('learns the group state, but does not lead and accepts no request', () => {
@@ -44,10 +44,10 @@ describe('a monitor without persistent state', () => {
     lab.feed({ kind: 'linked', peer: M(5) }).hear(5, beatOf());
     lab.hear(5, { kind: 'groupState', groupState: groupStateOf() }).seeAll();
     lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
-    lab.hear(5, { kind: 'ask', id: 'x', change: { kind: 'failover', acceptLossBytes: 0 } });
+    lab.hear(5, { kind: 'request', id: 'x', change: { kind: 'failover', acceptLossBytes: 0 } });
     expect(lab.state.record.groupState).to.deep.equal(groupStateOf());
     expect(lab.sent('voteRequest')).to.have.length(0);
-    expect(lab.sent('asked')[0]?.outcome).to.include({ kind: 'monitorMuted' });
+    expect(lab.sent('response')[0]?.outcome).to.include({ kind: 'monitorMuted' });
   });
 
   it('acknowledges no write', () => {
@@ -59,7 +59,7 @@ describe('a monitor without persistent state', () => {
   it('votes immediately when it is the only voter', () => {
     const lab = new Lab({ record: null, settings: { voters: [M(6)], quorum: 1 } });
     lab.pass(10);
-    expect(lab.state.isBlank).to.equal(false);
+    expect(lab.state.isRecovering).to.equal(false);
   });
 });
 
@@ -75,7 +75,7 @@ describe('a monitor whose disk fails', () => {
 
   it('sends the others the epoch that it has promised, even if that promise is not on its disk', () => {
     const lab = muted().hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 2 }) });
-    expect(lab.sent('heartbeat').at(-1)).to.deep.include({ promised: 2, kept: 1, muted: FULL });
+    expect(lab.sent('heartbeat').at(-1)).to.deep.include({ promised: 2, durableEpoch: 1, muted: FULL });
   });
 
   it('tries to write again every second, and votes again when that succeeds', () => {
@@ -124,6 +124,6 @@ describe('a monitor whose disk fails', () => {
   it('hands requests to a monitor that can vote', () => {
     const lab = Lab.well({ self: 5 }).feed({ kind: 'persistFailed', reason: 'EROFS' });
     lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
-    expect(lab.sent('ask')).to.have.length(1);
+    expect(lab.sent('request')).to.have.length(1);
   });
 });

@@ -42,6 +42,6 @@ function forkWhenOpened(server: ModelServer): void {
     server.fence = fence;
     server.role = 'replica';
     server.goBackTo(COMPLETE);
-    return promote({ opens: true, isReturn: false });
+    return promote({ unfences: true, isReturn: false });
   };
 }

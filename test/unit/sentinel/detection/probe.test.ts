@@ -19,7 +19,7 @@ describe('probing the servers', () => {
     const asked = (n: number, depth: string): number =>
       lab.wanted('probe').filter((effect) => effect.server === S(n) && effect.depth === depth).length;
     expect(asked(5, 'report')).to.be.within(2, 4);
-    expect(asked(5, 'pulse')).to.be.above(20);
+    expect(asked(5, 'ping')).to.be.above(20);
     expect(asked(6, 'report')).to.be.within(2, 4);
   });
 

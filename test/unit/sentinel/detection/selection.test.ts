@@ -11,9 +11,9 @@ function candidate(n: number, change: Partial<Candidate> = {}): Candidate {
     server: S(n),
     report: reportOf('replica'),
     isReachable: true,
-    isWellReached: true,
+    isReachableByMajority: true,
     isGuarded: true,
-    isActedOn: true,
+    isControllable: true,
     place: n - 5,
     ...change,
   };
@@ -39,7 +39,7 @@ describe('selection', () => {
     ['a healthy replica', candidate(6), rules, null],
     ['one that does not answer', candidate(6, { isReachable: false }), rules, 'unreachable'],
     ['one that never answered', candidate(6, { report: null }), rules, 'unreachable'],
-    ['one without a monitor that could promote it', candidate(6, { isActedOn: false }), rules, 'no-monitor'],
+    ['one without a monitor that could promote it', candidate(6, { isControllable: false }), rules, 'no-monitor'],
     ['one with priority 0', replicaWith({ priority: 0 }), rules, 'priority-0'],
     ['one whose promotion would fail', replicaWith({ isUnpromotable: true }), rules, 'unpromotable'],
     ['one that is still receiving its first copy', replicaWith(upstream({ isSyncing: true })), rules, 'never-synced'],
@@ -166,9 +166,9 @@ const someCandidate: fc.Arbitrary<Candidate> = fc.record({
   report: fc.option(someReport),
   isReachable: fc.constantFrom(true, true, true, false),
   place: fc.nat(2),
-  isWellReached: fc.constantFrom(true, true, true, false),
+  isReachableByMajority: fc.constantFrom(true, true, true, false),
   isGuarded: fc.constantFrom(true, true, true, false),
-  isActedOn: fc.constant(true),
+  isControllable: fc.constant(true),
 });
 
 /** Compares every candidate with every other one, takes the best, and repeats this with the rest. */
@@ -194,7 +194,7 @@ function simpleRank(candidates: readonly Candidate[], given: Rules): readonly Ca
 
 function isBetter(one: Candidate, other: Candidate): boolean {
   const keys = (each: Candidate): readonly number[] => [
-    Number(each.isWellReached),
+    Number(each.isReachableByMajority),
     Number(each.isGuarded),
     -(each.report?.priority ?? 0),
     each.report?.position?.offset ?? 0,

@@ -11,10 +11,10 @@ Every monitor is in one of these states. At rest all monitors are \`idle\`, but 
 may write the group state until another monitor is elected in a higher epoch. This page is generated from the transition table
 in \`sentinel/failover/transitions.ts\`. If a state has no row for an event, the monitor ignores that event.
 
-- A failover passes through \`idle\`, \`looking\`, \`campaigning\`, \`recording\`, \`promoting\`, \`settling\`, \`opening\`, \`leading\`.
-- A switchover passes through \`recording\`, \`nearing\`, \`holding\`, \`equalising\`, \`demoting\`, \`promoting\`, \`settling\`,
-  \`opening\`, \`leading\`. Until the successor is master, it can be rolled back: \`returning\`.
-- \`recording\` and \`settling\` wait until a majority of the monitors has the group state on disk. So if the leader dies at any
+- A failover passes through \`idle\`, \`looking\`, \`campaigning\`, \`recording\`, \`promoting\`, \`committing\`, \`activating\`, \`leading\`.
+- A switchover passes through \`recording\`, \`preparing\`, \`holding\`, \`synchronizing\`, \`demoting\`, \`promoting\`, \`committing\`,
+  \`activating\`, \`leading\`. Until the successor is master, it can be rolled back: \`reverting\`.
+- \`recording\` and \`committing\` wait until a majority of the monitors has the group state on disk. So if the leader dies at any
   point, the next one finds a record and continues from there.
 - \`deposed\` means that this monitor has promised a higher epoch, or can no longer vote, or was removed from the group.
   It leads from every state with an epoch to \`idle\`. The diagram omits these transitions; the table lists them.

@@ -15,7 +15,7 @@ function hang(lab: Lab, ms: number): Lab {
 
 describe('a new master that hangs when its local monitor ends', () => {
   let lab: Lab;
-  const openings = () => lab.wanted('unfence').filter(({ server }) => server === S(6));
+  const unfenceFailures = () => lab.wanted('unfence').filter(({ server }) => server === S(6));
 
   beforeEach(() => {
     lab = hang(inOpening().see(6, FENCED).pass(400).see(6, FENCED), 400);
@@ -24,13 +24,13 @@ describe('a new master that hangs when its local monitor ends', () => {
 
   it('is unfenced by the leader only when it responds again', () => {
     hang(lab, 300);
-    expect(openings()).to.have.length(0);
+    expect(unfenceFailures()).to.have.length(0);
     lab.see(6, FENCED);
-    expect(openings()).to.have.length(1);
+    expect(unfenceFailures()).to.have.length(1);
   });
 
   it('is abandoned when it is down, and has got no command that would unfence it later', () => {
-    expect(hang(lab, 2000).leadership).not.to.equal('opening');
-    expect(openings()).to.have.length(0);
+    expect(hang(lab, 2000).leadership).not.to.equal('activating');
+    expect(unfenceFailures()).to.have.length(0);
   });
 });

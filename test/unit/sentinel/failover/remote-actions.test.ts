@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import type { ActionResult, AskedAction } from '../../../../sentinel/model/action.js';
-import type { Act, Heartbeat } from '../../../../sentinel/model/message.js';
-import { actRefusalText } from '../../../../src/texts/refusals.js';
+import type { ActionResult, DelegatedAction } from '../../../../sentinel/model/action.js';
+import type { ActionRequest, Heartbeat } from '../../../../sentinel/model/message.js';
+import { actionRefusalText } from '../../../../src/texts/refusals.js';
 import { E, Lab, M, S, at, beatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 import { inMove, vote } from '../../../kit/worlds/leadership-lab.js';
 
 const OWN_HOST = { actsFrom: 'own-host' } as const;
-const PROMOTE: AskedAction = { kind: 'promote', server: S(6), opens: true, isReturn: false };
+const PROMOTE: DelegatedAction = { kind: 'promote', server: S(6), unfences: true, isReturn: false };
 /** Server 6 is to take the place of 5, and the leader of that switchover is lost. */
 const MOVING = groupStateOf({ phase: 'switchover', target: S(6) });
 const DONE: ActionResult = { isDone: true, position: at(1000) };
@@ -16,25 +16,25 @@ describe('a leader where servers can be changed only on their own hosts', () => 
     expect(inMove('holding', OWN_HOST).wanted('hold')).to.have.length(1);
     const lab = inMove('promoting', OWN_HOST);
     expect(lab.wanted('promote')).to.deep.equal([]);
-    expect(lab.sent('act').map(({ action }) => action)).to.deep.equal([PROMOTE]);
+    expect(lab.sent('actionRequest').map(({ action }) => action)).to.deep.equal([PROMOTE]);
   });
 
   it('continues when the local monitor has succeeded', () => {
     const lab = inMove('promoting', OWN_HOST);
-    expect(answer(lab, DONE).leadership).to.equal('settling');
+    expect(answer(lab, DONE).leadership).to.equal('committing');
   });
 
   it('rolls back the switchover when the local monitor has failed', () => {
     const lab = inMove('promoting', OWN_HOST);
-    expect(answer(lab, { isDone: false, reason: 'no' }).leadership).to.equal('returning');
+    expect(answer(lab, { isDone: false, reason: 'no' }).leadership).to.equal('reverting');
   });
 
   it('ignores answers of other monitors, of an earlier epoch, and to other questions', () => {
     const lab = inMove('promoting', OWN_HOST);
     const { epoch, seq } = question(lab);
-    lab.hear(7, { kind: 'acted', epoch, seq, result: DONE });
-    lab.hear(6, { kind: 'acted', epoch: E(1), seq, result: DONE });
-    lab.hear(6, { kind: 'acted', epoch, seq: seq + 1, result: DONE });
+    lab.hear(7, { kind: 'actionResult', epoch, seq, result: DONE });
+    lab.hear(6, { kind: 'actionResult', epoch: E(1), seq, result: DONE });
+    lab.hear(6, { kind: 'actionResult', epoch, seq: seq + 1, result: DONE });
     expect(lab.leadership).to.equal('promoting');
   });
 
@@ -50,12 +50,12 @@ describe('a leader where servers can be changed only on their own hosts', () => 
     const lab = inMove('promoting', { ...OWN_HOST, actionTimeoutMs: 5000 });
     const { seq, withinMs } = question(lab);
     lab.take();
-    const repeated = lab.passWell(withinMs).sent('act');
+    const repeated = lab.passWell(withinMs).sent('actionRequest');
     expect(repeated.length).to.be.above(1);
     for (const each of repeated) expect([each.seq, each.action]).to.deep.equal([seq, PROMOTE]);
     expect(repeated.at(-1)?.withinMs).to.be.within(1, withinMs / 2);
     lab.take();
-    expect(lab.passWell(withinMs - 10).sent('act')).to.deep.equal([]);
+    expect(lab.passWell(withinMs - 10).sent('actionRequest')).to.deep.equal([]);
   });
 
   it('gives up immediately when the local monitor has exited', () => {
@@ -68,7 +68,7 @@ describe('a leader where servers can be changed only on their own hosts', () => 
     lab.take();
     const upstream = { master: S(9), isLinked: true, downMs: 0, isSyncing: false };
     lab.hear(6, sameAs(lab)).hear(7, sameAs(lab)).see(7, reportOf('replica', { upstream }));
-    expect(lab.sent('act').map(({ action }) => action)).to.deep.equal([
+    expect(lab.sent('actionRequest').map(({ action }) => action)).to.deep.equal([
       { kind: 'follow', server: S(7), master: S(6), keepsClients: false },
     ]);
   });
@@ -78,8 +78,8 @@ describe('a leader where servers can be changed only on their own hosts', () => 
     lab.meet(sameAs(lab), sameAs(lab)).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
     for (let n = 0; n < 60 && lab.leadership !== 'campaigning'; n++) lab.hear(6, sameAs(lab)).seeAll().pass(20);
     vote(lab, true);
-    expect(lab.leadership).to.equal('returning');
-    expect(lab.seeAll().pass(5).seeAll().leadership).to.equal('settling');
+    expect(lab.leadership).to.equal('reverting');
+    expect(lab.seeAll().pass(5).seeAll().leadership).to.equal('committing');
     expect(lab.state.record.groupState).to.deep.include({ phase: 'stable', master: S(5) });
   });
 
@@ -101,18 +101,18 @@ describe('a leader where servers can be changed only on their own hosts', () => 
 describe('a local monitor that a leader asks for an action', () => {
   it('performs it, and reports the result', () => {
     const lab = localMonitor();
-    const asker = { monitor: M(5), epoch: E(1), seq: 3 };
-    expect(ask(lab).wanted('performFor')).to.deep.equal([{ kind: 'performFor', asker, action: PROMOTE }]);
-    lab.feed({ kind: 'performedFor', asker, server: S(6), result: DONE });
-    expect(lab.sent('acted')).to.deep.equal([{ kind: 'acted', epoch: E(1), seq: 3, result: DONE }]);
+    const requester = { monitor: M(5), epoch: E(1), seq: 3 };
+    expect(ask(lab).wanted('performFor')).to.deep.equal([{ kind: 'performFor', requester, action: PROMOTE }]);
+    lab.feed({ kind: 'performedFor', requester, server: S(6), result: DONE });
+    expect(lab.sent('actionResult')).to.deep.equal([{ kind: 'actionResult', epoch: E(1), seq: 3, result: DONE }]);
   });
 
   it('performs a repeated request once, and repeats its reply', () => {
     const lab = ask(ask(localMonitor()));
-    lab.feed({ kind: 'performedFor', asker: { monitor: M(5), epoch: E(1), seq: 3 }, server: S(6), result: DONE });
+    lab.feed({ kind: 'performedFor', requester: { monitor: M(5), epoch: E(1), seq: 3 }, server: S(6), result: DONE });
     lab.take();
     expect(ask(lab).wanted('performFor')).to.deep.equal([]);
-    expect(lab.sent('acted')).to.deep.equal([{ kind: 'acted', epoch: E(1), seq: 3, result: DONE }]);
+    expect(lab.sent('actionResult')).to.deep.equal([{ kind: 'actionResult', epoch: E(1), seq: 3, result: DONE }]);
   });
 
   it('keeps to its refusal when a repetition comes in time: the leader may have gone on', () => {
@@ -127,7 +127,7 @@ describe('a local monitor that a leader asks for an action', () => {
     expect(refusal(ask(lab, { epoch: E(3) }))).to.equal('promised epoch 4');
   });
 
-  const refused: readonly (readonly [string, (lab: Lab) => Partial<Act>, string])[] = [
+  const refused: readonly (readonly [string, (lab: Lab) => Partial<ActionRequest>, string])[] = [
     ['server of another host', () => ({ action: { ...PROMOTE, server: S(7) } }), 'is not its local monitor'],
     ['leader of an impossible epoch', () => ({ epoch: E(900_000_000) }), 'is implausible'],
     [
@@ -166,15 +166,15 @@ function sameAs({ state: { record } }: Lab): Heartbeat {
 }
 
 /** The leader's only request. */
-function question(lab: Lab): Act {
-  const [act] = lab.sent('act');
+function question(lab: Lab): ActionRequest {
+  const [act] = lab.sent('actionRequest');
   if (act === undefined) throw new Error('nobody was asked');
   return act;
 }
 
 function answer(lab: Lab, result: ActionResult): Lab {
   const { epoch, seq } = question(lab);
-  return lab.hear(6, { kind: 'acted', epoch, seq, result });
+  return lab.hear(6, { kind: 'actionResult', epoch, seq, result });
 }
 
 function localMonitor(): Lab {
@@ -182,23 +182,30 @@ function localMonitor(): Lab {
   return lab.meet(beatOf(), beatOf()).seeAll();
 }
 
-function latest(lab: Lab): Act['heard'] {
+function latest(lab: Lab): ActionRequest['heard'] {
   return { seq: lab.sent('heartbeat').at(-1)?.seq ?? 0, agoMs: 0 };
 }
 
 /** The local monitor's last heartbeat is older than the leader allows. */
-function tooLate(lab: Lab): Pick<Act, 'heard'> {
+function tooLate(lab: Lab): Pick<ActionRequest, 'heard'> {
   const heard = latest(lab);
   lab.pass(110);
   return { heard };
 }
 
-function ask(lab: Lab, change: Partial<Act> = {}): Lab {
-  const plain = { kind: 'act', epoch: E(1), seq: 3, heard: latest(lab), withinMs: 100, action: PROMOTE } as const;
+function ask(lab: Lab, change: Partial<ActionRequest> = {}): Lab {
+  const plain = {
+    kind: 'actionRequest',
+    epoch: E(1),
+    seq: 3,
+    heard: latest(lab),
+    withinMs: 100,
+    action: PROMOTE,
+  } as const;
   return lab.hear(5, { ...plain, ...change });
 }
 
 function refusal(lab: Lab): string {
-  const refused = lab.sent('actRefused').at(-1);
-  return refused === undefined ? '' : actRefusalText(refused.refusal);
+  const refused = lab.sent('actionRefused').at(-1);
+  return refused === undefined ? '' : actionRefusalText(refused.refusal);
 }

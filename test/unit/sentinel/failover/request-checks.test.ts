@@ -126,8 +126,8 @@ describe('an operator’s request', () => {
 
   it('is passed to the master’s local monitor, and the response is passed back', () => {
     const lab = Lab.well({ self: 6 }).ask(order(6, 5, 7));
-    expect(lab.sent('ask')).to.deep.equal([{ kind: 'ask', id: 'r', change: order(6, 5, 7) }]);
-    lab.hear(5, { kind: 'asked', id: 'r', outcome: { kind: 'onlyServer', server: S(5) } });
+    expect(lab.sent('request')).to.deep.equal([{ kind: 'request', id: 'r', change: order(6, 5, 7) }]);
+    lab.hear(5, { kind: 'response', id: 'r', outcome: { kind: 'onlyServer', server: S(5) } });
     expect(lab.answer()).to.include({ code: 'E_NO_REPLICA', text: '10.0.0.5:6379 is the only server of the group' });
   });
 
@@ -176,7 +176,7 @@ describe('an operator’s request', () => {
   });
 
   it('a response to an unknown request is ignored', () => {
-    const lab = well().hear(6, { kind: 'asked', id: 'x', outcome: { kind: 'late' } });
+    const lab = well().hear(6, { kind: 'response', id: 'x', outcome: { kind: 'late' } });
     expect(lab.wanted('answer')).to.have.length(0);
   });
 

@@ -58,19 +58,19 @@ describe('the transition table', () => {
 
 describe('an event without a row', () => {
   const events: readonly LeadershipEvent[] = [
-    { kind: 'over' },
-    { kind: 'turn' },
+    { kind: 'cancelled' },
+    { kind: 'campaignDue' },
     { kind: 'elected' },
     { kind: 'notElected', refusals: [] },
     { kind: 'recorded' },
-    { kind: 'unanswered' },
+    { kind: 'resendDue' },
     { kind: 'done', position: null },
     { kind: 'failed', abortCause: { kind: 'leaderLost' } },
-    { kind: 'near' },
-    { kind: 'equal' },
-    { kind: 'open' },
-    { kind: 'unkept' },
-    { kind: 'late' },
+    { kind: 'streaming' },
+    { kind: 'caughtUp' },
+    { kind: 'writable' },
+    { kind: 'unmonitored' },
+    { kind: 'timeout' },
     { kind: 'deposed' },
   ];
   for (const event of events) {

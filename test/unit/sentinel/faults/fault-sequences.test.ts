@@ -98,7 +98,7 @@ describe('a switchover whose leader ends during the rollback, and whose successo
     world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map(S) });
     world.runUntil('the demotion', () => world.state(5).leadership.state === 'demoting');
     world.server(6).slowMs = 700;
-    world.runUntil('the way back', () => world.state(5).leadership.state === 'returning');
+    world.runUntil('the way back', () => world.state(5).leadership.state === 'reverting');
     world.server(6).slowMs = 0;
     world.kill(5);
     world.run(100);
@@ -112,7 +112,7 @@ describe('a switchover whose leader ends during the rollback, and whose successo
 });
 
 describe('a successor that comes back empty', () => {
-  for (const step of ['recording', 'promoting', 'settling']) {
+  for (const step of ['recording', 'promoting', 'committing']) {
     for (const isLeaderLost of [false, true]) {
       it(`while the leader is ${step}${isLeaderLost ? ', and ends,' : ''} gives way to the replica with the data`, () => {
         const world = wellWorld();

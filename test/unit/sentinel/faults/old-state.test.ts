@@ -6,12 +6,12 @@ import { WATCH } from '../../../kit/worlds/random-faults.js';
 
 describe('a monitor whose state file was replaced by an old copy', () => {
   it('hears what it had promised in the first heartbeat on a new link', () => {
-    const lab = Lab.well({ self: 6 }).hear(7, beatOf({ promised: E(9), kept: E(9) }));
+    const lab = Lab.well({ self: 6 }).hear(7, beatOf({ promised: E(9), durableEpoch: E(9) }));
     lab.feed({ kind: 'unlinked', peer: M(7), isClosed: true });
     lab.take();
     lab.feed({ kind: 'linked', peer: M(7) });
     const [first] = lab.sent('heartbeat');
-    expect(first?.echoes).to.deep.include({ monitor: M(7), seq: 0, heldMs: 0, kept: 9 });
+    expect(first?.echoes).to.deep.include({ monitor: M(7), seq: 0, heldMs: 0, durableEpoch: 9 });
   });
 
   it('starts without persistent state before it can vote, and votes again when it has heard the others', () => {
@@ -27,8 +27,8 @@ describe('a monitor whose state file was replaced by an old copy', () => {
     world.processes.loseDisk(world.host(7), old);
     world.start(7);
     world.run(4);
-    expect(world.state(7).isBlank).to.equal(true);
-    world.runUntil('memory', () => !world.state(7).isBlank);
+    expect(world.state(7).isRecovering).to.equal(true);
+    world.runUntil('memory', () => !world.state(7).isRecovering);
     expect(world.state(7).record.promised).to.be.at.least(promised);
     world.runUntil('rest', () => isWell(world));
   });

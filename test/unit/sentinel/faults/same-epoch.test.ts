@@ -56,7 +56,7 @@ describe('the leader of an epoch in which leases were given', () => {
     const lab = inMove('promoting');
     lab.see(6, reportOf('master'));
     failed(lab, 'promote', 6);
-    expect(lab.leadership).to.equal('settling');
+    expect(lab.leadership).to.equal('committing');
     expect(lab.state.record.groupState).to.include({ phase: 'stable', master: S(6) });
   });
 
@@ -65,7 +65,7 @@ describe('the leader of an epoch in which leases were given', () => {
     failed(lab, 'hold', 5);
     lab.take();
     for (let n = 0; n < 2; n++) failed(lab, 'promote', 5);
-    expect(lab.leadership).to.equal('returning');
+    expect(lab.leadership).to.equal('reverting');
     expect(lab.wanted('promote').map(({ server, isReturn }) => [server, isReturn])).to.deep.equal(
       Array.from({ length: 2 }, () => [S(5), true]),
     );

@@ -32,14 +32,14 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     const version = { epoch: E(4), version: 4 };
     const groupState = groupStateOf(version);
     const lab = new Lab({ self: 6, record: recordOf({ promised: E(5), votedFor: M(6), groupState }) });
-    const beat = { promised: E(4), kept: E(4), version };
+    const beat = { promised: E(4), durableEpoch: E(4), version };
     lab.feed({ kind: 'linked', peer: M(7) });
-    lab.hear(7, beatOf({ ...beat, echoes: [{ monitor: M(6), seq: 1, heldMs: 0, kept: E(9) }] }));
-    expect(lab.state.isBlank).to.equal(true);
+    lab.hear(7, beatOf({ ...beat, echoes: [{ monitor: M(6), seq: 1, heldMs: 0, durableEpoch: E(9) }] }));
+    expect(lab.state.isRecovering).to.equal(true);
     lab.feed({ kind: 'unlinked', peer: M(7), isClosed: true }).pass(1000);
     for (const n of [7, 5]) lab.feed({ kind: 'linked', peer: M(n) }).hear(n, beatOf(beat));
     lab.pass(2000);
-    expect(lab.state.isBlank).to.equal(false);
+    expect(lab.state.isRecovering).to.equal(false);
     expect(lab.state.record).to.include({ promised: E(5), votedFor: M(6) });
   });
 

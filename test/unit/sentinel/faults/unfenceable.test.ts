@@ -74,7 +74,7 @@ describe('a successor whose local monitor is dead', () => {
   it('is promoted fenced, and unfenced by the leader when a majority has the new group state on disk', () => {
     const opened: string[] = [];
     const world = wellWorld((_, effect) => {
-      if (effect.kind === 'promote') opened.push(`promote, opens: ${effect.opens}`);
+      if (effect.kind === 'promote') opened.push(`promote, unfences: ${effect.unfences}`);
       if (effect.kind === 'unfence' && effect.server === S(6)) {
         const holders = [5, 7].filter((n) => world.host(n).disk?.groupState?.master === S(6));
         opened.push(`unfence, known to ${holders.length}`);
@@ -86,7 +86,7 @@ describe('a successor whose local monitor is dead', () => {
     world.run(KNOWN_MS);
     world.killServer(5);
     world.runUntil('the successor takes writes', () => world.server(6).isWritable, 2000);
-    expect(opened).to.deep.equal(['promote, opens: false', 'unfence, known to 2']);
+    expect(opened).to.deep.equal(['promote, unfences: false', 'unfence, known to 2']);
     world.runUntil('a leader at rest', () => world.log.some((line) => line.includes('failover-ended')), 100);
   });
 

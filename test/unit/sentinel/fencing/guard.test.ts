@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { tick } from '../../../../sentinel/core.js';
-import { lastWatchdogOrder, watchdogOrder } from '../../../../sentinel/fencing/guard.js';
+import { finalWatchdogCommand, watchdogCommand } from '../../../../sentinel/fencing/guard.js';
 import { minReplicas } from '../../../../sentinel/members/members.js';
 import { E, Lab, M, S, at, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
@@ -95,7 +95,7 @@ describe('the guard of the local server', () => {
       expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(true);
       expect(lab.sent('release')).to.deep.equal([]);
       done(lab, 'unfence', isOpened);
-      expect(lab.state.guard.state).to.equal(isOpened ? 'open' : 'fenced');
+      expect(lab.state.guard.state).to.equal(isOpened ? 'unfenced' : 'fenced');
       expect(lab.sent('release').length > 0).to.equal(!isOpened);
     }
   });
@@ -224,7 +224,7 @@ describe('the guard of the local server', () => {
     /** Time passes under a lease, and the server stays unfenced. */
     const serve = (lab: Lab): void => {
       for (let n = 0; n < 30; n++) grant(lab.pass(50).answerLooks());
-      expect(lab.state.guard.state).to.equal('open');
+      expect(lab.state.guard.state).to.equal('unfenced');
     };
     const change = (lab: Lab, version: number, ...servers: number[]): void =>
       void lab.hear(6, { kind: 'groupState', groupState: groupStateOf({ version, order: servers.map(S) }) });
@@ -274,11 +274,11 @@ describe('the guard of the local server', () => {
   it('ignores the result of an attempt to unfence another server', () => {
     const lab = Lab.well({ self: 5, settings: { lease } });
     grant(lab);
-    expect(lab.state.guard.state).to.equal('opening');
+    expect(lab.state.guard.state).to.equal('unfencing');
     lab.feed({ kind: 'performed', action: 'unfence', server: S(6), result: { isDone: false, reason: 'no' } });
-    expect(lab.state.guard.state).to.equal('opening');
+    expect(lab.state.guard.state).to.equal('unfencing');
     done(lab, 'unfence');
-    expect(lab.state.guard.state).to.equal('open');
+    expect(lab.state.guard.state).to.equal('unfenced');
   });
 
   it('fences its server again when another program has unfenced it', () => {
@@ -298,7 +298,7 @@ describe('the watchdog of the local server', () => {
     const lab = Lab.well({ self: 5, settings: { lease } });
     grant(lab);
     expect(lab.wanted('unfence')).to.have.length(1);
-    const order = watchdogOrder(lab.state);
+    const order = watchdogCommand(lab.state);
     expect(order).to.deep.include({ kind: 'renew', server });
     expect(order?.kind === 'renew' && order.untilMs).to.be.within(lab.now + 500, lab.now + 900);
   });
@@ -306,29 +306,32 @@ describe('the watchdog of the local server', () => {
   it('is left to expire without a lease, until the fence is proven', () => {
     const lab = open();
     lonely(lab, 800);
-    expect(watchdogOrder(lab.state)).to.deep.equal({ kind: 'expire', server });
+    expect(watchdogCommand(lab.state)).to.deep.equal({ kind: 'expire', server });
     done(lab, 'fence', false);
-    expect(watchdogOrder(lab.state)).to.deep.equal({ kind: 'expire', server });
+    expect(watchdogCommand(lab.state)).to.deep.equal({ kind: 'expire', server });
     lonely(lab, 100);
     done(lab, 'fence');
-    expect(watchdogOrder(lab.state)).to.deep.equal({ kind: 'disarm', server });
+    expect(watchdogCommand(lab.state)).to.deep.equal({ kind: 'disarm', server });
   });
 
   it('is disarmed for a replica, and does not exist without leases', () => {
-    expect(watchdogOrder(Lab.well({ self: 6, settings: { lease } }).state)).to.deep.equal({
+    expect(watchdogCommand(Lab.well({ self: 6, settings: { lease } }).state)).to.deep.equal({
       kind: 'disarm',
       server: S(6),
     });
-    expect(watchdogOrder(Lab.well({ self: 5 }).state)).to.equal(null);
+    expect(watchdogCommand(Lab.well({ self: 5 }).state)).to.equal(null);
   });
 
   it('stays armed when the monitor is stopped, unless failovers are paused and it has the lease', () => {
     const lab = open();
-    expect(lastWatchdogOrder(lab.state)?.kind).to.equal('renew');
+    expect(finalWatchdogCommand(lab.state)?.kind).to.equal('renew');
     const pause = { forMs: 60_000, untilUnixMs: lab.now + 60_000, reason: 'work' };
     lab.state.record = { ...lab.state.record, groupState: { ...lab.state.record.groupState!, pause } };
-    expect([watchdogOrder(lab.state)?.kind, lastWatchdogOrder(lab.state)?.kind]).to.deep.equal(['renew', 'disarm']);
+    expect([watchdogCommand(lab.state)?.kind, finalWatchdogCommand(lab.state)?.kind]).to.deep.equal([
+      'renew',
+      'disarm',
+    ]);
     lonely(lab, 800);
-    expect(lastWatchdogOrder(lab.state)?.kind).to.equal('expire');
+    expect(finalWatchdogCommand(lab.state)?.kind).to.equal('expire');
   });
 });

@@ -225,7 +225,7 @@ describe('the virtual addresses of a group', () => {
     lab.pass(60);
     expect(lab.leadership).to.equal('promoting');
     addressed(lab, 'releaseVirtualAddress');
-    expect(lab.leadership).to.equal('settling');
+    expect(lab.leadership).to.equal('committing');
     expect(lab.state.record.groupState?.master).to.equal(S(6));
   });
 
@@ -237,8 +237,8 @@ describe('the virtual addresses of a group', () => {
     lab.take();
     addressed(lab, 'releaseVirtualAddress', false);
     for (let n = 0; n < 20; n++) lab.pass(lab.state.config.switchoverTimeoutMs / 20).meet({}, {});
-    expect(lab.leadership).to.equal('returning');
-    expect(lab.wanted('promote')).to.deep.include({ kind: 'promote', server: S(5), opens: false, isReturn: true });
+    expect(lab.leadership).to.equal('reverting');
+    expect(lab.wanted('promote')).to.deep.include({ kind: 'promote', server: S(5), unfences: false, isReturn: true });
     ended(lab, 'promote', 5);
     for (const n of [6, 7]) stored(lab, n);
     lab.see(5, reportOf('master', { isFenced: false })).pass(1100);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isOneStep, isSound, type GroupState } from '../../../../sentinel/model/group-state.js';
+import { isOneStep, isWellFormed, type GroupState } from '../../../../sentinel/model/group-state.js';
 import type { CoreConfig } from '../../../../sentinel/model/config.js';
 import { isBoundByFormerVoters } from '../../../../sentinel/members/membership.js';
 import { eventDetail } from '../../../../src/texts/events.js';
@@ -41,7 +41,7 @@ describe('a group state with next members', () => {
     ['a voter twice', joint({ voters: [M(5), M(5), M(6)] }), false],
   ];
   for (const [what, groupState, isRight] of rows) {
-    it(`is ${isRight ? 'sound' : 'not sound'} with ${what}`, () => expect(isSound(groupState)).to.equal(isRight));
+    it(`is ${isRight ? 'sound' : 'not sound'} with ${what}`, () => expect(isWellFormed(groupState)).to.equal(isRight));
   }
 
   it('has old and new majorities that share a voter, for every number of voters', () => {

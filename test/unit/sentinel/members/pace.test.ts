@@ -33,7 +33,7 @@ describe('the pace of a monitor', () => {
   it('does not take the pause of a peer for a slow network', () => {
     const lab = Lab.well().pass(15_000);
     const waited = [...lab.state.pace.sentAtMs.keys()].slice(0, 6);
-    for (const seq of waited) lab.hear(5, beatOf({ echoes: [{ monitor: M(6), seq, heldMs: 0, kept: E(0) }] }));
+    for (const seq of waited) lab.hear(5, beatOf({ echoes: [{ monitor: M(6), seq, heldMs: 0, durableEpoch: E(0) }] }));
     expect(waited).to.have.length(6);
     expect(lab.state.peers.get(M(5))?.trips).to.deep.equal([]);
   });

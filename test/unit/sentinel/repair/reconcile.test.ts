@@ -93,7 +93,7 @@ describe('correcting servers', () => {
     const mute = stray(6).feed({ kind: 'persistFailed', reason: 'EIO' }).passWell(900);
     expect(mute.wanted('follow')).to.have.length(1);
     const forgetful = stray(6).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
-    const echoes = [{ monitor: M(6), seq: 0, heldMs: 0, kept: E(2) }];
+    const echoes = [{ monitor: M(6), seq: 0, heldMs: 0, durableEpoch: E(2) }];
     for (let n = 0; n < 20; n++) forgetful.hear(7, beatOf({ echoes })).answerLooks().pass(50);
     expect(forgetful.wanted('follow')).to.have.length(0);
   });

@@ -70,8 +70,8 @@ describe('the status of a server', () => {
     ['down (loading)', 5, () => told({ isDown: true, evidence: 'loading' })],
     ['down (role-mismatch)', 5, () => told({ isDown: true, evidence: 'role-mismatch' })],
     ['down (crash-loop)', 5, () => told({ isDown: true, evidence: 'crash-loop' })],
-    ['suspect (crash-loop)', 5, () => Lab.well().meet({ givenUp: 'crash-loop' })],
-    ['refuses writes (unfence failed)', 5, () => Lab.well({ settings: { lease } }).meet({ openFailure: 'ENOSPC' })],
+    ['suspect (crash-loop)', 5, () => Lab.well().meet({ abandonment: 'crash-loop' })],
+    ['refuses writes (unfence failed)', 5, () => Lab.well({ settings: { lease } }).meet({ unfenceFailure: 'ENOSPC' })],
     ['refuses writes (fenced)', 5, () => told({ role: 'master', evidence: 'fenced' })],
     ['refuses writes (no lease)', 5, () => Lab.well({ settings: { lease } })],
     [

@@ -63,15 +63,22 @@ describe('the checker of ballots', () => {
 
 describe('the checker of late actions', () => {
   const action = { kind: 'follow', server: S(6), master: S(5), keepsClients: true } as const;
-  const asker = { monitor: M(5), epoch: E(2), seq: 1 };
-  const question = { kind: 'act', epoch: E(2), seq: 1, heard: { seq: 1, agoMs: 0 }, withinMs: 100, action } as const;
+  const requester = { monitor: M(5), epoch: E(2), seq: 1 };
+  const question = {
+    kind: 'actionRequest',
+    epoch: E(2),
+    seq: 1,
+    heard: { seq: 1, agoMs: 0 },
+    withinMs: 100,
+    action,
+  } as const;
   const begin = (waitMs: number, promised: number) => () => {
     const world = new World();
     const watch = watchLateActions(world);
     watch.onEffect?.(world.host(5), { kind: 'send', to: M(6), message: question });
     world.run(waitMs);
     const disk = recordOf({ promised: E(promised) });
-    watch.onEffect?.({ ...world.host(6), disk }, { kind: 'performFor', asker, action });
+    watch.onEffect?.({ ...world.host(6), disk }, { kind: 'performFor', requester, action });
   };
 
   it('sees an action for a former leader, or for one that has given up', () => {
@@ -131,7 +138,7 @@ describe('the checker of promotions', () => {
     const plan = recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(6) }) });
     watch.onEffect?.(world.host(6), writeOf(plan.groupState ?? groupStateOf()));
     watch.onStored?.(world.host(6), plan);
-    const promote = { kind: 'promote', server: S(6), opens: false, isReturn: false } as const;
+    const promote = { kind: 'promote', server: S(6), unfences: false, isReturn: false } as const;
     expect(() => watch.onEffect?.(world.host(6), promote)).to.throw('1 of 3 disks have the plan');
     watch.onStored?.(world.host(7), plan);
     watch.onEffect?.(world.host(6), promote);
@@ -144,7 +151,7 @@ describe('the checker of promotions', () => {
     const leader = { ...world.host(5), disk: recordOf({ groupState: groupStateOf({ voters: [M(5), M(6)] }) }) };
     watch.onEffect?.(leader, writeOf(plan.groupState ?? groupStateOf()));
     for (const n of [6, 7]) watch.onStored?.(world.host(n), plan);
-    watch.onEffect?.(leader, { kind: 'promote', server: S(7), opens: false, isReturn: false });
+    watch.onEffect?.(leader, { kind: 'promote', server: S(7), unfences: false, isReturn: false });
   });
 });
 
@@ -189,7 +196,9 @@ describe('the checker of histories', () => {
     };
     world.server(5).write(10);
     act(5, { kind: 'follow', server: S(5), master: S(6), keepsClients: true });
-    expect(() => act(6, { kind: 'promote', server: S(6), opens: false, isReturn: false })).to.throw('loses 10 bytes');
+    expect(() => act(6, { kind: 'promote', server: S(6), unfences: false, isReturn: false })).to.throw(
+      'loses 10 bytes',
+    );
   });
 });
 

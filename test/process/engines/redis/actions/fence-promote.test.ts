@@ -7,8 +7,8 @@ import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/ser
 import { waitFor } from '../../../../kit/wait-for.js';
 import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
 
-const FENCED = { timeoutMs: TIMEOUT_MS, opens: false };
-const OPENED = { timeoutMs: TIMEOUT_MS, opens: true };
+const FENCED = { timeoutMs: TIMEOUT_MS, unfences: false };
+const OPENED = { timeoutMs: TIMEOUT_MS, unfences: true };
 
 describe('a fenced promotion of a Redis server', () => {
   afterEach(async () => {
@@ -61,7 +61,7 @@ describe('a fenced promotion of a Redis server', () => {
   });
 
   for (const order of [FENCED, OPENED]) {
-    it(`makes a server that is promoted ${order.opens ? 'unfenced' : 'fenced'} start fenced the next time`, async () => {
+    it(`makes a server that is promoted ${order.unfences ? 'unfenced' : 'fenced'} start fenced the next time`, async () => {
       const { replica, quorate } = await startPair();
       done(await quorate.promote(order));
       await replica.restart();

@@ -50,7 +50,7 @@ describe('a switchover between Redis servers', () => {
     });
     done(await toMaster.follow(replica.id, { keepsClients: true, timeoutMs: TIMEOUT_MS }));
     const promoted = done(await toReplica.promote(PROMOTE));
-    done(await toMaster.resume({ dismissesClients: true, timeoutMs: TIMEOUT_MS }));
+    done(await toMaster.resume({ disconnectsClients: true, timeoutMs: TIMEOUT_MS }));
 
     for (const answer of await Promise.all(waiting)) expect(answer).to.include('READONLY');
     expect(promoted?.ancestors[0]?.lineage).to.equal(held?.lineage);
@@ -71,7 +71,7 @@ describe('a switchover between Redis servers', () => {
     done(await toMaster.hold(TIMEOUT_MS, TIMEOUT_MS));
     const waiting = writer.set('waiting', 'x');
     await waitFor('the writer waits', async () => (await infoOf(master, 'blocked_clients')) === '1');
-    done(await toMaster.resume({ dismissesClients: false, timeoutMs: TIMEOUT_MS }));
+    done(await toMaster.resume({ disconnectsClients: false, timeoutMs: TIMEOUT_MS }));
     expect(await waiting).to.equal('OK');
     expect(writer.status).to.equal('ready');
   });

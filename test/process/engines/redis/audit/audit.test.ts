@@ -117,7 +117,7 @@ describe('the audit of a Redis server', function () {
   it('reports that a rewrite of the configuration file has failed', async () => {
     const server = await start('replicaof 127.0.0.1 1');
     renameSync(server.dir, `${server.dir}.away`);
-    const promoted = await attach(server.id).promote({ timeoutMs: TIMEOUT_MS, opens: true });
+    const promoted = await attach(server.id).promote({ timeoutMs: TIMEOUT_MS, unfences: true });
     renameSync(`${server.dir}.away`, server.dir);
     expect(promoted.isDone).to.equal(true);
     expect((await watch(server)(isConcerned)).concerns?.[0]?.text).to.include(

@@ -84,12 +84,12 @@ describe('access to Redis', () => {
       done(await one.hold(TIMEOUT_MS, TIMEOUT_MS));
       done(await one.follow(second.id, { ...ORDER, keepsClients: true }));
       done(await two.promote(PROMOTE));
-      done(await one.resume({ dismissesClients: true, timeoutMs: TIMEOUT_MS }));
+      done(await one.resume({ disconnectsClients: true, timeoutMs: TIMEOUT_MS }));
       await waitFor('the first is linked', () => isLinked(one));
       done(await two.fence({ timeoutMs: TIMEOUT_MS }));
       done(await two.dismiss(TIMEOUT_MS));
       done(await two.unfence({ timeoutMs: TIMEOUT_MS }));
-      done(await one.promote({ ...PROMOTE, opens: false }));
+      done(await one.promote({ ...PROMOTE, unfences: false }));
       expect(answered(await one.probe(TIMEOUT_MS)).isFenced).to.equal(true);
       done(await one.follow(second.id, ORDER));
       expect(await first.cli('ACL', 'LOG')).to.equal('');
@@ -123,7 +123,7 @@ describe('access to Redis', () => {
         expect(closed).to.include({ isForbidden: true });
         expect(notDone(closed)).to.match(/NOPERM.*docs\/reference\/redis-acl\.md$/);
         await server.cli('REPLICAOF', '127.0.0.1', '1');
-        const forbidden = await quorate.promote({ ...PROMOTE, opens: false });
+        const forbidden = await quorate.promote({ ...PROMOTE, unfences: false });
         expect(notDone(forbidden)).to.include('NOPERM');
         expect(forbidden).to.include({ isForbidden: true });
         expect(answered(await quorate.probe(TIMEOUT_MS)).role).to.equal('replica');
