@@ -15,7 +15,7 @@ import { putFailoverFirst } from './failover-first.js';
 import type { HttpServer, HttpServerOptions } from '../ports/http/server.js';
 import { cacheSnapshots } from './snapshot-cache.js';
 import type { Log } from '../platform/log.js';
-import { createRespServer } from '../ports/resp/server.js';
+import { RespServer } from '../ports/resp/server.js';
 import { processorMs, type Timers } from '../platform/timers.js';
 import { TlsAcceptor } from '../net/tls/acceptor.js';
 
@@ -65,7 +65,7 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
     log,
     timers,
   };
-  const resp = createRespServer({
+  const resp = new RespServer({
     ...options,
     ...shared,
     host: config.address,

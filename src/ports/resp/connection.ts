@@ -1,3 +1,6 @@
+// One client connection on the RESP port. Requests are handled in order, in time slices that the scheduler grants.
+// Reading stops while requests are queued or the client is not reading its replies, so neither can pile up.
+
 import type { Socket } from 'node:net';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { ClientLimit } from '../../net/client-limits/limits.js';
@@ -6,17 +9,16 @@ import { senderOf } from '../../net/client-limits/sender.js';
 import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { Log } from '../../platform/log.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
-import { STRANGER, TRUSTED, type Allowance } from './context/allowance.js';
+import { isSubscriber, quotaOf, type Client } from './clients.js';
 import { error, encodeReply, type Proto, type Reply } from '../../net/resp-codec/reply.js';
-import { isSubscriber, type Client } from './context/client.js';
-import type { Context, Result } from './context/context.js';
+import type { Context, Result } from './command.js';
 import { dispatch } from './dispatch.js';
 import { RequestDecoder } from '../../net/resp-codec/request-decoder.js';
 
-/** Passes a socket on, with the request that asked for it and the bytes after that request. */
+/** Takes over a socket, with the request that asked for the handoff and the bytes that followed it. */
 export type AcceptPeer = (socket: Socket, args: string[], rest: Buffer) => void;
 
-export interface ConnectionOptions {
+interface ConnectionOptions {
   readonly socket: Socket;
   readonly context: Context;
   readonly acceptPeer: AcceptPeer;
@@ -26,11 +28,6 @@ export interface ConnectionOptions {
   readonly log: Log;
 }
 
-/**
- * Serves one client until its connection ends. Requests are handled one after the other, each in its turn. While
- * requests wait, or the client does not read its answers, nothing more is read from it. So neither requests nor answers
- * pile up.
- */
 export class Connection implements Client, LimitedConnection {
   readonly id: number;
   readonly address: string;
@@ -45,14 +42,14 @@ export class Connection implements Client, LimitedConnection {
   libraryName = '';
   libraryVersion = '';
   proto: Proto = 2;
-  isTrusted = false;
+  isAuthenticated = false;
   readonly #options: ConnectionOptions;
-  readonly #decoder = new RequestDecoder(STRANGER.request);
+  readonly #decoder = new RequestDecoder(quotaOf(this).request);
   #state: 'reading' | 'waiting' | 'ended' = 'reading';
-  /** Whether the connection has work to do, and waits for its turn or is being served. */
-  #isInLine = false;
-  #hasEnded = false;
-  /** When the first byte of the incomplete request came; null when no request is incomplete. */
+  /** Whether the connection is queued in the scheduler or being served. */
+  #isScheduled = false;
+  #hasInputEnded = false;
+  /** When the first byte of a partial request arrived; null if there is none. */
   #incompleteSinceMs: number | null = null;
   readonly #events: Buffer[] = [];
   #discardedBytes = 0;
@@ -80,18 +77,18 @@ export class Connection implements Client, LimitedConnection {
     if (this.#state !== 'ended') this.#options.socket.write(encodeReply(reply, this.proto));
   }
 
-  tell(message: Buffer): void {
+  push(message: Buffer): void {
     if (this.#state === 'ended') return;
     this.#events.push(message);
-    this.#standInLine();
+    this.#schedule();
   }
 
-  /** Gives the client a moment to read its last answer. Everything that it still sends is ignored. */
+  /** Lingers so that the client can read its last reply. Further input is discarded. */
   end(): void {
     if (this.#state === 'ended') return;
     this.#state = 'ended';
     const { socket, timers, context } = this.#options;
-    context.clients.retire(this);
+    context.clients.markClosing(this);
     socket.end();
     socket.resume();
     this.#cancelLinger = timers.after(LINGER_MS, () => socket.destroy());
@@ -104,7 +101,7 @@ export class Connection implements Client, LimitedConnection {
 
   lastActiveMs(): number | null {
     if (this.#state === 'ended') return 0;
-    if (this.isTrusted) return null;
+    if (this.isAuthenticated) return null;
     return isSubscriber(this) ? Number.MAX_VALUE : this.activeMs;
   }
 
@@ -113,24 +110,20 @@ export class Connection implements Client, LimitedConnection {
     this.close();
   }
 
-  /** Closes the connection of a stranger that does nothing useful. */
-  checkPatience(nowMs: number): void {
-    const { requestMs, idleMs } = this.#allowance;
+  checkTimeouts(nowMs: number): void {
+    const { requestTimeoutMs, idleTimeoutMs } = quotaOf(this);
     const sinceMs = this.#incompleteSinceMs;
-    if (this.#isInLine || this.#state !== 'reading') return;
-    if (requestMs !== null && sinceMs !== null && nowMs - sinceMs > requestMs) this.#drop('unfinished_request');
-    else if (idleMs !== null && !isSubscriber(this) && nowMs - this.activeMs > idleMs) this.close();
-  }
-
-  get #allowance(): Allowance {
-    return this.isTrusted ? TRUSTED : STRANGER;
+    if (this.#isScheduled || this.#state !== 'reading') return;
+    if (requestTimeoutMs !== null && sinceMs !== null && nowMs - sinceMs > requestTimeoutMs)
+      this.#drop('unfinished_request');
+    else if (idleTimeoutMs !== null && !isSubscriber(this) && nowMs - this.activeMs > idleTimeoutMs) this.close();
   }
 
   readonly #onData = (chunk: Buffer): void => {
     if (this.#state === 'ended') return this.#discard(chunk);
     this.#decoder.append(chunk);
-    this.#standInLine();
-    this.#regulate();
+    this.#schedule();
+    this.#applyBackpressure();
   };
 
   #discard({ length }: Buffer): void {
@@ -138,15 +131,15 @@ export class Connection implements Client, LimitedConnection {
     if (this.#discardedBytes > MAX_DISCARDED_BYTES) this.#options.socket.pause();
   }
 
-  /** The client sends nothing more, but may still wait for its answers. */
+  /** The client has half-closed the connection, and may still be waiting for replies. */
   readonly #onEnd = (): void => {
-    this.#hasEnded = true;
-    this.#standInLine();
+    this.#hasInputEnded = true;
+    this.#schedule();
   };
 
   readonly #onDrain = (): void => {
-    this.#standInLine();
-    this.#regulate();
+    this.#schedule();
+    this.#applyBackpressure();
   };
 
   readonly #onError = (cause: Error): void => {
@@ -161,32 +154,32 @@ export class Connection implements Client, LimitedConnection {
   #release(): void {
     const { context, connectionLimits } = this.#options;
     this.#cancelLinger();
-    context.subscriptions.leave(this);
+    context.subscriptions.unsubscribeAll(this);
     context.clients.remove(this);
     connectionLimits.release(this);
   }
 
-  #standInLine(): void {
-    if (this.#isInLine) return;
-    this.#isInLine = true;
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     this.#options.scheduler.schedule(this.sender, this.#serve);
   }
 
   /** Events are sent first, because the client may be waiting for them. */
-  readonly #serve = (isOver: () => boolean): boolean => {
+  readonly #serve = (shouldYield: () => boolean): boolean => {
     const { socket } = this.#options;
     socket.cork();
-    this.#passEvents();
-    let isMore = this.#isReady();
-    while (isMore && !isOver()) isMore = this.#handleNext() && this.#isReady();
+    this.#flushEvents();
+    let hasMore = this.#isReady();
+    while (hasMore && !shouldYield()) hasMore = this.#handleNext() && this.#isReady();
     socket.uncork();
-    this.#isInLine = isMore;
-    if (!isMore && this.#hasEnded && this.#isReady()) this.end();
-    else if (!isMore) this.#regulate();
-    return isMore;
+    this.#isScheduled = hasMore;
+    if (!hasMore && this.#hasInputEnded && this.#isReady()) this.end();
+    else if (!hasMore) this.#applyBackpressure();
+    return hasMore;
   };
 
-  #passEvents(): void {
+  #flushEvents(): void {
     if (this.#events.length === 0 || this.#state === 'ended') return;
     for (const message of this.#events.splice(0)) this.#options.socket.write(message);
   }
@@ -195,21 +188,21 @@ export class Connection implements Client, LimitedConnection {
     return this.#state === 'reading' && !this.#options.socket.writableNeedDrain;
   }
 
-  /** Continues to read, unless too many bytes wait already. */
-  #regulate(): void {
+  /** Pauses reading while too many bytes are buffered, and drops a client that exceeds its memory limit. */
+  #applyBackpressure(): void {
     const { socket, connectionLimits } = this.#options;
     if (this.#state === 'ended') return;
     const { heldBytes } = this.#decoder;
     const allBytes = heldBytes + socket.writableLength;
     const hasRoom = connectionLimits.setBuffered(this, allBytes);
-    if (this.isTrusted ? allBytes > MAX_TRUSTED_BYTES : !hasRoom) return this.#drop('memory');
-    if (heldBytes > MAX_WAITING_BYTES && (this.#isInLine || !this.#isReady())) socket.pause();
+    if (this.isAuthenticated ? allBytes > MAX_AUTHENTICATED_BYTES : !hasRoom) return this.#drop('memory');
+    if (heldBytes > MAX_QUEUED_BYTES && (this.#isScheduled || !this.#isReady())) socket.pause();
     else socket.resume();
   }
 
-  /** Handles one request; false when there is no complete one. */
+  /** Returns false if no complete request is buffered. */
   #handleNext(): boolean {
-    this.#decoder.setLimits(this.#allowance.request);
+    this.#decoder.setLimits(quotaOf(this).request);
     const decoded = this.#decoder.next();
     if (decoded === null) {
       this.#incompleteSinceMs =
@@ -233,21 +226,21 @@ export class Connection implements Client, LimitedConnection {
     if (first === 'quorate' && args[1]?.toLowerCase() === 'link') return this.#acceptPeer(args);
     if (first === 'post' || first === 'host:') return this.#drop('protocol');
     const result = dispatch({ client: this, args, context: this.#options.context });
-    if (result instanceof Promise) this.#awaitAnswer(result);
+    if (result instanceof Promise) this.#awaitReply(result);
     else if (result !== null) this.send(result);
   }
 
-  #awaitAnswer(pending: Promise<Result>): void {
+  #awaitReply(pending: Promise<Result>): void {
     this.#state = 'waiting';
-    const goOn = (result: Result): void => {
+    const resume = (result: Result): void => {
       if (this.#state !== 'waiting') return;
       this.#state = 'reading';
       if (result !== null) this.send(result);
-      this.#standInLine();
+      this.#schedule();
     };
-    pending.then(goOn, (cause: unknown) => {
+    pending.then(resume, (cause: unknown) => {
       this.#options.log.error({ err: cause, command: this.lastCommand }, 'command failed');
-      goOn(error('ERR Internal error, see the log of the monitor'));
+      resume(error("ERR Internal error, see the monitor's log"));
     });
   }
 
@@ -263,7 +256,7 @@ export class Connection implements Client, LimitedConnection {
       .off('close', this.#onClose)
       .off('error', this.#onError);
     acceptPeer(socket, args, this.#decoder.rest());
-    if (this.#hasEnded) socket.end();
+    if (this.#hasInputEnded) socket.end();
   }
 
   #drop(limit: ClientLimit): void {
@@ -272,15 +265,13 @@ export class Connection implements Client, LimitedConnection {
   }
 }
 
+/** Unread replies plus queued requests. Unauthenticated clients share a per-sender limit instead. */
+const MAX_AUTHENTICATED_BYTES = 32 * 1_048_576;
+/** Above this, reading from the socket is paused. */
+const MAX_QUEUED_BYTES = 16_384;
 /**
- * Limit of unread answers and waiting requests of a trusted client. Strangers share a limit with their whole address.
- */
-const MAX_TRUSTED_BYTES = 32 * 1_048_576;
-/** While more bytes than this wait, nothing is read from the socket. */
-const MAX_WAITING_BYTES = 16_384;
-/**
- * What is still read from a client after its last answer. With more, reading stops until the connection is closed;
- * closed at once, the client would reconnect at once.
+ * How much input is discarded after the last reply before reading stops. The connection is not closed early, because
+ * the client would reconnect immediately.
  */
 const MAX_DISCARDED_BYTES = 65_536;
 const LINGER_MS = 1000;

@@ -1,13 +1,11 @@
-import { error, type Reply } from '../../net/resp-codec/reply.js';
-import { auditRequest } from './context/audit-request.js';
-import { isSubscriber, type Client } from './context/client.js';
-import type { Call, Command, Context, Result } from './context/context.js';
-import { missingRight } from './context/rights.js';
+// Runs one request: looks up the command, authorizes it, and writes admin commands to the audit log. Any client may
+// read; everything else requires authentication.
 
-/**
- * Answers one request. It checks in the order of Redis: whether the command exists, its arity, the rights, the
- * subscriber mode.
- */
+import { error, type Reply } from '../../net/resp-codec/reply.js';
+import { isSubscriber, type Client } from './clients.js';
+import type { Call, Command, Context, Result } from './command.js';
+
+/** Checks in the same order as Redis: existence, arity, authorization, subscriber mode. */
 export function dispatch(call: Call): Result | Promise<Result> {
   const { client, args, context } = call;
   const nowMs = context.nowMs();
@@ -20,25 +18,34 @@ export function dispatch(call: Call): Result | Promise<Result> {
   if (!hasArity(command, args)) {
     return counted(context, error(`ERR wrong number of arguments for '${command.name}' command`));
   }
-  const result = answer(command, call);
-  return command.need === 'right' ? auditRequest(call, command, result) : result;
+  const result = execute(command, call);
+  return command.access === 'admin' ? auditRequest(call, command, result) : result;
 }
 
 function hasArity({ arity }: Command, { length }: readonly string[]): boolean {
   return arity > 0 ? length === arity : length >= -arity;
 }
 
-function answer(command: Command, call: Call): Result | Promise<Result> {
+function execute(command: Command, call: Call): Result | Promise<Result> {
   const { client, context } = call;
-  const refusal = missingRight(command, client, context.password) ?? missingMode(command, client);
-  if (refusal !== null) return counted(context, error(refusal));
+  const denial = authorizationError(command, client, context.password) ?? subscriberModeError(command, client);
+  if (denial !== null) return counted(context, error(denial));
   client.lastCommand = command.name;
   const result = command.run(call);
   if (result instanceof Promise) return result.then((reply) => counted(context, reply));
   return counted(context, result);
 }
 
-function missingMode({ name, isForSubscribers }: Command, client: Client): string | null {
+/** Null if the client may run the command. */
+function authorizationError(command: Command, client: Client, password: string | null): string | null {
+  if (client.isAuthenticated || command.access === 'public') return null;
+  if (password !== null) return 'NOAUTH Authentication required.';
+  const name = command.name.replace('|', ' ').toUpperCase();
+  const instead = command.instead === undefined ? '' : `run ${command.instead}, or `;
+  return `NOPERM ${name} requires authentication, but this monitor has no password: ${instead}set monitor.password_file`;
+}
+
+function subscriberModeError({ name, isForSubscribers }: Command, client: Client): string | null {
   if (client.proto === 3 || !isSubscriber(client) || isForSubscribers === true) return null;
   return `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`;
 }
@@ -49,20 +56,59 @@ function counted(context: Context, result: Result): Result {
 }
 
 function unknownCommand(args: readonly string[]): Reply {
-  let shown = '';
+  let echoed = '';
   for (const arg of args.slice(1)) {
-    if (shown.length >= SHOWN_LENGTH) break;
-    shown += `'${arg.slice(0, SHOWN_LENGTH - shown.length)}' `;
+    if (echoed.length >= MAX_ECHOED_LENGTH) break;
+    echoed += `'${arg.slice(0, MAX_ECHOED_LENGTH - echoed.length)}' `;
   }
-  return error(`ERR unknown command '${shorten(args[0])}', with args beginning with: ${shown}`);
+  return error(`ERR unknown command '${truncate(args[0])}', with args beginning with: ${echoed}`);
 }
 
 function unknownSubcommand(args: readonly string[], container: Command): Reply {
-  return error(`ERR unknown subcommand '${shorten(args[1])}'. Try ${container.name.toUpperCase()} HELP.`);
+  return error(`ERR unknown subcommand '${truncate(args[1])}'. Try ${container.name.toUpperCase()} HELP.`);
 }
 
-const SHOWN_LENGTH = 128;
+const MAX_ECHOED_LENGTH = 128;
 
-function shorten(text = ''): string {
-  return text.slice(0, SHOWN_LENGTH);
+function truncate(text = ''): string {
+  return text.slice(0, MAX_ECHOED_LENGTH);
+}
+
+/** Longer arguments are truncated in the audit log. */
+const MAX_AUDITED_LENGTH = 512;
+
+/** Logs the request once it has completed, and passes its result through. */
+function auditRequest(call: Call, command: Command, result: Result | Promise<Result>): Result | Promise<Result> {
+  const { nowMs } = call.context;
+  const startedAtMs = nowMs();
+  const write = (outcome: Result): Result => {
+    writeEntry(call, command, { outcome, durationMs: Math.round(nowMs() - startedAtMs) });
+    return outcome;
+  };
+  if (!(result instanceof Promise)) return write(result);
+  return result.then(write, (cause: unknown) => {
+    write(error('ERR Internal error'));
+    throw cause;
+  });
+}
+
+function writeEntry(
+  { client, args, context }: Call,
+  { name }: Command,
+  { outcome, durationMs }: { outcome: Result; durationMs: number },
+): void {
+  const { audit, supervisor } = context;
+  const words = args.slice(name.split('|').length);
+  const isError = outcome?.kind === 'error';
+  audit.write({
+    port: 'RESP',
+    by: client.isAuthenticated ? 'password' : null,
+    from: client.address,
+    request: name.replace('|', ' ').toUpperCase(),
+    group: words.find((word) => supervisor.settings(word) !== undefined) ?? null,
+    given: words.join(' ').slice(0, MAX_AUDITED_LENGTH),
+    outcome: isError ? outcome.text.split(' ', 1).join('') : 'done',
+    ...(isError ? { text: outcome.text } : {}),
+    durationMs,
+  });
 }

@@ -1,3 +1,6 @@
+// The RESP port, which Redis Sentinel clients connect to. It serves the supervisor's state, publishes its events, and
+// hands connections from other monitors to the peer links.
+
 import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { GroupEvent } from '../../../sentinel/index.js';
@@ -13,96 +16,120 @@ import type { Supervisor } from '../../api/supervisor.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
 import type { TlsAcceptor } from '../../net/tls/acceptor.js';
 import { error } from '../../net/resp-codec/reply.js';
-import { createSubscriptions } from './context/subscriptions.js';
-import { createClientList } from './context/client-list.js';
-import { createCommandTable } from './command-table.js';
+import { Subscriptions } from './subscriptions.js';
+import { ClientList } from './clients.js';
+import { CommandTable, type Context } from './command.js';
 import { Connection, type AcceptPeer } from './connection.js';
-import type { Context } from './context/context.js';
-import { eventChannel, eventChannels, eventPayload } from './views/event-payload.js';
-import { runIdOf } from './views/run-id.js';
-import { createStatistics } from './context/statistics.js';
+import { eventChannel, eventChannels, eventPayload } from './event-payload.js';
+import { runIdOf } from './identity.js';
+import { Statistics } from './statistics.js';
+import { AUTH_COMMANDS } from './auth-commands.js';
+import { CLIENT_COMMANDS } from './client-commands.js';
+import { INFO_COMMANDS } from './info-command.js';
+import { PUBSUB_COMMANDS } from './pubsub-commands.js';
+import { SENTINEL_COMMANDS } from './sentinel-commands.js';
+import { SERVER_COMMANDS } from './server-commands.js';
 
 export interface RespServerOptions {
   readonly supervisor: Supervisor;
   readonly host: string;
-  /** With 0 the system chooses a free port. */
+  /** 0 selects a free port. */
   readonly port: number;
-  /** Null: nobody can log in. */
+  /** Null disables authentication, and with it the admin commands. */
   readonly password: string | null;
   readonly allowsSimulatedFailures: boolean;
-  /** Takes over the connection of another monitor (`QUORATE LINK ...`); adds its own listeners at once. */
+  /** Takes over a connection from another monitor (`QUORATE LINK ...`). Must attach its listeners synchronously. */
   readonly acceptPeer: AcceptPeer;
-  /** Plain without it. */
+  /** Omit for plaintext. */
   readonly tls?: Pick<TlsAcceptor, 'accept'>;
   readonly scheduler: Scheduler;
   readonly limits: ClientLimits;
   readonly audit: Audit;
   readonly log: Log;
   readonly timers: Timers;
-  /** How many may be connected at a time, and how many of one address. */
+  /** Concurrent connections, in total and per sender. */
   readonly maxClients?: number;
-  readonly maxClientsOfOneSender?: number;
+  readonly maxClientsPerSender?: number;
 }
 
-/** The RESP port of a monitor. */
-export interface RespServer {
-  /** Rejects with E_PORT_IN_USE or E_LISTEN. */
-  listen(): Promise<void>;
-  /** Ends when the port is free and every client is gone; connections that were handed over stay. */
-  close(): Promise<void>;
-  /** The one in use; the configured one before `listen`. */
-  readonly port: number;
-}
-
+const COMMANDS = [
+  AUTH_COMMANDS,
+  CLIENT_COMMANDS,
+  INFO_COMMANDS,
+  PUBSUB_COMMANDS,
+  SENTINEL_COMMANDS,
+  SERVER_COMMANDS,
+].flat();
 const KEEP_ALIVE_MS = 300_000;
 const BACKLOG = 511;
-const DEFAULT_MAX_CLIENTS = { all: 10_000, ofOneSender: 1000 };
-/** A leaky bucket of wrong passwords for each address. */
-const ATTEMPTS = { max: 10, perMs: 1 / 3000 };
+const DEFAULT_MAX_CLIENTS = { all: 10_000, perSender: 1000 };
+/** A leaky bucket of failed authentication attempts per sender. */
+const AUTH_FAILURES = { max: 10, perMs: 1 / 3000 };
 const SWEEP_MS = 1000;
 
-/** The port for Redis Sentinel clients: answers what the supervisor knows, and publishes its events. */
-export function createRespServer(options: RespServerOptions): RespServer {
-  const { supervisor, host, log, timers } = options;
-  const server = createServer({
-    allowHalfOpen: true,
-    noDelay: true,
-    keepAlive: true,
-    keepAliveInitialDelay: KEEP_ALIVE_MS,
-  });
-  const context = createContext(options, () => portOf(server) ?? options.port);
-  const admit = createAdmission(options, context);
-  let stopListening = (): void => undefined;
-  let cancelSweep: Cancel | null = null;
-  // Without clients the monitor does not wake up for this.
-  const sweep = (): void => {
-    const clients = context.clients.all();
-    for (const client of clients) client.checkPatience(context.nowMs());
-    cancelSweep = clients.length === 0 ? null : timers.after(SWEEP_MS, sweep);
-  };
-  const arrive = (socket: Socket): void => {
-    admit(socket);
-    cancelSweep ??= timers.after(SWEEP_MS, sweep);
+export class RespServer {
+  readonly #options: RespServerOptions;
+  readonly #server: Server;
+  readonly #context: Context;
+  readonly #connectionLimits: ConnectionLimits;
+  #stopListening = (): void => undefined;
+  #cancelSweep: Cancel | null = null;
+
+  constructor(options: RespServerOptions) {
+    const { limits, tls, maxClientsPerSender = DEFAULT_MAX_CLIENTS.perSender } = options;
+    this.#options = options;
+    this.#context = createContext(options, () => this.port);
+    this.#connectionLimits = new ConnectionLimits({
+      max: this.#context.maxClients,
+      maxPerSender: maxClientsPerSender,
+      onFull: (limit, sender) => limits.reach(limit, sender),
+    });
+    this.#server = createServer(
+      { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS },
+      (socket) => (tls === undefined ? this.#accept(socket) : tls.accept(socket, this.#accept)),
+    );
+  }
+
+  /** The bound port, or the configured one before `listen`. */
+  get port(): number {
+    const address = this.#server.address();
+    return address === null || typeof address === 'string' ? this.#options.port : address.port;
+  }
+
+  /** Rejects with E_PORT_IN_USE or E_LISTEN. */
+  async listen(): Promise<void> {
+    const { supervisor, host, port, log } = this.#options;
+    await bind(this.#server, host, port);
+    this.#server.on('error', (cause) => log.error({ err: cause }, 'RESP port failed'));
+    this.#stopListening = supervisor.listen((group, event) => publish(this.#context, group, event));
+  }
+
+  /** Resolves when the port is free and all clients are disconnected. Peer connections stay open. */
+  async close(): Promise<void> {
+    this.#stopListening();
+    this.#cancelSweep?.();
+    this.#server.close();
+    await this.#context.clients.closeAll();
+  }
+
+  readonly #accept = (socket: Socket): void => {
+    const context = this.#context;
+    const connectionLimits = this.#connectionLimits;
+    context.statistics.connections += 1;
+    const connection = new Connection({ ...this.#options, socket, context, connectionLimits });
+    if (!connectionLimits.admit(connection)) {
+      context.statistics.rejected += 1;
+      connection.send(error('ERR max number of clients reached'));
+      connection.end();
+    }
+    this.#cancelSweep ??= this.#options.timers.after(SWEEP_MS, this.#sweep);
   };
 
-  server.on('connection', (socket) =>
-    options.tls === undefined ? arrive(socket) : options.tls.accept(socket, arrive),
-  );
-  return {
-    get port() {
-      return context.port();
-    },
-    async listen() {
-      await bind(server, host, options.port);
-      server.on('error', (cause) => log.error({ err: cause }, 'RESP port failed'));
-      stopListening = supervisor.listen((group, event) => tell(context, group, event));
-    },
-    async close() {
-      stopListening();
-      cancelSweep?.();
-      server.close();
-      await context.clients.closeAll();
-    },
+  /** Stops rescheduling itself when there are no clients, so that an idle monitor does not wake up for it. */
+  readonly #sweep = (): void => {
+    const clients = this.#context.clients.all();
+    for (const client of clients) client.checkTimeouts(this.#context.nowMs());
+    this.#cancelSweep = clients.length === 0 ? null : this.#options.timers.after(SWEEP_MS, this.#sweep);
   };
 }
 
@@ -111,39 +138,17 @@ function createContext(options: RespServerOptions, port: () => number): Context 
   const nowMs = (): number => timers.nowMs();
   return {
     ...options,
-    attempts: new Budgets({ ...ATTEMPTS, nowMs }),
-    clients: createClientList(),
-    subscriptions: createSubscriptions(eventChannels()),
+    authFailures: new Budgets({ ...AUTH_FAILURES, nowMs }),
+    clients: new ClientList(),
+    subscriptions: new Subscriptions(eventChannels()),
     maxClients,
-    statistics: createStatistics(),
-    commands: createCommandTable(),
+    statistics: new Statistics(),
+    commands: new CommandTable(COMMANDS),
     processRunId: randomBytes(20).toString('hex'),
     port,
     nowMs,
     unixNowMs: () => Date.now(),
     sentinelState: { crashPoints: [], tiltSinceMs: new Map() },
-  };
-}
-
-function portOf(server: Server): number | null {
-  const address = server.address();
-  return address === null || typeof address === 'string' ? null : address.port;
-}
-
-function createAdmission(options: RespServerOptions, context: Context): (socket: Socket) => void {
-  const { limits, maxClientsOfOneSender = DEFAULT_MAX_CLIENTS.ofOneSender } = options;
-  const connectionLimits = new ConnectionLimits({
-    max: context.maxClients,
-    maxPerSender: maxClientsOfOneSender,
-    onFull: (limit, sender) => limits.reach(limit, sender),
-  });
-  return (socket) => {
-    context.statistics.connections += 1;
-    const connection = new Connection({ ...options, socket, context, connectionLimits });
-    if (connectionLimits.admit(connection)) return;
-    context.statistics.rejected += 1;
-    connection.send(error('ERR max number of clients reached'));
-    connection.end();
   };
 }
 
@@ -160,14 +165,14 @@ function bind(server: Server, host: string, port: number): Promise<void> {
 
 function bindError(cause: NodeJS.ErrnoException, address: string): AppError {
   if (cause.code === 'EADDRINUSE') {
-    const hint = 'Stop the program that listens there, or choose another resp_port.';
+    const hint = 'Stop the program that is using the port, or change resp_port.';
     return new AppError('E_PORT_IN_USE', `port in use: ${address}`, { hint, cause });
   }
-  const hint = 'Check that the address belongs to this host and that the port may be used.';
+  const hint = 'Check that the address belongs to this host and that this user may bind the port.';
   return new AppError('E_LISTEN', `cannot listen on ${address}: ${cause.message}`, { hint, cause });
 }
 
-function tell(context: Context, group: string, event: GroupEvent): void {
+function publish(context: Context, group: string, event: GroupEvent): void {
   const { supervisor, sentinelState, subscriptions } = context;
   if (event.kind === 'monitorPaused') sentinelState.tiltSinceMs.set(group, context.nowMs());
   if (event.kind === 'monitorResumed') sentinelState.tiltSinceMs.delete(group);

@@ -59,7 +59,7 @@ const CASES: readonly Case[] = [
   ['SENTINEL RESET other*', ':0\r\n'],
   [
     'SENTINEL RESET *',
-    '-ERR SENTINEL RESET is not supported by this monitor. Members are added and removed by a vote: ts remove host.\r\n',
+    '-ERR SENTINEL RESET is not supported by this monitor. Membership changes require a vote; use ts remove host.\r\n',
   ],
   ['SENTINEL MYID', bulk('a'.repeat(40))],
   ['SENTINEL GET-MASTER-ADDR-BY-NAME telemetry', bulks('127.0.0.5', '6379')],
@@ -94,7 +94,7 @@ describe('resp/commands', () => {
   afterEach(() => bed.close());
 
   for (const [words, resp2, resp3 = resp2] of CASES) {
-    it(`${words.slice(0, 60).replaceAll('\x01', '^A')} has the same answer as in Redis Sentinel`, async () => {
+    it(`${words.slice(0, 60).replaceAll('\x01', '^A')} has the same reply as in Redis Sentinel`, async () => {
       if (words.startsWith('AUTH')) {
         await bed.close();
         bed = await startTestServer({ password: null });
@@ -129,7 +129,7 @@ describe('resp/commands', () => {
     expect((await client.ask('CLIENT', 'LIST', 'TYPE', 'pubsub')).match(/flags=P/g)).to.have.length(1);
   });
 
-  it('CLIENT KILL closes other clients at once, and the caller after the answer', async () => {
+  it('CLIENT KILL closes other clients immediately, and the caller after the reply', async () => {
     const [killer, victim] = [await bed.client(), await bed.client()];
     expect(await killer.ask('CLIENT', 'KILL', 'TYPE', 'normal')).to.equal(':1\r\n');
     expect(await victim.rest()).to.equal('');
@@ -137,13 +137,13 @@ describe('resp/commands', () => {
     expect(await killer.rest()).to.equal(':1\r\n');
   });
 
-  it('QUIT is answered before the connection closes', async () => {
+  it('QUIT replies before the connection closes', async () => {
     const client = await bed.client();
     client.command('QUIT');
     expect(await client.rest()).to.equal('+OK\r\n');
   });
 
-  it('SHUTDOWN says how to stop the monitor', async () => {
+  it('SHUTDOWN explains how to stop the monitor', async () => {
     const client = await bed.client();
     expect(await client.ask('SHUTDOWN', 'NOSAVE')).to.include(`send SIGTERM to process ${process.pid}`);
   });

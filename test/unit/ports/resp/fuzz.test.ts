@@ -18,7 +18,7 @@ const command = fc.array(word, { minLength: 1, maxLength: 8 }).map((args) => enc
 const noise = fc.uint8Array({ maxLength: 200 }).map((bytes) => Buffer.from(bytes));
 const typed = fc.array(word, { maxLength: 6 }).map((args) => Buffer.from(`${args.join(' ')}\r\n`));
 
-/** A valid request with one changed byte, or cut off, or with additional bytes. */
+/** A valid request with a changed byte, truncated, or with extra bytes. */
 const mutated = fc
   .tuple(command, fc.nat(), fc.nat(255), fc.constantFrom('change', 'cut', 'insert'))
   .map(([bytes, place, value, how]) => {
@@ -63,13 +63,13 @@ describe('resp/server under random bytes', () => {
   });
   after(() => bed.close());
 
-  it('answers or closes, and still serves other clients', async () => {
+  it('replies or closes, and still serves other clients', async () => {
     await fc.assert(
       fc.asyncProperty(stream, async (pieces) => {
         const client = await bed.client();
         client.socket.setEncoding('latin1');
         for (const piece of pieces) client.write(piece);
-        // At the end of the input, the server answers everything before it and then closes.
+        // At the end of the input, the server replies to everything before it and then closes.
         client.socket.end();
         countReplies(await client.rest());
         const other = await bed.client();

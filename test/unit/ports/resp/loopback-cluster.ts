@@ -1,3 +1,5 @@
+// Snapshots of a group on loopback addresses, for tests of the RESP port.
+
 import {
   epoch,
   monitorId,
@@ -10,12 +12,12 @@ import {
 import { createFakeSupervisor, type FakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
 import { sampleMonitor, sampleSnapshot, sampleServer, sampleView } from '../../../kit/monitor/sample-snapshot.js';
 
-/** The monitor that answers. */
+/** The monitor under test. */
 export const SELF = monitorId('127.0.0.5:26379');
 
 const POSITION = { lineage: 'c'.repeat(40), offset: 1400, ancestors: [] };
 
-/** A healthy server. `seen` changes the view of this monitor. */
+/** A healthy server. `seen` overrides this monitor's view of it. */
 export function serverSnapshot(
   address: string,
   changes: Partial<ServerSnapshot> = {},
@@ -66,7 +68,6 @@ export function groupSnapshot(changes: Partial<GroupSnapshot> = {}): GroupSnapsh
   });
 }
 
-/** The supervisor of that group. */
 export function fakeSupervisor(): FakeSupervisor {
   const settings = {
     engine: 'redis',

@@ -27,7 +27,7 @@ function lostMaster() {
   ];
 }
 
-describe('resp/commands/sentinel', () => {
+describe('resp/sentinel-commands', () => {
   let bed: TestServer;
   let client: WireClient;
   beforeEach(async () => {
@@ -53,7 +53,7 @@ describe('resp/commands/sentinel', () => {
     expect(await client.ask('SENTINEL', 'MASTERS')).to.match(/^\*1\r\n%20\r\n/);
   });
 
-  it('a lost master has the optional fields at their places', async () => {
+  it('a failed master has the optional fields in the right positions', async () => {
     bed.supervisor.snapshots = [
       groupSnapshot({
         servers: lostMaster(),
@@ -79,7 +79,7 @@ describe('resp/commands/sentinel', () => {
     });
   });
 
-  it('a new master is named only when it takes writes, in every answer', async () => {
+  it('a new master appears in replies only once it accepts writes', async () => {
     const [next, former] = [serverId('127.0.0.6:6379'), MASTER];
     bed.supervisor.snapshots = [groupSnapshot({ servers: lostMaster(), master: next, clientMaster: former })];
     const fields = fieldsOf(await client.ask('SENTINEL', 'MASTER', 'telemetry'));
@@ -102,7 +102,7 @@ describe('resp/commands/sentinel', () => {
     expect(silent).to.include({ 'link-pending-commands': '1', 'slave-repl-offset': '1400', 'slave-priority': '100' });
   });
 
-  it('other monitors are named by their identity', async () => {
+  it('other monitors are named by their run ID', async () => {
     bed.supervisor.snapshots = [
       groupSnapshot({
         monitors: [
@@ -136,16 +136,16 @@ describe('resp/commands/sentinel', () => {
     expect(fieldsOf(reply)).to.include({ flags: 's_down,sentinel,disconnected', 'last-hello-message': '7000' });
   });
 
-  it('without a master, no answer names one', async () => {
+  it('without a master, no reply names one', async () => {
     bed.supervisor.snapshots = [groupSnapshot({ master: null, phase: 'unsettled' })];
     expect(await client.ask('SENTINEL', 'MASTERS')).to.equal('*0\r\n');
     expect(await client.ask('SENTINEL', 'REPLICAS', 'telemetry')).to.equal('*0\r\n');
     expect(await client.ask('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'telemetry')).to.equal('*-1\r\n');
-    expect(await client.ask('SENTINEL', 'MASTER', 'telemetry')).to.match(/^-ERR No master of this group is known yet/);
+    expect(await client.ask('SENTINEL', 'MASTER', 'telemetry')).to.match(/^-ERR This group has no known master yet/);
     expect(await client.ask('INFO', 'sentinel')).to.include('status=odown,address=?:0,slaves=3,sentinels=3');
   });
 
-  it('a master that does not take writes yet is not named to clients', async () => {
+  it('a master that does not accept writes yet is not announced to clients', async () => {
     bed.supervisor.snapshots = [groupSnapshot({ clientMaster: null })];
     expect(await client.ask('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'telemetry')).to.equal('*-1\r\n');
     const former = serverId('127.0.0.6:6379');
@@ -162,7 +162,7 @@ describe('resp/commands/sentinel', () => {
     expect(await client.ask('SENTINEL', 'IS-MASTER-DOWN-BY-ADDR', 'fd00::5', '6379', '0', '*')).to.include(':0');
   });
 
-  it('a master that is down is reported to foreign Sentinels, but not in TILT', async () => {
+  it('a master that is down is reported to Redis Sentinels, but not in TILT', async () => {
     bed.supervisor.snapshots = [groupSnapshot({ servers: lostMaster() })];
     const ask = (): Promise<string> => client.ask('SENTINEL', 'is-master-down-by-addr', '127.0.0.5', '6379', '7', '*');
     expect(await ask()).to.equal('*3\r\n:1\r\n$1\r\n*\r\n:0\r\n');
@@ -219,7 +219,7 @@ describe('resp/commands/sentinel', () => {
     [refused('E_NO_QUORUM'), '-ERR because\r\n'],
   ];
   for (const [answer, reply] of FAILOVERS) {
-    it(`FAILOVER answers ${reply.trim()}`, async () => {
+    it(`FAILOVER replies ${reply.trim()}`, async () => {
       bed.supervisor.answer = answer;
       expect(await client.ask('SENTINEL', 'FAILOVER', 'telemetry')).to.equal(reply);
       expect(bed.supervisor.requests).to.deep.equal([
@@ -228,7 +228,7 @@ describe('resp/commands/sentinel', () => {
     });
   }
 
-  it('answers keep their order during a failover', async () => {
+  it('replies keep their order during a failover', async () => {
     let finish: (answer: Answer) => void = () => undefined;
     bed.supervisor.answer = new Promise((resolve) => {
       finish = resolve;
@@ -241,7 +241,7 @@ describe('resp/commands/sentinel', () => {
     expect(await client.take('+OK\r\n$1\r\n2\r\n')).to.equal('+OK\r\n$1\r\n2\r\n');
   });
 
-  it('a request that fails with an unexpected error gets an answer', async () => {
+  it('a request that fails with an unexpected error gets a reply', async () => {
     bed.supervisor.request = () => Promise.reject(new Error('broken'));
     expect(await client.ask('SENTINEL', 'FAILOVER', 'telemetry')).to.match(/^-ERR Internal error/);
   });

@@ -3,7 +3,7 @@ import { createServer, type Socket } from 'node:net';
 import { pino } from 'pino';
 import { serverId } from '../../../../sentinel/index.js';
 import { AppError } from '../../../../src/platform/errors.js';
-import { createRespServer } from '../../../../src/ports/resp/server.js';
+import { RespServer } from '../../../../src/ports/resp/server.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { createReception } from '../../../kit/monitor/reception.js';
 import { fakeSupervisor } from './loopback-cluster.js';
@@ -20,7 +20,7 @@ describe('resp/server', () => {
   describe('with a password', () => {
     beforeEach(() => start({ password: 'secret' }));
 
-    it('an unknown command is refused before the missing password', async () => {
+    it('an unknown command is rejected before authentication is checked', async () => {
       const client = await bed.client();
       client.write('NOPE\r\nCLIENT x\r\nSENTINEL MASTER\r\nCLIENT LIST\r\nSENTINEL FAILOVER x\r\n');
       const wanted =
@@ -38,7 +38,7 @@ describe('resp/server', () => {
       [['HELLO', '3'], /^%6/],
     ];
     for (const [words, reply] of LOGINS) {
-      it(`${words.join(' ')} gets the answer ${reply.source}`, async () => {
+      it(`${words.join(' ')} gets the reply ${reply.source}`, async () => {
         const client = await bed.client();
         expect(await client.ask(...words)).to.match(reply);
         const isIn = words.includes('AUTH') && !reply.source.startsWith('^-');
@@ -48,7 +48,7 @@ describe('resp/server', () => {
       });
     }
 
-    it('the strict limits end with the login, also within one packet', async () => {
+    it('authentication lifts the strict limits, even within one packet', async () => {
       const strict = await bed.client();
       strict.command(...Array.from({ length: 33 }, () => 'PING'));
       expect(await strict.rest()).to.equal('-ERR Protocol error: unauthenticated multibulk length\r\n');
@@ -59,7 +59,7 @@ describe('resp/server', () => {
     });
   });
 
-  it('a protocol error is answered, then the connection is closed', async () => {
+  it('a protocol error is reported, then the connection is closed', async () => {
     await start();
     const client = await bed.client();
     client.write('PING\r\n*1\r\n+x\r\nPING\r\n');
@@ -67,7 +67,7 @@ describe('resp/server', () => {
   });
 
   for (const word of ['POST / HTTP/1.1', 'Host: there', 'host: there']) {
-    it(`a request that begins with ${word} closes the connection without an answer`, async () => {
+    it(`a request that begins with ${word} closes the connection without a reply`, async () => {
       await start();
       const client = await bed.client();
       client.write(`${word}\r\nPING\r\n`);
@@ -78,7 +78,7 @@ describe('resp/server', () => {
   describe('subscriptions', () => {
     beforeEach(() => start());
 
-    it('are confirmed one by one with their number', async () => {
+    it('are confirmed one by one, with a running count', async () => {
       const client = await bed.client();
       client.write(
         'SUBSCRIBE a b\r\nPSUBSCRIBE +*\r\nUNSUBSCRIBE\r\nPUNSUBSCRIBE x\r\nPUNSUBSCRIBE\r\nPUNSUBSCRIBE\r\n',
@@ -115,7 +115,7 @@ describe('resp/server', () => {
       expect(await client.take(wanted)).to.equal(wanted);
     });
 
-    it('allow a RESP2 client no other commands until the last one ends', async () => {
+    it('block other commands of a RESP2 client until the last one is removed', async () => {
       const client = await bed.client();
       client.write('SUBSCRIBE a\r\nPING\r\nPING x\r\nCLIENT ID\r\nUNSUBSCRIBE\r\nCLIENT ID\r\n');
       const wanted = [
@@ -132,12 +132,14 @@ describe('resp/server', () => {
       const names = Array.from({ length: 60 }, (_, place) => `c${place}`);
       await client.ask('HELLO', '3');
       await client.ask('SUBSCRIBE', ...names);
-      expect(await client.ask('PSUBSCRIBE', 'a', 'b', 'c', 'd', 'e')).to.match(/^-ERR too many subscriptions: 64 are/);
+      expect(await client.ask('PSUBSCRIBE', 'a', 'b', 'c', 'd', 'e')).to.match(
+        /^-ERR too many subscriptions: the maximum is 64\./,
+      );
       expect(await client.ask('PSUBSCRIBE', 'x'.repeat(129))).to.equal('-ERR channel name is too long\r\n');
       expect(await client.ask('INFO', 'stats')).to.include('pubsub_channels:60\r\npubsub_patterns:0\r\n');
     });
 
-    it('are counted by name until the last client with that name is gone', async () => {
+    it('are counted by name until their last subscriber disconnects', async () => {
       const [first, second, other] = [await bed.client(), await bed.client(), await bed.client()];
       for (const client of [first, second]) client.write('PSUBSCRIBE * +*\r\nSUBSCRIBE +sdown\r\nPING\r\n');
       for (const client of [first, second]) await client.take('*3'.repeat(60));
@@ -165,7 +167,7 @@ describe('resp/server', () => {
     expect(await other.ask('CLIENT', 'LIST', 'TYPE', 'pubsub')).to.equal('$0\r\n\r\n');
   });
 
-  it('if a client does not read its answers, the server does not read its requests', async () => {
+  it('the server stops reading from a client that does not read its replies', async () => {
     await start();
     const client = await bed.client();
     client.socket.pause();
@@ -192,7 +194,7 @@ describe('resp/server', () => {
     await waitFor('a free place', async () => (await (await bed.client()).ask('PING')) === '+PONG\r\n');
   });
 
-  it('QUORATE LINK passes on the connection with the following bytes', async () => {
+  it('QUORATE LINK hands over the connection with the bytes that follow', async () => {
     const taken: { socket: Socket; args: string[]; rest: string }[] = [];
     await start({
       password: 'secret',
@@ -225,7 +227,7 @@ describe('resp/server', () => {
     await new Promise((resolve) => taken.close(resolve));
   });
 
-  it('an address of another host is reported', async () => {
+  it('an address that is not local is reported', async () => {
     await start();
     expect(await listenError('203.0.113.1', 26379)).to.include({ code: 'E_LISTEN' });
   });
@@ -245,7 +247,7 @@ describe('resp/server', () => {
 });
 
 async function listenError(host: string, port: number): Promise<unknown> {
-  const server = createRespServer({
+  const server = new RespServer({
     ...createReception(),
     supervisor: fakeSupervisor(),
     host,

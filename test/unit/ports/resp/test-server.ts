@@ -1,28 +1,29 @@
+// A running RESP server on a fake supervisor, for tests.
+
 import { pino } from 'pino';
-import { createRespServer, type RespServer, type RespServerOptions } from '../../../../src/ports/resp/server.js';
+import { RespServer, type RespServerOptions } from '../../../../src/ports/resp/server.js';
 import type { FakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
 import { createReception, type Reception } from '../../../kit/monitor/reception.js';
 import { fakeSupervisor } from './loopback-cluster.js';
 import { wireClient, type WireClient } from './wire-client.js';
 
-/** A running server with a fake supervisor, and clients that close together with it. */
 export interface TestServer {
   readonly server: RespServer;
   readonly supervisor: FakeSupervisor;
   readonly reception: Reception;
-  /** `from` is the local address of the client. */
+  /** `from` is the client's source address. The client is closed with the server. */
   client(from?: string): Promise<WireClient>;
   close(): Promise<void>;
 }
 
 export const PASSWORD = 'secret';
 
-/** Clients are logged in, unless the test sets `password` itself. */
+/** Clients are authenticated automatically, unless the test sets `password`. */
 export async function startTestServer(changes: Partial<RespServerOptions> = {}): Promise<TestServer> {
   const supervisor = fakeSupervisor();
   const reception = createReception();
   const clients: WireClient[] = [];
-  const server = createRespServer({
+  const server = new RespServer({
     ...reception,
     supervisor,
     host: '127.0.0.1',

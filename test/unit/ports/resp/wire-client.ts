@@ -1,17 +1,18 @@
+// A RESP client for tests that returns the received bytes unparsed.
+
 import { connect, type Socket } from 'node:net';
 import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
 
-/** A connection that returns the received bytes unchanged. */
 export interface WireClient {
   readonly socket: Socket;
   readonly isClosed: boolean;
   write(bytes: string | Buffer): void;
   command(...args: string[]): void;
-  /** Waits until as many characters as in `text` have arrived, and returns them, so that the test can compare. */
+  /** Waits for as many characters as `text` has, and returns them for comparison. */
   take(text: string): Promise<string>;
-  /** Waits until the other side has closed. Returns the bytes that were not read yet. */
+  /** Waits for the server to close the connection, and returns the unread bytes. */
   rest(): Promise<string>;
-  /** Sends PING and returns everything before its answer. */
+  /** Sends the command and a marker PING, and returns everything before the marker's reply. */
   ask(...args: string[]): Promise<string>;
   close(): void;
 }
@@ -47,14 +48,14 @@ function wrap(socket: Socket): WireClient {
     wake();
   });
 
-  const until = (isThere: () => boolean, what: string): Promise<void> =>
+  const until = (isDone: () => boolean, what: string): Promise<void> =>
     new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         waiters.delete(check);
         reject(new Error(`waited for ${what}; received so far: ${JSON.stringify(received.slice(0, 500))}`));
       }, DEADLINE_MS);
       const check = (): void => {
-        if (!isThere() && !isClosed) return;
+        if (!isDone() && !isClosed) return;
         clearTimeout(timer);
         waiters.delete(check);
         resolve();
@@ -85,7 +86,7 @@ function wrap(socket: Socket): WireClient {
     async ask(...args) {
       const mark = '$6\r\n(mark)\r\n';
       socket.write(Buffer.concat([encodeCommand(args), encodeCommand(['PING', '(mark)'])]));
-      await until(() => received.includes(mark), `the answer to ${args.join(' ')}`);
+      await until(() => received.includes(mark), `the reply to ${args.join(' ')}`);
       return cut(received.indexOf(mark) + mark.length).slice(0, -mark.length);
     },
     close: () => void socket.destroy(),

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { epoch, monitorId, serverId, type EventData, type ServerId } from '../../../../../sentinel/index.js';
-import { eventChannel, eventPayload } from '../../../../../src/ports/resp/views/event-payload.js';
+import { epoch, monitorId, serverId, type EventData, type ServerId } from '../../../../sentinel/index.js';
+import { eventChannel, eventPayload } from '../../../../src/ports/resp/event-payload.js';
 
 const master = serverId('10.0.0.5:6379');
 const replica = serverId('10.0.0.6:6379');

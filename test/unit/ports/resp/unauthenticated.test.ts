@@ -5,7 +5,7 @@ import { waitFor } from '../../../kit/wait-for.js';
 import { startTestServer, type TestServer } from './test-server.js';
 
 /** The commands that client libraries need. */
-const LOOKING = [
+const PUBLIC = [
   'PING',
   'HELLO 3',
   'CLIENT SETNAME me',
@@ -26,7 +26,7 @@ const LOOKING = [
   'SUBSCRIBE +switch-master',
   'PSUBSCRIBE *',
 ];
-const ACTING = [
+const ADMIN = [
   'SENTINEL FAILOVER telemetry',
   'SENTINEL SIMULATE-FAILURE crash-after-election',
   'CLIENT LIST',
@@ -34,15 +34,15 @@ const ACTING = [
   'CLIENT INFO',
   'ACL WHOAMI',
 ];
-/** The commands that genuine Sentinels send to each other. */
-const NEIGHBOURLY = ['PUBLISH __sentinel__:hello x', 'SENTINEL IS-MASTER-DOWN-BY-ADDR 127.0.0.5 6379 1 *'];
+/** The commands that Redis Sentinels send to each other. */
+const BETWEEN_SENTINELS = ['PUBLISH __sentinel__:hello x', 'SENTINEL IS-MASTER-DOWN-BY-ADDR 127.0.0.5 6379 1 *'];
 
-describe('an unknown client on the RESP port', () => {
+describe('an unauthenticated client on the RESP port', () => {
   let bed: TestServer;
   afterEach(() => bed.close());
 
-  /** Sends each command from a new client, and returns the answers. */
-  const answers = async (requests: readonly string[], login: readonly string[] = []) => {
+  /** Sends each command from a new client, and returns the replies. */
+  const replies = async (requests: readonly string[], login: readonly string[] = []) => {
     const all: string[] = [];
     for (const request of requests) {
       const client = await bed.client();
@@ -60,51 +60,51 @@ describe('an unknown client on the RESP port', () => {
       });
 
       it('may send the commands that client libraries need', async () => {
-        for (const [place, answer] of (await answers(LOOKING)).entries()) {
-          expect(answer, LOOKING[place]).to.match(/^[^-]/);
+        for (const [index, reply] of (await replies(PUBLIC)).entries()) {
+          expect(reply, PUBLIC[index]).to.match(/^[^-]/);
         }
       });
 
       it('may send no other commands', async () => {
-        for (const [place, answer] of (await answers([...ACTING, ...NEIGHBOURLY])).entries()) {
-          expect(answer, [...ACTING, ...NEIGHBOURLY][place]).to.match(/^-(NOPERM|NOAUTH) /);
+        for (const [index, reply] of (await replies([...ADMIN, ...BETWEEN_SENTINELS])).entries()) {
+          expect(reply, [...ADMIN, ...BETWEEN_SENTINELS][index]).to.match(/^-(NOPERM|NOAUTH) /);
         }
         expect([bed.supervisor.requests, bed.supervisor.crashPoints]).to.deep.equal([[], []]);
       });
     });
   }
 
-  it('is told which setting to change, or which command of ts does the same', async () => {
+  it('is told which setting to change, or which ts command to use instead', async () => {
     bed = await startTestServer({ password: null });
-    expect(await answers(['SENTINEL FAILOVER telemetry', 'CLIENT LIST'])).to.deep.equal([
-      '-NOPERM SENTINEL FAILOVER needs a login, and this monitor has no password: run ts failover, or set monitor.password_file\r\n',
-      '-NOPERM CLIENT LIST needs a login, and this monitor has no password: set monitor.password_file\r\n',
+    expect(await replies(['SENTINEL FAILOVER telemetry', 'CLIENT LIST'])).to.deep.equal([
+      '-NOPERM SENTINEL FAILOVER requires authentication, but this monitor has no password: run ts failover, or set monitor.password_file\r\n',
+      '-NOPERM CLIENT LIST requires authentication, but this monitor has no password: set monitor.password_file\r\n',
     ]);
   });
 
-  it('gets no rights from a login if there is no password', async () => {
+  it('gains nothing from AUTH if no password is configured', async () => {
     bed = await startTestServer({ password: null });
-    const [answer] = await answers(['SENTINEL FAILOVER telemetry'], ['AUTH', 'default', 'anything']);
-    expect(answer).to.match(/^-NOPERM /);
+    const [reply] = await replies(['SENTINEL FAILOVER telemetry'], ['AUTH', 'default', 'anything']);
+    expect(reply).to.match(/^-NOPERM /);
   });
 
-  it('may change something after a login', async () => {
+  it('may send admin commands after authenticating', async () => {
     bed = await startTestServer({ password: 'secret' });
-    for (const answer of await answers(ACTING, ['AUTH', 'secret'])) expect(answer).to.match(/^[^-]/);
+    for (const reply of await replies(ADMIN, ['AUTH', 'secret'])) expect(reply).to.match(/^[^-]/);
     expect(bed.supervisor.requests).to.have.length(1);
   });
 
-  it('cannot end a monitor with SIMULATE-FAILURE if it was started without the option for that', async () => {
+  it('cannot crash a monitor with SIMULATE-FAILURE unless that is enabled', async () => {
     bed = await startTestServer({ password: 'secret', allowsSimulatedFailures: false });
-    const [answer] = await answers(['SENTINEL SIMULATE-FAILURE crash-after-election'], ['AUTH', 'secret']);
-    expect(answer).to.match(/^-ERR .* started with --allow-simulated-failures/);
+    const [reply] = await replies(['SENTINEL SIMULATE-FAILURE crash-after-election'], ['AUTH', 'secret']);
+    expect(reply).to.match(/^-ERR .* started with --allow-simulated-failures/);
     expect(bed.supervisor.crashPoints).to.deep.equal([]);
   });
 
-  it('leaves a line in the log when it requests a change, and so does a client with a login', async () => {
+  it('is audited when it requests a change, as is an authenticated client', async () => {
     bed = await startTestServer({ password: 'secret' });
-    await answers(['SENTINEL FAILOVER telemetry', 'PING', 'AUTH wrong']);
-    await answers(['SENTINEL FAILOVER telemetry'], ['AUTH', 'secret']);
+    await replies(['SENTINEL FAILOVER telemetry', 'PING', 'AUTH wrong']);
+    await replies(['SENTINEL FAILOVER telemetry'], ['AUTH', 'secret']);
     const shown = bed.reception.entries.map(({ by, request, group, given, outcome }) => [
       by,
       request,
@@ -120,11 +120,11 @@ describe('an unknown client on the RESP port', () => {
     expect(bed.reception.entries[0]?.from).to.match(/^127\.0\.0\.1:\d+$/);
   });
 
-  it('may try some passwords and must then wait, but clients at other addresses need not', async () => {
+  it('is locked out after repeated wrong passwords, without affecting other addresses', async () => {
     bed = await startTestServer({ password: 'secret' });
     const client = await bed.client('127.71.1.1');
     for (let n = 0; n < 11; n += 1) expect(await client.ask('AUTH', `${n}`)).to.match(/^-WRONGPASS /);
-    expect(await client.ask('AUTH', 'secret')).to.match(/^-ERR Too many wrong passwords/);
+    expect(await client.ask('AUTH', 'secret')).to.match(/^-ERR Too many failed authentication attempts/);
     expect(bed.reception.limits.counts().get('passwords')).to.equal(1);
     expect(await (await bed.client('127.71.1.2')).ask('AUTH', 'secret')).to.equal('+OK\r\n');
   });
@@ -134,7 +134,7 @@ describe('an unknown client on the RESP port', () => {
     const client = await bed.client();
     await client.ask('HELLO', '3');
     const names = Array.from({ length: 17 }, (_, n) => `*[${n}]`);
-    expect(await client.ask('PSUBSCRIBE', ...names)).to.match(/^-ERR too many subscriptions: 16 are possible/);
+    expect(await client.ask('PSUBSCRIBE', ...names)).to.match(/^-ERR too many subscriptions: the maximum is 16\./);
     expect(await client.ask('PSUBSCRIBE', '*'.repeat(65))).to.equal('-ERR channel name is too long\r\n');
     expect(bed.reception.limits.counts().get('subscriptions')).to.equal(2);
   });
@@ -149,14 +149,14 @@ describe('an unknown client on the RESP port', () => {
     expect(bed.reception.limits.counts().get('request_size')).to.equal(2);
   });
 
-  describe('after some time', () => {
+  describe('over time', () => {
     let timers: ReturnType<typeof createManualTimers>;
     beforeEach(async () => {
       timers = createManualTimers();
       bed = await startTestServer({ password: null, timers });
     });
 
-    it('is disconnected if a request does not end', async () => {
+    it('is disconnected if it does not complete a request', async () => {
       const [slow, whole] = [await bed.client(), await bed.client()];
       slow.write('*2\r\n$4\r\nPI');
       await whole.ask('PING');
@@ -176,8 +176,8 @@ describe('an unknown client on the RESP port', () => {
       await listening.take('*3\r\n$9\r\nsubscribe\r\n');
       timers.advance(299_000);
       expect(await idle.ask('PING')).to.equal('+PONG\r\n');
-      // No connection is closed while the server answers it.
-      await waitFor('the idle one to be ended', () => {
+      // No connection is closed while the server is serving it.
+      await waitFor('the idle client to be disconnected', () => {
         timers.advance(302_000);
         return idle.isClosed;
       });
@@ -186,8 +186,8 @@ describe('an unknown client on the RESP port', () => {
     });
   });
 
-  it('loses its connection to a newer one from its address, but not after a login', async () => {
-    bed = await startTestServer({ password: 'secret', maxClientsOfOneSender: 3 });
+  it('is evicted by a newer connection from its address, unless it has authenticated', async () => {
+    bed = await startTestServer({ password: 'secret', maxClientsPerSender: 3 });
     const operator = await bed.client();
     await operator.ask('AUTH', 'secret');
     const [first, second] = [await bed.client(), await bed.client()];
@@ -200,7 +200,7 @@ describe('an unknown client on the RESP port', () => {
     expect(bed.reception.limits.counts().get('connections_per_sender')).to.equal(1);
   });
 
-  it('cannot take a connection from the links of monitors', async () => {
+  it('does not compete with peer links for connections', async () => {
     let links = 0;
     bed = await startTestServer({ password: null, maxClients: 2, acceptPeer: () => void (links += 1) });
     for (let n = 0; n < 5; n += 1) {

@@ -1,11 +1,8 @@
 // Formats events as Redis Sentinel publishes them.
 
-import type { GroupEvent, MonitorId, ServerId } from '../../../../sentinel/index.js';
-import { wireAddress } from './wire-address.js';
-import { EVENTS } from '../../../texts/events.js';
-
-/** The run ID of a monitor, for the Sentinel protocol; null before its first message. */
-export type RunIdOf = (monitor: MonitorId) => string | null;
+import type { GroupEvent, MonitorId, ServerId } from '../../../sentinel/index.js';
+import { wireAddress, type RunIdOf } from './identity.js';
+import { EVENTS } from '../../texts/events.js';
 
 export function eventChannel({ kind }: Pick<GroupEvent, 'kind'>): string {
   return EVENTS[kind].channel;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { compileGlob } from '../../../../../src/ports/resp/context/glob.js';
+import { compileGlob } from '../../../../src/ports/resp/glob.js';
 
 const CASES: readonly [pattern: string, text: string, isMatch: boolean][] = [
   ['*', '', true],

@@ -1,40 +1,39 @@
-/**
- * Redis's glob: `*`, `?`, `[abc]`, `[^a]`, `[a-z]`, `\x`; case-sensitive. The pattern is read once; a match costs no
- * more than the product of both lengths.
- */
+// Redis's glob patterns: `*`, `?`, `[abc]`, `[^a]`, `[a-z]` and `\x`, case-sensitive.
+
+/** Parses the pattern once. A match takes at most pattern length times text length steps. */
 export function compileGlob(pattern: string): (text: string) => boolean {
   const tokens: Token[] = [];
   for (let at = 0; at < pattern.length; ) {
     const { token, end } = readToken(pattern, at);
-    // Several stars in a row are one.
+    // Consecutive stars collapse into one.
     if (token !== STAR || tokens.at(-1) !== STAR) tokens.push(token);
     at = end;
   }
   return (text) => isMatch(tokens, text);
 }
 
-/** A test for one character, or a star for any number of characters. */
+/** Matches one character; a star matches any number. */
 type Token = ((character: string) => boolean) | typeof STAR;
 
 const STAR = '*';
 
 function isMatch(tokens: readonly Token[], text: string): boolean {
   let at = 0;
-  let place = 0;
-  /** Where to continue when the part after the latest star does not match: the star takes one more character. */
-  let retry: { readonly at: number; readonly place: number } | null = null;
-  while (place < text.length) {
+  let offset = 0;
+  /** The backtracking point: after a mismatch, the last star consumes one more character. */
+  let retry: { readonly at: number; readonly offset: number } | null = null;
+  while (offset < text.length) {
     const token = tokens[at];
     if (token === STAR) {
       at += 1;
-      retry = { at, place };
-    } else if (token?.(text.charAt(place)) === true) {
+      retry = { at, offset };
+    } else if (token?.(text.charAt(offset)) === true) {
       at += 1;
-      place += 1;
+      offset += 1;
     } else {
       if (retry === null) return false;
-      retry = { at: retry.at, place: retry.place + 1 };
-      ({ at, place } = retry);
+      retry = { at: retry.at, offset: retry.offset + 1 };
+      ({ at, offset } = retry);
     }
   }
   return at === tokens.length || (at === tokens.length - 1 && tokens[at] === STAR);
@@ -55,7 +54,7 @@ function readToken(pattern: string, at: number): Read {
   return { token: (character) => character === literal, end: at + (isEscape ? 2 : 1) };
 }
 
-/** A set that is not closed ends with the pattern. */
+/** An unclosed set extends to the end of the pattern. */
 function readSet(pattern: string, from: number): Read {
   const isNegated = pattern.charAt(from) === '^';
   const ranges: [string, string][] = [];

@@ -1,31 +1,37 @@
-import { bulk, error, integer, NULL, type Reply } from '../../../net/resp-codec/reply.js';
-import { STRANGER, TRUSTED } from '../context/allowance.js';
-import type { SubscriptionKind } from '../context/subscriptions.js';
-import type { Client } from '../context/client.js';
-import type { Call, Command, Result } from '../context/context.js';
+// The pub/sub commands, through which clients subscribe to events.
 
-/** Subscriptions to events, and PUBLISH. */
+import { bulk, error, integer, NULL, type Reply } from '../../net/resp-codec/reply.js';
+import { quotaOf, type Client } from './clients.js';
+import type { SubscriptionKind } from './subscriptions.js';
+import type { Call, Command, Result } from './command.js';
+
 export const PUBSUB_COMMANDS: readonly Command[] = [
-  { name: 'publish', arity: 3, need: 'right', run: publishHello },
-  { name: 'subscribe', arity: -2, need: 'reading', isForSubscribers: true, run: (call) => subscribe(call, 'channels') },
+  { name: 'publish', arity: 3, access: 'admin', run: publishHello },
+  {
+    name: 'subscribe',
+    arity: -2,
+    access: 'public',
+    isForSubscribers: true,
+    run: (call) => subscribe(call, 'channels'),
+  },
   {
     name: 'psubscribe',
     arity: -2,
-    need: 'reading',
+    access: 'public',
     isForSubscribers: true,
     run: (call) => subscribe(call, 'patterns'),
   },
   {
     name: 'unsubscribe',
     arity: -1,
-    need: 'reading',
+    access: 'public',
     isForSubscribers: true,
     run: (call) => unsubscribe(call, 'channels'),
   },
   {
     name: 'punsubscribe',
     arity: -1,
-    need: 'reading',
+    access: 'public',
     isForSubscribers: true,
     run: (call) => unsubscribe(call, 'patterns'),
   },
@@ -41,12 +47,14 @@ function publishHello({ args }: Call): Reply {
 
 function subscribe({ client, args, context }: Call, kind: SubscriptionKind): Result {
   const names = args.slice(1);
-  const { maxSubscriptions, maxNameLength } = client.isTrusted ? TRUSTED : STRANGER;
+  const { maxSubscriptions, maxNameLength } = quotaOf(client);
   const isTooLong = names.some((name) => name.length > maxNameLength);
-  if (isTooLong || countOf(client) + names.length > maxSubscriptions) {
+  if (isTooLong || subscriptionCount(client) + names.length > maxSubscriptions) {
     context.limits.reach('subscriptions', client.address);
     if (isTooLong) return error('ERR channel name is too long');
-    return error(`ERR too many subscriptions: ${maxSubscriptions} are possible. PSUBSCRIBE * has all events`);
+    return error(
+      `ERR too many subscriptions: the maximum is ${maxSubscriptions}. Use PSUBSCRIBE * to receive all events`,
+    );
   }
   for (const name of names) {
     context.subscriptions.subscribe(client, kind, name);
@@ -55,22 +63,22 @@ function subscribe({ client, args, context }: Call, kind: SubscriptionKind): Res
   return null;
 }
 
-/** Without names, it ends all subscriptions of that kind. */
+/** Without arguments, removes all subscriptions of that kind. */
 function unsubscribe({ client, args, context }: Call, kind: SubscriptionKind): Result {
-  const word = kind === 'channels' ? 'unsubscribe' : 'punsubscribe';
+  const replyKind = kind === 'channels' ? 'unsubscribe' : 'punsubscribe';
   const names = args.length > 1 ? args.slice(1) : [...client[kind].keys()];
   for (const name of names) {
     context.subscriptions.unsubscribe(client, kind, name);
-    confirm(client, word, bulk(name));
+    confirm(client, replyKind, bulk(name));
   }
-  if (names.length === 0) confirm(client, word, NULL);
+  if (names.length === 0) confirm(client, replyKind, NULL);
   return null;
 }
 
-function confirm(client: Client, word: string, name: Reply): void {
-  client.send({ kind: 'push', items: [bulk(word), name, integer(countOf(client))] });
+function confirm(client: Client, replyKind: string, name: Reply): void {
+  client.send({ kind: 'push', items: [bulk(replyKind), name, integer(subscriptionCount(client))] });
 }
 
-function countOf(client: Client): number {
+function subscriptionCount(client: Client): number {
   return client.channels.size + client.patterns.size;
 }
