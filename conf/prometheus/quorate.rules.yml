@@ -1,41 +1,41 @@
-# Alerts for Prometheus. Scrape every monitor with the job `quorate`:
+# Prometheus alerting rules. Scrape every monitor in a job named `quorate`:
 #
 #   rule_files: [quorate.rules.yml]
 #   scrape_configs:
 #     - job_name: quorate
 #       static_configs: [{ targets: ['10.0.0.5:8379', '10.0.0.6:8379', '10.0.0.7:8379'] }]
 #
-# A monitor that is cut off from the others still answers, with its own view. So an alert fires only if no monitor reports a
-# better state. No alert fires at a switchover, or at a successful failover.
+# A partitioned monitor still responds with its own view, so an alert fires only if no monitor reports a better state.
+# No alert fires during a switchover or a successful failover.
 groups:
   - name: quorate
     rules:
-      # Urgent: wake somebody.
+      # Urgent: page the on-call engineer.
       - alert: QuorateNoWrites
-        expr: max by (group) (quorate_master_takes_writes) == 0
+        expr: max by (group) (quorate_master_writable) == 0
         for: 15s
         labels: { severity: page }
         annotations:
-          summary: 'Nothing can be written to group {{ $labels.group }}'
-          description: 'The Status column of `ts show server` says why, the sentences below it what to do.'
+          summary: 'Group {{ $labels.group }} is not accepting writes'
+          description: 'Run `ts show server`: the Status column shows the cause, and the notes below the table say what to do.'
 
       - alert: QuorateNoQuorum
         expr: max by (group) (quorate_has_quorum) == 0
         for: 15s
         labels: { severity: page }
         annotations:
-          summary: 'Too few monitors of group {{ $labels.group }} reach each other: the master refuses writes and cannot be replaced'
-          description: 'Start quorated on the hosts that `ts show server` names, or repair the network between them.'
+          summary: 'Group {{ $labels.group }} has lost its quorum: the master refuses writes and cannot be replaced'
+          description: 'Start quorated on the hosts that `ts show server` lists, or repair the network between them.'
 
-      - alert: QuorateNotReplaced
+      - alert: QuorateMasterNotReplaced
         expr: >-
           max by (group, server) (quorate_server_role{role="master"} and on (instance, group) quorate_has_quorum == 1) == 1
           and max by (group, server) (quorate_server_up) == 0
         for: 30s
         labels: { severity: page }
         annotations:
-          summary: 'The master {{ $labels.server }} of group {{ $labels.group }} is down, and was not replaced'
-          description: 'Automatic failovers are paused, or no replica is fit: `ts why` says which. Best start the old master again.'
+          summary: 'The master {{ $labels.server }} of group {{ $labels.group }} is down and has not been replaced'
+          description: 'Automatic failover is paused, or no replica is eligible; run `ts why` to see which. Restart the master if possible.'
 
       - alert: QuorateNotOneMaster
         expr: >-
@@ -45,30 +45,30 @@ groups:
         labels: { severity: page }
         annotations:
           summary: 'Group {{ $labels.group }} has {{ $value }} masters'
-          description: 'If there is none, choose one: `ts show server` has the command. If there are two, the monitors do not reach each other.'
+          description: 'If there is none, choose one with the command that `ts show server` suggests. If there are two, the monitors cannot reach each other.'
 
       - alert: QuorateUnfenceable
-        expr: max by (group) (quorate_master_guarded) == 0
+        expr: max by (group) (quorate_master_fenceable) == 0
         for: 15s
         labels: { severity: page }
         annotations:
-          summary: 'Nobody could stop the master of group {{ $labels.group }} if its host were cut off'
-          description: 'Start quorated on the host of the master.'
+          summary: 'The master of group {{ $labels.group }} could not be fenced in a network partition'
+          description: "Start quorated on the master's host."
 
       - alert: QuorateFenceFailed
         expr: increase(quorate_fence_attempts_total{result="failed"}[1h]) > 0
         labels: { severity: page }
         annotations:
-          summary: 'The monitor {{ $labels.instance }} could not stop the writes to its server by the step "{{ $labels.method }}"'
-          description: 'Its log has the reason in a line with "msg":"fence"; usually a right is missing.'
+          summary: 'Monitor {{ $labels.instance }} failed to fence its server with the method "{{ $labels.method }}"'
+          description: 'Search its log for "msg":"fence". The usual cause is a missing permission.'
 
       - alert: QuorateNoMonitor
         expr: sum by (job) (up{job="quorate"}) == 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: 'No monitor answers'
-          description: 'Without monitors no other alert can fire. Start quorated on all hosts.'
+          summary: 'No monitor can be scraped'
+          description: 'The other alerts cannot fire without a monitor. Start quorated on all hosts.'
 
       # Not urgent.
       - alert: QuorateMonitorMissing
@@ -76,29 +76,29 @@ groups:
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: 'Only {{ $value }} monitors of group {{ $labels.group }} run and reach each other'
-          description: '`ts show monitor` names the others: start quorated there.'
+          summary: 'Only {{ $value }} monitors of group {{ $labels.group }} are running and connected'
+          description: 'Run `ts show monitor` to find the missing ones, and start quorated on their hosts.'
 
       - alert: QuorateServerDown
         expr: max by (group, server) (quorate_server_up) == 0
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: 'The server {{ $labels.server }} of group {{ $labels.group }} is down'
-          description: 'Start it: it comes back as a replica by itself.'
+          summary: 'Server {{ $labels.server }} of group {{ $labels.group }} is down'
+          description: 'Start it. It rejoins as a replica automatically.'
 
       - alert: QuorateDivergedWritesNotSaved
         expr: max by (group, server) (quorate_server_diverged_writes_not_saved) == 1
         for: 1m
         labels: { severity: ticket }
         annotations:
-          summary: 'The server {{ $labels.server }} holds writes that could not be kept, so it is no replica'
-          description: 'Make room for them, or give them up: `ts show server` has the reason and the command.'
+          summary: 'Server {{ $labels.server }} cannot rejoin because its diverged writes could not be saved'
+          description: 'Free some disk space, or discard the writes. `ts show server` shows the cause and the command.'
 
-      - alert: QuorateEventsWait
-        expr: min by (group, channel) (quorate_notifications_waiting) > 0
+      - alert: QuorateNotificationsPending
+        expr: min by (group, channel) (quorate_notifications_pending) > 0
         for: 15m
         labels: { severity: ticket }
         annotations:
-          summary: '{{ $value }} events of group {{ $labels.group }} have not been sent by {{ $labels.channel }}'
-          description: '`ts show notifications` has the reason. They are sent as soon as the receiver takes them.'
+          summary: '{{ $value }} {{ $labels.channel }} notifications for group {{ $labels.group }} have not been delivered'
+          description: '`ts show notifications` shows the cause. Delivery resumes as soon as the receiver accepts them.'

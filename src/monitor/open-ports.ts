@@ -107,12 +107,12 @@ type Shared = Pick<HttpServerOptions, 'tls' | 'supervisor' | 'scheduler' | 'limi
 async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Promise<HttpPorts> {
   const { config, credentials } = options;
   const { address: host, httpPort: port } = config;
-  const { createMetrics } = await import('../ports/metrics/metrics.js');
+  const { Metrics } = await import('../ports/metrics/metrics.js');
   const { recordLag } = await import('../ports/page/lag-history.js');
   const { createHttpServer } = await import('../ports/http/server.js');
   const { ownHostNames } = await import('../ports/http/host-names.js');
   const diagnosis = await openDiagnosis(options, shared);
-  const metrics = createMetrics(shared);
+  const metrics = new Metrics(shared);
   const lag = recordLag(shared);
   const scheduler = putFailoverFirst(shared);
   const ownNames = [config.name, ...config.httpNames, ...ownHostNames(hostname(), readIfExists(RESOLV_CONF))];

@@ -40,7 +40,7 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
     expect(await lab.metrics(master))
       .to.match(/^quorate_server_timeline\{.*\} 1$/m)
       .and.match(/^quorate_replica_lag_seconds\{.*\} \d/m)
-      .and.match(/^quorate_server_kept_wal_bytes\{.*\} \d/m);
+      .and.match(/^quorate_server_retained_wal_bytes\{.*\} \d/m);
   });
 
   it('name what a switchover would leave behind, and print no command', async () => {

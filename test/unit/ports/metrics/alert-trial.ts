@@ -1,3 +1,5 @@
+// Tests the alerting rules with promtool: records a series of scrapes and the alerts that must be firing.
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +10,6 @@ import { parseExposition } from './exposition.js';
 
 const RULES = join(ROOT, 'conf/prometheus/quorate.rules.yml');
 
-/** The answers of monitors to Prometheus, some missing, and the alerts that must fire. promtool compares them. */
 export class AlertTrial {
   readonly #everySeconds: number;
   readonly #series = new Map<string, string[]>();
@@ -19,9 +20,9 @@ export class AlertTrial {
     this.#everySeconds = everySeconds;
   }
 
-  /** The text that each monitor answered, by its name. Null means that the monitor did not answer. */
-  scrape(answers: Readonly<Record<string, string | null>>): void {
-    for (const [instance, text] of Object.entries(answers)) {
+  /** The response of each monitor, by instance name; null if it did not respond. */
+  scrape(responses: Readonly<Record<string, string | null>>): void {
+    for (const [instance, text] of Object.entries(responses)) {
       this.#put('up', { instance }, text === null ? 0 : 1);
       for (const { samples } of text === null ? [] : parseExposition(text)) {
         for (const { name, labels, value } of samples) this.#put(name, { ...labels, instance }, value);
@@ -31,7 +32,7 @@ export class AlertTrial {
     for (const values of this.#series.values()) if (values.length < this.#scrapes) values.push(absent(values));
   }
 
-  /** Repeats the last values for this time. */
+  /** Repeats the last values for this long. */
   stay(seconds: number): void {
     const scrapes = seconds / this.#everySeconds;
     for (const values of this.#series.values()) {
@@ -74,7 +75,7 @@ export class AlertTrial {
   }
 }
 
-/** Marks a missing series as Prometheus does. Without this mark the series would continue for five minutes. */
+/** Marks a missing series as stale, as Prometheus does. Otherwise its last value would persist for five minutes. */
 function absent(values: readonly string[]): string {
   return ['stale', '_'].includes(values.at(-1) ?? '_') ? '_' : 'stale';
 }

@@ -1,3 +1,5 @@
+// Extracts the PromQL queries from the Grafana dashboard.
+
 import * as z from 'zod/mini';
 import { readText } from '../../../kit/source/source-tree.js';
 
@@ -8,11 +10,11 @@ const dashboardSchema = z.object({
 interface Variables {
   readonly group: string;
   readonly range: string;
-  /** Time between two points. */
+  /** The interval between two data points. */
   readonly step?: string;
 }
 
-/** The queries of all panels of the dashboard, with these values in the place of its variables. */
+/** Substitutes the given values for the dashboard's variables. */
 export function dashboardQueries({ group, range, step = range }: Variables): readonly string[] {
   const { panels } = dashboardSchema.parse(JSON.parse(readText('conf/prometheus/grafana-dashboard.json')));
   return panels

@@ -7,8 +7,8 @@ import { runCommand } from '../../../kit/run-command.js';
 import { readText } from '../../../kit/source/source-tree.js';
 import { dashboardQueries } from './dashboard-queries.js';
 
-describe('the dashboard for Grafana', () => {
-  it('uses only metrics of docs/reference/metrics.md', () => {
+describe('the Grafana dashboard', () => {
+  it('uses only metrics that are listed in docs/reference/metrics.md', () => {
     const documented = [...readText('docs/reference/metrics.md').matchAll(/^\| `(\w+)` \| (\w+) \|/gm)].flatMap(
       ([, name = '', kind]) => (kind === 'histogram' ? ['_bucket', '_sum', '_count'].map((end) => name + end) : [name]),
     );
@@ -17,7 +17,7 @@ describe('the dashboard for Grafana', () => {
     expect(documented).to.include.members(used ?? []);
   });
 
-  it('has queries that Prometheus understands', async () => {
+  it('has valid PromQL queries', async () => {
     const rules = dashboardQueries({ group: 'telemetry', range: '1h' }).map((expr) => ({ record: 'panel', expr }));
     expect(rules).to.have.length.above(10);
     const directory = mkdtempSync(join(tmpdir(), 'quorate-dashboard-'));

@@ -1,3 +1,6 @@
+// A strict parser for the Prometheus text format: every family must begin with HELP and TYPE, and every line must be
+// valid.
+
 export interface Family {
   readonly name: string;
   readonly help: string;
@@ -14,7 +17,6 @@ export interface ParsedSample {
 const SAMPLE = /^([a-zA-Z_:][a-zA-Z0-9_:]*)(?:\{(.*)\})? (-?\d+(?:\.\d+)?(?:e[+-]\d+)?|\+Inf|NaN)$/;
 const LABEL = /^([a-zA-Z_][a-zA-Z0-9_]*)="((?:[^"\\]|\\[\\n"])*)"(?:,|$)/;
 
-/** Reads Prometheus' text format strictly: every family begins with HELP and TYPE, and every line must be valid. */
 export function parseExposition(text: string): readonly Family[] {
   if (!text.endsWith('\n')) throw new Error('the text does not end with a newline');
   return text

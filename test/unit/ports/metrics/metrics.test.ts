@@ -1,7 +1,8 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { epoch, serverId, type GroupSnapshot } from '../../../../sentinel/index.js';
-import { createMetrics, type Metrics } from '../../../../src/ports/metrics/metrics.js';
+import { METRICS, type Metric } from '../../../../src/ports/metrics/definitions.js';
+import { Metrics } from '../../../../src/ports/metrics/metrics.js';
 import { eventNames } from '../../../../src/texts/events.js';
 import { createManualTimers, type ManualTimers } from '../../../kit/manual-timers.js';
 import { createFakeSupervisor, type FakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
@@ -11,6 +12,18 @@ import { parseExposition, type Family } from './exposition.js';
 const limits = { counts: () => new Map([['time', 3] as const]) };
 const DOCS = new URL('../../../../docs/reference/metrics.md', import.meta.url);
 
+const TABLE = /^## (.+)\n\n\| name \| type \|.*\n(?:\|.*\n)*/gm;
+
+function regenerate(page: string): string {
+  const row = ({ name, kind, labels, help }: Metric) => `| \`${name}\` | ${kind} | ${labels.join(', ')} | ${help} |\n`;
+  return page.replace(TABLE, (_table, section: string) => {
+    const rows = (METRICS[section] ?? []).map(row).join('');
+    return `## ${section}\n\n| name | type | labels | description |\n| --- | --- | --- | --- |\n${rows}`;
+  });
+}
+
+if (process.env['UPDATE_DOCS'] === '1') writeFileSync(DOCS, regenerate(readFileSync(DOCS, 'utf8')));
+
 describe('the metrics', () => {
   let supervisor: FakeSupervisor;
   let metrics: Metrics;
@@ -19,7 +32,7 @@ describe('the metrics', () => {
   beforeEach(() => {
     supervisor = createFakeSupervisor();
     timers = createManualTimers();
-    metrics = createMetrics({ supervisor, limits, timers });
+    metrics = new Metrics({ supervisor, limits, timers });
   });
 
   afterEach(() => metrics.close());
@@ -30,7 +43,7 @@ describe('the metrics', () => {
     return family?.samples.find((sample) => isSubset(labels, sample.labels))?.value;
   };
 
-  it('are in the text format, and their names follow the rules of Prometheus', async () => {
+  it('are in the text format, and follow the Prometheus naming conventions', async () => {
     expect(metrics.contentType).to.equal('text/plain; version=0.0.4; charset=utf-8');
     for (const { name, kind, help } of (await scrape()).values()) {
       expect(name).to.match(/^(quorate|process)_[a-z_]+$/);
@@ -51,15 +64,15 @@ describe('the metrics', () => {
   });
 
   for (const [what, changes, value] of [
-    ['a master that serves', {}, 1],
+    ['a healthy master', {}, 1],
     ['one that refuses writes', { writeStop: { cause: 'no-lease' } }, 0],
     ['one that this monitor cannot reach', { servers: [sampleServer({ isSdown: true })] }, 0],
-    ['a promotion under way', { phase: 'promoting' }, 0],
-    ['no table yet', { master: null }, 0],
+    ['a promotion in progress', { phase: 'promoting' }, 0],
+    ['no group state yet', { master: null }, 0],
   ] as const) {
     it(`show whether clients can write, with ${what}`, async () => {
       supervisor.snapshots = [sampleSnapshot(changes)];
-      expect(await valueOf('quorate_master_takes_writes', { group: 'telemetry' })).to.equal(value);
+      expect(await valueOf('quorate_master_writable', { group: 'telemetry' })).to.equal(value);
     });
   }
 
@@ -68,30 +81,30 @@ describe('the metrics', () => {
     expect(await valueOf('quorate_master_refuses_writes', { group: 'telemetry', cause: 'cannot-save' })).to.equal(1);
   });
 
-  it('show what is left of the lease, and nothing where leases are off', async () => {
+  it('show the remaining lease time, unless leases are disabled', async () => {
     const left = async (lease: Partial<GroupSnapshot['lease']>) => {
       supervisor.snapshots = [
         sampleSnapshot({ lease: { isOn: true, localMonitor: null, heldMs: null, promises: [], ...lease } }),
       ];
-      return await valueOf('quorate_lease_left_seconds', { group: 'telemetry' });
+      return await valueOf('quorate_lease_remaining_seconds', { group: 'telemetry' });
     };
     expect(await left({ heldMs: 1250 })).to.equal(1.25);
     expect(await left({ heldMs: null })).to.equal(0);
     expect(await left({ isOn: false })).to.equal(undefined);
   });
 
-  it('count the events that wait for each channel, and keep its recipients private', async () => {
+  it('count pending notifications per channel, without exposing recipients', async () => {
     const state = { sender: null, last_sent_at: null, problem: null };
     supervisor.notifications = () => [
       { channel: 'mail ops@example.com, boss@example.com', waiting: 3, ...state },
       { channel: 'syslog 10.0.0.26', waiting: 0, ...state },
     ];
-    expect(await valueOf('quorate_notifications_waiting', { group: 'telemetry', channel: 'mail' })).to.equal(3);
-    expect(await valueOf('quorate_notifications_waiting', { group: 'telemetry', channel: 'syslog' })).to.equal(0);
+    expect(await valueOf('quorate_notifications_pending', { group: 'telemetry', channel: 'mail' })).to.equal(3);
+    expect(await valueOf('quorate_notifications_pending', { group: 'telemetry', channel: 'syslog' })).to.equal(0);
     expect(await metrics.text()).not.to.include('example.com');
   });
 
-  it('measure how late timers run', async () => {
+  it('measure how late timers fire', async () => {
     timers.advance(500);
     const lateMs = timers.nowMs() + 1200;
     timers.nowMs = () => lateMs;
@@ -122,17 +135,17 @@ describe('the metrics', () => {
   });
 
   for (const [name, changes] of [
-    ['this monitor finds down', { isSdown: true }],
-    ['the quorum finds down', { isOdown: true }],
-    ['never answered', { answeredAgoMs: null }],
+    ['this monitor considers down', { isSdown: true }],
+    ['a quorum considers down', { isOdown: true }],
+    ['has never responded', { answeredAgoMs: null }],
   ] as const) {
-    it(`show a server as not up that ${name}`, async () => {
+    it(`report as down a server that ${name}`, async () => {
       supervisor.snapshots = [sampleSnapshot({ servers: [sampleServer(changes)] })];
       expect(await valueOf('quorate_server_up', { server: '10.0.0.5:6379' })).to.equal(0);
     });
   }
 
-  it('are read again at each scrape, without servers that are gone', async () => {
+  it('are refreshed at each scrape, and drop removed servers', async () => {
     await metrics.text();
     const servers = [sampleServer({ server: serverId('10.0.0.9:6379'), role: null })];
     supervisor.snapshots = [sampleSnapshot({ epoch: epoch(8), hasQuorum: false, sinceUnixMs: null, servers })];
@@ -155,7 +168,7 @@ describe('the metrics', () => {
     expect(counters.flatMap((family) => valuesOf(family) ?? []).filter((value) => value !== 0)).to.deep.equal([]);
   });
 
-  it('count events and failovers, with the time of each phase', async () => {
+  it('count events and failovers, with the duration of each phase', async () => {
     const master = serverId('10.0.0.5:6379');
     expect(await valueOf('quorate_failovers_total', { cause: 'master-down', outcome: 'done' })).to.equal(0);
     expect(await valueOf('quorate_failover_phase_duration_seconds', { phase: 'election', le: '+Inf' })).to.equal(0);
@@ -181,8 +194,8 @@ describe('the metrics', () => {
     expect(election.find(({ labels }) => labels['le'] === '0.01')?.value).to.equal(0);
   });
 
-  it('of two monitors in one process are separate, and end when they are closed', async () => {
-    const second = createMetrics({ supervisor, limits, timers });
+  it('are independent for two monitors in one process, and stop when closed', async () => {
+    const second = new Metrics({ supervisor, limits, timers });
     expect(supervisor.listeners.size).to.equal(2);
     second.close();
     expect(supervisor.listeners.size).to.equal(1);
@@ -190,7 +203,12 @@ describe('the metrics', () => {
     expect(await metrics.text()).to.include('quorate_epoch{group="telemetry"} 7');
   });
 
-  it('are exactly those of docs/reference/metrics.md, with the same type and text', async () => {
+  it('have up-to-date tables in docs/reference/metrics.md (UPDATE_DOCS=1 writes them)', () => {
+    const page = readFileSync(DOCS, 'utf8');
+    expect(page).to.equal(regenerate(page));
+  });
+
+  it('are exactly those of docs/reference/metrics.md, with the same type and help text', async () => {
     const documented = [...readFileSync(DOCS, 'utf8').matchAll(/^\| `(\w+)` \| (\w+) \|[^|]*\| (.+) \|$/gm)].map(
       ([, name, kind, help]) => ({ name, kind, help }),
     );
