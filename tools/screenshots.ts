@@ -79,16 +79,16 @@ const SNAPSHOTS: readonly Snapshot[] = [
   },
   { name: 'failover', scenes: [play('telemetry', loseMaster)], take: wholePage },
   {
-    name: 'cut',
+    name: 'partition',
     scenes: [play('telemetry', loseHost)],
-    take: (page) => page.locator('.card', { has: page.locator('.reach') }).screenshot(),
+    take: (page) => page.locator('.card', { has: page.locator('.connectivity') }).screenshot(),
   },
   {
-    name: 'act',
+    name: 'switchover',
     scenes: [play('telemetry')],
     take: async (page) => {
       await page.click('summary');
-      await page.click('text=Make 10.0.0.6 the master');
+      await page.click('text=Switch over to 10.0.0.6');
       await page.waitForSelector('text=would become');
       return page.locator('dialog').screenshot();
     },
@@ -117,7 +117,7 @@ async function draw(browser: Browser, { scenes, size, colorScheme, take }: Snaps
   });
   await page.clock.setFixedTime(NOW_UNIX_MS);
   await page.goto(`http://${bed.host}:${bed.server.port}/`);
-  await page.waitForSelector(scenes.length === 1 ? 'text=If a host is lost' : '.groups');
+  await page.waitForSelector(scenes.length === 1 ? 'text=If a host fails' : '.groups');
   const snapshot = await take(page);
   await page.close();
   await bed.server.close();

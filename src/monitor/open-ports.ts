@@ -108,12 +108,12 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
   const { config, credentials } = options;
   const { address: host, httpPort: port } = config;
   const { Metrics } = await import('../ports/metrics/metrics.js');
-  const { recordLag } = await import('../ports/page/lag-history.js');
+  const { LagHistory } = await import('../ports/page/lag-history.js');
   const { createHttpServer } = await import('../ports/http/server.js');
   const { ownHostNames } = await import('../ports/http/host-names.js');
   const diagnosis = await openDiagnosis(options, shared);
   const metrics = new Metrics(shared);
-  const lag = recordLag(shared);
+  const lag = new LagHistory(shared);
   const scheduler = putFailoverFirst(shared);
   const ownNames = [config.name, ...config.httpNames, ...ownHostNames(hostname(), readIfExists(RESOLV_CONF))];
   const server = createHttpServer({

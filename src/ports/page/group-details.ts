@@ -1,3 +1,6 @@
+// Builds the parts of the live page's group view that are not in the group document: history, lag and virtual
+// addresses.
+
 import type { GroupSnapshot } from '../../../sentinel/index.js';
 import type { EventDocument } from '../../api/event.js';
 import { lagDocument, type GroupDetails } from '../../api/live.js';
@@ -16,46 +19,46 @@ export interface GroupDetailsOptions {
   readonly timers: Timers;
 }
 
-/** The details are made again and again, so they look only at the latest events. */
+/** The details are rebuilt often, so only the most recent events are considered. */
 const MAX_EVENTS = 400;
 const MAX_ENTRIES = 50;
 
-type Past = Pick<GroupDetails, 'change' | 'history'>;
+type Timeline = Pick<GroupDetails, 'change' | 'history'>;
 
-/** Makes the details of a group, besides its document. Slow parts are taken from the last call. */
+/** Never waits: slow parts come from the previous call. */
 export function createGroupDetails(
   options: GroupDetailsOptions,
 ): (snapshot: GroupSnapshot) => Omit<GroupDetails, 'group'> {
   const { supervisor, lag, timers } = options;
   const addresses = createLatestAddresses(supervisor, timers);
-  /** The list of events is the same until there is a new one. */
-  const known = new WeakMap<readonly EventDocument[], Past>();
-  const pastOf = (events: readonly EventDocument[]): Past => {
-    const past = known.get(events) ?? makePast(events.slice(-MAX_EVENTS));
-    known.set(events, past);
-    return past;
+  /** The supervisor returns the same array until there is a new event. */
+  const cache = new WeakMap<readonly EventDocument[], Timeline>();
+  const cachedTimeline = (events: readonly EventDocument[]): Timeline => {
+    const timeline = cache.get(events) ?? buildTimeline(events.slice(-MAX_EVENTS));
+    cache.set(events, timeline);
+    return timeline;
   };
   return (snapshot) => ({
-    ...pastOf(supervisor.events(snapshot.group)),
+    ...cachedTimeline(supervisor.events(snapshot.group)),
     lag: lagDocument(snapshot, lag.lags(snapshot.group), SAMPLE_MS),
     addresses: virtualAddressesDocument(snapshot, addresses(snapshot.group)),
   });
 }
 
-function makePast(events: readonly EventDocument[]): Past {
+function buildTimeline(events: readonly EventDocument[]): Timeline {
   return { change: latestChange(events), history: timelineOf(events).slice(-MAX_ENTRIES) };
 }
 
-/** The virtual addresses as they were at the last call, because the kernel is asked for them. */
+/** Querying the kernel is asynchronous, so each call returns the result of the previous one. */
 function createLatestAddresses(supervisor: GroupDetailsOptions['supervisor'], timers: Timers) {
   const latest = new Map<string, readonly VirtualAddressReport[]>();
-  const answers = new SingleFlightCache({
+  const queries = new SingleFlightCache({
     load: async (group) => void latest.set(group, (await supervisor.addresses(group)) ?? []),
     nowMs: () => timers.nowMs(),
   });
   return (group: string): readonly VirtualAddressReport[] => {
-    // If the kernel does not answer, the notes of the group say so.
-    answers.get(group).catch(() => latest.delete(group));
+    // A failed query is already reported in the group's notes.
+    queries.get(group).catch(() => latest.delete(group));
     return latest.get(group) ?? [];
   };
 }

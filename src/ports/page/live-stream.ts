@@ -1,3 +1,6 @@
+// Streams group documents to browsers as server-sent events, and resends each one when it changes. Documents are
+// serialized once for all viewers, and nothing runs while there are none.
+
 import type { ServerResponse } from 'node:http';
 import { groupOverview, type GroupDetails } from '../../api/live.js';
 import { createGroupDocuments } from '../../api/group.js';
@@ -6,24 +9,16 @@ import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { Cancel } from '../../platform/timers.js';
 import { isoTime } from '../../platform/values/times.js';
 import { createGroupDetails, type GroupDetailsOptions } from './group-details.js';
-import { createLatestTexts } from './latest-texts.js';
 
-/** A client that watches the groups. */
 export interface Viewer {
-  /** Its address, for its share of the thread. */
+  /** The sender whose CPU share pays for the writes. */
   readonly sender: string;
-  /** The group of which it wants to see everything; null for an overview of all groups. */
+  /** The group whose details it wants; null for the overview only. */
   readonly group: string | null;
   readonly response: Pick<ServerResponse, 'write' | 'writableNeedDrain' | 'once'>;
 }
 
-/** Sends documents about the groups to browsers, and sends each again when it has changed (server-sent events). */
-export interface LiveStream {
-  /** Sends to this viewer until its connection ends. */
-  serve(viewer: Viewer): void;
-}
-
-export interface LiveStreamOptions extends GroupDetailsOptions {
+interface LiveStreamOptions extends GroupDetailsOptions {
   readonly supervisor: Pick<
     Supervisor,
     'groupNames' | 'snapshot' | 'settings' | 'forecast' | 'listen' | 'events' | 'addresses'
@@ -34,31 +29,26 @@ export interface LiveStreamOptions extends GroupDetailsOptions {
 
 /** All viewers get a message at least this often. */
 const ROUND_MS = 1000;
-/** In each round only so many groups are looked at, besides those that somebody watches and those with an event. */
-const MAX_GROUPS = 200;
-/** After an event this is the time until viewers see it. Several events in this time cost no more than one. */
-const NEWS_MS = 50;
-/** The documents are made in a turn, too, so that a running failover comes first. */
+/** How many groups a round refreshes. Groups that are being viewed or have an event are refreshed in addition. */
+const GROUPS_PER_ROUND = 200;
+/** The delay from an event to its update. Events within this window are coalesced. */
+const UPDATE_DELAY_MS = 50;
+/** The sender under which updates are scheduled, so that a failover in progress takes priority. */
 const ALL_VIEWERS = 'live pages';
 
-/** Does nothing while there are no viewers. */
-export function createLiveStream(options: LiveStreamOptions): LiveStream {
-  return new SharedStream(options);
-}
-
-class SharedStream implements LiveStream {
+export class LiveStream {
   readonly #options: LiveStreamOptions;
   readonly #documentOf;
   readonly #detailsOf;
-  readonly #texts = createLatestTexts();
-  /** Each viewer with the number of the latest change that it has got. */
+  readonly #messages = new LatestMessages();
+  /** The sequence number of the last change that each viewer has received. */
   readonly #viewers = new Map<Viewer, number>();
-  /** Groups in which something has happened since the last message. */
+  /** Groups that have had an event since the last update. */
   readonly #changed = new Set<string>();
-  /** The place of the group with which the next round begins. */
-  #place = 0;
+  /** The index of the first group of the next round. */
+  #cursor = 0;
   #cancelRound: Cancel = () => undefined;
-  #cancelNews: Cancel | null = null;
+  #cancelUpdate: Cancel | null = null;
   #stopListening: () => void = () => undefined;
 
   constructor(options: LiveStreamOptions) {
@@ -67,76 +57,76 @@ class SharedStream implements LiveStream {
     this.#detailsOf = createGroupDetails(options);
   }
 
+  /** Streams to the viewer until its connection closes. */
   serve(viewer: Viewer): void {
     const isFirst = this.#viewers.size === 0;
     this.#viewers.set(viewer, 0);
-    viewer.response.once('close', () => this.#leave(viewer));
-    if (isFirst) return this.#begin();
-    if (viewer.group !== null) this.#read(viewer.group, true);
+    viewer.response.once('close', () => this.#remove(viewer));
+    if (isFirst) return this.#start();
+    if (viewer.group !== null) this.#refresh(viewer.group, true);
     this.#send(viewer);
   }
 
-  #begin(): void {
+  #start(): void {
     this.#stopListening = this.#options.supervisor.listen((group) => {
       this.#changed.add(group);
-      this.#cancelNews ??= this.#options.timers.after(NEWS_MS, () => this.#tellNews());
+      this.#cancelUpdate ??= this.#options.timers.after(UPDATE_DELAY_MS, () => this.#scheduleUpdate());
     });
-    for (const group of this.#options.supervisor.groupNames()) this.#read(group, false);
+    for (const group of this.#options.supervisor.groupNames()) this.#refresh(group, false);
     this.#round();
   }
 
-  #leave(viewer: Viewer): void {
+  #remove(viewer: Viewer): void {
     this.#viewers.delete(viewer);
     if (this.#viewers.size > 0) return;
     this.#stopListening();
     this.#cancelRound();
-    this.#cancelNews?.();
-    this.#cancelNews = null;
+    this.#cancelUpdate?.();
+    this.#cancelUpdate = null;
   }
 
   #round(): void {
     const groups = this.#options.supervisor.groupNames();
-    const end = this.#place + MAX_GROUPS;
-    const due = groups.slice(this.#place, end);
-    this.#place = end < groups.length ? end : 0;
-    this.#tell(new Set([...due, ...this.#watched()]));
+    const end = this.#cursor + GROUPS_PER_ROUND;
+    const due = groups.slice(this.#cursor, end);
+    this.#cursor = end < groups.length ? end : 0;
+    this.#broadcast(new Set([...due, ...this.#viewedGroups()]));
     this.#cancelRound = this.#options.timers.after(ROUND_MS, () => this.#round());
   }
 
-  #tellNews(): void {
+  #scheduleUpdate(): void {
     this.#options.scheduler.schedule(ALL_VIEWERS, () => {
-      this.#cancelNews = null;
-      this.#tell(this.#changed);
+      this.#cancelUpdate = null;
+      this.#broadcast(this.#changed);
       this.#changed.clear();
       return false;
     });
   }
 
-  /** The groups of which somebody wants to see everything. */
-  #watched(): ReadonlySet<string> {
+  #viewedGroups(): ReadonlySet<string> {
     return new Set([...this.#viewers.keys()].flatMap(({ group }) => group ?? []));
   }
 
-  #tell(groups: Iterable<string>): void {
-    const watched = this.#watched();
-    for (const group of groups) this.#read(group, watched.has(group));
-    // A viewer that does not read gets nothing more, and later only the latest state.
+  #broadcast(groups: Iterable<string>): void {
+    const viewedGroups = this.#viewedGroups();
+    for (const group of groups) this.#refresh(group, viewedGroups.has(group));
+    // A viewer that is not reading is skipped, and gets only the latest state once it catches up.
     for (const viewer of this.#viewers.keys()) {
-      if (!viewer.response.writableNeedDrain) this.#sendInTurn(viewer);
+      if (!viewer.response.writableNeedDrain) this.#scheduleSend(viewer);
     }
   }
 
-  #read(group: string, isWatched: boolean): void {
+  #refresh(group: string, isViewed: boolean): void {
     const snapshot = this.#options.supervisor.snapshot(group);
     if (snapshot === undefined) return;
     const document = this.#documentOf(snapshot);
-    this.#texts.set(group, null, messageOf('overview', groupOverview(document)));
-    if (!isWatched) return;
+    this.#messages.set(group, null, messageOf('overview', groupOverview(document)));
+    if (!isViewed) return;
     const details: GroupDetails = { group: document, ...this.#detailsOf(snapshot) };
-    for (const [name, part] of Object.entries(details)) this.#texts.set(name, group, messageOf(name, part));
+    for (const [name, part] of Object.entries(details)) this.#messages.set(name, group, messageOf(name, part));
   }
 
-  #sendInTurn(viewer: Viewer): void {
+  #scheduleSend(viewer: Viewer): void {
     this.#options.scheduler.schedule(viewer.sender, () => {
       if (this.#viewers.has(viewer)) this.#send(viewer);
       return false;
@@ -144,13 +134,39 @@ class SharedStream implements LiveStream {
   }
 
   #send(viewer: Viewer): void {
-    const news = this.#texts.since(this.#viewers.get(viewer) ?? 0, viewer.group);
-    this.#viewers.set(viewer, news.number);
-    viewer.response.write(news.text + messageOf('now', isoTime(this.#options.nowUnixMs())));
+    const changes = this.#messages.since(this.#viewers.get(viewer) ?? 0, viewer.group);
+    this.#viewers.set(viewer, changes.sequence);
+    viewer.response.write(changes.text + messageOf('now', isoTime(this.#options.nowUnixMs())));
   }
 }
 
-/** A message in the format of server-sent events. JSON has no line breaks of its own. */
+/** Formats a server-sent event. Serialized JSON contains no line breaks, so one `data` line suffices. */
 function messageOf(event: string, data: unknown): string {
   return `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`;
+}
+
+/** The latest version of each message, numbered from 1 in the order of their changes. */
+class LatestMessages {
+  readonly #latest = new Map<
+    string,
+    { readonly group: string | null; readonly text: string; readonly sequence: number }
+  >();
+  #sequence = 0;
+
+  /** `group` restricts the message to the viewers of that group; null sends it to all. */
+  set(name: string, group: string | null, text: string): void {
+    const key = JSON.stringify([group, name]);
+    if (this.#latest.get(key)?.text === text) return;
+    this.#sequence += 1;
+    this.#latest.set(key, { group, text, sequence: this.#sequence });
+  }
+
+  /** The messages for a viewer of `group` that changed after `seen`, and the current sequence number. */
+  since(seen: number, group: string | null): { readonly text: string; readonly sequence: number } {
+    const text = [...this.#latest.values()]
+      .filter((each) => each.sequence > seen && (each.group === null || each.group === group))
+      .map((each) => each.text)
+      .join('');
+    return { text, sequence: this.#sequence };
+  }
 }

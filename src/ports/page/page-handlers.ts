@@ -1,12 +1,12 @@
+// The HTTP handlers of the live page. Its code and files are loaded on the first request, to keep startup fast.
+
 import type { RequestHandler } from 'express';
 import { findSnapshot, type Supervisor } from '../../api/supervisor.js';
 import { connectedTo, senderOf } from '../../net/client-limits/sender.js';
 import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { LagHistory } from './lag-history.js';
-import { PAGE_POLICY, pageHtml } from './page-document.js';
 import type { Timers } from '../../platform/timers.js';
 
-/** One handler for each route of the live page. */
 export interface PageHandlers {
   readonly page: RequestHandler;
   readonly file: RequestHandler;
@@ -21,24 +21,23 @@ export interface PageHandlersOptions {
   readonly nowUnixMs: () => number;
 }
 
-/** Loads the code and the files of the page at the first request, so that a monitor starts without them. */
 export function createPageHandlers(options: PageHandlersOptions): PageHandlers {
-  const loadFiles = once(async () => {
-    const { readPageFiles } = await import('./page-files.js');
-    return readPageFiles();
+  const loadAssets = once(async () => {
+    const { PAGE_POLICY, pageHtml, readPageFiles } = await import('./assets.js');
+    return { policy: PAGE_POLICY, pageHtml, ...(await readPageFiles()) };
   });
   const loadStream = once(async () => {
-    const { createLiveStream } = await import('./live-stream.js');
-    return createLiveStream(options);
+    const { LiveStream } = await import('./live-stream.js');
+    return new LiveStream(options);
   });
   return {
     page: async (request, response) => {
-      const { version } = await loadFiles();
-      response.set({ 'Content-Security-Policy': PAGE_POLICY, 'Referrer-Policy': 'no-referrer' });
+      const { version, policy, pageHtml } = await loadAssets();
+      response.set({ 'Content-Security-Policy': policy, 'Referrer-Policy': 'no-referrer' });
       response.type('html').send(pageHtml(version, connectedTo(request.socket)));
     },
     file: async (request, response, next) => {
-      const { version, byName } = await loadFiles();
+      const { version, byName } = await loadAssets();
       const name = [request.params['name']].flat().join('/');
       const file = request.params['version'] === version ? byName.get(name) : undefined;
       if (file === undefined) return next('route');
@@ -58,13 +57,13 @@ export function createPageHandlers(options: PageHandlersOptions): PageHandlers {
   };
 }
 
-/** If there is only one group, every viewer wants to see everything about it. */
+/** With a single group there is no overview, so every viewer needs its details. */
 function onlyGroup(supervisor: Pick<Supervisor, 'groupNames'>): string | null {
   const [first = null, ...others] = supervisor.groupNames();
   return others.length === 0 ? first : null;
 }
 
-/** Does the work at the first call, and again if it has failed. */
+/** Caches the result. A failure is retried on the next call. */
 function once<T>(work: () => Promise<T>): () => Promise<T> {
   let result: Promise<T> | null = null;
   return () => {

@@ -3,7 +3,7 @@ import type { Browser, Page } from 'playwright-core';
 import { Bed } from '../../kit/process/bed.js';
 import { startBrowser } from '../../kit/browser.js';
 
-/** Times are measured, and the machine may be busy. On an idle machine the page needs less than 200 ms. */
+/** Allows for a busy machine. On an idle one, the page needs less than 200 ms. */
 const TIMEOUT_MS = 1000;
 
 describe('a failover, watched on the live page of another host', () => {
@@ -16,7 +16,7 @@ describe('a failover, watched on the live page of another host', () => {
     browser = await startBrowser();
     page = await browser.newPage();
     await page.goto(`http://${bed.address(3)}:8379/`);
-    await page.waitForSelector('.reach');
+    await page.waitForSelector('.connectivity');
   });
   after(async () => {
     await browser.close();
@@ -25,8 +25,8 @@ describe('a failover, watched on the live page of another host', () => {
 
   const showsMaster = (address: string) => page.locator('.servers .master th', { hasText: address }).waitFor();
 
-  it('is on the screen as soon as the monitors have decided, with each step', async () => {
-    await page.waitForSelector('text=telemetry: All is well');
+  it('appears as soon as the monitors have decided, with each step', async () => {
+    await page.waitForSelector('text=telemetry: Healthy');
     await bed.server(1).kill('SIGKILL');
     await showsMaster(bed.address(2));
     const shownAtMs = Date.now();
@@ -36,12 +36,12 @@ describe('a failover, watched on the live page of another host', () => {
     expect(await page.innerText('.servers')).to.match(/down \(refused\)/);
   });
 
-  it('shows a healthy group once the old master rejoins, and can start a switchover', async () => {
+  it('shows a healthy group once the old master rejoins, and allows a switchover back', async () => {
     await bed.server(1).restart();
     await bed.settle();
-    await page.waitForSelector('text=telemetry: All is well');
+    await page.waitForSelector('text=telemetry: Healthy');
     await page.click('summary');
-    await page.click(`text=Make ${bed.address(1)} the master`);
+    await page.click(`text=Switch over to ${bed.address(1)}`);
     await page.fill('[name=user]', 'alice');
     await page.fill('[name=secret]', 'correct horse battery');
     await page.keyboard.press('Enter');

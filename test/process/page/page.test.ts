@@ -8,7 +8,7 @@ describe('the live page', () => {
   let browser: Browser;
   let bed: HttpBed;
   let page: Page;
-  let complaints: string[];
+  let errors: string[];
 
   before(async () => {
     browser = await startBrowser();
@@ -17,9 +17,9 @@ describe('the live page', () => {
   beforeEach(async () => {
     bed = await startHttpBed();
     page = await browser.newPage();
-    complaints = [];
-    page.on('console', (message) => complaints.push(message.text()));
-    page.on('pageerror', (error) => complaints.push(error.message));
+    errors = [];
+    page.on('console', (message) => errors.push(message.text()));
+    page.on('pageerror', (error) => errors.push(error.message));
   });
   afterEach(async () => {
     await page.close();
@@ -32,40 +32,42 @@ describe('the live page', () => {
   };
   const title = () => page.textContent('h1');
 
-  it('immediately shows a healthy cluster, and loads without errors', async () => {
+  it('shows a healthy group immediately, without console errors', async () => {
     await open();
-    expect(await title()).to.equal('telemetry: All is well');
+    expect(await title()).to.equal('telemetry: Healthy');
     expect(await page.innerText('.servers tbody')).to.include('10.0.0.5\tmaster\t✓ ok');
-    expect(complaints).to.deep.equal([]);
+    expect(errors).to.deep.equal([]);
   });
 
-  it('lists a group with a problem first, and explains the problem on one click', async () => {
+  it('lists the unhealthy group first, and shows its problem after one click', async () => {
     const note = { kind: 'onlyServerDown', server: sampleServer().server } as const;
     const broken = sampleSnapshot({ group: 'billing', master: null, notes: [note] });
     bed.supervisor.snapshots = [sampleSnapshot(), broken];
     await open();
-    expect(await page.title()).to.equal('✕ billing: No server is master');
+    expect(await page.title()).to.equal('✕ billing: No master');
     await page.click('h2 a');
     await page.waitForSelector('.notes');
     expect(await page.innerText('.notes')).to.include('10.0.0.5:6379 is down');
   });
 
-  it('shows where the network is partitioned', async () => {
+  it('shows a network partition', async () => {
     const lost = { evidence: 'silent', isDown: true } as const;
     const { monitors, servers } = sampleSnapshot();
     bed.supervisor.snapshots = [
       sampleSnapshot({
-        monitors: monitors.map((each, place) => ({ ...each, isLive: place < 2 })),
-        servers: servers.map((each, place) => ({
+        monitors: monitors.map((each, index) => ({ ...each, isLive: index < 2 })),
+        servers: servers.map((each, index) => ({
           ...each,
-          views: each.views.slice(0, 2).map((seen) => ({ ...seen, view: sampleView(place < 2 ? {} : lost) })),
+          views: each.views.slice(0, 2).map((seen) => ({ ...seen, view: sampleView(index < 2 ? {} : lost) })),
         })),
       }),
     ];
     await open();
-    await page.waitForSelector('.reach');
-    expect(await page.innerText('.reach tbody')).to.equal('10.0.0.5\t\tyes\tno\n10.0.0.6\tyes\t\tno\n10.0.0.7\t?\t?\t');
-    expect(await page.locator('.reach th.cut').allInnerTexts()).to.deep.equal(['10.0.0.7']);
+    await page.waitForSelector('.connectivity');
+    expect(await page.innerText('.connectivity tbody')).to.equal(
+      '10.0.0.5\t\tyes\tno\n10.0.0.6\tyes\t\tno\n10.0.0.7\t?\t?\t',
+    );
+    expect(await page.locator('.connectivity th.partition').allInnerTexts()).to.deep.equal(['10.0.0.7']);
   });
 
   it('shows on every host when the virtual address expires', async () => {
@@ -76,27 +78,27 @@ describe('the live page', () => {
     bed.supervisor.addresses = async () => [{ address: '10.0.0.100/24', interfaceName: 'eth0', ...away }];
     await open();
     await page.waitForSelector(
-      'text="10.0.0.100/24 belongs on 10.0.0.6. If nobody renews the lease, it ends in 3.6 s."',
+      'text="10.0.0.100/24 is assigned to 10.0.0.6. It expires in 3.6 s unless the lease is renewed."',
     );
   });
 
   it('never interprets text from a server as HTML', async () => {
     bed.supervisor.snapshots = [sampleSnapshot({ group: '<img src=x onerror=alert(1)>' })];
     await open();
-    expect(await title()).to.equal('<img src=x onerror=alert(1)>: All is well');
+    expect(await title()).to.equal('<img src=x onerror=alert(1)>: Healthy');
   });
 
-  it('is marked stale when the monitor does not respond, and is live again when it does', async () => {
+  it('marks its data as stale while the monitor is not responding, and reconnects', async () => {
     await open();
     const { port } = bed.server;
     await bed.server.close();
-    const warning = await page.waitForSelector('.silence');
-    expect(await page.title()).to.equal('? 127.0.0.1 does not answer');
-    expect(await warning.innerText()).to.match(/^127.0.0.1 does not answer. This is what it said \d seconds ago/);
+    const warning = await page.waitForSelector('.disconnected');
+    expect(await page.title()).to.equal('? 127.0.0.1 is not responding');
+    expect(await warning.innerText()).to.match(/^127.0.0.1 is not responding. Last updated \d seconds ago/);
     expect(await warning.$$eval('a', (links) => links.map((link) => link.textContent))).to.include('10.0.0.6');
     bed = await startHttpBed({ port });
     await page.waitForSelector('text=live from 127.0.0.1');
-    await page.waitForSelector('.silence', { state: 'detached' });
+    await page.waitForSelector('.disconnected', { state: 'detached' });
   });
 
   it('previews an action, and performs it for an operator who knows the secret', async () => {
@@ -106,24 +108,24 @@ describe('the live page', () => {
     bed.supervisor.preview = () => ({ kind: 'switchover', former: former!, master: master!, timeoutMs: 2000 });
     await open();
     await page.click('summary');
-    await page.click('text=Make 10.0.0.6 the master');
+    await page.click('text=Switch over to 10.0.0.6');
     await page.waitForSelector('text=/10.0.0.6:6379 would become the master, .* none would be lost/');
-    const act = async (secret: string) => {
+    const submit = async (secret: string) => {
       await page.fill('[name=user]', 'alice');
       await page.fill('[name=secret]', secret);
       await page.keyboard.press('Enter');
     };
-    await act('a wrong one');
-    await page.waitForSelector('text=/Not done: .* has another secret/');
+    await submit('a wrong one');
+    await page.waitForSelector('text=/Failed: .* has another secret/');
     expect(bed.supervisor.requests).to.deep.equal([]);
-    await act('correct horse battery');
+    await submit('correct horse battery');
     await page.waitForSelector('text=Done: the order is set');
     const order = ['10.0.0.6:6379', '10.0.0.5:6379', '10.0.0.7:6379'];
     expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'order', order } }]);
     expect(bed.reception.entries.at(-1)).to.include({ user: 'alice', outcome: 'done' });
   });
 
-  it('asks for the reason of a pause', async () => {
+  it('asks for the reason for a pause', async () => {
     await open();
     await page.click('summary');
     await page.click('button:has-text("Pause")');

@@ -22,7 +22,7 @@ const WATCH = `
 let last;
 const look = () => {
   const master = document.querySelector('.servers .master th')?.textContent;
-  if (!master || master === last || !document.querySelector('.reach')) return;
+  if (!master || master === last || !document.querySelector('.connectivity')) return;
   last = master;
   tellShown({ atUnixMs: Date.now(), afterMs: performance.now() });
 };

@@ -1,46 +1,48 @@
-import type { GroupDetails, GroupOverview } from '../../../api/live.js';
-import { readDocument } from './pieces/read-document.js';
+// The page's connection to the monitor's event stream. It reconnects after a failure, and detects a monitor that has
+// stopped responding.
 
-/** What the monitor has sent. */
-export interface News {
-  /** All groups, in the order of the configuration. */
+import type { GroupDetails, GroupOverview } from '../../../api/live.js';
+import { parseDocument } from './request.js';
+
+/** The latest state received from the monitor. */
+export interface LiveState {
+  /** In configuration order. */
   readonly overviews: readonly GroupOverview[];
-  /** The group that is looked at; null in the overview, and until it has come. */
+  /** The selected group; null in the overview, and until all its parts have arrived. */
   readonly details: GroupDetails | null;
-  /** Time of the monitor minus time of this browser, in ms. */
+  /** The monitor's clock minus the browser's. */
   readonly clockAheadMs: number;
-  /** When the last message came, by the clock of this browser. */
-  readonly heardAtMs: number;
+  /** When the last message arrived, by the browser's clock. */
+  readonly receivedAtMs: number;
 }
 
-/** A connection to the monitor. It is made again when it fails. */
-export interface Feed {
+interface Feed {
   /** Null before the first message. */
-  news(): News | null;
-  /** Whether the monitor has been silent for too long, so that the news are old. */
-  isSilent(): boolean;
-  /** Asks for everything about this group, or with null only for the overview. */
-  look(group: string | null): void;
+  latest(): LiveState | null;
+  /** Whether the last message is too old to be trusted. */
+  isStale(): boolean;
+  /** Subscribes to the details of a group, or with null to the overview only. */
+  select(group: string | null): void;
 }
 
 const PARTS = ['group', 'change', 'history', 'lag', 'addresses'] as const satisfies readonly (keyof GroupDetails)[];
 
-/** The monitor sends something every second. A page that nobody sees hears that late. */
-const SILENT_MS = { shown: 3500, hidden: 180_000 };
-const GIVE_UP_MS = 10_000;
+/** The monitor sends a message every second, but a hidden page receives them much less often. */
+const STALE_MS = { visible: 3500, hidden: 180_000 };
+const READ_TIMEOUT_MS = 10_000;
 const RETRY_MS = 1000;
-/** A page that nobody sees asks only this often: a browser opens only six connections to a monitor. */
-const HIDDEN_MS = 30_000;
+/** A hidden page polls at this interval instead, because browsers allow only six connections per host. */
+const HIDDEN_POLL_MS = 30_000;
 
-/** `onNews` is called for each message. */
-export function openFeed(onNews: () => void): Feed {
+/** Calls `onUpdate` after each batch of messages. */
+export function openFeed(onUpdate: () => void): Feed {
   const overviews = new Map<string, GroupOverview>();
   let details: Partial<GroupDetails> = {};
-  let news: News | null = null;
-  let looksAt: string | null = null;
+  let live: LiveState | null = null;
+  let selected: string | null = null;
   let source: EventSource | null = null;
   let timer = 0;
-  let shownAtMs = Date.now();
+  let visibleSinceMs = Date.now();
 
   const openIn = (ms: number): void => {
     source?.close();
@@ -48,26 +50,26 @@ export function openFeed(onNews: () => void): Feed {
     timer = setTimeout(open, ms);
   };
   const open = (): void => {
-    source = new EventSource(pathOf(looksAt));
-    timer = setTimeout(openIn, GIVE_UP_MS, 0);
+    source = new EventSource(pathOf(selected));
+    timer = setTimeout(openIn, READ_TIMEOUT_MS, 0);
     source.addEventListener('overview', ({ data }: MessageEvent<string>) => {
-      const overview = readDocument<GroupOverview>(data);
+      const overview = parseDocument<GroupOverview>(data);
       overviews.set(overview.group, overview);
     });
     for (const part of PARTS) {
       source.addEventListener(part, ({ data }: MessageEvent<string>) => {
-        details = { ...details, [part]: readDocument(data) };
+        details = { ...details, [part]: parseDocument(data) };
       });
     }
     source.addEventListener('now', ({ data }: MessageEvent<string>) => {
-      const heardAtMs = Date.now();
-      const clockAheadMs = Date.parse(readDocument<string>(data)) - heardAtMs;
+      const receivedAtMs = Date.now();
+      const clockAheadMs = Date.parse(parseDocument<string>(data)) - receivedAtMs;
       const complete = isComplete(details) ? details : null;
-      news = { overviews: [...overviews.values()], details: complete, clockAheadMs, heardAtMs };
+      live = { overviews: [...overviews.values()], details: complete, clockAheadMs, receivedAtMs };
       clearTimeout(timer);
-      if (document.hidden) openIn(HIDDEN_MS);
-      else timer = setTimeout(openIn, GIVE_UP_MS, 0);
-      onNews();
+      if (document.hidden) openIn(HIDDEN_POLL_MS);
+      else timer = setTimeout(openIn, READ_TIMEOUT_MS, 0);
+      onUpdate();
     });
     source.addEventListener('error', () => {
       openIn(RETRY_MS);
@@ -75,19 +77,19 @@ export function openFeed(onNews: () => void): Feed {
     });
   };
   document.addEventListener('visibilitychange', () => {
-    shownAtMs = Date.now();
+    visibleSinceMs = Date.now();
     if (!document.hidden) openIn(0);
   });
   openIn(0);
   return {
-    news: () => news,
-    isSilent: () => {
-      const timeoutMs = document.hidden ? SILENT_MS.hidden : SILENT_MS.shown;
-      return Date.now() - Math.max(news?.heardAtMs ?? 0, shownAtMs) > timeoutMs;
+    latest: () => live,
+    isStale: () => {
+      const timeoutMs = document.hidden ? STALE_MS.hidden : STALE_MS.visible;
+      return Date.now() - Math.max(live?.receivedAtMs ?? 0, visibleSinceMs) > timeoutMs;
     },
-    look: (next) => {
-      if (next === looksAt) return;
-      looksAt = next;
+    select: (next) => {
+      if (next === selected) return;
+      selected = next;
       details = {};
       openIn(0);
     },
@@ -102,8 +104,8 @@ function isComplete(details: Partial<GroupDetails>): details is GroupDetails {
   return PARTS.every((part) => details[part] !== undefined);
 }
 
-/** A monitor of another version has other files for this page. */
+/** After an upgrade, the monitor no longer serves this version of the script. */
 async function reloadIfOutdated(): Promise<void> {
-  const answer = await fetch(import.meta.url, { method: 'HEAD', cache: 'no-store' }).catch(() => null);
-  if (answer?.status === 404) location.reload();
+  const response = await fetch(import.meta.url, { method: 'HEAD', cache: 'no-store' }).catch(() => null);
+  if (response?.status === 404) location.reload();
 }

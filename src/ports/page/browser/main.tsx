@@ -1,10 +1,11 @@
+// The entry point of the live page: connects the feed to the components, and follows the URL fragment.
+
 import { render } from 'preact';
 import { App } from './app.js';
-import { openFeed, type News } from './feed.js';
-import { summaryOfAll } from './pieces/summary.js';
-import { SIGNS } from './pieces/tone.js';
+import { openFeed, type LiveState } from './feed.js';
+import { summaryOfAll, SYMBOLS } from './summary.js';
 
-/** The page is drawn again after this time even without news, because ages grow. */
+/** Ages keep growing, so the page is redrawn at this interval even without an update. */
 const REDRAW_MS = 1000;
 
 showPage();
@@ -14,15 +15,15 @@ function showPage(): void {
   const draw = (): void => {
     clearTimeout(timer);
     timer = setTimeout(draw, REDRAW_MS);
-    const news = feed.news();
-    const groups = news?.overviews.map((each) => each.group) ?? [];
-    // A single group needs no overview, and the monitor sends everything about it at once.
+    const live = feed.latest();
+    const groups = live?.overviews.map((each) => each.group) ?? [];
+    // A single group needs no overview, and the monitor sends its details by default.
     const isSingle = groups.length === 1;
-    const group = groupInAddress() ?? (isSingle ? (groups[0] ?? null) : null);
-    feed.look(group !== null && !isSingle && groups.includes(group) ? group : null);
-    const isOld = feed.isSilent();
-    if (news !== null) document.title = isOld ? `? ${location.hostname} does not answer` : titleOf(news);
-    render(<App news={news} isOld={isOld} group={group} />, document.body);
+    const group = groupInUrl() ?? (isSingle ? (groups[0] ?? null) : null);
+    feed.select(group !== null && !isSingle && groups.includes(group) ? group : null);
+    const isStale = feed.isStale();
+    if (live !== null) document.title = isStale ? `? ${location.hostname} is not responding` : titleOf(live);
+    render(<App live={live} isStale={isStale} group={group} />, document.body);
   };
   const feed = openFeed(draw);
   addEventListener('hashchange', draw);
@@ -30,12 +31,12 @@ function showPage(): void {
 }
 
 /** The name in `#group=telemetry`. */
-function groupInAddress(): string | null {
+function groupInUrl(): string | null {
   return new URLSearchParams(location.hash.slice(1)).get('group');
 }
 
-/** For the tab of the browser: it shows a problem while the user looks at another page. */
-function titleOf({ overviews }: News): string {
-  const { tone, text } = summaryOfAll(overviews);
-  return `${SIGNS[tone]} ${text}`;
+/** Makes a problem visible in the browser tab while the page is in the background. */
+function titleOf({ overviews }: LiveState): string {
+  const { severity, text } = summaryOfAll(overviews);
+  return `${SYMBOLS[severity]} ${text}`;
 }

@@ -1,30 +1,30 @@
-import type { GroupOverview } from '../../../api/live.js';
-import { Mark } from './pieces/mark.js';
-import { ServerTable } from './pieces/server-table.js';
-import { bySeriousness, summaryOf, summaryOfAll } from './pieces/summary.js';
-import { Verdict } from './pieces/verdict.js';
+// The overview of all groups, unhealthy ones first.
 
-/** With more groups than this, those that are well show no tables. */
+import type { GroupOverview } from '../../../api/live.js';
+import { Icon, Banner } from './banner.js';
+import { ServerTable } from './server-table.js';
+import { bySeverity, summaryOf, summaryOfAll } from './summary.js';
+
+/** With more groups than this, healthy ones are listed without their servers. */
 const MAX_TABLES = 12;
 
-/** All groups, those with a problem first. */
 export function Overview({ overviews }: { overviews: readonly GroupOverview[] }) {
-  const isShort = ({ state }: GroupOverview): boolean => state === 'ok' && overviews.length > MAX_TABLES;
-  const sorted = overviews.toSorted(bySeriousness);
+  const isCollapsed = ({ state }: GroupOverview): boolean => state === 'ok' && overviews.length > MAX_TABLES;
+  const sorted = overviews.toSorted(bySeverity);
   return (
     <>
-      <Verdict {...summaryOfAll(overviews)}>{countText(overviews)}</Verdict>
+      <Banner {...summaryOfAll(overviews)}>{countText(overviews)}</Banner>
       <div class="groups">
         {sorted
-          .filter((each) => !isShort(each))
+          .filter((each) => !isCollapsed(each))
           .map((overview) => (
             <GroupCard key={overview.group} overview={overview} />
           ))}
       </div>
-      <ul class="well">
-        {sorted.filter(isShort).map(({ group, master }) => (
+      <ul class="healthy">
+        {sorted.filter(isCollapsed).map(({ group, master }) => (
           <li key={group}>
-            <Mark tone="good" /> <GroupLink group={group} /> <span class="faint">{master}</span>
+            <Icon severity="ok" /> <GroupLink group={group} /> <span class="muted">{master}</span>
           </li>
         ))}
       </ul>
@@ -33,14 +33,14 @@ export function Overview({ overviews }: { overviews: readonly GroupOverview[] })
 }
 
 function GroupCard({ overview }: { overview: GroupOverview }) {
-  const { tone, text } = summaryOf(overview);
+  const { severity, text } = summaryOf(overview);
   return (
     <section class="card">
       <h2>
         <GroupLink group={overview.group} />
       </h2>
       <p>
-        <Mark tone={tone} /> {text}
+        <Icon severity={severity} /> {text}
       </p>
       {overview.notes.slice(0, 1).map((note) => (
         <p>{note.text}</p>
@@ -59,5 +59,5 @@ function countText(overviews: readonly GroupOverview[]): string {
   const monitors = new Map(overviews.flatMap((each) => each.monitors).map((each) => [each.monitor, each.is_live]));
   const live = [...monitors.values()].filter((isLive) => isLive).length;
   const healthy = servers.filter(({ is_ok }) => is_ok).length;
-  return `${healthy} of ${servers.length} servers are ok, ${live} of ${monitors.size} monitors answer.`;
+  return `${healthy} of ${servers.length} servers are healthy, and ${live} of ${monitors.size} monitors are reachable.`;
 }

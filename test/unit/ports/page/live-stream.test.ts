@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { monitorId } from '../../../../sentinel/index.js';
-import { createLiveStream, type Viewer } from '../../../../src/ports/page/live-stream.js';
+import { LiveStream, type Viewer } from '../../../../src/ports/page/live-stream.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { createFakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
 import { NOW_UNIX_MS, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
@@ -8,11 +8,11 @@ import { NOW_UNIX_MS, sampleSnapshot } from '../../../kit/monitor/sample-snapsho
 const PEER = monitorId('10.0.0.6:26379');
 const BILLING = sampleSnapshot({ group: 'billing' });
 
-/** A stream about two groups, on a clock that only the test moves. */
+/** A stream of two groups, on a manual clock. */
 function createBed() {
   const timers = createManualTimers();
   const supervisor = createFakeSupervisor([sampleSnapshot(), BILLING]);
-  const stream = createLiveStream({
+  const stream = new LiveStream({
     supervisor,
     scheduler: { schedule: (_sender, work) => void work(() => false) },
     lag: { lags: () => new Map() },
@@ -22,8 +22,8 @@ function createBed() {
   return { timers, supervisor, view: (group: string | null = null) => view(stream, group) };
 }
 
-/** A client that reads everything, as `overview billing`. */
-function view(stream: ReturnType<typeof createLiveStream>, group: string | null) {
+/** A viewer that summarizes each message, as in `overview billing`. */
+function view(stream: LiveStream, group: string | null) {
   let text = '';
   let leave = (): void => undefined;
   const response = {
@@ -50,7 +50,7 @@ function view(stream: ReturnType<typeof createLiveStream>, group: string | null)
 }
 
 describe('the live stream', () => {
-  it('begins with an overview of all groups, and then says only that nothing has changed', () => {
+  it('begins with an overview of all groups, and then sends only the time while nothing changes', () => {
     const { timers, view } = createBed();
     const viewer = view();
     expect(viewer.read()).to.deep.equal(['overview telemetry', 'overview billing', 'now']);
@@ -58,7 +58,7 @@ describe('the live stream', () => {
     expect(viewer.read()).to.deep.equal(['now']);
   });
 
-  it('sends all about one group to those who look at it, as often as it changes', () => {
+  it('sends the details of a group to its viewers whenever they change', () => {
     const { timers, view } = createBed();
     view();
     const viewer = view('billing');
@@ -68,7 +68,7 @@ describe('the live stream', () => {
     expect(viewer.read()).to.deep.equal(['group billing', 'now']);
   });
 
-  it('tells a change within 50 ms of its event', () => {
+  it('delivers a change within 50 ms of its event', () => {
     const { supervisor, timers, view } = createBed();
     const viewer = view();
     viewer.read();
@@ -94,7 +94,7 @@ describe('the live stream', () => {
     expect(viewer.read()).to.deep.equal(['overview telemetry', 'now']);
   });
 
-  it('looks at hundreds of groups one part after the other, and sends something every second', () => {
+  it('refreshes hundreds of groups in batches, and sends something every second', () => {
     const { supervisor, timers, view } = createBed();
     const groupsIn = (phase: 'stable' | 'switchover') =>
       Array.from({ length: 450 }, (_, n) => sampleSnapshot({ group: `g${n}`, phase }));
@@ -109,7 +109,7 @@ describe('the live stream', () => {
     expect(counts).to.have.members([201, 201, 51]);
   });
 
-  it('does nothing while nobody looks', () => {
+  it('does nothing without viewers', () => {
     const { supervisor, timers, view } = createBed();
     const viewers = [view(), view('billing')];
     for (const viewer of viewers) viewer.leave();

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { ageText } from '../../../../../../src/ports/page/browser/pieces/age.js';
+import { ageText } from '../../../../../src/ports/page/browser/format.js';
 
 describe('an age on the page', () => {
   for (const [ms, text] of [

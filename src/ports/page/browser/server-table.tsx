@@ -1,16 +1,17 @@
-import type { GroupOverview } from '../../../../api/live.js';
-import type { ServerDocument } from '../../../../api/server.js';
-import { Mark } from './mark.js';
-import { sizeText } from '../../../../platform/values/measure-text.js';
-import { toneOfServer } from './tone.js';
+// The table of a group's servers, with their roles and statuses.
 
-/** The lag is known only where all about the group is known. */
+import type { GroupOverview } from '../../../api/live.js';
+import type { ServerDocument } from '../../../api/server.js';
+import { Icon } from './banner.js';
+import { sizeText } from '../../../platform/values/measure-text.js';
+import { severityOfServer } from './summary.js';
+
+/** The overview does not include the lag. */
 type Row = GroupOverview['servers'][number] & Partial<Pick<ServerDocument, 'lag_bytes'>>;
 
-/** With more servers than this, those that are ok are behind a click. */
+/** With more servers than this, healthy replicas are collapsed. */
 const MAX_ROWS = 12;
 
-/** The servers of a group: who is master, and how each one is. */
 export function ServerTable({ servers }: { servers: readonly Row[] }) {
   if (servers.length <= MAX_ROWS) return <Rows servers={servers} />;
   const first = servers.filter(({ role, is_ok }) => role === 'master' || !is_ok);
@@ -19,7 +20,7 @@ export function ServerTable({ servers }: { servers: readonly Row[] }) {
     <>
       <Rows servers={first} />
       <details>
-        <summary>{others.length} replicas are ok</summary>
+        <summary>{others.length} healthy replicas</summary>
         <Rows servers={others} />
       </details>
     </>
@@ -44,7 +45,7 @@ function Rows({ servers }: { servers: readonly Row[] }) {
             <th scope="row">{server.server}</th>
             <td>{server.role_label ?? server.role ?? '–'}</td>
             <td>
-              <Mark tone={toneOfServer(server)} /> {server.status.text}
+              <Icon severity={severityOfServer(server)} /> {server.status.text}
             </td>
             {hasLag && <td class="number">{lagText(server.lag_bytes)}</td>}
           </tr>

@@ -1,3 +1,5 @@
+// Formats ages and addresses for the page.
+
 const UNITS = [
   { name: 'day', seconds: 86_400 },
   { name: 'hour', seconds: 3600 },
@@ -11,4 +13,9 @@ export function ageText(ms: number): string {
   const unit = UNITS.find((each) => seconds >= each.seconds) ?? UNITS[3];
   const count = Math.floor(seconds / unit.seconds);
   return `${count} ${unit.name}${count === 1 ? '' : 's'}`;
+}
+
+/** Extracts the host from `10.0.0.5:26379` or `[fd00::5]:26379`. */
+export function hostOf(id: string): string {
+  return id.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
 }

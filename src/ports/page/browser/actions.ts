@@ -1,37 +1,38 @@
-import type { GroupDocument } from '../../../../api/group.js';
+// The actions that the page offers for a group, each with its HTTP request and the equivalent `ts` command.
 
-/** Something that an operator can do to a group. */
-export interface Act {
+import type { GroupDocument } from '../../../api/group.js';
+
+export interface Action {
   readonly title: string;
-  /** What it will do, or the path at which the monitor says it. */
+  /** A description, or the path from which to fetch a preview. */
   readonly effect: { readonly text: string } | { readonly path: string };
-  /** The same in a terminal. */
+  /** The equivalent `ts` command. */
   readonly command: string;
   readonly method: 'PUT' | 'POST';
   readonly path: string;
   readonly body: object;
-  /** The operator must give a reason, which goes into the body. */
+  /** The operator must enter a reason, which is added to the body. */
   readonly needsReason?: true;
 }
 
-/** Everything that is possible now. Nothing is while the master changes, and where others lead the group. Pure. */
-export function possibleActs(group: GroupDocument): readonly Act[] {
+/** There are none during a master change, or for a watched group. */
+export function availableActions(group: GroupDocument): readonly Action[] {
   const { asked, phase, servers, state } = group;
   if (asked.leadership === 'watching' || phase !== 'stable') return [];
   const replicas = servers.filter(({ role }) => role === 'replica');
-  // If the master is lost, only a failover is possible.
+  // A switchover needs a running master.
   const ready = state === 'no-master' ? [] : replicas.filter(({ is_ok }) => is_ok);
   return [
-    ...ready.map(({ server }) => moveTo(server, group)),
+    ...ready.map(({ server }) => switchOver(server, group)),
     ...(replicas.length === 0 ? [] : [failOver(group)]),
     isPaused(group) ? resume(group) : pause(group),
   ];
 }
 
-function moveTo(server: string, group: GroupDocument): Act {
+function switchOver(server: string, group: GroupDocument): Action {
   const order = [server, ...group.order.filter((other) => other !== server)];
   return {
-    title: `Make ${server} the master`,
+    title: `Switch over to ${server}`,
     effect: { path: `${pathOf(group, 'preview')}?order=${order.join(',')}` },
     command: `ts switchover ${server} --group ${group.group}`,
     method: 'PUT',
@@ -40,7 +41,7 @@ function moveTo(server: string, group: GroupDocument): Act {
   };
 }
 
-function failOver(group: GroupDocument): Act {
+function failOver(group: GroupDocument): Action {
   return {
     title: 'Fail over to the best replica',
     effect: { path: pathOf(group, 'preview') },
@@ -55,11 +56,11 @@ function isPaused({ notes }: GroupDocument): boolean {
   return notes.some(({ kind }) => kind === 'paused');
 }
 
-function pause(group: GroupDocument): Act {
+function pause(group: GroupDocument): Action {
   return {
-    title: 'Pause failovers for 30 minutes',
+    title: 'Pause failover for 30 minutes',
     effect: {
-      text: 'If the master is lost in this time, no replica takes its place, and clients cannot write. You can still move the master by hand. The pause ends by itself.',
+      text: 'If the master fails during the pause, no replica is promoted and clients cannot write. Manual switchover and failover remain available. The pause expires automatically.',
     },
     command: `ts pause --for 30m --reason TEXT --group ${group.group}`,
     method: 'POST',
@@ -69,10 +70,10 @@ function pause(group: GroupDocument): Act {
   };
 }
 
-function resume(group: GroupDocument): Act {
+function resume(group: GroupDocument): Action {
   return {
-    title: 'End the pause',
-    effect: { text: 'If the master is lost, a replica takes its place automatically again.' },
+    title: 'Resume failover',
+    effect: { text: 'If the master fails, a replica will be promoted automatically again.' },
     command: `ts resume --group ${group.group}`,
     method: 'POST',
     path: pathOf(group, 'resume'),

@@ -1,0 +1,75 @@
+// The card that shows the master's remaining lease, each monitor's promise, and the location of the virtual addresses.
+
+import type { GroupDetails } from '../../../api/live.js';
+import type { VirtualAddressDocument } from '../../../api/virtual-addresses.js';
+import { ageText, hostOf } from './format.js';
+
+export function LeaseCard({ group, addresses }: Pick<GroupDetails, 'group' | 'addresses'>) {
+  const { lease, monitors } = group;
+  const promises = lease.promises.filter(({ local_monitor: localMonitor }) => localMonitor === lease.local_monitor);
+  const remainingOf = (monitor: string): number | null =>
+    promises.find((each) => each.monitor === monitor)?.left_ms ?? null;
+  const longest = Math.max(1, lease.held_ms ?? 0, ...promises.map(({ left_ms }) => left_ms));
+  return (
+    <section class="card">
+      <h2>Lease{addresses.addresses.length > 0 && ' and virtual address'}</h2>
+      {!lease.is_on && <p class="muted">This group does not use a lease.</p>}
+      {lease.is_on && (
+        <>
+          <table class="lease">
+            <tbody>
+              <tr class="master">
+                <th scope="row">Lease of {group.master}</th>
+                <Remaining ms={lease.held_ms} longest={longest} />
+              </tr>
+              {monitors.map(({ monitor }) => (
+                <tr key={monitor}>
+                  <th scope="row">Promise from {hostOf(monitor)}</th>
+                  <Remaining ms={remainingOf(monitor)} longest={longest} />
+                </tr>
+              ))}
+            </tbody>
+          </table>
+          <p class="muted">Requires {lease.needed} promises, renewed continuously.</p>
+        </>
+      )}
+      {addresses.addresses.map((each) => (
+        <p key={each.address}>{addressText(each, { group, addresses })}</p>
+      ))}
+    </section>
+  );
+}
+
+/** Two table cells: a bar, and the time in seconds. */
+function Remaining({ ms, longest }: { ms: number | null; longest: number }) {
+  return (
+    <>
+      <td>
+        <div class="bar">
+          <div style={{ width: `${(100 * (ms ?? 0)) / longest}%` }} />
+        </div>
+      </td>
+      <td class="number">{ms === null ? 'none' : secondsText(ms)}</td>
+    </>
+  );
+}
+
+/**
+ * Only the monitor that holds an address knows since when. Every monitor knows when it expires, because it expires with
+ * the lease.
+ */
+function addressText(
+  { address, is_here, held_seconds }: VirtualAddressDocument,
+  { group, addresses: { monitor, local_monitor: localMonitor } }: Pick<GroupDetails, 'group' | 'addresses'>,
+): string {
+  if (!is_here && localMonitor === null) return `${address} is not assigned to any host.`;
+  const since = held_seconds === null ? '' : ` for ${ageText(held_seconds * 1000)}`;
+  const location = is_here ? `has been on ${hostOf(monitor)}${since}` : `is assigned to ${hostOf(localMonitor ?? '')}`;
+  const { held_ms } = group.lease;
+  const expiry = held_ms === null ? '' : ` It expires in ${secondsText(held_ms)} unless the lease is renewed.`;
+  return `${address} ${location}.${expiry}`;
+}
+
+function secondsText(ms: number): string {
+  return `${(ms / 1000).toFixed(1)} s`;
+}
