@@ -48,8 +48,12 @@ export function knownLag(state: State, server: ServerId): number | null {
 
 /** The refusal when there is no eligible successor. If the master is down, it suggests a server to force. */
 export function noReplica(state: State): Outcome {
-  const forcible = state.isOdown ? bestForcible(state) : null;
-  return { kind: 'noReplica', replicas: replicaEligibility(state), ...(forcible === null ? {} : { forcible }) };
+  const forceCandidate = state.isOdown ? bestForcible(state) : null;
+  return {
+    kind: 'noReplica',
+    replicas: replicaEligibility(state),
+    ...(forceCandidate === null ? {} : { forceCandidate }),
+  };
 }
 
 /** The refusal of a change that needs the master. It advises waiting only for a failover that can come. */

@@ -57,7 +57,7 @@ export interface Loss {
   /** How many bytes of the known writes it is missing; null unless `data` is `comparable`. */
   readonly missingBytes: number | null;
   /** The configuration lists it in `never_promote`. */
-  readonly isBarred?: true;
+  readonly neverPromote?: true;
   /** The other servers, and what becomes of the data that only they have. */
   readonly others: readonly { readonly server: ServerId; readonly fate: Fate }[];
 }
@@ -106,7 +106,7 @@ function resetPreview(state: State): Preview {
 
 function lossBy(state: State, master: ServerId, servers: readonly ServerId[]): Loss {
   const { hasData = null, position = null } = healthOf(state, master).report ?? {};
-  const named = { master, ...(isNeverPromoted(state.config, master) ? ({ isBarred: true } as const) : {}) };
+  const named = { master, ...(isNeverPromoted(state.config, master) ? ({ neverPromote: true } as const) : {}) };
   if (hasData === null && position === null) return { ...named, data: 'stateless', missingBytes: null, others: [] };
   const missing = hasData === false ? null : knownLag(state, master);
   const data = hasData === false ? 'none' : missing === null ? 'unknown' : 'comparable';

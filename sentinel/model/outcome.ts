@@ -135,11 +135,11 @@ export type VoteRefusal =
 export type MasterChangeRefused =
   | { readonly kind: 'noMaster' }
   | { readonly kind: 'onlyServer'; readonly server: ServerId }
-  /** `forcible`: the best server for a forced promotion; absent while the master is up, or if no server responds. */
+  /** `forceCandidate`: the best server for a forced promotion; absent while the master is up, or if no server responds. */
   | {
       readonly kind: 'noReplica';
       readonly replicas: readonly ReplicaEligibility[];
-      readonly forcible?: ServerId | undefined;
+      readonly forceCandidate?: ServerId | undefined;
     }
   /** A master that is up is not replaced by force. */
   | { readonly kind: 'masterUp'; readonly master: ServerId; readonly server: ServerId }

@@ -38,7 +38,7 @@ export type Note =
   /** The monitor gets too little CPU time. */
   | { readonly kind: 'monitorLate'; readonly monitor: MonitorId; readonly lateMs: number }
   /** The monitor asks for a longer lease than this one promises. */
-  | { readonly kind: 'leaseTooLong'; readonly monitor: MonitorId; readonly askedMs: number; readonly maxMs: number }
+  | { readonly kind: 'leaseTooLong'; readonly monitor: MonitorId; readonly requestedMs: number; readonly maxMs: number }
   /** Two monitors hold different group states of the same version. */
   | { readonly kind: 'groupStatesDiffer'; readonly monitors: readonly [MonitorId, MonitorId] }
   /** There is no group state yet, because several servers claim to be master. `servers`: all of the group, in order. */
@@ -64,16 +64,16 @@ export type Note =
   | { readonly kind: 'concern'; readonly problem: string }
   /** The only server of the group is down. */
   | { readonly kind: 'onlyServerDown'; readonly server: ServerId }
-  /** The master is down. `isLossEnough`: a replica could be promoted if a loss of writes were accepted. */
+  /** The master is down. `isPromotableWithLoss`: a replica could be promoted if a loss of writes were accepted. */
   | {
       readonly kind: 'noSuccessor';
       readonly master: ServerId;
       readonly replicas: readonly ReplicaEligibility[];
-      readonly isLossEnough: boolean;
+      readonly isPromotableWithLoss: boolean;
       /** The master responds, but as a replica or without its data. */
       readonly isMasterRunning: boolean;
       /** The best server for a forced promotion; null if no server responds. */
-      readonly forcible: ServerId | null;
+      readonly forceCandidate: ServerId | null;
     }
   /** The server cannot be supervised. */
   | { readonly kind: 'serverFaulty'; readonly server: ServerId; readonly detail: string; readonly seenBy: MonitorId }

@@ -136,9 +136,9 @@ function monitorNotes(state: State): readonly Note[] {
     const heartbeat = state.peers.get(monitor)?.heartbeat;
     const ms = monitor === state.config.self ? lateMs(state) : (heartbeat?.lateMs ?? 0);
     if (isTooLate(state, ms)) notes.push({ kind: 'monitorLate', monitor, lateMs: ms });
-    const askedMs = heartbeat?.lease?.lengthMs ?? 0;
+    const requestedMs = heartbeat?.lease?.lengthMs ?? 0;
     const maxMs = maxLengthMs(state.config);
-    if (askedMs > maxMs) notes.push({ kind: 'leaseTooLong', monitor, askedMs, maxMs });
+    if (requestedMs > maxMs) notes.push({ kind: 'leaseTooLong', monitor, requestedMs, maxMs });
   }
   return notes;
 }
@@ -189,9 +189,18 @@ function failoverNotes(state: State): readonly Note[] {
   if (order.length === 1) return [{ kind: 'onlyServerDown', server: master }];
   const judged = order.map((server) => ({ server, unfit: whyUnfit(state, server) }));
   const replicas = judged.filter(({ server }) => server !== master);
-  const isLossEnough = judged.some(({ unfit }) => unfit === 'too-far-behind' || unfit === 'unconfirmed');
+  const isPromotableWithLoss = judged.some(({ unfit }) => unfit === 'too-far-behind' || unfit === 'unconfirmed');
   const isMasterRunning = isAnswering(state, master);
-  return [{ kind: 'noSuccessor', master, replicas, isLossEnough, isMasterRunning, forcible: bestForcible(state) }];
+  return [
+    {
+      kind: 'noSuccessor',
+      master,
+      replicas,
+      isPromotableWithLoss,
+      isMasterRunning,
+      forceCandidate: bestForcible(state),
+    },
+  ];
 }
 
 function faultNotes(state: State): readonly Note[] {

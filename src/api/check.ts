@@ -19,8 +19,8 @@ export const checkDocumentSchema = documentSchema(() => ({
   monitor: string,
   version: string,
   /** When the request arrived and when the response was sent, by the monitor's clock. */
-  asked_at: string,
-  answered_at: string,
+  received_at: string,
+  responded_at: string,
   has_secret: boolean,
   /** One for each peer in the group. */
   links: z.array(linkDocumentSchema),
@@ -36,7 +36,7 @@ const linkDocumentSchema = documentSchema(() => ({
   /** Only one monitor of each pair dials, and only that one sees why connecting fails. */
   is_initiator: boolean,
   /** Null while disconnected. */
-  linked_seconds: numberOrNull,
+  connected_seconds: numberOrNull,
   /** Null while connected. */
   problem: stringOrNull,
   hint: stringOrNull,
@@ -56,7 +56,7 @@ export function linkDocument(monitor: MonitorId, { isCaller, linkedForMs, failur
   return {
     monitor,
     is_initiator: isCaller,
-    linked_seconds: toSeconds(linkedForMs),
+    connected_seconds: toSeconds(linkedForMs),
     problem: failure?.problem ?? null,
     hint: failure?.hint ?? null,
   };

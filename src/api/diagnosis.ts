@@ -65,15 +65,15 @@ export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
   return {
     check: async (snapshot) => {
       const { group, self, monitors, servers } = snapshot;
-      const asked_at = isoTime(nowUnixMs());
+      const received_at = isoTime(nowUnixMs());
       const settings = config.groups.find(({ name }) => name === group);
       const found = await findings.get('');
       return {
         group,
         monitor: self,
         version: supervisor.version,
-        asked_at,
-        answered_at: isoTime(nowUnixMs()),
+        received_at,
+        responded_at: isoTime(nowUnixMs()),
         has_secret: secrets().length > 0,
         links: monitors.flatMap(({ monitor, isSelf }) =>
           isSelf ? [] : [linkDocument(monitor, links.stateOf(monitor))],

@@ -54,7 +54,7 @@ export function eventDocument(
 
 /** The event for an operator's request. `snapshot` was taken after the request completed. */
 export function requestEvent(entry: AuditEntry, snapshot: GroupSnapshot, atUnixMs: number): EventDocument {
-  const { from, user, request, given, outcome, text = outcome, durationMs } = entry;
+  const { from, user, request, args, outcome, text = outcome, durationMs } = entry;
   const { group, epoch, version, self, master } = snapshot;
   const { host } = splitAddress(from);
   const operator = user === undefined ? `an unknown user on ${host}` : `${user} on ${host}`;
@@ -64,12 +64,12 @@ export function requestEvent(entry: AuditEntry, snapshot: GroupSnapshot, atUnixM
     group,
     event: 'request',
     at: isoTime(atUnixMs),
-    text: printable(`${operator} requested ${requestText(request, given, splitAddress(self).host)}: ${result}`),
+    text: printable(`${operator} requested ${requestText(request, args, splitAddress(self).host)}: ${result}`),
     reported_by: self,
     epoch,
     version,
     master,
-    data: { from, user: user ?? null, request, given, outcome, duration_ms: durationMs },
+    data: { from, user: user ?? null, request, args, outcome, duration_ms: durationMs },
   };
 }
 

@@ -16,7 +16,7 @@ import type { Supervisor } from './supervisor.js';
 
 /**
  * Documented in docs/reference/http.md. The fields shown in the table are identical on all monitors that have the same
- * information; `asked` describes the responding monitor.
+ * information; `responder` describes the responding monitor.
  */
 export const groupDocumentSchema = documentSchema(() => ({
   group: string,
@@ -46,12 +46,12 @@ export const groupDocumentSchema = documentSchema(() => ({
   /** Removed hosts, oldest first. */
   former: z.array(formerDocumentSchema),
   lease: leaseDocumentSchema,
-  asked: askedDocumentSchema,
+  responder: responderDocumentSchema,
 }));
 export type GroupDocument = Infer<typeof groupDocumentSchema>;
 
 /** The responding monitor and its leadership state. */
-const askedDocumentSchema = documentSchema(() => ({
+const responderDocumentSchema = documentSchema(() => ({
   monitor: string,
   leadership: string,
   leader: stringOrNull,
@@ -101,7 +101,7 @@ export function groupDocument(source: GroupDocumentSource): GroupDocument {
     former: formerDocuments(snapshot),
     lease: leaseDocument(snapshot),
     monitors: snapshot.monitors.toSorted((a, b) => compareAddresses(a.monitor, b.monitor)).map(monitorDocument),
-    asked: { monitor: snapshot.self, leadership: snapshot.leadership, leader: snapshot.leader },
+    responder: { monitor: snapshot.self, leadership: snapshot.leadership, leader: snapshot.leader },
   };
 }
 
@@ -128,7 +128,7 @@ const monitorDocumentSchema = documentSchema(() => ({
   monitor: string,
   is_live: boolean,
   /** Null for the responding monitor, and for one that has never connected. */
-  heard_seconds: numberOrNull,
+  last_contact_seconds: numberOrNull,
   promised_epoch: numberOrNull,
   voted_for: stringOrNull,
   /** Why it cannot vote; null when it can. */
@@ -140,7 +140,7 @@ function monitorDocument(monitor: MonitorSnapshot): MonitorDocument {
   return {
     monitor: monitor.monitor,
     is_live: monitor.isLive,
-    heard_seconds: toSeconds(monitor.heardAgoMs),
+    last_contact_seconds: toSeconds(monitor.heardAgoMs),
     promised_epoch: monitor.promised,
     voted_for: monitor.votedFor,
     muted: monitor.muted === null ? null : factDocument(monitor.muted, muteText(monitor.muted)),
@@ -150,26 +150,26 @@ function monitorDocument(monitor: MonitorSnapshot): MonitorDocument {
 /** The lease holder and the promises that back its lease. Times are as last reported. */
 const leaseDocumentSchema = documentSchema(() => ({
   /** False when the master has no local monitor, or when leases are off. */
-  is_on: boolean,
+  is_enabled: boolean,
   local_monitor: stringOrNull,
   /** The remaining lease time; null if no lease is held. */
-  held_ms: numberOrNull,
+  remaining_ms: numberOrNull,
   /** How many promises the lease needs, including the local monitor's own. */
   needed: number,
-  promises: z.array(z.object({ monitor: string, local_monitor: string, left_ms: number })),
+  promises: z.array(z.object({ monitor: string, local_monitor: string, remaining_ms: number })),
 }));
 export type LeaseDocument = Infer<typeof leaseDocumentSchema>;
 
 function leaseDocument({ lease, majority }: GroupSnapshot): LeaseDocument {
   return {
-    is_on: lease.isOn,
+    is_enabled: lease.isOn,
     local_monitor: lease.localMonitor,
-    held_ms: lease.heldMs,
+    remaining_ms: lease.heldMs,
     needed: majority,
     promises: lease.promises.map(({ monitor, localMonitor, leftMs }) => ({
       monitor,
       local_monitor: localMonitor,
-      left_ms: leftMs,
+      remaining_ms: leftMs,
     })),
   };
 }

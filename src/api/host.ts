@@ -31,9 +31,9 @@ const hostGroupDocumentSchema = documentSchema(() => ({
   group: string,
   engine: string,
   /** Whether the host must be drained first. */
-  leads: boolean,
+  needs_drain: boolean,
   /** Why a restart would be unsafe even after a drain; null if it would be safe. */
-  obstacle: stringOrNull,
+  blocker: stringOrNull,
 }));
 export type HostGroupDocument = Infer<typeof hostGroupDocumentSchema>;
 
@@ -42,7 +42,7 @@ export function localServers({ servers, self }: GroupSnapshot): readonly ServerS
 }
 
 /** Why a led group that needs `minServers` servers cannot tolerate the loss of this host; null if it can. */
-export function ledObstacle(snapshot: GroupSnapshot, minServers: number): string | null {
+export function ledBlocker(snapshot: GroupSnapshot, minServers: number): string | null {
   const { monitors, majority, quorum, phase, nextVoters } = snapshot;
   if (!monitors.some(({ isSelf }) => isSelf)) return null;
   if (phase !== 'stable' || nextVoters !== null) return 'a master or membership change is in progress';
@@ -51,11 +51,11 @@ export function ledObstacle(snapshot: GroupSnapshot, minServers: number): string
   );
   const needed = Math.max(majority, quorum);
   if (voters.length < needed) return `${leftText(voters.length, 'monitor')} to vote, and the quorum is ${needed}`;
-  return serversObstacle(snapshot, minServers);
+  return serversBlocker(snapshot, minServers);
 }
 
 /** Null if enough servers would remain, or if this host has none. */
-export function serversObstacle(snapshot: GroupSnapshot, minServers: number): string | null {
+export function serversBlocker(snapshot: GroupSnapshot, minServers: number): string | null {
   const local = localServers(snapshot);
   const drained = snapshot.monitors
     .filter(({ monitor }) => isDrained(snapshot, monitor))

@@ -57,7 +57,7 @@ export interface GroupDetails {
 /** Replication lag over the last hour. */
 export interface LagDocument {
   /** The sampling interval. */
-  readonly every_seconds: number;
+  readonly interval_seconds: number;
   readonly servers: readonly {
     readonly server: string;
     /** Oldest first, ending with the current value. Null if unknown, and for a master. */
@@ -72,5 +72,5 @@ export function lagDocument(
 ): LagDocument {
   const shown = shownAddresses(order);
   const servers = order.map((server) => ({ server: shown(server), lag_bytes: lags.get(server) ?? [] }));
-  return { every_seconds: everyMs / 1000, servers };
+  return { interval_seconds: everyMs / 1000, servers };
 }

@@ -6,7 +6,7 @@ import { documentSchema, number, string, stringOrNull, type Infer } from './sche
 const channelDocumentSchema = documentSchema(() => ({
   channel: string,
   /** The number of pending events. */
-  waiting: number,
+  pending: number,
   /** The sending monitor; null if every monitor sends locally. */
   sender: stringOrNull,
   /** Null if nothing has been sent since the monitors started. */

@@ -36,7 +36,7 @@ export const serverDocumentSchema = documentSchema(() => ({
   /** Engine-specific values, if any. */
   details: z.optional(z.record(string, z.union([string, number]))),
   /** Time since the server last replied to the responding monitor. */
-  answered_seconds: numberOrNull,
+  last_reply_seconds: numberOrNull,
   evidence: z.array(evidenceDocumentSchema),
 }));
 export type ServerDocument = Infer<typeof serverDocumentSchema>;
@@ -73,7 +73,7 @@ export function serverDocument(source: ServerDocumentSource): ServerDocument {
     is_odown: server.isOdown,
     instance: server.instance,
     ...(server.details === undefined ? {} : { details: server.details }),
-    answered_seconds: toSeconds(server.answeredAgoMs),
+    last_reply_seconds: toSeconds(server.answeredAgoMs),
     evidence: server.views.toSorted((a, b) => compareAddresses(a.monitor, b.monitor)).map(evidenceDocument),
   };
 }
@@ -97,28 +97,28 @@ function linkOf({ role, isLinked }: ServerSnapshot): 'up' | 'down' | null {
 const evidenceDocumentSchema = documentSchema(() => ({
   monitor: string,
   /** The fault, the evidence of a failure, or `ok`. */
-  sees: string,
+  status: string,
   detail: stringOrNull,
   is_down: boolean,
   role: orNull(z.enum(['master', 'replica'])),
   follows: stringOrNull,
   link: orNull(z.enum(['up', 'down'])),
   is_syncing: boolean,
-  answered_seconds: numberOrNull,
+  last_reply_seconds: numberOrNull,
 }));
 export type EvidenceDocument = Infer<typeof evidenceDocumentSchema>;
 
 function evidenceDocument({ monitor, view }: { monitor: MonitorId; view: View }): EvidenceDocument {
   return {
     monitor,
-    sees: view.fault ?? view.evidence ?? 'ok',
+    status: view.fault ?? view.evidence ?? 'ok',
     detail: view.faultDetail,
     is_down: view.isDown,
     role: view.role,
     follows: view.follows,
     link: view.role === 'replica' ? linkWord(view.isLinked) : null,
     is_syncing: view.isSyncing,
-    answered_seconds: toSeconds(view.answeredAgoMs),
+    last_reply_seconds: toSeconds(view.answeredAgoMs),
   };
 }
 

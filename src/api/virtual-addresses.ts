@@ -18,10 +18,10 @@ export type VirtualAddressesDocument = Infer<typeof virtualAddressesDocumentSche
 const virtualAddressDocumentSchema = documentSchema(() => ({
   address: string,
   interface: string,
-  is_here: boolean,
+  is_assigned: boolean,
   held_seconds: numberOrNull,
-  kernel_seconds: numberOrNull,
-  seen_at: stringOrNull,
+  lifetime_seconds: numberOrNull,
+  mac_address: stringOrNull,
   problem: stringOrNull,
 }));
 export type VirtualAddressDocument = Infer<typeof virtualAddressDocumentSchema>;
@@ -34,10 +34,10 @@ export function virtualAddressesDocument(
     (report): VirtualAddressDocument => ({
       address: report.address,
       interface: report.interfaceName,
-      is_here: report.isHere,
+      is_assigned: report.isHere,
       held_seconds: report.heldForMs === null ? null : Math.floor(report.heldForMs / 1000),
-      kernel_seconds: report.kernelSeconds,
-      seen_at: report.seenAt,
+      lifetime_seconds: report.kernelSeconds,
+      mac_address: report.seenAt,
       problem: report.problem,
     }),
   );

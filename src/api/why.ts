@@ -44,7 +44,7 @@ export function whyDocument({ forecast, last, ...known }: WhySource): WhyDocumen
 
 /** One phase of a failover. */
 const budgetDocumentSchema = documentSchema(() => ({
-  part: z.enum(['notice', 'fence', 'vote', 'promote', 'address']),
+  phase: z.enum(['detect', 'fence', 'vote', 'promote', 'address']),
   /** The current upper bound; null if the phase does not apply to this group. */
   max_ms: numberOrNull,
   /** Its duration in the last failover; null if unknown. */
@@ -57,10 +57,10 @@ export type FailoverTimes = { readonly [Part in keyof FailoverBudget]: number | 
 
 function budgetDocuments(max: FailoverBudget, last: FailoverTimes | null): readonly BudgetDocument[] {
   return [
-    { part: 'notice', max_ms: max.noticeMs, last_ms: last?.noticeMs ?? null },
-    { part: 'fence', max_ms: max.fenceMs, last_ms: last?.fenceMs ?? null },
-    { part: 'vote', max_ms: max.voteMs, last_ms: last?.voteMs ?? null },
-    { part: 'promote', max_ms: max.promoteMs, last_ms: last?.promoteMs ?? null },
-    { part: 'address', max_ms: max.addressMs, last_ms: last?.addressMs ?? null },
+    { phase: 'detect', max_ms: max.noticeMs, last_ms: last?.noticeMs ?? null },
+    { phase: 'fence', max_ms: max.fenceMs, last_ms: last?.fenceMs ?? null },
+    { phase: 'vote', max_ms: max.voteMs, last_ms: last?.voteMs ?? null },
+    { phase: 'promote', max_ms: max.promoteMs, last_ms: last?.promoteMs ?? null },
+    { phase: 'address', max_ms: max.addressMs, last_ms: last?.addressMs ?? null },
   ];
 }

@@ -3,7 +3,7 @@
 
 import { dirname, join } from 'node:path';
 import type { Change, GroupSnapshot, Input, Preview, PreviewedChange, ServerId } from '../../sentinel/index.js';
-import { ledObstacle, localServers, serversObstacle, type HostDocument, type HostGroupDocument } from '../api/host.js';
+import { ledBlocker, localServers, serversBlocker, type HostDocument, type HostGroupDocument } from '../api/host.js';
 import type { DrainClaim, HostControl } from '../api/supervisor.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import type { Steering } from '../engines/contract/engine.js';
@@ -55,7 +55,7 @@ export class HostController implements HostControl {
   check(): HostDocument {
     const { config } = this.#options;
     const groups = config.groups.map((group) => this.#evaluate(group));
-    const is_safe = groups.every(({ leads, obstacle }) => !leads && obstacle === null);
+    const is_safe = groups.every(({ needs_drain, blocker }) => !needs_drain && blocker === null);
     const { drain } = this.#record;
     return { monitor: config.monitor, is_drained: drain !== null, drain, is_safe, groups };
   }
@@ -67,8 +67,8 @@ export class HostController implements HostControl {
 
   async drain(name: string, claim: DrainClaim): Promise<Answer> {
     this.#record.requireOwner(claim);
-    const { leads = false, obstacle = null } = this.check().groups.find(({ group }) => group === name) ?? {};
-    if (obstacle !== null) return { isDone: false, code: 'E_UNSAFE', text: obstacle };
+    const { needs_drain = false, blocker = null } = this.check().groups.find(({ group }) => group === name) ?? {};
+    if (blocker !== null) return { isDone: false, code: 'E_UNSAFE', text: blocker };
     const group = this.#options.groups.get(name);
     // A member that leads nothing now could be elected at any moment.
     if (group?.steering !== undefined) return this.#steerLocal(name, 'drain');
@@ -76,7 +76,7 @@ export class HostController implements HostControl {
     const snapshot = isManual ? group?.snapshot() : undefined;
     const order = snapshot === undefined ? null : localLast(snapshot);
     if (snapshot === undefined || order === null) {
-      return leads ? this.#options.submitToCore(name, SWITCHOVER) : { isDone: true, text: NOTHING };
+      return needs_drain ? this.#options.submitToCore(name, SWITCHOVER) : { isDone: true, text: NOTHING };
     }
     await this.#record.noteReorder({ group: name, before: [...snapshot.order], during: order });
     return this.#options.submitToCore(name, { kind: 'order', order });
@@ -98,7 +98,7 @@ export class HostController implements HostControl {
     if (rebalance !== undefined) return this.#steer(name, rebalance);
     return Promise.resolve({
       isDone: false,
-      code: 'E_NOT_STEERED',
+      code: 'E_ENGINE_OPERATION',
       text: `${name} has no leaders to rebalance`,
     });
   }
@@ -106,14 +106,14 @@ export class HostController implements HostControl {
   #evaluate(config: GroupConfig): HostGroupDocument {
     const named = { group: config.name, engine: config.engine };
     const group = this.#options.groups.get(config.name);
-    if (group === undefined) return { ...named, leads: false, obstacle: STARTING };
+    if (group === undefined) return { ...named, needs_drain: false, blocker: STARTING };
     const snapshot = group.snapshot();
     const local = localServers(snapshot).map(({ server }) => server);
     const isMaster = local.some((server) => server === snapshot.master);
     if (!config.isWatched) {
-      const obstacle =
-        ledObstacle(snapshot, minServers(config, snapshot)) ?? (isMaster ? switchoverObstacle(group) : null);
-      return { ...named, leads: isMaster, obstacle };
+      const blocker =
+        ledBlocker(snapshot, minServers(config, snapshot)) ?? (isMaster ? switchoverBlocker(group) : null);
+      return { ...named, needs_drain: isMaster, blocker };
     }
     const { steering } = group;
     const [needed = null] = local.flatMap((server) => steering?.whyNeeded(server) ?? []);
@@ -121,8 +121,8 @@ export class HostController implements HostControl {
       isMaster && steering === undefined
         ? 'its master is on this host: switch over with the native cluster tools'
         : null;
-    const obstacle = needed ?? unsteered ?? serversObstacle(snapshot, config.minWorking ?? 1);
-    return { ...named, leads: local.some((server) => steering?.leads(server) === true), obstacle };
+    const blocker = needed ?? unsteered ?? serversBlocker(snapshot, config.minWorking ?? 1);
+    return { ...named, needs_drain: local.some((server) => steering?.leads(server) === true), blocker };
   }
 
   #steerLocal(name: string, verb: 'drain' | 'undrain'): Promise<Answer> {
@@ -142,7 +142,7 @@ export class HostController implements HostControl {
     } catch (error) {
       return {
         isDone: false,
-        code: 'E_NOT_STEERED',
+        code: 'E_ENGINE_OPERATION',
         text: `${name}: ${errorMessage(error)}`,
       };
     } finally {
@@ -178,7 +178,7 @@ function localLast(snapshot: GroupSnapshot): ServerId[] | null {
   return local === undefined ? null : order.toSorted((a, b) => rank(a) - rank(b));
 }
 
-function switchoverObstacle(group: ControlledGroup): string | null {
+function switchoverBlocker(group: ControlledGroup): string | null {
   const preview = group.preview(SWITCHOVER);
   const answer = preview.kind === 'answered' ? answerOf(preview.outcome) : null;
   return answer === null || answer.isDone ? null : answer.text;

@@ -112,9 +112,9 @@ function resetText({ lost, voters, master, promotion, waitMs }: Extract<Preview,
   );
 }
 
-function forcedLossText({ data, missingBytes, isBarred, others }: Loss): string {
+function forcedLossText({ data, missingBytes, neverPromote, others }: Loss): string {
   const own = data === 'comparable' ? dataLossText({ missingBytes: missingBytes ?? 0 }) : DATA[data];
-  const barred = isBarred === true ? ['It is listed in never_promote.'] : [];
+  const barred = neverPromote === true ? ['It is listed in never_promote.'] : [];
   return [...barred, own, ...others.map(({ server, fate }) => `${server} ${FATES[fate]}.`)].join(' ');
 }
 

@@ -109,7 +109,7 @@ function monitorText(note: MonitorNote): string {
     case 'monitorLate':
       return `Monitor ${monitor} is overloaded and running ${note.lateMs} ms late: check the CPU load on that host.`;
     case 'leaseTooLong': {
-      const lengths = `${Math.ceil(note.askedMs / 1000)} s, but this monitor grants at most ${Math.floor(note.maxMs / 1000)} s`;
+      const lengths = `${Math.ceil(note.requestedMs / 1000)} s, but this monitor grants at most ${Math.floor(note.maxMs / 1000)} s`;
       return `Monitor ${monitor} requests a lease of ${lengths}: set the same lease on all hosts.`;
     }
     case 'duplicateIdentity':
@@ -176,9 +176,9 @@ function electedText(masters: readonly ServerId[]): string {
 }
 
 function successorText(note: NoteOf<'noSuccessor'>, prospects: readonly ServerOutlook[]): string {
-  const { master, replicas, isLossEnough, isMasterRunning, forcible } = note;
+  const { master, replicas, isPromotableWithLoss, isMasterRunning, forceCandidate } = note;
   const accept = acceptLossText(prospects) ?? 'accept a loss with: ts failover --accept-loss BYTES';
-  const way = isLossEnough ? accept : forcible && forceText(forcible);
+  const way = isPromotableWithLoss ? accept : forceCandidate && forceText(forceCandidate);
   const reasons = `no replica can be promoted: ${replicasText(replicas, prospects)}`;
   if (isMasterRunning) {
     return `The master ${master} is running but cannot serve, and ${reasons}.${way === null ? '' : ` To continue, ${way}.`}`;

@@ -26,8 +26,8 @@ export type RefusalCode = Extract<
   | 'E_IS_MASTER'
   | 'E_NOT_READY'
   | 'E_NOT_MEMBER'
-  | 'E_ONLY_WATCHED'
-  | 'E_NOT_STEERED'
+  | 'E_WATCH_ONLY'
+  | 'E_ENGINE_OPERATION'
   | 'E_UNSAFE'
   | 'E_ROLLED_BACK'
   | 'E_TIMEOUT'
@@ -66,7 +66,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
       `${monitor} is not a member of ${group}; send the request to one of ${voters.join(', ')}`,
   ],
   onlyWatched: [
-    'E_ONLY_WATCHED',
+    'E_WATCH_ONLY',
     ({ group }) => `the servers of ${group} elect their own master, and Quorate only watches them; use their own tools`,
   ],
   noHostNamed: ['E_MISSING_SERVER', () => 'no host was specified'],
@@ -294,8 +294,11 @@ function masterText({ master, others }: OutcomeOf<'memberIsMaster'>): string {
   return `${splitAddress(master).host} is the master; ${advice}. Nothing was changed`;
 }
 
-function noReplicaText({ replicas, forcible }: OutcomeOf<'noReplica'>, prospects: readonly ServerOutlook[]): string {
-  const advice = acceptLossText(prospects) ?? (forcible === undefined ? null : forceText(forcible));
+function noReplicaText(
+  { replicas, forceCandidate }: OutcomeOf<'noReplica'>,
+  prospects: readonly ServerOutlook[],
+): string {
+  const advice = acceptLossText(prospects) ?? (forceCandidate === undefined ? null : forceText(forceCandidate));
   const reasons = `no replica can be promoted: ${replicasText(replicas, prospects)}`;
   return advice === null ? reasons : `${reasons}; to promote one anyway, ${advice}`;
 }

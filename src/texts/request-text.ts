@@ -5,13 +5,13 @@ import { parseJson } from '../platform/json.js';
 import { sizeText } from '../platform/values/measure-text.js';
 
 /**
- * Completes "USER requested ...". `request` is a command or a method and path, and `given` its arguments or body.
+ * Completes "USER requested ...". `request` is a command or a method and path, and `args` its arguments or body.
  * Unrecognized requests are shown verbatim.
  */
-export function requestText(request: string, given: string, localHost: string): string {
-  const body = readBody(given);
+export function requestText(request: string, args: string, localHost: string): string {
+  const body = readBody(args);
   const write = DESCRIPTIONS.find(([path]) => path.test(request))?.[1];
-  return write?.(body, request, localHost) ?? `${request} ${given}`.trim();
+  return write?.(body, request, localHost) ?? `${request} ${args}`.trim();
 }
 
 const bodySchema = z.object({
@@ -58,7 +58,7 @@ function lossText(bytes: number): string {
   return bytes === 0 ? '' : ` that may lose ${sizeText(bytes)} of writes`;
 }
 
-/** Empty unless `given` is a valid JSON object. Long bodies arrive truncated. */
-function readBody(given: string): Body {
-  return bodySchema.safeParse(parseJson(given)).data ?? {};
+/** Empty unless `args` is a valid JSON object. Long bodies arrive truncated. */
+function readBody(args: string): Body {
+  return bodySchema.safeParse(parseJson(args)).data ?? {};
 }

@@ -12,7 +12,7 @@ export interface Divergences {
   /** Newest first. */
   readonly found: readonly { readonly monitor: string; readonly entry: Manifest }[];
   /** Monitors that did not respond, and may store more. */
-  readonly silent: readonly { readonly monitor: string; readonly reason: string }[];
+  readonly unreachable: readonly { readonly monitor: string; readonly reason: string }[];
 }
 
 /** Queries every monitor, because each stores only the diverged writes of its own host. */
@@ -23,21 +23,21 @@ export async function findDivergences(io: Io, options: GroupOptions): Promise<Di
   const found = responses.flatMap(({ monitor, response }) =>
     response instanceof AppError ? [] : response.lost.map((entry) => ({ monitor, entry })),
   );
-  const silent = responses.flatMap(({ monitor, response }) =>
+  const unreachable = responses.flatMap(({ monitor, response }) =>
     response instanceof AppError ? [{ monitor, reason: response.message }] : [],
   );
-  return { found: found.toSorted((a, b) => (a.entry.taken_at < b.entry.taken_at ? 1 : -1)), silent };
+  return { found: found.toSorted((a, b) => (a.entry.taken_at < b.entry.taken_at ? 1 : -1)), unreachable };
 }
 
 /** Throws E_NO_DIVERGED_WRITES, naming any monitors that did not respond. */
 export async function findDivergence(io: Io, options: GroupOptions, id: string): Promise<Divergences['found'][number]> {
-  const { found, silent } = await findDivergences(io, options);
+  const { found, unreachable } = await findDivergences(io, options);
   const one = found.find(({ entry }) => entry.id === id);
   if (one !== undefined) return one;
   throw new AppError('E_NO_DIVERGED_WRITES', `no reachable monitor has diverged writes with ID "${id}"`, {
     hint:
-      silent.length === 0
+      unreachable.length === 0
         ? 'See ts lost list.'
-        : `No response from ${silent.map(({ monitor }) => monitor).join(', ')}.`,
+        : `No response from ${unreachable.map(({ monitor }) => monitor).join(', ')}.`,
   });
 }

@@ -26,15 +26,17 @@ export const LOST: Family = {
       example: 'lost list',
       options: { ...GROUP, ...JSON_OUTPUT },
       async run(io, options) {
-        const { found, silent } = await findDivergences(io, options);
+        const { found, unreachable } = await findDivergences(io, options);
         if (options.json === true) {
-          io.stdout.write(renderJson({ lost: found.map(({ monitor, entry }) => ({ monitor, ...entry })), silent }));
+          io.stdout.write(
+            renderJson({ lost: found.map(({ monitor, entry }) => ({ monitor, ...entry })), unreachable }),
+          );
         } else {
           io.stdout.write(renderLostTable(found, styleOf(io, options)));
-          for (const { monitor, reason } of silent)
+          for (const { monitor, reason } of unreachable)
             io.stderr.write(`${printable(`${monitor} may have more: ${reason}`)}\n`);
         }
-        return silent.length === 0 ? EXIT.ok : EXIT.degraded;
+        return unreachable.length === 0 ? EXIT.ok : EXIT.degraded;
       },
     }),
     defineCommand({

@@ -60,7 +60,8 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
       const { post } = await import('./drain/drain.js');
       return changeGroup(io, options, {
         describe({ group, engine }) {
-          if (engine !== 'rabbitmq') throw new AppError('E_NOT_STEERED', `${group} has no queue leaders to rebalance`);
+          if (engine !== 'rabbitmq')
+            throw new AppError('E_ENGINE_OPERATION', `${group} has no queue leaders to rebalance`);
           return `rebalance the queue leaders of ${group}`;
         },
         send: (client, group) => post(client, `${groupPath(group)}/rebalance`),

@@ -75,7 +75,7 @@ export const SHOW: Family = {
       async run(io, options) {
         const groups = await withMonitor(io, options, (client) => fetchGroups(client, options.group));
         const content = {
-          groups: groups.map(({ group, state, monitors, asked }) => ({ group, state, monitors, asked })),
+          groups: groups.map(({ group, state, monitors, responder }) => ({ group, state, monitors, responder })),
         };
         io.stdout.write(
           options.json === true
@@ -93,7 +93,13 @@ export const SHOW: Family = {
       async run(io, options) {
         const groups = await withMonitor(io, options, (client) => fetchGroups(client, options.group));
         const content = {
-          groups: groups.map(({ group, state, master, lease, asked }) => ({ group, state, master, lease, asked })),
+          groups: groups.map(({ group, state, master, lease, responder }) => ({
+            group,
+            state,
+            master,
+            lease,
+            responder,
+          })),
         };
         io.stdout.write(
           options.json === true

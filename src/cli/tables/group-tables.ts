@@ -33,10 +33,10 @@ export function renderMonitorTables(groups: readonly GroupDocument[], style?: St
   return groups.map((group) => `Group: ${printable(group.group)}\n${renderMonitorTable(group, style)}`).join('\n');
 }
 
-function renderMonitorTable({ monitors, asked }: GroupDocument, style?: Style): string {
+function renderMonitorTable({ monitors, responder }: GroupDocument, style?: Style): string {
   return renderTextTable(
     MONITOR_HEADERS,
-    monitors.map((monitor) => monitorRow(monitor, asked.monitor)),
+    monitors.map((monitor) => monitorRow(monitor, responder.monitor)),
     style,
   );
 }
@@ -47,14 +47,14 @@ function votesText({ is_live, muted }: MonitorDocument): string {
   return muted === null ? 'yes' : `no (${muted.text})`;
 }
 
-function monitorRow(monitor: MonitorDocument, asked: string): readonly Cell[] {
+function monitorRow(monitor: MonitorDocument, responder: string): readonly Cell[] {
   return [
     monitor.monitor,
     monitor.is_live ? 'yes' : { text: 'no', color: 'red' },
     monitor.muted === null ? votesText(monitor) : { text: votesText(monitor), color: 'yellow' },
     monitor.promised_epoch === null ? '-' : String(monitor.promised_epoch),
     monitor.voted_for ?? '-',
-    monitor.monitor === asked ? 'asked' : formatAge(monitor.heard_seconds),
+    monitor.monitor === responder ? 'asked' : formatAge(monitor.last_contact_seconds),
   ];
 }
 
@@ -74,19 +74,19 @@ export function renderLeaseTables(groups: readonly GroupDocument[], style?: Styl
 
 function leaseRow({ group, master, lease }: GroupDocument): readonly Cell[] {
   const text = leaseText(lease);
-  const held: Cell = lease.is_on && lease.held_ms === null ? { text, color: 'red' } : text;
+  const held: Cell = lease.is_enabled && lease.remaining_ms === null ? { text, color: 'red' } : text;
   return [group, master ?? '-', lease.local_monitor ?? '-', held, promisesText(lease)];
 }
 
-export function leaseText({ is_on, held_ms }: GroupDocument['lease']): string {
-  if (!is_on) return 'off';
-  return held_ms === null ? 'none' : `held, ${held_ms}ms left`;
+export function leaseText({ is_enabled, remaining_ms }: GroupDocument['lease']): string {
+  if (!is_enabled) return 'off';
+  return remaining_ms === null ? 'none' : `held, ${remaining_ms}ms left`;
 }
 
-function promisesText({ is_on, local_monitor: localMonitor, needed, promises }: GroupDocument['lease']): string {
-  if (!is_on) return '-';
+function promisesText({ is_enabled, local_monitor: localMonitor, needed, promises }: GroupDocument['lease']): string {
+  if (!is_enabled) return '-';
   const given = promises.filter((promise) => promise.local_monitor === localMonitor);
-  const names = given.map(({ monitor, left_ms }) => `${monitor} (${left_ms}ms)`).join(', ');
+  const names = given.map(({ monitor, remaining_ms }) => `${monitor} (${remaining_ms}ms)`).join(', ');
   return `${names === '' ? 'nobody' : names}; ${needed} needed`;
 }
 
@@ -95,9 +95,9 @@ const CHANNEL_HEADERS = ['Channel', 'Waiting', 'Sent By', 'Last Sent', 'Problem'
 export function renderChannelTables(groups: readonly NotificationsDocument[], style?: Style): string {
   const tables = groups.map(({ group, channels }) => {
     const heading = groups.length === 1 ? '' : `Group: ${printable(group)}\n`;
-    const rows = channels.map(({ channel, waiting, sender, last_sent_at, problem }) => [
+    const rows = channels.map(({ channel, pending, sender, last_sent_at, problem }) => [
       channel,
-      String(waiting),
+      String(pending),
       sender ?? 'every monitor',
       last_sent_at === null ? '-' : localTime(new Date(last_sent_at)),
       problem === null ? '-' : ({ text: problem, color: 'red' } as const),

@@ -57,11 +57,11 @@ function renderBudget(budget: WhyDocument['budget']): readonly (readonly string[
   const shown = (ms: number | null): string => (ms === null ? '-' : durationText(ms));
   const sum = (times: readonly (number | null)[]): number => times.reduce<number>((total, ms) => total + (ms ?? 0), 0);
   // Lease expiry overlaps with failure detection.
-  const waits = budget.filter(({ part }) => part === 'notice' || part === 'fence');
+  const waits = budget.filter(({ phase }) => phase === 'detect' || phase === 'fence');
   const totalMs = sum(budget.map((each) => each.max_ms)) - Math.min(...waits.map((each) => each.max_ms ?? 0));
   const lastMs = waits.some((each) => each.last_ms === null) ? null : sum(budget.map((each) => each.last_ms));
   return [
-    ...budget.map((each) => [each.part, shown(each.max_ms), shown(each.last_ms)]),
+    ...budget.map((each) => [each.phase, shown(each.max_ms), shown(each.last_ms)]),
     ['total', shown(totalMs), shown(lastMs)],
   ];
 }

@@ -82,7 +82,7 @@ function detailLines(group: GroupDocument, server: ServerDocument): readonly (re
     ['Link', server.link ?? '-'],
     ...Object.entries(server.details ?? {}).map(([name, value]) => [labelOf(name), String(value)] as const),
     ['Epoch', String(server.epoch)],
-    ['Last contact', formatAge(server.answered_seconds)],
+    ['Last contact', formatAge(server.last_reply_seconds)],
     ['Last changed', formatAge(server.last_changed_seconds)],
     ['Instance', server.instance ?? '-'],
   ];
@@ -100,12 +100,19 @@ function priorityText(priority: number | null): string {
   return priority === 0 ? '0 (never promoted)' : String(priority);
 }
 
-function renderEvidence({ monitor, sees, detail, is_down, role, answered_seconds }: EvidenceDocument): readonly Cell[] {
+function renderEvidence({
+  monitor,
+  status,
+  detail,
+  is_down,
+  role,
+  last_reply_seconds,
+}: EvidenceDocument): readonly Cell[] {
   return [
     monitor,
-    detail === null ? sees : `${sees} (${detail})`,
+    detail === null ? status : `${status} (${detail})`,
     is_down ? { text: 'yes', color: 'red' } : 'no',
     role ?? '-',
-    formatAge(answered_seconds),
+    formatAge(last_reply_seconds),
   ];
 }

@@ -14,7 +14,7 @@ export interface VirtualAddressView {
   /** The actual holders. */
   readonly is_at: readonly string[];
   readonly held_seconds: number | null;
-  readonly kernel_seconds: number | null;
+  readonly lifetime_seconds: number | null;
   /** Other hosts that see the address at the holder's MAC address. */
   readonly confirmed_by: readonly string[];
   readonly is_ok: boolean;
@@ -68,7 +68,7 @@ export function renderVirtualAddressTable(views: readonly VirtualAddressView[], 
     view.should_be_at ?? '-',
     { text: view.is_at.length === 0 ? 'nowhere' : view.is_at.join(', '), color: view.is_ok ? 'green' : 'red' } as const,
     view.held_seconds === null ? '-' : formatAge(view.held_seconds),
-    view.kernel_seconds === null ? '-' : `${view.kernel_seconds}s`,
+    view.lifetime_seconds === null ? '-' : `${view.lifetime_seconds}s`,
     view.confirmed_by.length === 0 ? 'nobody' : view.confirmed_by.join(', '),
   ]);
   const problems = views.flatMap(({ address, problems: texts }) => texts.map((text) => `! ${address}: ${text}\n`));
@@ -88,11 +88,13 @@ function viewOf(address: string, answers: readonly VirtualAddressesDocument[]): 
   );
   const localMonitor = answers.map((answer) => answer.local_monitor).find((each) => each !== null) ?? null;
   const shouldBeAt = localMonitor === null ? null : splitAddress(localMonitor).host;
-  const holders = reports.filter(({ report }) => report.is_here);
+  const holders = reports.filter(({ report }) => report.is_assigned);
   const [holder] = holders;
   const isAt = holders.map(({ host }) => host);
   const others = holder === undefined ? [] : reports.filter(({ host }) => host !== holder.host);
-  const seen = others.filter(({ report }) => report.seen_at !== null && report.seen_at === holder?.report.seen_at);
+  const seen = others.filter(
+    ({ report }) => report.mac_address !== null && report.mac_address === holder?.report.mac_address,
+  );
   const problems = [
     ...(isAt.length > 1 ? [`${isAt.length} hosts hold it: ${joinNames(isAt)}`] : []),
     ...reports.flatMap(({ host, report }) => (report.problem === null ? [] : [`${host}: ${report.problem}`])),
@@ -103,7 +105,7 @@ function viewOf(address: string, answers: readonly VirtualAddressesDocument[]): 
     should_be_at: shouldBeAt,
     is_at: isAt,
     held_seconds: holder?.report.held_seconds ?? null,
-    kernel_seconds: holder?.report.kernel_seconds ?? null,
+    lifetime_seconds: holder?.report.lifetime_seconds ?? null,
     confirmed_by: seen.map(({ host }) => host),
     is_ok: isAt.length === 1 && isAt[0] === shouldBeAt && problems.length === 0,
     problems,

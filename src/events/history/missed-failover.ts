@@ -53,7 +53,7 @@ function pauseAt(events: readonly EventDocument[], loss: EventDocument): EventDo
   const request = events.findLast(
     (each) => each.at <= loss.at && each.data['outcome'] === 'done' && PAUSES.test(String(each.data['request'])),
   );
-  const length = pauseLength.read(/"for":"([^"]+)"/.exec(String(request?.data['given']))?.[1]);
+  const length = pauseLength.read(/"for":"([^"]+)"/.exec(String(request?.data['args']))?.[1]);
   const isOn = request !== undefined && 'value' in length && msBetween(request, loss) < length.value;
   return isOn ? request : undefined;
 }

@@ -99,7 +99,7 @@ export class Delivery {
     const lastSentUnixMs = this.#senders.lastSentUnixMs();
     return {
       channel: channel.name,
-      waiting: this.#pending(Number.POSITIVE_INFINITY).length,
+      pending: this.#pending(Number.POSITIVE_INFINITY).length,
       sender: channel.isLocal ? null : this.#senders.chosen(),
       last_sent_at: lastSentUnixMs === null ? null : isoTime(lastSentUnixMs),
       problem: this.#senders.problem(),

@@ -8,7 +8,7 @@ import { senderOf } from './sender.js';
 export interface AuditEntry {
   readonly port: 'RESP' | 'HTTP';
   /** How the client was authorized; null if the request was denied. */
-  readonly by: 'password' | 'secret' | 'own host' | null;
+  readonly by: 'password' | 'secret' | 'local' | null;
   /** The user name that an HTTP client claims. */
   readonly user?: string;
   /** The client's address and port. */
@@ -17,7 +17,7 @@ export interface AuditEntry {
   readonly request: string;
   readonly group: string | null;
   /** The arguments or the body, never including secrets. */
-  readonly given: string;
+  readonly args: string;
   /** `done`, `failed` for a test that found a problem, or an error code with its message in `text`. */
   readonly outcome: string;
   readonly text?: string;

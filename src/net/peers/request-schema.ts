@@ -143,7 +143,7 @@ const OUTCOMES: { readonly [K in Outcome['kind']]: z.ZodMiniType<Extract<Outcome
   noMaster: of('noMaster', {}),
   onlyServer: of('onlyServer', { server }),
   noReplica: of('noReplica', {
-    forcible: z.optional(server),
+    forceCandidate: z.optional(server),
     replicas: list(z.object({ server, unfit: z.nullable(unfit) })),
   }),
   noReplicaLeft: of('noReplicaLeft', {}),

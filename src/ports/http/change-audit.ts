@@ -37,12 +37,12 @@ export function createChangeAudit({ audit, operatorOf, nowMs }: ChangeAuditOptio
         const { user, isSigned } = operatorOf(request);
         audit.write({
           port: 'HTTP',
-          by: !admitted.has(request) ? null : isSigned ? 'secret' : 'own host',
+          by: !admitted.has(request) ? null : isSigned ? 'secret' : 'local',
           ...(user === null ? {} : { user }),
           from: joinAddress(remoteAddress, remotePort),
           request: `${request.method} ${request.path}`,
           group: name === undefined ? null : String(name),
-          given: JSON.stringify(request.body)?.slice(0, SHOWN_CHARACTERS) ?? '',
+          args: JSON.stringify(request.body)?.slice(0, SHOWN_CHARACTERS) ?? '',
           outcome: error?.code ?? 'done',
           ...(error === undefined ? {} : { text: error.message }),
           durationMs: Math.round(nowMs() - beganAtMs),

@@ -215,9 +215,9 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       labels: ['group', 'channel'],
       read: ({ groups }) =>
         groups.flatMap(({ snapshot: { group }, channels }) =>
-          channels.map(({ channel, waiting }) => ({
+          channels.map(({ channel, pending }) => ({
             labels: { group, channel: channelType(channel) },
-            value: waiting,
+            value: pending,
           })),
         ),
     },

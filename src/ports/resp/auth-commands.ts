@@ -48,7 +48,7 @@ function authenticate(call: Call, user: string, given: string): Reply | null {
 /** Never logs the password itself. */
 function auditWrongPassword({ client, context }: Call): void {
   const from = client.address;
-  const entry = { port: 'RESP', by: null, from, request: 'AUTH', group: null, given: '', durationMs: 0 } as const;
+  const entry = { port: 'RESP', by: null, from, request: 'AUTH', group: null, args: '', durationMs: 0 } as const;
   context.audit.write({ ...entry, outcome: 'WRONGPASS' });
 }
 

@@ -106,7 +106,7 @@ function writeEntry(
     from: client.address,
     request: name.replace('|', ' ').toUpperCase(),
     group: words.find((word) => supervisor.settings(word) !== undefined) ?? null,
-    given: words.join(' ').slice(0, MAX_AUDITED_LENGTH),
+    args: words.join(' ').slice(0, MAX_AUDITED_LENGTH),
     outcome: isError ? outcome.text.split(' ', 1).join('') : 'done',
     ...(isError ? { text: outcome.text } : {}),
     durationMs,

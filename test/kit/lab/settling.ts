@@ -31,7 +31,7 @@ async function quorateObstacle(hosts: readonly LabHost[]): Promise<string | null
   const ill = documents.find(({ state }) => state !== 'ok');
   if (ill === undefined) return null;
   const statuses = ill.servers.map(({ host, status }) => `${host} ${status.text}`);
-  return [`${ill.asked.monitor} says ${ill.state}`, ...statuses, ...ill.notes.map(({ text }) => text)].join('; ');
+  return [`${ill.responder.monitor} says ${ill.state}`, ...statuses, ...ill.notes.map(({ text }) => text)].join('; ');
 }
 
 /** The host to which a monitor sends clients. */

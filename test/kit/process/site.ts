@@ -164,11 +164,11 @@ export class Site {
   }
 }
 
-function isWell({ state, master, asked, servers }: GroupDocument): boolean {
+function isWell({ state, master, responder, servers }: GroupDocument): boolean {
   return (
     state === 'ok' &&
     servers.every(({ server, evidence }) => {
-      const own = evidence.find(({ monitor }) => monitor === asked.monitor);
+      const own = evidence.find(({ monitor }) => monitor === responder.monitor);
       return server === master || (own?.link === 'up' && !own.is_syncing);
     })
   );

@@ -63,12 +63,12 @@ describe('an IPv4 and an IPv6 virtual address', () => {
     const documents = await Promise.all(lab.hosts.map(addressesOf));
     for (const [place, address] of ['10.77.0.100/32', 'fd77::100/128'].entries()) {
       const said = documents.map(({ addresses }) => addresses[place]);
-      expect(said.map((each) => each?.is_here)).to.deep.equal(lab.hosts.map(({ number }) => number === old));
+      expect(said.map((each) => each?.is_assigned)).to.deep.equal(lab.hosts.map(({ number }) => number === old));
       const holder = said[old - 1];
-      expect(holder).to.include({ address, problem: null, kernel_seconds: 1 });
+      expect(holder).to.include({ address, problem: null, lifetime_seconds: 1 });
       for (const each of said)
-        expect(each?.seen_at)
-          .to.equal(holder?.seen_at)
+        expect(each?.mac_address)
+          .to.equal(holder?.mac_address)
           .and.match(/^[0-9a-f:]{17}$/);
     }
     expect(new Set(documents.map(({ local_monitor }) => local_monitor)).size).to.equal(1);

@@ -131,7 +131,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     await moveAway(lab, old);
     await expectAt(await successor(5000));
     const [address] = await addressesOf(old);
-    expect(address).to.include({ is_here: false });
+    expect(address).to.include({ is_assigned: false });
     expect(address?.problem).to.include('release is refused: over the quota');
     cloud.repair();
     await lab.waitFor('the release to succeed', async () => (await addressesOf(old))[0]?.problem ?? null);

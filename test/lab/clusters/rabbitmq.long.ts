@@ -135,7 +135,7 @@ describe('the active-active profile, with a real cluster of RabbitMQ,', function
     for (const [keys, shown] of cases) {
       await fleet.startMonitors([{ ...broker, ...keys }], [1]);
       await fleet.shows(1, GROUP, shown);
-      expect((await fleet.ts(1, 'rebalance')).said).to.include('E_NOT_STEERED');
+      expect((await fleet.ts(1, 'rebalance')).said).to.include('E_ENGINE_OPERATION');
     }
     await fleet.startMonitors([{ ...broker, rabbitmq: { vhost: 'missing' } }], [1]);
     await fleet.shows(1, GROUP, /canary fails[^]*A canary message failed on/);

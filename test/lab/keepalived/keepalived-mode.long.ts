@@ -91,14 +91,14 @@ describe('a virtual address that keepalived moves', () => {
     await lab.waitFor('a note', async () => ((await note()) === undefined ? 'there is none' : null));
     expect(await note()).to.include('keepalived is not running');
     expect(await reportOf(lab.host(old)))
-      .to.include({ is_here: true })
+      .to.include({ is_assigned: true })
       .and.to.have.property('problem')
       .that.is.a('string');
     expect(watch.holders()).to.deep.equal([old]);
     await site.start(old);
     await lab.waitFor('the note to go', async () => (await note()) ?? null);
     await watch.waitForAnswers(old);
-    expect(await reportOf(lab.host(old))).to.include({ is_here: true, problem: null });
+    expect(await reportOf(lab.host(old))).to.include({ is_assigned: true, problem: null });
     expectOneHolder(watch);
   });
 

@@ -131,7 +131,7 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
         for (const [keys, shown] of cases) {
           await fleet.startMonitors([group(keys)], [1]);
           await fleet.shows(1, GROUP, shown);
-          expect((await fleet.ts(1, 'switchover')).said).to.include('E_NOT_STEERED');
+          expect((await fleet.ts(1, 'switchover')).said).to.include('E_ENGINE_OPERATION');
         }
       },
     );

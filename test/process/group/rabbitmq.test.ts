@@ -33,8 +33,7 @@ describe('events in RabbitMQ', () => {
       await site.ts(place + 1, 'request', 'POST', path, '--data', JSON.stringify({ number }));
     }
   };
-  const requests = () =>
-    arrived.flatMap(({ message: { event, data } }) => (event === 'request' ? [data['given']] : []));
+  const requests = () => arrived.flatMap(({ message: { event, data } }) => (event === 'request' ? [data['args']] : []));
   const waitForRequests = (count: number) =>
     waitFor(`${count} requests in RabbitMQ`, async () => {
       await broker.ask(async (channel) => {

@@ -44,10 +44,12 @@ describe('the self-diagnosis', () => {
 
   it('includes its links, with the reason where one is missing', async () => {
     const { links, has_secret, findings } = await diagnose().check(sampleSnapshot());
-    expect(links.map(({ monitor, linked_seconds, problem }) => [monitor, linked_seconds, problem])).to.deep.equal([
-      ['10.0.0.6:26379', null, 'the secrets differ'],
-      ['10.0.0.7:26379', 50, null],
-    ]);
+    expect(links.map(({ monitor, connected_seconds, problem }) => [monitor, connected_seconds, problem])).to.deep.equal(
+      [
+        ['10.0.0.6:26379', null, 'the secrets differ'],
+        ['10.0.0.7:26379', 50, null],
+      ],
+    );
     expect([has_secret, findings]).to.deep.equal([true, []]);
   });
 

@@ -48,18 +48,18 @@ describe('the group document', () => {
       link: 'up',
       epoch: 7,
       instance: 'b'.repeat(40),
-      answered_seconds: 0.12,
+      last_reply_seconds: 0.12,
     });
     expect(server?.evidence[0]).to.deep.equal({
       monitor: '10.0.0.5:26379',
-      sees: 'ok',
+      status: 'ok',
       detail: null,
       is_down: false,
       role: 'replica',
       follows: null,
       link: 'up',
       is_syncing: false,
-      answered_seconds: 0.08,
+      last_reply_seconds: 0.08,
     });
   });
 
@@ -67,7 +67,7 @@ describe('the group document', () => {
     const view = sampleView({ fault: 'wrong-password', faultDetail: 'WRONGPASS', evidence: 'silent' });
     const servers = [sampleServer({ views: [{ monitor: monitorId('10.0.0.5:26379'), view }] })];
     expect(documentOf(sampleSnapshot({ servers })).servers[0]?.evidence[0]).to.include({
-      sees: 'wrong-password',
+      status: 'wrong-password',
       detail: 'WRONGPASS',
     });
   });
@@ -89,7 +89,7 @@ describe('the group document', () => {
       master: null,
       link: null,
       position: null,
-      answered_seconds: null,
+      last_reply_seconds: null,
     });
   });
 
@@ -150,7 +150,12 @@ describe('the group document', () => {
         .map((monitor) => sampleMonitor({ monitor: monitor.monitor, isSelf: monitor.monitor === self })),
     };
     expect(renderServerTable(documentOf(there))).to.equal(renderServerTable(documentOf(here)));
-    const agreed = (snapshot: GroupSnapshot) => ({ ...documentOf(snapshot), servers: [], monitors: [], asked: null });
+    const agreed = (snapshot: GroupSnapshot) => ({
+      ...documentOf(snapshot),
+      servers: [],
+      monitors: [],
+      responder: null,
+    });
     expect(agreed(there)).to.deep.equal(agreed(here));
   });
 

@@ -4,7 +4,7 @@ import { NOW_UNIX_MS, sampleSnapshot } from '../../kit/monitor/sample-snapshot.j
 
 const GROUP = '/api/v1/groups/telemetry';
 
-const ROWS: readonly (readonly [request: string, given: object | string, text: string])[] = [
+const ROWS: readonly (readonly [request: string, args: object | string, text: string])[] = [
   [`PUT ${GROUP}/order`, { order: ['10.0.0.6', '10.0.0.5'] }, 'the order 10.0.0.6, 10.0.0.5'],
   [`POST ${GROUP}/failover`, {}, 'a failover'],
   [`POST ${GROUP}/failover`, { accept_loss_bytes: 6_100_000 }, 'a failover that may lose 6.1 MB of writes'],
@@ -26,12 +26,12 @@ const ROWS: readonly (readonly [request: string, given: object | string, text: s
 
 describe('the event of a request', () => {
   const entry = { port: 'HTTP', by: 'secret', user: 'anna', from: '10.0.0.9:5000', group: 'telemetry' } as const;
-  const textOf = (request: string, given: string, outcome: { outcome: string; text?: string }) =>
-    requestEvent({ ...entry, request, given, ...outcome, durationMs: 5 }, sampleSnapshot(), NOW_UNIX_MS).text;
+  const textOf = (request: string, args: string, outcome: { outcome: string; text?: string }) =>
+    requestEvent({ ...entry, request, args, ...outcome, durationMs: 5 }, sampleSnapshot(), NOW_UNIX_MS).text;
 
-  for (const [request, given, text] of ROWS) {
+  for (const [request, args, text] of ROWS) {
     it(`says: ${text}`, () => {
-      const sent = typeof given === 'string' ? given : JSON.stringify(given);
+      const sent = typeof args === 'string' ? args : JSON.stringify(args);
       expect(textOf(request, sent, { outcome: 'done' })).to.equal(`anna on 10.0.0.9 requested ${text}: done`);
     });
   }

@@ -18,7 +18,7 @@ const REFUSALS: readonly (readonly [RefusalCode, number])[] = [
   ['E_IS_MASTER', 1],
   ['E_NOT_READY', 1],
   ['E_NOT_MEMBER', 1],
-  ['E_ONLY_WATCHED', 1],
+  ['E_WATCH_ONLY', 1],
   ['E_ROLLED_BACK', 1],
   ['E_NO_QUORUM', 2],
   ['E_NO_MASTER', 2],

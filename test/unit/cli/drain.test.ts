@@ -12,7 +12,10 @@ describe('ts drain', () => {
     marks = [];
     const { host } = bed.supervisor;
     const idle = host.check();
-    host.check = () => ({ ...idle, groups: [{ group: 'telemetry', engine: 'redis', leads: false, obstacle: null }] });
+    host.check = () => ({
+      ...idle,
+      groups: [{ group: 'telemetry', engine: 'redis', needs_drain: false, blocker: null }],
+    });
     host.mark = async (isDrained) => void marks.push(isDrained);
   });
 
@@ -39,7 +42,7 @@ describe('ts drain', () => {
   }
 
   it('leaves no mark if a group refuses', async () => {
-    const { exitCode } = await drain({ isDone: false, code: 'E_NOT_STEERED', text: 'no rights' });
+    const { exitCode } = await drain({ isDone: false, code: 'E_ENGINE_OPERATION', text: 'no rights' });
     expect([exitCode, marks]).to.deep.equal([1, [true, false]]);
   });
 });

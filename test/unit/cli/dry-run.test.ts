@@ -12,7 +12,7 @@ const HOST = {
   is_drained: false,
   drain: null,
   is_safe: false,
-  groups: [{ group: 'telemetry', engine: 'redis', leads: true, obstacle: null }],
+  groups: [{ group: 'telemetry', engine: 'redis', needs_drain: true, blocker: null }],
 };
 
 describe('ts --dry-run and --json', () => {
@@ -62,7 +62,7 @@ describe('ts --dry-run and --json', () => {
   const PREVIEWS: readonly Case[] = [
     ['switchover', 'the preview'],
     ['switchover 10.0.0.6 --at 03:00', 'the preview'],
-    ['switchover --local', 'telemetry: the preview', () => ({ lease: { ...healthy.lease, is_on: true } })],
+    ['switchover --local', 'telemetry: the preview', () => ({ lease: { ...healthy.lease, is_enabled: true } })],
     ['failover', 'the preview'],
     ['failover 10.0.0.6 --force --yes', 'the preview'],
     ['pause --for 30m --reason disks', 'pause automatic failovers of telemetry for 30m: disks.'],
@@ -97,7 +97,7 @@ describe('ts --dry-run and --json', () => {
   const REFUSALS: readonly Case[] = [
     ['pause --for 8d --reason disks', 'E_USAGE'],
     ['resume', 'E_NO_QUORUM', () => ({ has_quorum: false })],
-    ['rebalance', 'E_NOT_STEERED'],
+    ['rebalance', 'E_ENGINE_OPERATION'],
     ['add host 10.0.0.8', 'E_NO_QUORUM', () => ({ has_quorum: false })],
     ['add host 10.0.0.8', 'E_NOT_MEMBER', () => ({ notes: [{ kind: 'not-member', text: '' }] })],
     ['remove host 10.0.0.5', 'E_IS_MASTER'],

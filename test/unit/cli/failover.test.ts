@@ -44,12 +44,12 @@ describe('ts switchover and ts failover', () => {
   });
 
   it('--local switches over only the masters of the first monitor, and reports each refusal', async () => {
-    const leading = (leads: boolean) => () => ({
+    const leading = (needs_drain: boolean) => () => ({
       monitor: '10.0.0.5:26379',
       is_drained: false,
       drain: null,
-      is_safe: !leads,
-      groups: [{ group: 'telemetry', engine: 'redis', leads, obstacle: null }],
+      is_safe: !needs_drain,
+      groups: [{ group: 'telemetry', engine: 'redis', needs_drain, blocker: null }],
     });
     bed.supervisor.host.check = leading(false);
     expect((await ts(['switchover', '--local', ...asked])).stdout).to.equal(

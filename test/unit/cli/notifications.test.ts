@@ -6,14 +6,14 @@ import { ts } from './ts-bed.js';
 
 const MAIL: ChannelDocument = {
   channel: 'mail ops@example.org',
-  waiting: 0,
+  pending: 0,
   sender: '10.0.0.5:26379',
   last_sent_at: '2027-01-15T08:00:00.000Z',
   problem: null,
 };
 const PROGRAM: ChannelDocument = {
   channel: 'program /etc/quorate/hook',
-  waiting: 2,
+  pending: 2,
   sender: null,
   last_sent_at: null,
   problem: '10.0.0.6:26379: /etc/quorate/hook: exited with 1',

@@ -75,7 +75,7 @@ Server    Role     Master    Replicas            Status    Last Changed    Lag
 
   it('server --json prints the groups exactly as the monitor sends them', async () => {
     const { stdout } = await ts(['show', 'server', '--json', ...at]);
-    expect(JSON.parse(stdout)).to.have.nested.property('groups[0].servers[0].evidence[2].sees', 'ok');
+    expect(JSON.parse(stdout)).to.have.nested.property('groups[0].servers[0].evidence[2].status', 'ok');
   });
 
   it('server ADDRESS prints all details of one server', async () => {

@@ -36,7 +36,7 @@ Lost Host    What Would Follow
 
 Failover    At Most    Last Time
 ----------  ---------  -----------
-notice      1.4 s      -
+detect      1.4 s      -
 fence       60 ms      -
 vote        700 ms     -
 promote     600 ms     -

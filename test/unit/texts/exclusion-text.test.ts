@@ -18,9 +18,9 @@ const note: Note = {
   kind: 'noSuccessor',
   master: S(5),
   replicas,
-  isLossEnough: true,
+  isPromotableWithLoss: true,
   isMasterRunning: false,
-  forcible: S(6),
+  forceCandidate: S(6),
 };
 
 describe('why no replica can be promoted', () => {

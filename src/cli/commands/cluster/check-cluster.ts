@@ -62,7 +62,7 @@ function renderReachTable(responses: CheckResponses, style?: Style): string {
 
 function cellOf({ document }: CompletedCheck, to: string): string {
   const paths = [
-    ...document.links.map(({ monitor, linked_seconds }) => ({ id: monitor, isOpen: linked_seconds !== null })),
+    ...document.links.map(({ monitor, connected_seconds }) => ({ id: monitor, isOpen: connected_seconds !== null })),
     ...document.servers.map(({ server, problem }) => ({ id: server, isOpen: problem === null })),
   ].filter(({ id }) => splitAddress(id).host === to);
   const closed = paths.filter(({ isOpen }) => !isOpen).map(({ id }) => splitAddress(id).port);

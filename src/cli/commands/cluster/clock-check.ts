@@ -25,7 +25,7 @@ export function clockResults(completed: readonly CompletedCheck[]): readonly Che
 
 /** As in NTP (RFC 5905, section 8): assumes symmetric delays, with an error of at most `uncertaintyMs`. */
 function clockOf({ host, document, sentAtMs, receivedAtMs }: CompletedCheck) {
-  const [askedAtMs, answeredAtMs] = [Date.parse(document.asked_at), Date.parse(document.answered_at)];
+  const [askedAtMs, answeredAtMs] = [Date.parse(document.received_at), Date.parse(document.responded_at)];
   return {
     host,
     aheadMs: (askedAtMs - sentAtMs + (answeredAtMs - receivedAtMs)) / 2,

@@ -47,7 +47,7 @@ function linkResults(completed: readonly CompletedCheck[]): readonly CheckResult
   const hosts = hostsOf(completed);
   const missing = completed.flatMap(({ host, document }) =>
     document.links
-      .filter(({ linked_seconds }) => linked_seconds === null)
+      .filter(({ connected_seconds }) => connected_seconds === null)
       .filter(({ is_initiator, monitor }) => is_initiator || !hosts.includes(splitAddress(monitor).host))
       .map(({ monitor, problem, hint }) => fail(host, `no link to the monitor ${monitor}: ${problem}`, hint)),
   );
@@ -69,7 +69,7 @@ function secretResults(completed: readonly CompletedCheck[]): readonly CheckResu
   const hosts = hostsOf(completed);
   const links = completed.flatMap(({ document }) => document.links);
   const between = links.filter(({ monitor }) => hosts.includes(splitAddress(monitor).host));
-  if (between.every(({ linked_seconds }) => linked_seconds !== null)) return [pass(hosts, 'secrets match')];
+  if (between.every(({ connected_seconds }) => connected_seconds !== null)) return [pass(hosts, 'secrets match')];
   const text = 'secrets cannot be compared without a link';
   return [{ result: 'unverified', hosts, text, hint: 'repair the links first' }];
 }

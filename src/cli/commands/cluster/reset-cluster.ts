@@ -51,7 +51,7 @@ async function previewResets(client: MonitorClient, options: ConfirmedOptions): 
     const preview = await client
       .get(`${groupPath(group)}/preview?reset`, factDocumentSchema)
       .catch((error: unknown) => {
-        if (error instanceof AppError && error.code === 'E_ONLY_WATCHED') return null;
+        if (error instanceof AppError && error.code === 'E_WATCH_ONLY') return null;
         throw error;
       });
     if (preview?.kind === 'reset') previews.push({ ...preview, group });
@@ -145,5 +145,5 @@ function goneHosts({ monitors, servers }: GroupDocument): readonly string[] {
 }
 
 function isUnreached({ evidence }: ServerDocument): boolean {
-  return evidence.every(({ sees }) => sees === 'silent' || sees === 'refused');
+  return evidence.every(({ status }) => status === 'silent' || status === 'refused');
 }

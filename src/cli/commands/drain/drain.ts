@@ -73,11 +73,13 @@ export async function undrain(io: Io, host: string, options: UndrainOptions): Pr
 
 async function previewDrain(io: Io, host: string, options: ChangeOptions): Promise<number> {
   const found = await withHostMonitor(io, host, options, checkHost);
-  const moves = found.groups.filter(({ leads }) => leads).map(({ group }) => `${group} would move to another host.`);
+  const moves = found.groups
+    .filter(({ needs_drain }) => needs_drain)
+    .map(({ group }) => `${group} would move to another host.`);
   const mark = found.drain === null ? `${host} would be drained.` : `${host} is already ${drainText(found.drain)}.`;
-  const lines = hasNoObstacle(found) ? [...moves, mark] : verdictOf(host, found);
+  const lines = hasNoBlocker(found) ? [...moves, mark] : verdictOf(host, found);
   io.stdout.write(options.json === true ? renderJson(found) : `${lines.map(printable).join('\n')}\n`);
-  return hasNoObstacle(found) ? EXIT.ok : EXIT.failed;
+  return hasNoBlocker(found) ? EXIT.ok : EXIT.failed;
 }
 
 function previewUndrain(found: HostDocument, { host, claim }: Draining): string {
@@ -97,8 +99,8 @@ function drainingOf(
 
 /** Rolls back a drain that this call started if the host does not become safe to restart. */
 export async function drainHost(io: Io, client: MonitorClient, draining: Draining): Promise<HostDocument> {
-  const before = await awaitHost(io, client, TIMEOUT_MS.before, hasNoObstacle);
-  if (!hasNoObstacle(before)) return before;
+  const before = await awaitHost(io, client, TIMEOUT_MS.before, hasNoBlocker);
+  if (!hasNoBlocker(before)) return before;
   const { host, claim, log } = draining;
   await post(client, '/api/v1/host/drain', claim);
   const owned = { ...draining, claim: { ...claim, force: false } };
@@ -119,7 +121,7 @@ export async function drainHost(io: Io, client: MonitorClient, draining: Drainin
 async function undrainHost(io: Io, client: MonitorClient, draining: Draining): Promise<void> {
   const { host, claim, log } = draining;
   await undrainGroups(io, client, draining).catch((cause: unknown) => {
-    if (!(cause instanceof AppError) || cause.code !== 'E_NOT_STEERED') throw cause;
+    if (!(cause instanceof AppError) || cause.code !== 'E_ENGINE_OPERATION') throw cause;
     if (claim.force) return log(`warning: ${cause.message}`);
     const hint = `${host} is still drained. Fix that and run ts undrain ${host} again, or skip these steps with --force.`;
     throw new AppError(cause.code, cause.message, { hint, cause });
@@ -127,7 +129,7 @@ async function undrainHost(io: Io, client: MonitorClient, draining: Draining): P
   await post(client, '/api/v1/host/undrain', claim);
 }
 
-/** Reverts each group but leaves the host marked as drained. Rejects with E_NOT_STEERED if a group refuses. */
+/** Reverts each group but leaves the host marked as drained. Rejects with E_ENGINE_OPERATION if a group refuses. */
 export async function undrainGroups(io: Io, client: MonitorClient, { claim, log }: Draining): Promise<void> {
   const failures: string[] = [];
   for (const { group } of (await checkHost(client)).groups) {
@@ -139,7 +141,7 @@ export async function undrainGroups(io: Io, client: MonitorClient, { claim, log 
     });
     if (done?.startsWith('Nothing') === false) log(`${group}: ${done}`);
   }
-  if (failures.length > 0) throw new AppError('E_NOT_STEERED', failures.join('; '));
+  if (failures.length > 0) throw new AppError('E_ENGINE_OPERATION', failures.join('; '));
 }
 
 /** Connects to the monitor on `host`. The port defaults to that of the configured monitors. */
@@ -179,15 +181,15 @@ async function drainGroups(
   groups: readonly HostGroupDocument[],
 ): Promise<HostDocument> {
   const timers = io.timers ?? systemTimers;
-  for (const [index, { group, engine, leads }] of groups.entries()) {
+  for (const [index, { group, engine, needs_drain }] of groups.entries()) {
     const [step, startedAtMs] = [`[${index + 1}/${groups.length}] ${group} (${engine})`, timers.nowMs()];
-    if (leads) log(`${step}: draining ...`);
+    if (needs_drain) log(`${step}: draining ...`);
     const done = await postInGroup(io, client, `${groupPath(group)}/drain`, claim).catch((cause: unknown) => {
       if (!(cause instanceof AppError)) throw cause;
       const hint = `${host} is NOT safe to restart. Fix that, and run ts drain ${host} again.`;
       throw new AppError(cause.code, `${group} is not drained: ${cause.message}`, { hint, cause });
     });
-    log(`${step}: ${done}${leads ? ` (${Math.round(timers.nowMs() - startedAtMs)} ms)` : ''}`);
+    log(`${step}: ${done}${needs_drain ? ` (${Math.round(timers.nowMs() - startedAtMs)} ms)` : ''}`);
   }
   return awaitHost(io, client, TIMEOUT_MS.after, ({ is_safe }) => is_safe);
 }
@@ -207,19 +209,19 @@ async function awaitHost(
   }
 }
 
-function hasNoObstacle({ groups }: HostDocument): boolean {
-  return groups.every(({ obstacle }) => obstacle === null);
+function hasNoBlocker({ groups }: HostDocument): boolean {
+  return groups.every(({ blocker }) => blocker === null);
 }
 
 export function verdictOf(host: string, found: HostDocument): readonly string[] {
   const owner = found.drain === null ? [] : [`${host} is ${drainText(found.drain)}.`];
   if (found.is_safe)
     return [...owner, `${host} is safe to restart.${found.is_drained ? ` Afterwards, run: ts undrain ${host}` : ''}`];
-  const lines = found.groups.flatMap(({ group, leads, obstacle }) => {
-    if (obstacle !== null) return `${group} depends on this host: ${obstacle}.`;
-    return leads ? `${group} is still active on this host.` : [];
+  const lines = found.groups.flatMap(({ group, needs_drain, blocker }) => {
+    if (blocker !== null) return `${group} depends on this host: ${blocker}.`;
+    return needs_drain ? `${group} is still active on this host.` : [];
   });
-  const advice = hasNoObstacle(found)
+  const advice = hasNoBlocker(found)
     ? `Run ts drain ${host} first.`
     : 'Fix the problems that ts show server reports first.';
   return [...owner, ...lines, `${host} is NOT safe to restart. ${advice}`];

@@ -124,7 +124,7 @@ async function firstFault(io: Io, options: RollingOptions, drained: string | nul
 async function rollHost(io: Io, options: RollingOptions, given: Draining, args: readonly string[]): Promise<void> {
   const { host, log } = given;
   const owned = { ...given, claim: { ...given.claim, force: false } };
-  const codes = [...TRANSIENT_CODES, 'E_NOT_STEERED', 'E_UNREACHABLE'] as const;
+  const codes = [...TRANSIENT_CODES, 'E_ENGINE_OPERATION', 'E_UNREACHABLE'] as const;
   const persist = (timeoutMs: number, request: (client: MonitorClient) => Promise<unknown>): Promise<unknown> =>
     retry(io, { codes, timeoutMs: Math.min(timeoutMs, readTimeoutMs(options)) }, () =>
       withHostMonitor(io, host, options, request),

@@ -19,10 +19,10 @@ export async function stepDown(io: Io, options: ChangeOptions): Promise<number> 
   const monitor = (await listMonitors(io, options)).slice(0, 1);
   return withMonitor(io, { ...options, monitor }, async (client) => {
     const host = await checkHost(client);
-    const leading = host.groups.filter(({ leads }) => leads).map(({ group }) => group);
+    const leading = host.groups.filter(({ needs_drain }) => needs_drain).map(({ group }) => group);
     // Only led groups have leases; the master of a watched group does not depend on its monitor.
     const all = await fetchGroups(client, options.group);
-    const groups = all.filter(({ group, lease }) => leading.includes(group) && lease.is_on);
+    const groups = all.filter(({ group, lease }) => leading.includes(group) && lease.is_enabled);
     if (groups.length === 0) progress.write(`No master is on the host of ${host.monitor}.\n`);
     const moves = groups.map(async ({ group, notes }) => {
       try {

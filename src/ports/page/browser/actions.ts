@@ -17,8 +17,8 @@ export interface Action {
 
 /** There are none during a master change, or for a watched group. */
 export function availableActions(group: GroupDocument): readonly Action[] {
-  const { asked, phase, servers, state } = group;
-  if (asked.leadership === 'watching' || phase !== 'stable') return [];
+  const { responder, phase, servers, state } = group;
+  if (responder.leadership === 'watching' || phase !== 'stable') return [];
   const replicas = servers.filter(({ role }) => role === 'replica');
   // A switchover needs a running master.
   const ready = state === 'no-master' ? [] : replicas.filter(({ is_ok }) => is_ok);

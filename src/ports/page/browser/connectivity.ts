@@ -16,7 +16,7 @@ export interface Connectivity {
 }
 
 export function connectivityOf(group: GroupDocument): Connectivity {
-  const self = hostOf(group.asked.monitor);
+  const self = hostOf(group.responder.monitor);
   const reaches = (from: string, to: string): Reachability => {
     if (from === to) return 'itself';
     const isLive = group.monitors.some(({ monitor, is_live }) => hostOf(monitor) === to && is_live);
@@ -40,9 +40,9 @@ function reachabilityOf({ servers, monitors }: GroupDocument, from: string, to: 
   const evidence = servers.find(({ host }) => host === to)?.evidence ?? [];
   const view = evidence.find(({ monitor }) => hostOf(monitor) === from);
   if (!isLive || view === undefined) return 'unknown';
-  if (view.sees !== 'silent') return 'yes';
+  if (view.status !== 'silent') return 'yes';
   // If even its local monitor gets no response, the server is hung, which says nothing about the network.
-  const isHung = evidence.some((each) => hostOf(each.monitor) === to && each.sees === 'silent');
+  const isHung = evidence.some((each) => hostOf(each.monitor) === to && each.status === 'silent');
   return isHung ? 'unknown' : 'no';
 }
 

@@ -17,14 +17,14 @@ interface LagLine {
 }
 
 /** The `count` replicas with the highest peak lag, and the value at the top of the chart. */
-export function lagLines({ servers, every_seconds }: LagDocument, count: number) {
+export function lagLines({ servers, interval_seconds }: LagDocument, count: number) {
   const known = servers.flatMap(({ server, lag_bytes }) => {
     const values = lag_bytes.filter((value) => value !== null);
     return values.length === 0 ? [] : [{ server, lag_bytes, peak: Math.max(...values) }];
   });
   const worst = known.toSorted((a, b) => b.peak - a.peak).slice(0, count);
   const top = Math.max(0, ...worst.map(({ peak }) => peak));
-  const step = (CHART.width * every_seconds) / HOUR_SECONDS;
+  const step = (CHART.width * interval_seconds) / HOUR_SECONDS;
   const lines = worst.map(
     ({ server, lag_bytes, peak }): LagLine => ({
       server,

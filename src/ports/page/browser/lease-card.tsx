@@ -8,19 +8,19 @@ export function LeaseCard({ group, addresses }: Pick<GroupDetails, 'group' | 'ad
   const { lease, monitors } = group;
   const promises = lease.promises.filter(({ local_monitor: localMonitor }) => localMonitor === lease.local_monitor);
   const remainingOf = (monitor: string): number | null =>
-    promises.find((each) => each.monitor === monitor)?.left_ms ?? null;
-  const longest = Math.max(1, lease.held_ms ?? 0, ...promises.map(({ left_ms }) => left_ms));
+    promises.find((each) => each.monitor === monitor)?.remaining_ms ?? null;
+  const longest = Math.max(1, lease.remaining_ms ?? 0, ...promises.map(({ remaining_ms }) => remaining_ms));
   return (
     <section class="card">
       <h2>Lease{addresses.addresses.length > 0 && ' and virtual address'}</h2>
-      {!lease.is_on && <p class="muted">This group does not use a lease.</p>}
-      {lease.is_on && (
+      {!lease.is_enabled && <p class="muted">This group does not use a lease.</p>}
+      {lease.is_enabled && (
         <>
           <table class="lease">
             <tbody>
               <tr class="master">
                 <th scope="row">Lease of {group.master}</th>
-                <Remaining ms={lease.held_ms} longest={longest} />
+                <Remaining ms={lease.remaining_ms} longest={longest} />
               </tr>
               {monitors.map(({ monitor }) => (
                 <tr key={monitor}>
@@ -59,14 +59,17 @@ function Remaining({ ms, longest }: { ms: number | null; longest: number }) {
  * the lease.
  */
 function addressText(
-  { address, is_here, held_seconds }: VirtualAddressDocument,
+  { address, is_assigned, held_seconds }: VirtualAddressDocument,
   { group, addresses: { monitor, local_monitor: localMonitor } }: Pick<GroupDetails, 'group' | 'addresses'>,
 ): string {
-  if (!is_here && localMonitor === null) return `${address} is not assigned to any host.`;
+  if (!is_assigned && localMonitor === null) return `${address} is not assigned to any host.`;
   const since = held_seconds === null ? '' : ` for ${ageText(held_seconds * 1000)}`;
-  const location = is_here ? `has been on ${hostOf(monitor)}${since}` : `is assigned to ${hostOf(localMonitor ?? '')}`;
-  const { held_ms } = group.lease;
-  const expiry = held_ms === null ? '' : ` It expires in ${secondsText(held_ms)} unless the lease is renewed.`;
+  const location = is_assigned
+    ? `has been on ${hostOf(monitor)}${since}`
+    : `is assigned to ${hostOf(localMonitor ?? '')}`;
+  const { remaining_ms } = group.lease;
+  const expiry =
+    remaining_ms === null ? '' : ` It expires in ${secondsText(remaining_ms)} unless the lease is renewed.`;
   return `${address} ${location}.${expiry}`;
 }
 

@@ -9,7 +9,7 @@ import { ts } from '../ts-bed.js';
 const MAC = '02:00:00:00:00:05';
 
 function answerOf(host: string, change: Partial<VirtualAddressDocument> = {}): VirtualAddressesDocument {
-  const away = { is_here: false, held_seconds: null, kernel_seconds: null, seen_at: MAC, problem: null };
+  const away = { is_assigned: false, held_seconds: null, lifetime_seconds: null, mac_address: MAC, problem: null };
   const addresses = [{ address: '10.0.0.100/32', interface: 'eth0', ...away, ...change }];
   return { group: 'telemetry', monitor: `${host}:26379`, local_monitor: '10.0.0.5:26379', addresses };
 }
@@ -19,7 +19,7 @@ const viewsOf = (answers: readonly VirtualAddressesDocument[], silent: readonly 
   virtualAddressViews({ answers, silent, servers: SERVERS });
 const unaware = (host: string): VirtualAddressesDocument => ({ ...answerOf(host), addresses: [] });
 
-const here = { is_here: true, held_seconds: 50, kernel_seconds: 3 };
+const here = { is_assigned: true, held_seconds: 50, lifetime_seconds: 3 };
 
 describe('the table of virtual addresses', () => {
   it('has one row per address, with every host that confirms it', () => {
@@ -104,8 +104,8 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
   });
 
   it('counts a host as confirming only if it sees the address at the MAC address of its holder', () => {
-    const other = answerOf('10.0.0.6', { seen_at: '02:00:00:00:00:09' });
-    const views = viewsOf([answerOf('10.0.0.5', here), other, answerOf('10.0.0.7', { seen_at: null })]);
+    const other = answerOf('10.0.0.6', { mac_address: '02:00:00:00:00:09' });
+    const views = viewsOf([answerOf('10.0.0.5', here), other, answerOf('10.0.0.7', { mac_address: null })]);
     expect(views[0]?.confirmed_by).to.deep.equal([]);
   });
 

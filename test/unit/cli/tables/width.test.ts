@@ -44,7 +44,7 @@ const ADDRESS = {
   should_be_at: HOSTS[0]!,
   is_at: HOSTS.slice(0, 2),
   held_seconds: 50,
-  kernel_seconds: 3,
+  lifetime_seconds: 3,
   confirmed_by: HOSTS,
   is_ok: false,
   problems: [],

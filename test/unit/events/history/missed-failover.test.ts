@@ -15,9 +15,9 @@ const closed = (n: number, atMs: number): EventDocument => ({
 });
 
 /** A request that was carried out. */
-const asked = (atMs: number, end: string, given: object = {}): EventDocument => ({
+const asked = (atMs: number, end: string, args: object = {}): EventDocument => ({
   ...told(6, atMs, 'request', `somebody asked for ${end}`),
-  data: { request: `POST /api/v1/groups/g/${end}`, outcome: 'done', given: JSON.stringify(given) },
+  data: { request: `POST /api/v1/groups/g/${end}`, outcome: 'done', args: JSON.stringify(args) },
 });
 
 const lost = (atMs: number) => [told(6, atMs, 'server-down'), told(6, atMs + 1, 'master-down')];

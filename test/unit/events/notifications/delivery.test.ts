@@ -23,7 +23,7 @@ describe('notifications', () => {
     await pass(5000);
     expect(idsOf(arrived)).to.deep.equal(ids);
     expect(new Set(arrived.map(({ by }) => by))).to.deep.equal(new Set([5]));
-    expect(stateOn(7)).to.deep.include({ waiting: 0, sender: M(5), problem: null });
+    expect(stateOn(7)).to.deep.include({ pending: 0, sender: M(5), problem: null });
   });
 
   it('leave a note on every monitor while the receiver cannot be reached', async () => {
@@ -67,7 +67,7 @@ describe('notifications', () => {
     ids.push(happen(6));
     await pass(1500);
     for (const n of [5, 6, 7]) {
-      expect(stateOn(n)).to.deep.include({ waiting: 2, sender: M(5), problem: `${M(5)}: no route` });
+      expect(stateOn(n)).to.deep.include({ pending: 2, sender: M(5), problem: `${M(5)}: no route` });
     }
     await pass(15_000);
     expect(arrived).to.deep.equal(ids.map((id) => ({ by: 6, id })));
@@ -77,7 +77,7 @@ describe('notifications', () => {
     // The first monitor is tried again, so that the others do not have to know when it has recovered.
     walledOff.clear();
     await pass(300_000);
-    expect(stateOn(6)).to.deep.include({ waiting: 0, sender: M(5), problem: null });
+    expect(stateOn(6)).to.deep.include({ pending: 0, sender: M(5), problem: null });
     happen(6);
     await pass(2000);
     expect(arrived.at(-1)?.by).to.equal(5);
@@ -131,7 +131,7 @@ describe('notifications', () => {
     const id = happen(5);
     await pass(5000);
     expect(arrived).to.have.deep.members([5, 6].map((by) => ({ by, id })));
-    expect(stateOn(5)).to.deep.include({ waiting: 0, sender: null, problem: `${M(7)}: no route` });
+    expect(stateOn(5)).to.deep.include({ pending: 0, sender: null, problem: `${M(7)}: no route` });
   });
 
   it('come from monitors that have the channel', async () => {

@@ -18,7 +18,7 @@ describe('the audit log', () => {
     from: '10.0.0.9:5000',
     request: 'SENTINEL FAILOVER',
     group: 'telemetry',
-    given: 'telemetry',
+    args: 'telemetry',
     outcome: 'done',
     durationMs: 12,
   };

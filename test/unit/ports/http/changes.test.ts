@@ -18,7 +18,7 @@ const REFUSALS: readonly (readonly [RefusalCode, number])[] = [
   ['E_IS_MASTER', 409],
   ['E_NOT_READY', 409],
   ['E_NOT_MEMBER', 421],
-  ['E_ONLY_WATCHED', 409],
+  ['E_WATCH_ONLY', 409],
   ['E_ROLLED_BACK', 409],
   ['E_NO_QUORUM', 503],
   ['E_NO_MASTER', 503],

@@ -26,7 +26,7 @@ describe('the forecasts over HTTP', () => {
     expect(json).to.have.nested.property('servers[1].text', 'would take over');
     expect(json).to.have.nested.property('hosts[0].kind', 'master-replaced');
     expect(json).to.have.nested.property('hosts[0].host', '10.0.0.5');
-    expect(json).to.have.nested.property('budget[0].part', 'notice');
+    expect(json).to.have.nested.property('budget[0].phase', 'detect');
     expect(json).to.have.nested.property('budget[2].last_ms').that.is.above(0);
   });
 

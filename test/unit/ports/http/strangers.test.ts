@@ -73,16 +73,16 @@ describe('an unknown client on the HTTP port', () => {
       headers: { 'Quorate-User': 'J%C3%BCrgen' },
     });
     await open.server.close();
-    const shown = [...bed.reception.entries, ...open.reception.entries].map(({ by, request, given, outcome }) => [
+    const shown = [...bed.reception.entries, ...open.reception.entries].map(({ by, request, args, outcome }) => [
       by,
       request,
-      given,
+      args,
       outcome,
     ]);
     const request = 'POST /api/v1/groups/telemetry/failover';
     expect(shown).to.deep.equal([
       [null, request, '', 'E_UNAUTHORIZED'],
-      ['own host', request, '{"accept_loss_bytes":1}', 'done'],
+      ['local', request, '{"accept_loss_bytes":1}', 'done'],
     ]);
     expect(bed.reception.entries[0]).to.include({ port: 'HTTP', group: 'telemetry' });
     expect(open.reception.entries[0]).to.include({ user: 'Jürgen' });
@@ -112,7 +112,7 @@ describe('an unknown client on the HTTP port', () => {
       await ask(open, asked, { method, body: {} });
       await open.server.close();
       expect(open.reception.entries.map(({ by, request }) => [by, request])).to.deep.equal([
-        ['own host', `${method} ${asked}`],
+        ['local', `${method} ${asked}`],
       ]);
     });
   }

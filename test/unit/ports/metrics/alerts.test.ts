@@ -20,12 +20,12 @@ interface Report {
   readonly isWritable?: boolean;
   readonly methods?: readonly FenceAttempt[];
   /** The number of events queued for a webhook. */
-  readonly waiting?: number;
+  readonly pending?: number;
 }
 
-async function scrapeOf({ snapshot = {}, isWritable = true, methods = [], waiting = 0 }: Report): Promise<string> {
+async function scrapeOf({ snapshot = {}, isWritable = true, methods = [], pending = 0 }: Report): Promise<string> {
   const supervisor = createFakeSupervisor([{ ...HEALTHY, ...snapshot }], {
-    notifications: () => [{ channel: 'webhook', waiting, sender: null, last_sent_at: null, problem: null }],
+    notifications: () => [{ channel: 'webhook', pending, sender: null, last_sent_at: null, problem: null }],
     listenToFenceAttempts: (listener) => {
       queueMicrotask(() => methods.forEach((method) => listener('telemetry', method)));
       return () => undefined;
@@ -102,7 +102,7 @@ const FAULTS: readonly (readonly [string, readonly (Report | null)[], Readonly<R
     ['diverged writes cannot be saved', [diverged, {}, {}], { 55: [], 60: ['QuorateDivergedWritesNotSaved'] }],
     [
       'a webhook stops accepting events',
-      [{ waiting: 3 }, { waiting: 3 }, null],
+      [{ pending: 3 }, { pending: 3 }, null],
       { 895: [], 900: ['QuorateNotificationsPending'] },
     ],
   ];

@@ -96,8 +96,8 @@ describe('the metrics', () => {
   it('count pending notifications per channel, without exposing recipients', async () => {
     const state = { sender: null, last_sent_at: null, problem: null };
     supervisor.notifications = () => [
-      { channel: 'mail ops@example.com, boss@example.com', waiting: 3, ...state },
-      { channel: 'syslog 10.0.0.26', waiting: 0, ...state },
+      { channel: 'mail ops@example.com, boss@example.com', pending: 3, ...state },
+      { channel: 'syslog 10.0.0.26', pending: 0, ...state },
     ];
     expect(await valueOf('quorate_notifications_pending', { group: 'telemetry', channel: 'mail' })).to.equal(3);
     expect(await valueOf('quorate_notifications_pending', { group: 'telemetry', channel: 'syslog' })).to.equal(0);

@@ -105,11 +105,11 @@ describe('an unauthenticated client on the RESP port', () => {
     bed = await startTestServer({ password: 'secret' });
     await replies(['SENTINEL FAILOVER telemetry', 'PING', 'AUTH wrong']);
     await replies(['SENTINEL FAILOVER telemetry'], ['AUTH', 'secret']);
-    const shown = bed.reception.entries.map(({ by, request, group, given, outcome }) => [
+    const shown = bed.reception.entries.map(({ by, request, group, args, outcome }) => [
       by,
       request,
       group,
-      given,
+      args,
       outcome,
     ]);
     expect(shown).to.deep.equal([

@@ -42,6 +42,6 @@ describe('a forced promotion', () => {
   it('is suggested for a barred server last, and reports that it is barred', () => {
     const { state } = afterLoss({ neverPromoted: [S(7)] });
     expect(bestForcible(state)).to.equal(S(6));
-    expect(previewOf(state, { kind: 'force', server: S(7) })).to.include({ isBarred: true });
+    expect(previewOf(state, { kind: 'force', server: S(7) })).to.include({ neverPromote: true });
   });
 });

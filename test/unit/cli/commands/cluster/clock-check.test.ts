@@ -9,8 +9,8 @@ function answer(host: string, { aheadMs = 0, thereMs = 1, backMs = 1 }) {
   const askedAtMs = START_MS + aheadMs + thereMs;
   const document = {
     ...sampleCheck(host),
-    asked_at: new Date(askedAtMs).toISOString(),
-    answered_at: new Date(askedAtMs + 2000).toISOString(),
+    received_at: new Date(askedAtMs).toISOString(),
+    responded_at: new Date(askedAtMs + 2000).toISOString(),
   };
   return { host, document, sentAtMs: 0, receivedAtMs: thereMs + 2000 + backMs };
 }

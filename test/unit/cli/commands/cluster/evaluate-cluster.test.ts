@@ -25,12 +25,12 @@ function judge(changes: Readonly<Record<string, Change>>, { isWhole = false } = 
 /** Without the link between these hosts. */
 function unlinked(host: string, other: string, problem: string): Partial<CheckDocument> {
   const links = sampleCheck(host).links.map((link) =>
-    link.monitor.startsWith(other) ? { ...link, linked_seconds: null, problem } : link,
+    link.monitor.startsWith(other) ? { ...link, connected_seconds: null, problem } : link,
   );
   return { links };
 }
 
-const at = (time: string) => ({ asked_at: `2027-01-15T${time}Z`, answered_at: `2027-01-15T${time}Z` });
+const at = (time: string) => ({ received_at: `2027-01-15T${time}Z`, responded_at: `2027-01-15T${time}Z` });
 
 describe('the check of a cluster', () => {
   it('passes when every monitor finds nothing wrong and all agree', () => {

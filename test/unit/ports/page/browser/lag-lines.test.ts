@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { lagLines, legendText } from '../../../../../src/ports/page/browser/lag-lines.js';
 
 const lag = (...all: (number | null)[][]) => ({
-  every_seconds: 10,
+  interval_seconds: 10,
   servers: all.map((lag_bytes, n) => ({ server: `10.0.0.${n + 5}`, lag_bytes })),
 });
 
