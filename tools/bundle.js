@@ -1,5 +1,6 @@
-// Node needs about 1 ms to load each module, and a monitor has a thousand. It must be back within its lease after a restart,
-// so the programs are bundled into a few files.
+// Bundles the programs into a few files. Node takes about 1 ms to load a module and a monitor has a thousand, but a
+// restarted monitor must be back before its lease expires.
+
 import { readdirSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { build } from 'esbuild';
@@ -17,11 +18,11 @@ const COMMON = {
   logLevel: 'warning',
 };
 
-/** All bundles must use the same class for errors. */
+/** Kept external, so that all bundles share one `AppError` class. */
 const ERRORS = './dist/src/platform/errors.js';
 
-// The everyday commands of ts are one file. What they load with import() stays outside, or Node would parse it at every
-// start. The simulator is not bundled at all: its threads load it by the name of a file.
+// The everyday commands of ts form one file. Whatever they load with import() is left out, so that Node does not parse
+// it on every start. The simulator is not bundled at all, because its worker threads load it by file name.
 const largeCommands = new Set();
 const leaveOutLargeCommands = (bundler) =>
   bundler.onResolve({ filter: /^\.\// }, ({ kind, path, resolveDir }) => {
@@ -61,12 +62,12 @@ await build({
 const programs = ['main/quorated.js', 'main/quorate-postgres.js', 'main/quorate-allow.js', ...largeCommands];
 const { metafile } = await build({
   ...COMMON,
-  // One flat directory: esbuild writes the path of an external file as seen from there.
+  // The output is flat, because esbuild writes the paths of external files relative to the output directory.
   entryPoints: programs.map((module) => ({ in: `dist/src/${module}`, out: flat(module) })),
   outdir: 'dist/programs',
   splitting: true,
   metafile: true,
-  // These drivers load optional modules by themselves, and only some groups need them.
+  // These drivers load optional modules dynamically, and only some groups need them.
   external: [ERRORS, 'amqplib', 'mongodb', 'nodemailer', 'pg'],
 });
 for (const name of readdirSync('dist/programs')) {

@@ -1,3 +1,6 @@
+// `npm run screenshots`: retakes the guide's screenshots of the live page, with groups that the real core supervises in
+// a simulated cluster.
+
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,24 +16,23 @@ import { createTellingWorld } from '../test/kit/worlds/telling-world.js';
 import { startBrowser } from '../test/kit/browser.js';
 
 const FOLDER = join(ROOT, 'docs/guides/page');
-/** How long a group runs well before something happens to it, and how long after that the snapshot is taken. */
-const WELL_MS = 30_000;
+/** How long a group is healthy before the fault, and how long after it the screenshot is taken. */
+const HEALTHY_MS = 30_000;
 const SINCE_MS = 5000;
 
-/** A group that the real core supervises in a simulated cluster. */
 interface Scene {
   readonly state: State;
   readonly snapshot: GroupSnapshot;
   readonly events: readonly EventDocument[];
 }
 
-/** `happen`: what happens to the hosts 5, 6 and 7, before the monitor on host 5 is asked. */
+/** `happen` injects faults on hosts 5, 6 and 7. The scene is the view of the monitor on host 5. */
 function play(group: string, happen: (world: World) => void = () => undefined): Scene {
-  const unixOffsetMs = NOW_UNIX_MS - WELL_MS - SINCE_MS;
+  const unixOffsetMs = NOW_UNIX_MS - HEALTHY_MS - SINCE_MS;
   const { world, told } = createTellingWorld(group, {
     settings: { group, unixOffsetMs, lease: { lengthMs: 5000, marginMs: 500, unfenceableMs: 5000 } },
   });
-  world.run(WELL_MS);
+  world.run(HEALTHY_MS);
   happen(world);
   world.run(SINCE_MS);
   const list = createEventList();
@@ -45,8 +47,7 @@ function play(group: string, happen: (world: World) => void = () => undefined): 
 const loseHost = (world: World): void => world.network.cut(7);
 const loseMaster = (world: World): void => world.killServer(5);
 
-/** A snapshot in the guide. */
-interface Snapshot {
+interface Screenshot {
   readonly name: string;
   readonly scenes: readonly Scene[];
   readonly size?: { readonly width: number; readonly height: number };
@@ -56,7 +57,7 @@ interface Snapshot {
 
 const wholePage = (page: Page): Promise<Buffer> => page.screenshot({ fullPage: true });
 
-const SNAPSHOTS: readonly Snapshot[] = [
+const SCREENSHOTS: readonly Screenshot[] = [
   {
     name: 'groups',
     scenes: [
@@ -102,8 +103,7 @@ const SNAPSHOTS: readonly Snapshot[] = [
   },
 ];
 
-/** Shows the groups in the real page, at the time at which they are well or not. */
-async function draw(browser: Browser, { scenes, size, colorScheme, take }: Snapshot): Promise<Buffer> {
+async function draw(browser: Browser, { scenes, size, colorScheme, take }: Screenshot): Promise<Buffer> {
   const bed = await startHttpBed({ lag: { lags: lagsOfAnHour } });
   bed.supervisor.snapshots = scenes.map(({ snapshot }) => snapshot);
   const sceneOf = (group: string): Scene => scenes.find(({ snapshot }) => snapshot.group === group)!;
@@ -118,10 +118,10 @@ async function draw(browser: Browser, { scenes, size, colorScheme, take }: Snaps
   await page.clock.setFixedTime(NOW_UNIX_MS);
   await page.goto(`http://${bed.host}:${bed.server.port}/`);
   await page.waitForSelector(scenes.length === 1 ? 'text=If a host fails' : '.groups');
-  const snapshot = await take(page);
+  const png = await take(page);
   await page.close();
   await bed.server.close();
-  return snapshot;
+  return png;
 }
 
 /** A quiet hour, in which a replica fell behind for some minutes. */
@@ -134,13 +134,13 @@ function lagsOfAnHour(): ReadonlyMap<string, readonly number[]> {
   return new Map([6, 7].map((n) => [`10.0.0.${n}:6379`, samples.map((place) => lagAt(n, place))]));
 }
 
-/** With fewer colours a snapshot needs a third of the room. */
+/** Reducing the palette shrinks the file to a third. */
 function compressed(png: Buffer): Buffer {
   return execFileSync('pngquant', ['--speed', '1', '64', '-'], { input: png });
 }
 
 const browser = await startBrowser();
-for (const snapshot of SNAPSHOTS) {
-  writeFileSync(join(FOLDER, `${snapshot.name}.png`), compressed(await draw(browser, snapshot)));
+for (const screenshot of SCREENSHOTS) {
+  writeFileSync(join(FOLDER, `${screenshot.name}.png`), compressed(await draw(browser, screenshot)));
 }
 await browser.close();

@@ -1,6 +1,7 @@
+// Launches Debian's Chromium, with its background network traffic disabled.
+
 import { chromium, type Browser } from 'playwright-core';
 
-/** Starts the real Chromium, without its own traffic to the internet. */
 export function startBrowser(): Promise<Browser> {
   return chromium.launch({
     executablePath: '/usr/bin/chromium',

@@ -1,3 +1,5 @@
+// TLS certificates for tests, generated with openssl.
+
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -5,7 +7,7 @@ import { runCommand } from './run-command.js';
 
 const NEW_KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
 
-/** A certificate authority of a test, with one certificate for servers at `addresses` and clients. */
+/** A test CA, and one certificate that serves both servers and clients. */
 export interface Certificates {
   readonly ca: string;
   readonly cert: string;

@@ -1,10 +1,11 @@
+// A clock that only the test advances.
+
 import type { Timers } from '../../src/platform/timers.js';
 
-/** A clock that only the test moves. */
 export interface ManualTimers extends Timers {
-  /** Moves the clock, and runs everything that is due until then, in order. */
+  /** Runs the timers that become due, in order. */
   advance(ms: number): void;
-  /** The delays of all waiting timers, from now. */
+  /** The remaining delays of all pending timers. */
   waiting(): number[];
 }
 

@@ -1,6 +1,8 @@
+// Runs a program to completion.
+
 import { execFile } from 'node:child_process';
 
-/** Runs a program to its end, and returns its output. If it fails, throws its error output. */
+/** Resolves with standard output, or rejects with standard error. */
 export function runCommand(program: string, args: readonly string[], timeoutMs = 10_000): Promise<string> {
   return new Promise((resolve, reject) => {
     execFile(program, args, { timeout: timeoutMs }, (error, stdout, stderr) => {

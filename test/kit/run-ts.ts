@@ -1,8 +1,10 @@
+// Runs `ts` in the test's own process.
+
 import type { Io } from '../../src/cli/terminal/io.js';
 
 /**
- * Runs one command line of `ts` in this process. Mocha loads the modules of a test with `require()`, and a command loads
- * its own with `import()`: without the `import()` here there would be two of each, also of the class of its errors.
+ * Mocha loads a test's modules with `require()`, while a command loads its own with `import()`. Without the `import()`
+ * here, each module would exist twice, including the error class.
  */
 export async function runTs(argv: readonly string[], io: Io): Promise<number> {
   const main = await import('../../src/cli/main.js');

@@ -1,2 +1,4 @@
-/** A limit for things that happen at once, also on a busy machine. The benches measure how fast they really are. */
+// A shared timeout for tests.
+
+/** For things that should happen immediately, with room for a busy machine. The benchmarks measure actual speed. */
 export const SOON_MS = 10_000;

@@ -1,4 +1,5 @@
-/** Runs something in a time zone such as `Europe/Berlin`, and then goes back to the one of this machine. */
+// Runs a function in another time zone, such as `Europe/Berlin`.
+
 export function inTimeZone<T>(zone: string, run: () => T): T {
   const own = process.env['TZ'];
   process.env['TZ'] = zone;

@@ -1,7 +1,9 @@
+// Polls a boolean condition with a deadline.
+
 import { waitUntil } from '../../tools/local-hosts/deadline.js';
 import { systemTimers as timers } from '../../src/platform/timers.js';
 
-/** Polls until the condition holds. After the limit it throws, with the name of the condition and the last error. */
+/** A timeout error names the condition, and includes the last error that it threw. */
 export async function waitFor(
   what: string,
   condition: () => Promise<boolean> | boolean,
@@ -9,7 +11,7 @@ export async function waitFor(
 ): Promise<void> {
   const missing = async () => {
     try {
-      return (await condition()) ? null : 'it has not come';
+      return (await condition()) ? null : 'the condition is still false';
     } catch (error) {
       return String(error);
     }

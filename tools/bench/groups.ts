@@ -1,3 +1,5 @@
+// `npm run bench:groups`: failover times of application and command groups, and the idle cost of watched groups.
+
 import { renderTextTable } from '../../src/cli/tables/text-table.js';
 import { pause, systemTimers as timers } from '../../src/platform/timers.js';
 import { Fleet, HOSTS } from '../../test/kit/fleet/fleet.js';
@@ -8,14 +10,14 @@ import { waitFor } from '../../test/kit/wait-for.js';
 import { startWebMembers } from '../../test/kit/fleet/web-members.js';
 import { Work } from '../../test/kit/fleet/work.js';
 import { labObstacle } from '../../test/kit/lab/hosts/permission.js';
-import { median } from './statistics.js';
+import { median } from './report.js';
 import { cpuMs } from './process-usage.js';
 
 const KILLS = 9;
 const SWITCHOVERS = 5;
-const REST_MS = 30_000;
+const IDLE_MS = 30_000;
 
-/** All with the default times. Each returns what it measures, and its values. */
+/** All use the default timeouts. Each returns a label and its samples. */
 const SCENARIOS: Readonly<Record<string, (fleet: Fleet) => Promise<readonly [string, number[]]>>> = {
   leader: async (fleet) => {
     const work = new Work(fleet);
@@ -34,7 +36,7 @@ const SCENARIOS: Readonly<Record<string, (fleet: Fleet) => Promise<readonly [str
       times.push((await work.after(token)).atUnixMs - sinceMs);
       await Promise.all(wrappers.map((each) => each.restart()));
     }
-    return ['ms from kill -9 until another program works', times];
+    return ['ms from kill -9 until another program leads', times];
   },
   command: async (fleet) => {
     const volumes = new Volumes(fleet);
@@ -55,10 +57,12 @@ const SCENARIOS: Readonly<Record<string, (fleet: Fleet) => Promise<readonly [str
     }
     return ['ms without an export in a switchover', times];
   },
-  http: async (fleet) => (await startWebMembers(fleet, 80), atRest(fleet, { engine: 'http' })),
-  mongodb: async (fleet) => (await startMongods(fleet, MONGOD_BIN ?? 'mongod'), atRest(fleet, { engine: 'mongodb' })),
+  http: async (fleet) => (await startWebMembers(fleet, 80), measureIdle(fleet, { engine: 'http' })),
+  mongodb: async (fleet) => (
+    await startMongods(fleet, MONGOD_BIN ?? 'mongod'), measureIdle(fleet, { engine: 'mongodb' })
+  ),
   rabbitmq: async (fleet) => (
-    await new RabbitCluster(fleet).start(), atRest(fleet, { engine: 'rabbitmq', auth: RABBIT_LOGIN })
+    await new RabbitCluster(fleet).start(), measureIdle(fleet, { engine: 'rabbitmq', auth: RABBIT_LOGIN })
   ),
 };
 
@@ -67,7 +71,7 @@ const wanted = process.argv.length > 2 ? process.argv.slice(2) : usual;
 const obstacle = labObstacle();
 if (obstacle !== null || !wanted.every((name) => usual.includes(name))) {
   process.stdout.write(
-    `${obstacle ?? `usage: npm run bench:groups [-- ${usual.join(' ')}]; mongodb needs MONGOD_BIN`}\n`,
+    `${obstacle ?? `usage: npm run bench:groups [-- ${usual.join(' ')}]; mongodb requires MONGOD_BIN`}\n`,
   );
   process.exit(1);
 }
@@ -78,17 +82,17 @@ for (const name of wanted) {
   await fleet.close();
   rows.push([name, what, ...[median(values), Math.min(...values), Math.max(...values), values.length].map(String)]);
 }
-process.stdout.write(renderTextTable(['Scenario', 'What', 'Median', 'Min', 'Max', 'Values'], rows));
+process.stdout.write(renderTextTable(['Scenario', 'Metric', 'Median', 'Min', 'Max', 'Samples'], rows));
 
-/** The whole process of each monitor, which has only this group. */
-async function atRest(fleet: Fleet, keys: object): Promise<readonly [string, number[]]> {
+/** Measures the whole process of each monitor, with this as its only group. */
+async function measureIdle(fleet: Fleet, keys: object): Promise<readonly [string, number[]]> {
   await fleet.startMonitors([{ name: 'one', servers: fleet.addresses, ...keys }]);
   await fleet.settle('one', 90_000);
   await pause(timers, 15_000);
   const before = [...fleet.monitors.values()].map((monitor) => ({ pid: monitor.pid(), ms: cpuMs(monitor.pid()) }));
-  await pause(timers, REST_MS);
+  await pause(timers, IDLE_MS);
   return [
-    '% of a core for a monitor at rest',
-    before.map(({ pid, ms }) => Math.round((10_000 * (cpuMs(pid) - ms)) / REST_MS) / 100),
+    '% of a core for an idle monitor',
+    before.map(({ pid, ms }) => Math.round((10_000 * (cpuMs(pid) - ms)) / IDLE_MS) / 100),
   ];
 }

@@ -1,10 +1,11 @@
+// Runs redis-sentinel with a typical configuration, as the baseline of the benchmarks.
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PORTS } from '../local-hosts/free-ports.js';
 import type { MonitorKind, MonitorPlan } from '../local-hosts/monitor-process.js';
 import { askRedis } from '../local-hosts/redis-client.js';
 
-/** Redis Sentinel, for comparison, as its users run it. */
 export function redisSentinelKind({ redisSentinel }: { redisSentinel: string }): MonitorKind {
   return {
     name: 'redis-sentinel',
@@ -38,23 +39,22 @@ function sentinelConf({ address, servers, dir, group, downAfterMs }: MonitorPlan
 }
 
 async function missing(plans: readonly MonitorPlan[]): Promise<string | null> {
-  const lacks = await Promise.all(
+  const reasons = await Promise.all(
     plans.map(({ address, group, monitors }) => {
       const ask = (...command: [string, ...string[]]) => askRedis({ address, port: PORTS.resp, command });
-      return sentinelLack({ address, ask }, group, monitors.length - 1);
+      return sentinelObstacle({ address, ask }, group, monitors.length - 1);
     }),
   );
-  return lacks.find((lack) => lack !== null) ?? null;
+  return reasons.find((reason) => reason !== null) ?? null;
 }
 
-/** A Redis Sentinel, and a way to ask it. */
 interface AskedSentinel {
   readonly address: string;
   ask(...command: [string, ...string[]]): Promise<unknown>;
 }
 
-/** Why a Sentinel is not ready; null when it is. It must know `others` Sentinels, and see as many linked replicas. */
-export async function sentinelLack(sentinel: AskedSentinel, group: string, others: number): Promise<string | null> {
+/** Null once the Sentinel knows `others` Sentinels and as many connected replicas; otherwise the reason. */
+export async function sentinelObstacle(sentinel: AskedSentinel, group: string, others: number): Promise<string | null> {
   const { address } = sentinel;
   try {
     const master = mapOf(await sentinel.ask('SENTINEL', 'MASTER', group));
@@ -62,7 +62,7 @@ export async function sentinelLack(sentinel: AskedSentinel, group: string, other
     if (master.get('num-other-sentinels') !== String(others)) return `${address} does not know every other Sentinel`;
     const replicas = await sentinel.ask('SENTINEL', 'REPLICAS', group);
     const linked = listOf(replicas).filter((replica) => isLinkedReplica(mapOf(replica)));
-    return linked.length === others ? null : `${address} sees ${linked.length} replicas linked`;
+    return linked.length === others ? null : `${address} sees ${linked.length} connected replicas`;
   } catch (error) {
     return `${address}: ${String(error)}`;
   }
@@ -72,10 +72,10 @@ function isLinkedReplica(replica: ReadonlyMap<string, string>): boolean {
   return replica.get('flags') === 'slave' && replica.get('master-link-status') === 'ok';
 }
 
-/** Sentinel writes a map as a flat list of names and values. */
+/** Sentinel encodes a map as a flat list of names and values. */
 function mapOf(reply: unknown): ReadonlyMap<string, string> {
   const words = listOf(reply).map(String);
-  return new Map(words.flatMap((word, place) => (place % 2 === 0 ? [[word, words[place + 1] ?? ''] as const] : [])));
+  return new Map(words.flatMap((word, index) => (index % 2 === 0 ? [[word, words[index + 1] ?? ''] as const] : [])));
 }
 
 function listOf(reply: unknown): readonly unknown[] {

@@ -1,5 +1,13 @@
-import { median } from './statistics.js';
-import type { Sample } from './scenario.js';
+// Benchmark samples, and the tables that summarize them.
+
+import { renderTextTable } from '../../src/cli/tables/text-table.js';
+
+/** One measured value. Samples of the same metric are aggregated across runs. */
+export interface Sample {
+  readonly metric: string;
+  readonly unit: 'ms' | '%' | 'MB' | 'writes' | 'responses';
+  readonly value: number;
+}
 
 /** All samples of one metric of one scenario, for one kind of monitor. */
 export interface Series {
@@ -11,7 +19,6 @@ export interface Series {
   readonly values: readonly number[];
 }
 
-/** A run that could not be measured. */
 export interface FailedRun {
   readonly scenario: string;
   readonly monitor: string;
@@ -26,7 +33,7 @@ export interface Outcome {
   readonly failedRuns: readonly FailedRun[];
 }
 
-/** Medians with minimum and maximum; where redis-sentinel was measured, too, side by side and with the ratio. */
+/** Median, minimum and maximum. If redis-sentinel was measured, its figures and the ratio are included. */
 export function tableOf({ series, failedRuns }: Outcome): string {
   const metrics = new Map<string, Series[]>();
   for (const one of series) {
@@ -35,10 +42,13 @@ export function tableOf({ series, failedRuns }: Outcome): string {
   }
   const rows = [...metrics].map(([name, both]) => rowOf(name, both));
   const columns = series.some(({ monitor }) => monitor === 'redis-sentinel') ? 4 : 2;
-  const table = [['What', 'Quorate', 'redis-sentinel', 'Ratio'], ...rows];
-  const lines = aligned(table.map((row) => row.slice(0, columns)));
+  const head = ['Metric', 'Quorate', 'redis-sentinel', 'Ratio'].slice(0, columns);
+  const table = renderTextTable(
+    head,
+    rows.map((row) => row.slice(0, columns)),
+  );
   const failures = failedRuns.map(({ scenario, monitor, run, reason }) => `${monitor}, ${scenario} ${run}: ${reason}`);
-  return [...lines, ...(failures.length === 0 ? [] : ['', 'Failed runs:', ...failures]), ''].join('\n');
+  return [table.trimEnd(), ...(failures.length === 0 ? [] : ['', 'Failed runs:', ...failures]), ''].join('\n');
 }
 
 function rowOf(name: string, both: readonly Series[]): string[] {
@@ -50,23 +60,18 @@ function rowOf(name: string, both: readonly Series[]): string[] {
 function shown(series: Series | undefined): string {
   if (series === undefined) return '-';
   const { values, unit } = series;
-  const [middle, least, most] = [median(values), Math.min(...values), Math.max(...values)].map((value) =>
-    digits(value),
-  );
-  return `${middle} ${unit} (${least} - ${most}, n=${values.length})`;
+  const [middle, min, max] = [median(values), Math.min(...values), Math.max(...values)].map(digits);
+  return `${middle} ${unit} (${min} - ${max}, n=${values.length})`;
 }
 
 function digits(value: number): string {
   return Math.abs(value) < 10 && !Number.isInteger(value) ? value.toFixed(2) : value.toFixed(0);
 }
 
-function aligned(rows: readonly string[][]): string[] {
-  const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
-  const line = (row: readonly string[]) =>
-    row
-      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-      .join('  ')
-      .trimEnd();
-  const [head = [], ...body] = rows;
-  return [line(head), widths.map((width) => '-'.repeat(width)).join('  '), ...body.map(line)];
+/** NaN if there are no values. */
+export function median(values: readonly number[]): number {
+  const sorted = values.toSorted((a, b) => a - b);
+  const middle = Math.floor(sorted.length / 2);
+  const upper = sorted[middle] ?? Number.NaN;
+  return sorted.length % 2 === 1 ? upper : (upper + (sorted[middle - 1] ?? Number.NaN)) / 2;
 }

@@ -1,3 +1,5 @@
+// Everything that differs between the Redis demo and the PostgreSQL demo.
+
 import { using } from '../../src/engines/postgres/host/connect.js';
 import { firstValue, openSession } from '../../src/engines/postgres/sql/session.js';
 import { startCluster, type Cluster, type ClusterPlan } from '../local-hosts/cluster.js';
@@ -7,34 +9,33 @@ import { APP, POSTGRES_PORT } from '../local-hosts/postgres/postgres-host.js';
 import { writeRows, type WrittenRow } from '../local-hosts/postgres/row-writer.js';
 import { findProgram } from '../local-hosts/programs.js';
 import { roleObstacle } from '../local-hosts/redis-process.js';
-import { countLostWrites } from '../local-hosts/writer/lost-writes.js';
+import { countLostWrites, Writer } from '../local-hosts/writer/writer.js';
 import type { AcknowledgedWrite, Redirect, WriteLog } from '../local-hosts/writer/write-log.js';
-import { Writer } from '../local-hosts/writer/writer.js';
 import type { Timers } from '../../src/platform/timers.js';
 
-/** What differs between the demo of Redis and that of PostgreSQL. */
 export interface DemoEngine {
   readonly port: number;
   start(plan: ClusterPlan, programs: { readonly quorated: string; readonly path: string }): Promise<Cluster>;
-  /** Commands that talk to the servers, each with its meaning. */
-  tries(given: {
+  /** Suggested client commands, each with a description. */
+  examples(given: {
     readonly addresses: readonly string[];
     readonly master: string;
     readonly group: string;
   }): readonly (readonly [string, string])[];
-  /** Starts a client that writes to the master all the time. */
+  /** Starts a client that writes to the master continuously. */
   write(given: { readonly addresses: readonly string[]; readonly group: string; readonly timers: Timers }): DemoWriter;
-  /** How many of these writes the server at this address lacks. */
+  /** Counts the writes that are missing on the server at `address`. */
   countLost(address: string, writes: readonly AcknowledgedWrite[]): Promise<number>;
-  /** Why the server does not follow the master, by its own words; null when it does. */
+  /** Why the server is not replicating from the master, according to the server itself; null if it is. */
   roleObstacle(given: { address: string; master: string }): Promise<string | null>;
 }
 
-/** A client, and what it has seen. */
 export interface DemoWriter {
   readonly log: WriteLog;
   close(): void;
 }
+
+export const DEMO_GROUP = 'telemetry';
 
 const KEY = 'tour:';
 const WRITE_EVERY_MS = 5;
@@ -45,9 +46,12 @@ const redis: DemoEngine = {
     findProgram({ name: 'redis-server', path });
     return startCluster(plan);
   },
-  tries: ({ addresses, master, group }) => [
-    [`redis-cli -h ${addresses[0]} -p ${PORTS.resp} SENTINEL GET-MASTER-ADDR-BY-NAME ${group}`, 'ask as clients do'],
-    [`redis-cli -h ${master} -p ${PORTS.redis}`, 'talk to the master'],
+  examples: ({ addresses, master, group }) => [
+    [
+      `redis-cli -h ${addresses[0]} -p ${PORTS.resp} SENTINEL GET-MASTER-ADDR-BY-NAME ${group}`,
+      'look up the master as a Sentinel client does',
+    ],
+    [`redis-cli -h ${master} -p ${PORTS.redis}`, 'connect to the master'],
   ],
   write: ({ addresses, group, timers }) => {
     const monitors = addresses.map((address) => ({ address, port: PORTS.resp }));
@@ -60,10 +64,10 @@ const redis: DemoEngine = {
 const postgres: DemoEngine = {
   port: POSTGRES_PORT,
   start: (plan, { quorated }) => startPostgresCluster(plan, quorated),
-  tries: ({ addresses }) => [
+  examples: ({ addresses }) => [
     [
       `psql 'host=${addresses.join(',')} user=${APP} dbname=${APP} target_session_attrs=read-write'`,
-      'talk to the master, wherever it is',
+      'connect to whichever server is the master',
     ],
   ],
   write: ({ addresses, timers }) => {
@@ -81,7 +85,7 @@ const postgres: DemoEngine = {
     };
     const servers = addresses.map((host) => ({ host, port: POSTGRES_PORT }));
     void writeRows(
-      { servers, key: KEY, everyMs: WRITE_EVERY_MS, patienceMs: 1000, isHostile: false, timers, onRow },
+      { servers, key: KEY, everyMs: WRITE_EVERY_MS, timeoutMs: 1000, isHostile: false, timers, onRow },
       stop.signal,
     );
     return { log, close: () => stop.abort() };
@@ -93,10 +97,10 @@ const postgres: DemoEngine = {
     );
   },
   roleObstacle: async ({ address }) =>
-    (await askPostgres(address, 'select pg_is_in_recovery()')) === 't' ? null : `${address} is no standby`,
+    (await askPostgres(address, 'select pg_is_in_recovery()')) === 't' ? null : `${address} is not a standby`,
 };
 
-/** The engines that `--engine` may name. */
+/** By the value of `--engine`. */
 export const DEMO_ENGINES = { redis, postgres };
 
 function askPostgres(host: string, query: string): Promise<string | null> {

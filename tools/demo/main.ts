@@ -1,3 +1,5 @@
+// Entry point of `npm run demo`: connects the demo to this process and its signals.
+
 import { tmpdir } from 'node:os';
 import { AppError } from '../../src/platform/errors.js';
 import { systemTimers } from '../../src/platform/timers.js';
@@ -6,8 +8,8 @@ import { runDemo } from './run.js';
 const stop = new AbortController();
 const abort = (why: string) => stop.abort(new AppError('E_TIMEOUT', why));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => abort('interrupted'));
-// Nobody reads our output any more, so nobody would stop the demo later.
-process.stdout.on('error', () => abort('nobody reads the output'));
+// With the reader of the output gone, nobody is left to stop the demo.
+process.stdout.on('error', () => abort('standard output was closed'));
 
 const exitCode = await runDemo({
   args: process.argv.slice(2),
@@ -22,5 +24,5 @@ const exitCode = await runDemo({
   err: (text) => process.stderr.write(text),
   stop: stop.signal,
 });
-// Unfinished work and an open keyboard would keep the process alive.
+// Pending work and the open standard input would keep the process alive.
 process.exit(exitCode);

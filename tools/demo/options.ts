@@ -1,3 +1,5 @@
+// The demo's command line.
+
 import { parseArgs } from 'node:util';
 import { join } from 'node:path';
 import { isIP } from 'node:net';
@@ -13,28 +15,28 @@ export interface DemoOptions {
   readonly downAfterMs: number;
 }
 
-/** What `--help` prints. */
 export const DEMO_USAGE = `usage: npm run demo [-- OPTIONS]
 
-Starts three servers and a monitor beside each, all on this machine, and shows what Quorate does with them.
-Ctrl-C stops everything and leaves nothing behind.
+Runs a cluster of three servers and three monitors on this machine, so that you can watch Quorate handle failures.
+Ctrl-C stops all processes and removes their files.
 
-  --engine NAME  redis (default), or postgres: then the port of the servers is 5432
-  --tour         goes through a failover, a return and a switchover by itself, and ends
-  --json         with --tour: one JSON document on standard output, and nothing else
-  --hosts A,B,C  addresses to use (default 127.0.0.5,127.0.0.6,127.0.0.7); the ports are 6379, 26379 and 8379
-  --dir FOLDER   where the servers keep their files while they run (default: quorate-demo in the temporary folder)
-  --help         this text
+  --engine NAME  redis (default) or postgres
+  --tour         run a failover, a rejoin and a switchover, then exit
+  --json         with --tour: print the results as one JSON document
+  --hosts A,B,C  loopback addresses to use (default: 127.0.0.5,127.0.0.6,127.0.0.7);
+                 each needs ports 26379, 8379, and 6379 (Redis) or 5432 (PostgreSQL)
+  --dir DIR      working directory (default: quorate-demo in the system's temporary directory)
+  --help         show this help
 `;
 
 const DEFAULT_ADDRESSES = '127.0.0.5,127.0.0.6,127.0.0.7';
 
-/** Fails with `E_USAGE` for anything that it does not know. */
+/** Throws `E_USAGE` on invalid arguments. */
 export function readDemoOptions({ args, tempDir }: { args: readonly string[]; tempDir: string }): DemoOptions {
   const { tour = false, json = false, help = false, engine = 'redis', dir, hosts = DEFAULT_ADDRESSES } = parsed(args);
-  if (json && !tour) throw usageError('--json needs --tour');
+  if (json && !tour) throw usageError('--json requires --tour');
   if (engine !== 'redis' && engine !== 'postgres')
-    throw usageError(`--engine "${engine}" is neither redis nor postgres`);
+    throw usageError(`--engine must be redis or postgres, not "${engine}"`);
   return {
     engine,
     wantsHelp: help,
@@ -66,12 +68,12 @@ function parsed(args: readonly string[]) {
 
 function readAddresses(text: string): readonly string[] {
   const addresses = text.split(',');
-  const isDoubled = new Set(addresses).size !== addresses.length;
+  const hasDuplicates = new Set(addresses).size !== addresses.length;
   const areLocal = addresses.every((address) => isIP(address) === 4 && address.startsWith('127.'));
-  if (addresses.length === 3 && areLocal && !isDoubled) return addresses;
-  throw usageError(`--hosts "${text}" is not a list of three different addresses that begin with 127.`);
+  if (addresses.length === 3 && areLocal && !hasDuplicates) return addresses;
+  throw usageError(`--hosts must be three different addresses in 127.0.0.0/8, not "${text}"`);
 }
 
 function usageError(message: string): AppError {
-  return new AppError('E_USAGE', message, { hint: 'npm run demo -- --help shows the options.' });
+  return new AppError('E_USAGE', message, { hint: 'For the options, run: npm run demo -- --help' });
 }

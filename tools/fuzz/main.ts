@@ -1,14 +1,16 @@
+// `npm run fuzz`: runs one fuzzing trial and prints its result.
+
 import { parseArgs } from 'node:util';
-import type { Sent } from './fuzz-sender.js';
-import { tryFuzz } from './fuzz-trial.js';
+import type { Sent } from './sender.js';
+import { tryFuzz } from './trial.js';
 
 const USAGE = `usage: npm run fuzz [-- OPTIONS]
 
-Sends random and mutated inputs to both ports of a real monitor, beside a master that takes writes, and says how they came
-through. Exit code 1: the monitor ended, logged an error, grew too much, kept others waiting, or its master took no writes.
+Sends random and mutated input to both ports of a real monitor while its master accepts writes. Exits with 1 if the
+monitor crashes, logs an error, uses too much memory or delays other clients, or if writes are interrupted.
 
-  --inputs N   how many (default 1000000)
-  --seed N     repeats the same inputs
+  --inputs N   number of inputs (default: 1000000)
+  --seed N     reproduce the inputs of an earlier run
 `;
 
 const { values } = parseArgs({
@@ -27,25 +29,26 @@ function help(): number {
 
 function wholeNumber(name: 'inputs' | 'seed'): number {
   const value = Number(values[name]);
-  if (!Number.isSafeInteger(value) || value < 0) throw new Error(`--${name} ${values[name]} is not a whole number`);
+  if (!Number.isSafeInteger(value) || value < 0)
+    throw new Error(`--${name} must be a non-negative integer, not ${values[name]}`);
   return value;
 }
 
 async function fuzz(inputs: number, seed: number): Promise<number> {
   process.stdout.write(`fuzz: ${inputs} inputs, seed ${seed}\n`);
-  let told = 0;
+  let reported = 0;
   const onProgress = ({ RESP, HTTP }: Sent): void => {
     const tenth = Math.floor((10 * (RESP + HTTP)) / inputs);
-    if (tenth > told && tenth < 10) process.stdout.write(`  ${tenth}0 %\n`);
-    told = tenth;
+    if (tenth > reported && tenth < 10) process.stdout.write(`  ${tenth}0 %\n`);
+    reported = tenth;
   };
   const verdict = await tryFuzz(67, { seed, inputs, onProgress });
-  const { sent, seconds, pingP99Ms, largestMb, longestGapMs, faults } = verdict;
+  const { sent, seconds, pingP99Ms, peakMb, longestGapMs, faults } = verdict;
   process.stdout.write(
     `${sent.RESP} inputs for RESP and ${sent.HTTP} for HTTP in ${seconds.toFixed(0)} s
-another client's PING: 99 % within ${pingP99Ms.toFixed(1)} ms
-largest size of the monitor: ${largestMb.toFixed(0)} MB
-longest time without a write to the master: ${longestGapMs.toFixed(0)} ms
+PING latency of another client, p99: ${pingP99Ms.toFixed(1)} ms
+peak RSS of the monitor: ${peakMb.toFixed(0)} MB
+longest write outage: ${longestGapMs.toFixed(0)} ms
 ${faults.length === 0 ? 'PASSED' : `FAILED: ${faults.join('; ')}`}
 `,
   );

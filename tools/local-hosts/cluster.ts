@@ -1,3 +1,5 @@
+// A cluster on one machine: each host is a loopback address with its own redis-server and monitor.
+
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { AppError } from '../../src/platform/errors.js';
@@ -9,27 +11,25 @@ import { startProcess, type Launch, type ProcessHandle } from './process-handle.
 import { askRedis } from './redis-client.js';
 import { prepareRedis, replicationObstacle } from './redis-process.js';
 
-/** Several hosts on one machine. Each has an address, with a redis-server and a monitor. */
 export interface ClusterPlan {
   readonly group: string;
-  /** The operator's order: the first is the first master. */
+  /** In order of preference; the first is the initial master. */
   readonly addresses: readonly string[];
   readonly dir: string;
   readonly downAfterMs: number;
-  /** More lines of redis.conf, for every server. */
+  /** Extra redis.conf lines for every server. */
   readonly redisLines: readonly string[];
   readonly monitor: MonitorKind;
   readonly timers: Timers;
   /** Cancels the start. */
   readonly stop?: AbortSignal;
-  /** Called after every start, so that the caller can note the processes. */
+  /** Called whenever a process was started, so that the caller can record the PIDs. */
   readonly onStart?: (processes: readonly ProcessHandle[]) => void;
 }
 
-/** A server, which may have several processes. */
+/** A server may consist of several processes. */
 export type ServerHandle = Pick<ProcessHandle, 'name' | 'pid' | 'isAlive' | 'kill'>;
 
-/** One address, and the processes that use it. */
 export interface Host {
   readonly address: string;
   readonly server: ServerHandle;
@@ -37,18 +37,16 @@ export interface Host {
   readonly plan: MonitorPlan;
 }
 
-/** The running processes. They end with `close`. */
 export interface Cluster {
   readonly hosts: readonly Host[];
-  /** Waits until all running monitors find all servers healthy and name the same master. */
+  /** Waits until all running monitors report a healthy group with the same master. */
   settle(timeoutMs: number): Promise<void>;
-  /** Starts every process that is down; returns their names. */
+  /** Restarts every process that is down, and returns their names. */
   restartDead(): Promise<readonly string[]>;
-  /** Ends everything that was started. */
   close(): Promise<void>;
 }
 
-/** Starts the servers, waits for their replication, then starts the monitors. If one of them fails, all are ended. */
+/** Starts the servers, waits for replication, then starts the monitors. On failure it stops them all. */
 export async function startCluster(plan: ClusterPlan): Promise<Cluster> {
   const processes: ProcessHandle[] = [];
   const start = async (launch: Launch) => {
@@ -79,7 +77,7 @@ async function startHosts(plan: ClusterPlan, start: (launch: Launch) => Promise<
   return hosts;
 }
 
-/** Makes the folder of a host. */
+/** Also creates the host's directory. */
 export function monitorPlan(plan: ClusterPlan, address: string): MonitorPlan {
   const dir = join(plan.dir, address.replaceAll(':', '_'));
   mkdirSync(dir, { recursive: true });
@@ -110,7 +108,7 @@ async function waitForReplication(plan: ClusterPlan, servers: readonly ProcessHa
   await waitUntil({ what: 'replication between the servers', timeoutMs: 30_000, timers, missing });
 }
 
-/** The cluster of these hosts. It ends `processes`, and starts them again. */
+/** The returned cluster owns `processes`: it restarts and stops them. */
 export function clusterOf(plan: ClusterPlan, processes: readonly ProcessHandle[], hosts: readonly Host[]): Cluster {
   return {
     hosts,
@@ -131,15 +129,19 @@ async function settle({ monitor, timers }: ClusterPlan, hosts: readonly Host[], 
     requireAlive(running.map((host) => host.monitor));
     return monitor.missing(running.map(({ plan }) => plan));
   };
-  await waitUntil({ what: `${running.length} monitors to agree that all is well`, timeoutMs, timers, missing });
+  await waitUntil({
+    what: `${running.length} monitors to agree that the group is healthy`,
+    timeoutMs,
+    timers,
+    missing,
+  });
 }
 
 function requireAlive(processes: readonly ProcessHandle[]): void {
   const dead = processes.find((handle) => !handle.isAlive());
-  if (dead !== undefined) throw new AppError('E_UNREACHABLE', `${dead.name} ended:\n${dead.lastWords()}`);
+  if (dead !== undefined) throw new AppError('E_UNREACHABLE', `${dead.name} exited:\n${dead.logTail()}`);
 }
 
-/** Stops them all at the same time. */
 export async function closeAll(processes: readonly ProcessHandle[]): Promise<void> {
   await Promise.all(processes.map((handle) => handle.stop(3000)));
 }

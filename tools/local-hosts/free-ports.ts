@@ -1,17 +1,17 @@
+// The standard ports of a host, and a check that they are free before anything is started.
+
 import { createServer } from 'node:net';
 import { HTTP_PORT, RESP_PORT } from '../../src/platform/endpoint/host-port.js';
 import { AppError } from '../../src/platform/errors.js';
 
-/** On which ports a host listens: the standard ones. */
 export const PORTS = { redis: 6379, resp: RESP_PORT, http: HTTP_PORT } as const;
 
-/** An address and port on which a server listens. */
 export interface Endpoint {
   readonly address: string;
   readonly port: number;
 }
 
-/** Fails with `E_PORT_IN_USE` unless all ports of these hosts are free, and lists those that are not. */
+/** Throws `E_PORT_IN_USE` with a list of the ports that cannot be bound. */
 export async function requireFreePorts({
   addresses,
   serverPort = PORTS.redis,
@@ -38,7 +38,7 @@ function obstacleAt({ address, port }: Endpoint): Promise<string | null> {
 }
 
 function reasonOf(error: NodeJS.ErrnoException): string {
-  if (error.code === 'EADDRINUSE') return 'is taken';
+  if (error.code === 'EADDRINUSE') return 'is in use';
   if (error.code === 'EADDRNOTAVAIL') return 'is not an address of this machine';
   return `fails with ${error.code ?? error.message}`;
 }

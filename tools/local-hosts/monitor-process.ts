@@ -1,44 +1,44 @@
+// How a monitor is configured and launched. `MonitorKind` lets the benchmarks run redis-sentinel in place of quorated.
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import type { Launch } from './process-handle.js';
+import { missingAgreement } from './agreement.js';
 
-/** What a monitor of any kind needs to know about the hosts. */
 export interface MonitorPlan {
   readonly address: string;
   readonly dir: string;
   readonly group: string;
-  /** Addresses of all servers, in the operator's order. */
+  /** Server addresses, in order of preference. */
   readonly servers: readonly string[];
-  /** Addresses of all monitors. */
   readonly monitors: readonly string[];
   readonly downAfterMs: number;
 }
 
-/** A kind of monitor: how to prepare it on a host, and how to find out whether all monitors are ready. */
 export interface MonitorKind {
   readonly name: string;
   prepare(plan: MonitorPlan): Launch;
-  /** What is still missing until all monitors find all servers healthy; null when nothing is. */
+  /** Null once all monitors report all servers healthy; otherwise what is still missing. */
   missing(plans: readonly MonitorPlan[]): Promise<string | null>;
 }
 
-/** Keys of quorate.yaml that are added to the usual ones, or replace them. */
+/** quorate.yaml keys that extend or override the defaults. */
 export interface QuorateSettings {
   readonly monitor?: Readonly<Record<string, unknown>>;
   readonly group?: Readonly<Record<string, unknown>>;
   readonly notifications?: Readonly<Record<string, unknown>>;
 }
 
-export interface QuoratedParts {
+export interface QuoratedOptions {
   readonly quorated: string;
   readonly settings?: QuorateSettings;
-  /** Further options on its command line. */
+  /** Extra command-line options. */
   readonly options?: readonly string[];
 }
 
-/** Writes the host's quorate.yaml. */
-export function prepareQuorated({ quorated, settings, options = [] }: QuoratedParts): (plan: MonitorPlan) => Launch {
+/** The returned function writes the host's quorate.yaml. */
+export function prepareQuorated({ quorated, settings, options = [] }: QuoratedOptions): (plan: MonitorPlan) => Launch {
   return (plan) => {
     const configFile = join(plan.dir, 'quorate.yaml');
     writeQuorateConfig(configFile, plan, settings);
@@ -52,7 +52,6 @@ export function prepareQuorated({ quorated, settings, options = [] }: QuoratedPa
   };
 }
 
-/** Writes a quorate.yaml for one group. */
 export function writeQuorateConfig(file: string, plan: MonitorPlan, settings: QuorateSettings = {}): void {
   const { address, dir, group, servers, monitors, downAfterMs } = plan;
   const peers = monitors.filter((other) => other !== address);
@@ -62,4 +61,8 @@ export function writeQuorateConfig(file: string, plan: MonitorPlan, settings: Qu
     groups: [{ name: group, engine: 'redis', servers, down_after: `${downAfterMs}ms`, ...settings.group }],
   };
   writeFileSync(file, stringify(config));
+}
+
+export function quoratedKind(options: QuoratedOptions): MonitorKind {
+  return { name: 'quorated', prepare: prepareQuorated(options), missing: missingAgreement };
 }

@@ -1,14 +1,15 @@
+// Reads the start time and CPU time of a process from /proc/PID/stat.
+
 import { readFileSync } from 'node:fs';
 
-/** What Linux tells about a process in /proc/PID/stat. */
 export interface ProcStat {
-  /** Ticks since the boot. Together with the PID this identifies one process. */
+  /** Ticks since boot. With the PID, this identifies a process uniquely. */
   readonly startTicks: number;
-  /** Processor time used so far, user and system, in ticks of 10 ms. */
+  /** User and system CPU time, in ticks of 10 ms. */
   readonly cpuTicks: number;
 }
 
-/** Null when there is no such process, or only a zombie. */
+/** Null if the process does not exist or is a zombie. */
 export function readProcStat(pid: number): ProcStat | null {
   try {
     return parseProcStat(readFileSync(`/proc/${pid}/stat`, 'latin1'));
@@ -18,7 +19,7 @@ export function readProcStat(pid: number): ProcStat | null {
   }
 }
 
-/** The fields are counted from the end of the command. It is in parentheses, and may contain anything (proc(5)). */
+/** Fields are counted from the last parenthesis, because the command name may contain anything (proc(5)). */
 export function parseProcStat(text: string): ProcStat | null {
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   const [state, userTicks, systemTicks, startTicks] = [fields[0], fields[11], fields[12], fields[19]];

@@ -1,10 +1,12 @@
+// Child processes that log to a file, and can be signaled, restarted and stopped.
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { AppError } from '../../src/platform/errors.js';
 import { pause, type Timers } from '../../src/platform/timers.js';
 
-/** How to start a process. Its output is appended to `logFile`. */
+/** Output is appended to `logFile`. */
 export interface Launch {
   readonly name: string;
   readonly command: string;
@@ -13,23 +15,23 @@ export interface Launch {
   readonly logFile: string;
 }
 
-/** A process that was started here and must be ended here. `restart` changes its PID. */
+/** The caller must stop the process. `restart` changes its PID. */
 export interface ProcessHandle {
   readonly name: string;
   pid(): number;
   isAlive(): boolean;
   kill(signal: NodeJS.Signals): void;
-  /** Resolves with the exit status of the running process; null when a signal ended it. */
+  /** Resolves with the exit code, or with null if a signal ended the process. */
   ended(): Promise<number | null>;
-  /** Starts the process again in the same way; does nothing while it runs. */
+  /** Does nothing while the process is running. */
   restart(): Promise<void>;
-  /** Ends the process by SIGTERM, and after `timeoutMs` by SIGKILL. Never rejects. */
+  /** Sends SIGTERM, then SIGKILL after `timeoutMs`. Never rejects. */
   stop(timeoutMs: number): Promise<void>;
-  /** The last lines of its log, to explain why it ended. */
-  lastWords(): string;
+  /** The last lines of the log, for error messages. */
+  logTail(): string;
 }
 
-/** Starts the process in its own session. So Ctrl-C in the terminal reaches only the program that started it. */
+/** The process gets its own session, so that Ctrl-C in the terminal reaches only its parent. */
 export async function startProcess({ launch, timers }: { launch: Launch; timers: Timers }): Promise<ProcessHandle> {
   let child = await spawnLogged(launch);
   const isAlive = () => child.exitCode === null && child.signalCode === null;
@@ -57,7 +59,7 @@ export async function startProcess({ launch, timers }: { launch: Launch; timers:
       kill('SIGKILL');
       await ended();
     },
-    lastWords: () => lastLines(launch.logFile),
+    logTail: () => lastLines(launch.logFile),
   };
 }
 

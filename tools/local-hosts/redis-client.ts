@@ -1,19 +1,21 @@
+// Minimal Redis connections for tests and tools, without ioredis's retries and queues.
+
 import { Redis } from 'ioredis';
 import type { Endpoint } from './free-ports.js';
 
-/** Where a server listens: on a port, or at a socket file. */
-type RedisPlace = Endpoint | { readonly path: string };
+/** A TCP port or a Unix socket. */
+type RedisTarget = Endpoint | { readonly path: string };
 
-/** Connects once. It never connects again by itself: the caller decides that. */
+/** The client never reconnects; that is left to the caller. */
 export function newRedisClient({
   connectTimeoutMs = 500,
   commandTimeoutMs,
   password,
   ...place
-}: RedisPlace & {
+}: RedisTarget & {
   password?: string | undefined;
   connectTimeoutMs?: number;
-  /** Without it, a command waits until the connection ends. */
+  /** By default, a command waits until the connection closes. */
   commandTimeoutMs?: number;
 }): Redis {
   const client = new Redis({
@@ -31,7 +33,7 @@ export function newRedisClient({
     enableReadyCheck: false,
     disableClientInfo: true,
   });
-  // Every failure also ends the call that it concerns. Without this listener the event would end the process.
+  // Every error also rejects the affected call. Without a listener, the event would crash the process.
   client.on('error', () => undefined);
   return client;
 }
@@ -41,7 +43,7 @@ export async function askRedis({
   command,
   timeoutMs = 1000,
   ...server
-}: RedisPlace & {
+}: RedisTarget & {
   password?: string | undefined;
   command: readonly [string, ...string[]];
   timeoutMs?: number;

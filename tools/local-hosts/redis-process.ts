@@ -1,19 +1,20 @@
+// Configures a redis-server on a loopback address, and checks its replication.
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PORTS, type Endpoint } from './free-ports.js';
 import type { Launch } from './process-handle.js';
 import { askRedis } from './redis-client.js';
 
-/** A redis-server to be started. */
 export interface RedisPlan extends Endpoint {
   readonly dir: string;
-  /** The server that it follows at its first start; null for the first master. */
+  /** The initial master; null if this server is the initial master. */
   readonly master: Endpoint | null;
-  /** More lines of redis.conf. The last line of a kind counts. */
+  /** Extra redis.conf lines, which override the defaults. */
   readonly lines: readonly string[];
 }
 
-/** Writes the server's redis.conf; Redis itself keeps it up to date when its role changes. */
+/** Writes redis.conf, which Redis rewrites when its role changes. */
 export function prepareRedis(plan: RedisPlan): Launch {
   mkdirSync(plan.dir, { recursive: true });
   const configFile = join(plan.dir, 'redis.conf');
@@ -28,8 +29,8 @@ export function prepareRedis(plan: RedisPlan): Launch {
 }
 
 /**
- * All hosts are on this machine. Without `bind-source-addr` and an announced address, all of them would seem to be
- * 127.0.0.1. And the protected mode of Redis refuses every other loopback address.
+ * Without `bind-source-addr` and an announced address, every server would appear to be 127.0.0.1. Protected mode would
+ * refuse all other loopback addresses.
  */
 function redisConf({ address, port, dir, master, lines }: RedisPlan): readonly string[] {
   return [
@@ -46,17 +47,17 @@ function redisConf({ address, port, dir, master, lines }: RedisPlan): readonly s
   ];
 }
 
-/** How many of the wanted replicas are linked, by the answer of the master to INFO replication; null when all are. */
+/** Null if the master's INFO replication lists `wanted` replicas as online; otherwise the reason. */
 export async function replicationObstacle(info: Promise<unknown>, wanted: number): Promise<string | null> {
   try {
     const linked = String(await info).match(/state=online/g)?.length ?? 0;
-    return linked === wanted ? null : `${linked} of ${wanted} replicas are linked`;
+    return linked === wanted ? null : `${linked} of ${wanted} replicas are online`;
   } catch (error) {
     return String(error);
   }
 }
 
-/** Why the server is not a linked replica of `master` yet; null when it is one. */
+/** Null if the server is a connected replica of `master`; otherwise the reason. */
 export async function roleObstacle({ address, master }: { address: string; master: string }): Promise<string | null> {
   try {
     const role = await askRedis({ address, port: PORTS.redis, command: ['ROLE'] });

@@ -1,3 +1,6 @@
+// The working directory of a demo or benchmark run. It records the run's processes, so that the next run can
+// distinguish a live run from a crashed one.
+
 import { lstatSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AppError } from '../../src/platform/errors.js';
@@ -5,18 +8,15 @@ import { readProcStat } from './proc-stat.js';
 
 const RUN_FILE = 'run.json';
 
-/** The only directory to which a run writes. It contains a list of the processes of the run. */
 export interface RunDirectory {
   readonly dir: string;
-  /** Whether files of an earlier, crashed run were removed. */
+  /** Whether files left by a crashed run were removed. */
   readonly hadStaleRun: boolean;
-  /** Saves the list of running processes. Must be called after every start. */
+  /** Must be called whenever a process was started. */
   record(processes: readonly NamedPid[]): void;
-  /** Removes the folder with everything in it. */
   remove(): void;
 }
 
-/** A process whose name a later run may have to report. */
 export interface NamedPid {
   readonly name: string;
   readonly pid: number;
@@ -27,9 +27,8 @@ interface RecordedProcess extends NamedPid {
 }
 
 /**
- * Reserves the directory for this run, and removes what a crashed run left there. If processes of an earlier run are
- * still alive, fails with `E_STATE_LOCKED` and says how to stop them. If another program made the directory, fails with
- * `E_STATE_FOREIGN`.
+ * Removes what a crashed run left behind. Throws `E_STATE_LOCKED` if processes of an earlier run are still alive, and
+ * `E_STATE_FOREIGN` if another program created the directory.
  */
 export function claimRunDirectory({ dir, owner }: { dir: string; owner: NamedPid }): RunDirectory {
   const hadStaleRun = clearStaleRun(dir);
@@ -43,12 +42,12 @@ function clearStaleRun(dir: string): boolean {
   const found = lstatSync(dir, { throwIfNoEntry: false });
   if (found === undefined) return false;
   const foreign = (text: string) =>
-    new AppError('E_STATE_FOREIGN', `${dir} ${text}`, { hint: 'Remove it, or choose another folder with --dir.' });
-  if (!found.isDirectory()) throw foreign('is not a folder');
+    new AppError('E_STATE_FOREIGN', `${dir} ${text}`, { hint: 'Remove it, or choose another directory with --dir.' });
+  if (!found.isDirectory()) throw foreign('is not a directory');
   if (found.uid !== process.getuid?.()) throw foreign('belongs to another user');
   if (readdirSync(dir).length === 0) return false;
   const recorded = readRunFile(dir);
-  if (recorded === null) throw foreign('was not made by the demo');
+  if (recorded === null) throw foreign('was not created by the demo');
   refuseLiveRun(recorded);
   rmSync(dir, { recursive: true });
   return true;
@@ -68,7 +67,7 @@ function readRunFile(dir: string): readonly RecordedProcess[] | null {
     const parsed: unknown = JSON.parse(readFileSync(join(dir, RUN_FILE), 'utf8'));
     return Array.isArray(parsed) && parsed.every(isRecordedProcess) ? parsed : null;
   } catch {
-    // The list is missing or damaged, so the owner of the directory is unknown.
+    // Without a valid list, the directory could belong to anything.
     return null;
   }
 }

@@ -1,13 +1,14 @@
+// Runs `bin/ts` as a user would.
+
 import { execFile } from 'node:child_process';
 import { AppError } from '../../src/platform/errors.js';
 
-/** Runs `bin/ts` as a user would. */
 export interface TsCommand {
-  /** Returns standard output; fails with the text of the command when its exit code is not in `accepted`. */
+  /** Returns standard output. Rejects with the command's output if its exit code is not in `accepted`. */
   run(args: readonly string[], accepted: readonly number[]): Promise<string>;
 }
 
-/** `monitors` are asked in this order, until one answers. */
+/** `monitors` are tried in order until one responds. */
 export function tsCommand({
   node,
   ts,
@@ -31,6 +32,6 @@ export function tsCommand({
   };
 }
 
-function failureOf(args: readonly string[], code: unknown, said: string): AppError {
-  return new AppError('E_BAD_ANSWER', `ts ${args.join(' ')} ended with ${String(code)}: ${said.trim()}`);
+function failureOf(args: readonly string[], code: unknown, output: string): AppError {
+  return new AppError('E_BAD_ANSWER', `ts ${args.join(' ')} exited with ${String(code)}: ${output.trim()}`);
 }

@@ -1,29 +1,12 @@
+// The faults of the Redis soak test.
+
 import { pause, systemTimers as timers } from '../../src/platform/timers.js';
 import { between, oneWay } from '../../test/kit/lab/hosts/cut.js';
 import type { Lab } from '../../test/kit/lab/lab.js';
-import { closeServerPort, sendCostlyQuestions, slowDisks, stopSaving } from '../../test/kit/lab/lasting-faults.js';
+import { closeServerPort, floodMonitors, slowDisks, stopSaving } from '../../test/kit/lab/persistent-faults.js';
 
-/** Numbers that depend on nothing but the seed. */
-export interface Random {
-  /** A whole number from 0 to `sides` - 1. */
-  roll(sides: number): number;
-}
-
-/** The generator mulberry32. */
-export function randomOf(seed: number): Random {
-  let state = seed >>> 0;
-  return {
-    roll: (sides) => {
-      state = (state + 0x6d2b79f5) >>> 0;
-      let mixed = Math.imul(state ^ (state >>> 15), state | 1);
-      mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-      return ((mixed ^ (mixed >>> 14)) >>> 0) % sides;
-    },
-  };
-}
-
-/** The host that the fault is for, and the host of the master at that time. */
-interface Aim {
+/** The target host, and the current master's host. */
+interface Target {
   readonly lab: Lab;
   readonly host: number;
   readonly master: number;
@@ -32,20 +15,19 @@ interface Aim {
 export interface SoakFault {
   readonly name: string;
   /**
-   * Whether it may happen together with another fault. Faults that end or stop a monitor may not: if the host were cut
-   * off as well, nobody could fence its server. Faults that need an answer of the server may not, either.
+   * Whether it may be combined with another fault. Killing or stopping a monitor may not: if the host were also
+   * partitioned, nothing could fence its server. Nor may faults that need a reply from the server.
    */
   readonly isCombined: boolean;
-  befall(aim: Aim): Promise<void>;
+  inject(aim: Target): Promise<void>;
 }
 
-/** Everything that can happen to a host, to a monitor, to a server, and between them. */
 export const SOAK_FAULTS: readonly SoakFault[] = [
-  combined('cut off', async ({ lab, host }) => void lab.cut(between([host], lab.others(host)))),
-  combined('cannot be heard', async ({ lab, host }) => void lab.cut(oneWay([host], lab.others(host)))),
-  combined('hears nobody', async ({ lab, host }) => void lab.cut(oneWay(lab.others(host), [host]))),
-  combined('cut from the next', async ({ lab, host }) => void lab.cut(between([host], [next(lab, host)]))),
-  combined('alone with the clients', async ({ lab, host }) => {
+  combined('partitioned', async ({ lab, host }) => void lab.cut(between([host], lab.others(host)))),
+  combined('cannot send', async ({ lab, host }) => void lab.cut(oneWay([host], lab.others(host)))),
+  combined('cannot receive', async ({ lab, host }) => void lab.cut(oneWay(lab.others(host), [host]))),
+  combined('partitioned from one peer', async ({ lab, host }) => void lab.cut(between([host], [next(lab, host)]))),
+  combined('partitioned with the clients', async ({ lab, host }) => {
     void lab.cut(between([host, lab.clientHost], lab.others(host, lab.clientHost)));
   }),
   combined('link flaps', async ({ lab, host }) => {
@@ -60,7 +42,7 @@ export const SOAK_FAULTS: readonly SoakFault[] = [
   combined('server hung', async ({ lab, host }) => void lab.signalServer(host, 'SIGSTOP')),
   combined('all disks slow', async ({ lab }) => slowDisks(lab)),
   combined('its port closed', async ({ lab, host }) => closeServerPort(lab, host)),
-  combined('strangers ask', async ({ lab }) => sendCostlyQuestions(lab)),
+  combined('request flood', async ({ lab }) => floodMonitors(lab)),
   alone('cannot save', async ({ lab, host }) => stopSaving(lab, host)),
   alone('monitor killed', async ({ lab, host }) => lab.host(host).monitor.kill('SIGKILL')),
   alone('monitor hung', async ({ lab, host }) => lab.host(host).monitor.kill('SIGSTOP')),
@@ -73,14 +55,14 @@ export const SOAK_FAULTS: readonly SoakFault[] = [
   }),
 ];
 
-type Befall = SoakFault['befall'];
+type Inject = SoakFault['inject'];
 
-function combined(name: string, befall: Befall): SoakFault {
-  return { name, isCombined: true, befall };
+function combined(name: string, inject: Inject): SoakFault {
+  return { name, isCombined: true, inject };
 }
 
-function alone(name: string, befall: Befall): SoakFault {
-  return { name, isCombined: false, befall };
+function alone(name: string, inject: Inject): SoakFault {
+  return { name, isCombined: false, inject };
 }
 
 function rest(lab: Lab, master: number): readonly number[] {

@@ -1,3 +1,5 @@
+// `npm run soak`: injects random faults in the lab and accounts for every write. The Redis variant is in this file.
+
 import { loadavg } from 'node:os';
 import { pause, systemTimers as timers } from '../../src/platform/timers.js';
 import type { Lab } from '../../test/kit/lab/lab.js';
@@ -5,17 +7,16 @@ import { quoratedProgram } from '../../test/kit/lab/hosts/monitor-program.js';
 import { openLab } from '../../test/kit/lab/open-lab.js';
 import { labObstacle } from '../../test/kit/lab/hosts/permission.js';
 import { reportText, violationsOf } from '../../test/kit/lab/writes/set-report.js';
-import { randomOf, SOAK_FAULTS, type Random, type SoakFault } from './faults.js';
+import { SOAK_FAULTS, type SoakFault } from './faults.js';
 import { readSoakOptions, SOAK_USAGE, type SoakOptions } from './options.js';
 import { soakPostgres } from './postgres.js';
+import { randomOf, type Random } from '../random.js';
 
-/** The group must be well within this time after all faults have ended. */
+/** The group must be healthy this long after all faults were repaired. */
 const SETTLE_TIMEOUT_MS = 60_000;
 
-/**
- * After this time the writes are compared with the data, and new clients begin: an hour of writes would be too many.
- */
-const CHAPTER_MS = 5 * 60_000;
+/** The writes are checked and the clients replaced at this interval, because an hour of writes would be too many. */
+const BATCH_MS = 5 * 60_000;
 
 process.exit(await main(readSoakOptions(process.argv.slice(2), Date.now() % 1_000_000)));
 
@@ -39,28 +40,28 @@ async function soak(lab: Lab, { minutes, seed }: SoakOptions): Promise<number> {
   const beganMs = timers.nowMs();
   const endMs = beganMs + minutes * 60_000;
   const random = randomOf(seed);
-  const sums: Sums = { rounds: 0, writes: 0, acknowledged: 0, lostInLapse: 0 };
+  const totals: Totals = { rounds: 0, writes: 0, acknowledged: 0, lostInLapse: 0 };
   const violations: string[] = [];
   await lab.settle();
   while (violations.length === 0 && timers.nowMs() < endMs) {
-    const untilMs = Math.min(endMs, timers.nowMs() + CHAPTER_MS);
-    violations.push(...(await oneChapter({ lab, random, beganMs }, { untilMs, sums })));
+    const untilMs = Math.min(endMs, timers.nowMs() + BATCH_MS);
+    violations.push(...(await runBatch({ lab, random, beganMs }, { untilMs, totals })));
   }
-  const { rounds, writes, acknowledged, lostInLapse } = sums;
+  const { rounds, writes, acknowledged, lostInLapse } = totals;
   const load = (loadavg()[0] ?? 0).toFixed(2);
   process.stdout.write(
     `${rounds} rounds of faults, load average ${load}; ${writes} writes, ${acknowledged} acknowledged\n`,
   );
   process.stdout.write(
-    `${lostInLapse} acknowledged writes were lost by servers without a majority, and kept in lost-and-found\n`,
+    `${lostInLapse} acknowledged writes were lost by servers without a majority, and saved in lost and found\n`,
   );
   for (const violation of violations) process.stdout.write(`VIOLATION: ${violation}\n`);
-  if (violations.length > 0) process.stdout.write(`repeat: npm run soak -- --minutes ${minutes} --seed ${seed}\n`);
+  if (violations.length > 0)
+    process.stdout.write(`to reproduce: npm run soak -- --minutes ${minutes} --seed ${seed}\n`);
   return violations.length === 0 ? 0 : 1;
 }
 
-/** The totals of all chapters. */
-interface Sums {
+interface Totals {
   rounds: number;
   writes: number;
   acknowledged: number;
@@ -68,9 +69,9 @@ interface Sums {
 }
 
 /** @returns the violations that were found */
-async function oneChapter(
+async function runBatch(
   round: Round,
-  { untilMs, sums }: { untilMs: number; sums: Sums },
+  { untilMs, totals }: { untilMs: number; totals: Totals },
 ): Promise<readonly string[]> {
   const { lab } = round;
   for (const { number } of lab.hosts) await lab.startClient(`beside-${number}`, { on: number, to: number });
@@ -78,24 +79,24 @@ async function oneChapter(
   await lab.waitForAcknowledged('following');
   let failure: string | null = null;
   while (failure === null && timers.nowMs() < untilMs) {
-    sums.rounds += 1;
-    // The report is printed even if a fault could not be caused.
-    failure = await oneRound(round).catch((error: unknown) => `round ${sums.rounds}: ${String(error)}`);
+    totals.rounds += 1;
+    // The report is printed even if a fault could not be injected.
+    failure = await runRound(round).catch((error: unknown) => `round ${totals.rounds}: ${String(error)}`);
   }
-  if (failure !== null) tellLastWords(lab, failure);
+  if (failure !== null) printLogTails(lab, failure);
   const report = await lab.report();
   const violations = [...(failure === null ? [] : [failure]), ...violationsOf(report)];
   say(violations.length === 0 ? reportText(report).split('\n').slice(0, 4).join('\n') : reportText(report));
-  sums.writes += report.total;
-  sums.acknowledged += report.acknowledged;
-  sums.lostInLapse += report.lostInLapse;
+  totals.writes += report.total;
+  totals.acknowledged += report.acknowledged;
+  totals.lostInLapse += report.lostInLapse;
   return violations;
 }
 
-function tellLastWords(lab: Lab, failure: string): void {
+function printLogTails(lab: Lab, failure: string): void {
   say(failure);
   for (const { number, monitor, server } of lab.hosts) {
-    say(`monitor ${number}:\n${monitor.lastWords()}\nserver ${number}:\n${server?.lastWords() ?? 'none'}`);
+    say(`monitor ${number}:\n${monitor.logTail()}\nserver ${number}:\n${server?.logTail() ?? 'none'}`);
   }
 }
 
@@ -105,8 +106,8 @@ interface Round {
   readonly beganMs: number;
 }
 
-/** @returns why the group did not become well again; null when it did */
-async function oneRound({ lab, random, beganMs }: Round): Promise<string | null> {
+/** @returns null if the group recovered; otherwise the reason */
+async function runRound({ lab, random, beganMs }: Round): Promise<string | null> {
   const names: string[] = [];
   const strike = async (faults: readonly SoakFault[]) => {
     const fault = faults[random.roll(faults.length)];
@@ -114,13 +115,13 @@ async function oneRound({ lab, random, beganMs }: Round): Promise<string | null>
     if (fault === undefined) return null;
     const master = (await lab.master()).number;
     names.push(`${fault.name} (host ${host}, master ${master})`);
-    await fault.befall({ lab, host, master });
+    await fault.inject({ lab, host, master });
     await pause(timers, 300 + random.roll(4000));
     return fault;
   };
   const first = await strike(SOAK_FAULTS);
   if (random.roll(4) === 0 && first?.isCombined === true) {
-    // The same fault twice on one host could not be ended twice.
+    // A fault that was injected twice on one host could not be repaired twice.
     await strike(SOAK_FAULTS.filter((fault) => fault.isCombined && fault !== first));
   }
   const repairedMs = timers.nowMs();
@@ -132,14 +133,14 @@ async function oneRound({ lab, random, beganMs }: Round): Promise<string | null>
     return `after ${names.join(', then ')}: ${String(error)}`;
   }
   const [atS, tookS] = [(repairedMs - beganMs) / 1000, (timers.nowMs() - repairedMs) / 1000];
-  say(`${atS.toFixed(1).padStart(7)} s  ${names.join(', then ')}; well after ${tookS.toFixed(1)} s`);
+  say(`${atS.toFixed(1).padStart(7)} s  ${names.join(', then ')}; healthy after ${tookS.toFixed(1)} s`);
   await pause(timers, 300 + random.roll(700));
   return null;
 }
 
 /**
- * After a cut TCP may wait for seconds before it sends again, and Redis calls the link up meanwhile. A second cut in this
- * time would leave the master without any replica, and its writes would be lost although it has a majority.
+ * After a partition, TCP may wait for seconds before it retransmits, while Redis reports the link as up. Another
+ * partition in that time would leave the master without a replica, and lose writes although it has a majority.
  */
 async function waitForReplicas(lab: Lab): Promise<void> {
   const offsetOf = async (host: Lab['hosts'][number]): Promise<number> =>

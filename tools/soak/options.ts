@@ -1,24 +1,26 @@
+// The command line of the soak test.
+
 import { parseArgs } from 'node:util';
 
 export interface SoakOptions {
   readonly engine: 'redis' | 'postgres';
-  /** With PostgreSQL: all of the time with synchronous replication. */
+  /** PostgreSQL only: use synchronous replication throughout. */
   readonly isSync: boolean;
   readonly minutes: number;
-  /** The same seed gives the same faults; their effects depend on the machine as well. */
+  /** Determines the faults. Their effects also depend on the machine's timing. */
   readonly seed: number;
   readonly wantsHelp: boolean;
 }
 
-export const SOAK_USAGE = `usage: npm run soak [-- OPTIONS]     (as root: it makes network namespaces)
+export const SOAK_USAGE = `usage: npm run soak [-- OPTIONS]     (requires root, for network namespaces)
 
-Random faults, one after the other, on real servers with clients on all sides. Stops by itself and prints what became of
-every write. Exit code 1: two masters took writes, or a write is lost that a master with a majority had acknowledged.
+Injects random faults into real servers while clients write on every host, and accounts for every write. Exits with 1
+if two masters accepted writes, or if a write was lost that a master with a majority had acknowledged.
 
-  --engine E    redis (default), or postgres: half of the time asynchronous, half synchronous
-  --sync        with postgres: synchronous all of the time
-  --minutes N   how long (default 10, with postgres 30; at most 600)
-  --seed N      repeats a sequence of faults
+  --engine E    redis (default) or postgres; PostgreSQL replicates asynchronously for the first half, then synchronously
+  --sync        with postgres: replicate synchronously throughout
+  --minutes N   duration (default: 10, or 30 with postgres; maximum: 600)
+  --seed N      reproduce the faults of an earlier run
 `;
 
 export function readSoakOptions(args: readonly string[], anySeed: number): SoakOptions {
@@ -33,11 +35,13 @@ export function readSoakOptions(args: readonly string[], anySeed: number): SoakO
     },
   });
   const minutes = Number(values.minutes ?? (values.engine === 'postgres' ? 30 : 10));
-  if (!(minutes > 0 && minutes <= 600)) throw new Error(`--minutes ${values.minutes} is not within 0 and 600`);
+  if (!(minutes > 0 && minutes <= 600))
+    throw new Error(`--minutes must be above 0 and at most 600, not ${values.minutes}`);
   const seed = Number(values.seed);
-  if (!Number.isSafeInteger(seed) || seed < 0) throw new Error(`--seed ${values.seed} is not a whole number`);
+  if (!Number.isSafeInteger(seed) || seed < 0)
+    throw new Error(`--seed must be a non-negative integer, not ${values.seed}`);
   const { engine } = values;
-  if (engine !== 'redis' && engine !== 'postgres') throw new Error(`--engine ${engine} is neither redis nor postgres`);
-  if (values.sync && engine !== 'postgres') throw new Error('--sync needs --engine postgres');
+  if (engine !== 'redis' && engine !== 'postgres') throw new Error(`--engine must be redis or postgres, not ${engine}`);
+  if (values.sync && engine !== 'postgres') throw new Error('--sync requires --engine postgres');
   return { engine, isSync: values.sync, minutes, seed, wantsHelp: values.help };
 }

@@ -1,6 +1,8 @@
+// The PostgreSQL soak test and its faults.
+
 import { pause, systemTimers as timers } from '../../src/platform/timers.js';
 import { between, oneWay } from '../../test/kit/lab/hosts/cut.js';
-import { randomOf, type Random } from './faults.js';
+import { randomOf, type Random } from '../random.js';
 import type { SoakOptions } from './options.js';
 import { violationsOf } from '../../test/kit/lab/writes/set-report.js';
 import { closePort, signalOne } from '../../test/kit/lab/postgres/faults.js';
@@ -13,19 +15,19 @@ import {
 } from '../../test/kit/lab/postgres/postgres-lab.js';
 import { sharedNowMs } from '../../test/kit/lab/clients/client-plan.js';
 
-type Befall = (lab: PostgresLab, host: PostgresLabHost) => unknown;
+type Inject = (lab: PostgresLab, host: PostgresLabHost) => unknown;
 
 const restOf = (lab: PostgresLab, host: PostgresLabHost): number[] => [
   ...lab.others(host).map(({ number }) => number),
   CLIENT_HOST,
 ];
 
-/** Faults that may come together. */
-const COMBINED: Readonly<Record<string, Befall>> = {
-  'cut off': (lab, host) => lab.cutOff(host),
-  'cannot be heard': (lab, host) => lab.network.cut(oneWay([host.number], restOf(lab, host))),
-  'hears nobody': (lab, host) => lab.network.cut(oneWay(restOf(lab, host), [host.number])),
-  'cut from the next': (lab, { number }) => lab.network.cut(between([number], [(number % 3) + 1])),
+/** Faults that may be combined. */
+const COMBINED: Readonly<Record<string, Inject>> = {
+  partitioned: (lab, host) => lab.cutOff(host),
+  'cannot send': (lab, host) => lab.network.cut(oneWay([host.number], restOf(lab, host))),
+  'cannot receive': (lab, host) => lab.network.cut(oneWay(restOf(lab, host), [host.number])),
+  'partitioned from one peer': (lab, { number }) => lab.network.cut(between([number], [(number % 3) + 1])),
   'server killed': (_, { server }) => server.signal('SIGKILL'),
   'postmaster killed': (_, host) => signalOne(host, 'SIGKILL'),
   'checkpointer crashed': (_, host) => signalOne(host, 'SIGKILL', /checkpointer/),
@@ -41,17 +43,17 @@ const COMBINED: Readonly<Record<string, Befall>> = {
   crashed: (lab, host) => lab.crash(host),
 };
 
-/** Faults of several hosts. */
-const ALONE: Readonly<Record<string, Befall>> = {
+/** Faults that affect several hosts. */
+const ALONE: Readonly<Record<string, Inject>> = {
   'both other monitors killed': (lab, host) => lab.others(host).forEach(({ monitor }) => monitor.kill('SIGKILL')),
   'all crashed': (lab) => Promise.all(lab.hosts.map((host) => lab.crash(host))),
 };
 
-const CHAPTER_MS = 3 * 60_000;
-/** A master without its monitor is replaced only after some seconds. Half of these faults last that long. */
+const BATCH_MS = 3 * 60_000;
+/** An unfenceable master is replaced only after several seconds. Half of the monitor faults last that long. */
 const UNFENCEABLE_MS = 9000;
 
-/** Random faults, by default half of the time with asynchronous replication. @returns the exit code */
+/** @returns the exit code */
 export async function soakPostgres({ minutes, seed, isSync }: SoakOptions): Promise<number> {
   const random = randomOf(seed);
   const violations: string[] = [];
@@ -59,20 +61,20 @@ export async function soakPostgres({ minutes, seed, isSync }: SoakOptions): Prom
   for (const acknowledgements of kinds) {
     const lab = await openPostgresLab({ postgres: { acknowledgements } });
     const endMs = timers.nowMs() + (minutes * 60_000) / kinds.length;
-    const sums = { rounds: 0, acknowledged: 0, lost: 0, recovered: 0, phantom: 0 };
+    const totals = { rounds: 0, acknowledged: 0, lost: 0, recovered: 0, phantom: 0 };
     try {
       await lab.settle();
       while (violations.length === 0 && timers.nowMs() < endMs) {
-        const untilMs = Math.min(endMs, timers.nowMs() + CHAPTER_MS);
-        violations.push(...(await oneChapter(lab, { random, untilMs, sums, isSync: acknowledgements > 0 })));
+        const untilMs = Math.min(endMs, timers.nowMs() + BATCH_MS);
+        violations.push(...(await runBatch(lab, { random, untilMs, totals, isSync: acknowledgements > 0 })));
       }
     } catch (error) {
       violations.push(String(error));
     }
-    if (violations.length > 0) process.stderr.write(`${lab.lastWords(150)}\n`);
+    if (violations.length > 0) process.stderr.write(`${lab.logTail(150)}\n`);
     lab.close();
     process.stdout.write(
-      `acknowledgements ${acknowledgements}: ${Object.entries(sums)
+      `acknowledgements ${acknowledgements}: ${Object.entries(totals)
         .map(([name, sum]) => `${sum} ${name}`)
         .join(', ')}\n`,
     );
@@ -82,50 +84,50 @@ export async function soakPostgres({ minutes, seed, isSync }: SoakOptions): Prom
   return violations.length === 0 ? 0 : 1;
 }
 
-interface Chapter {
+interface Batch {
   readonly random: Random;
   readonly untilMs: number;
   readonly isSync: boolean;
-  readonly sums: Record<'rounds' | 'acknowledged' | 'lost' | 'recovered' | 'phantom', number>;
+  readonly totals: Record<'rounds' | 'acknowledged' | 'lost' | 'recovered' | 'phantom', number>;
 }
 
 /** @returns the violations */
-async function oneChapter(lab: PostgresLab, { random, untilMs, isSync, sums }: Chapter): Promise<readonly string[]> {
+async function runBatch(lab: PostgresLab, { random, untilMs, isSync, totals }: Batch): Promise<readonly string[]> {
   await lab.writers.start('following', { on: CLIENT_HOST, servers: lab.servers, everyMs: 10 });
-  for (const [place, server] of lab.servers.entries()) {
-    await lab.writers.start(`beside${place + 1}`, {
-      on: place + 1,
+  for (const [index, server] of lab.servers.entries()) {
+    await lab.writers.start(`beside${index + 1}`, {
+      on: index + 1,
       servers: [server],
       isHostile: !isSync,
       everyMs: 10,
     });
   }
   await lab.writers.acknowledged('following');
-  for (; timers.nowMs() < untilMs; sums.rounds += 1) await oneRound(lab, random);
+  for (; timers.nowMs() < untilMs; totals.rounds += 1) await runRound(lab, random);
   const report = await lab.report();
-  sums.acknowledged += report.acknowledged;
-  sums.lost += report.lost.length;
-  sums.recovered += report.lostAndFound ?? 0;
-  sums.phantom += report.phantoms + report.foundRefused;
+  totals.acknowledged += report.acknowledged;
+  totals.lost += report.lost.length;
+  totals.recovered += report.lostAndFound ?? 0;
+  totals.phantom += report.phantoms + report.foundRefused;
   return [
     ...violationsOf(report),
-    ...(report.phantoms > 0 ? [`${report.phantoms} rows are there that nobody wrote`] : []),
+    ...(report.phantoms > 0 ? [`${report.phantoms} rows exist that no client wrote`] : []),
     ...(isSync && report.lost.length > 0
-      ? [`${report.lost.length} acknowledged rows are lost with synchronous replication`]
+      ? [`${report.lost.length} acknowledged rows were lost with synchronous replication`]
       : []),
   ];
 }
 
-async function oneRound(lab: PostgresLab, random: Random): Promise<void> {
+async function runRound(lab: PostgresLab, random: Random): Promise<void> {
   const master = await lab.master();
   const names: string[] = [];
-  const strike = async (faults: Readonly<Record<string, Befall>>): Promise<string> => {
-    const [name = '', befall] = Object.entries(faults)[random.roll(Object.keys(faults).length)] ?? [];
+  const strike = async (faults: Readonly<Record<string, Inject>>): Promise<string> => {
+    const [name = '', inject] = Object.entries(faults)[random.roll(Object.keys(faults).length)] ?? [];
     const host = random.roll(2) === 0 ? master : lab.host(1 + random.roll(3));
     names.push(`${name} (host ${host.number}, master ${master.number})`);
-    // Whoever is master during a fault may lose its last asynchronous writes.
+    // Any server that is master during a fault may lose its latest asynchronous writes.
     for (const each of lab.hosts) lab.noteLapse(each);
-    await befall?.(lab, host);
+    await inject?.(lab, host);
     await pause(timers, 200 + random.roll(3000));
     return name;
   };
@@ -139,6 +141,6 @@ async function oneRound(lab: PostgresLab, random: Random): Promise<void> {
   await lab.settle();
   await lab.writers.acknowledged('following', ({ sentMs }) => sentMs > sharedNowMs() - 1000);
   lab.endLapses();
-  process.stderr.write(`; well after ${((timers.nowMs() - repairedMs) / 1000).toFixed(1)} s\n`);
+  process.stderr.write(`; healthy after ${((timers.nowMs() - repairedMs) / 1000).toFixed(1)} s\n`);
   await pause(timers, 300 + random.roll(700));
 }

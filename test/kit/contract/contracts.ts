@@ -1,3 +1,5 @@
+// Runs the engine contract and the fence contract for one engine.
+
 import type { Suite } from 'mocha';
 import type { LedKind } from '../../../src/engines/contract/engine-kind.js';
 import { describeEngine, type EngineFixture } from './engine-contract.js';
@@ -7,8 +9,8 @@ import { describeFence } from './fence-contract.js';
 export type Exceptions = Readonly<Record<string, string>>;
 
 /**
- * Both contracts, without the exceptions. Those are left out and not skipped, because a skipped test fails the CI: there it
- * means that a component is missing. Throws if an exception names no clause.
+ * The exceptions are removed rather than skipped, because in CI a skipped test means a missing component and fails the
+ * run. Throws if an exception matches no clause.
  */
 export function describeContracts(kind: LedKind, fixture: EngineFixture, exceptions: Exceptions): void {
   const suite = describe('the contracts', () => {

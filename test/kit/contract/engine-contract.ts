@@ -1,3 +1,5 @@
+// The behavior that the core requires of every led engine, tested against real servers.
+
 import { expect } from 'chai';
 import { systemTimers } from '../../../src/platform/timers.js';
 import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
@@ -26,7 +28,6 @@ export interface EngineFixture {
 const TIMEOUT_MS = 5000;
 const PROMOTE = { timeoutMs: TIMEOUT_MS, unfences: true };
 
-/** The behaviour that the core needs from every engine, tested with real servers. */
 export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: EngineFixture): void {
   describe(`engine ${name}`, () => {
     let attached: EngineServer[] = [];

@@ -1,3 +1,5 @@
+// The fencing behavior that the core requires of an engine, tested against real servers.
+
 import { expect } from 'chai';
 import type { EngineServer } from '../../../src/engines/contract/engine.js';
 import type { LedKind } from '../../../src/engines/contract/engine-kind.js';
@@ -7,7 +9,6 @@ import { answered, done, type EngineFixture } from './engine-contract.js';
 
 const TIMEOUT_MS = 5000;
 
-/** The behaviour that the core needs from every engine with fences, tested with real servers. */
 export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
   describe(`the fence of engine ${name}`, () => {
     let attached: EngineServer[] = [];

@@ -1,3 +1,5 @@
+// Runs the engine contract through a local monitor, for engines whose servers cannot be changed from another host.
+
 import {
   epoch,
   hostOf,

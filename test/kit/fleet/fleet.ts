@@ -1,3 +1,5 @@
+// Three hosts with arbitrary groups, on loopback addresses or in network namespaces.
+
 import { execFile } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +10,7 @@ import { renderServerTable } from '../../../src/cli/tables/server-table.js';
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { beginLab } from '../lab/hosts/lab-life.js';
+import { beginLab } from '../lab/hosts/lifecycle.js';
 import { createNetwork, type Network } from '../lab/hosts/network.js';
 import { ROOT } from '../source/source-tree.js';
 
@@ -17,7 +19,6 @@ export const HOSTS = [1, 2, 3] as const;
 /** The keys of one group in quorate.yaml. */
 export type GroupKeys = Record<string, unknown> & { name: string };
 
-/** Three hosts with arbitrary groups, on loopback addresses or in network namespaces. */
 export class Fleet {
   readonly dir: string;
   /** Null on loopback. Its fourth host is for clients. */
@@ -27,7 +28,7 @@ export class Fleet {
   readonly #processes: ProcessHandle[] = [];
   readonly #remove: () => void;
 
-  /** Hosts are 127.0.NET.5, .6 and .7, or 10.0.0.5, .6 and .7 as in the documents. */
+  /** Hosts are 127.0.NET.5, .6 and .7, or 10.0.0.5, .6 and .7 as in the documentation. */
   constructor(net: number | 'namespaces') {
     this.#net = net;
     const lab = net === 'namespaces' ? beginLab() : null;
@@ -189,16 +190,16 @@ export class Fleet {
   /** Runs `ts` and returns its output; throws if it fails. */
   async order(n: number, ...words: readonly string[]): Promise<string> {
     const { code, said } = await this.ts(n, ...words);
-    if (code !== 0) throw new Error(`ts ${words.join(' ')} has ended with ${code}:\n${said}`);
+    if (code !== 0) throw new Error(`ts ${words.join(' ')} exited with ${code}:\n${said}`);
     return said;
   }
 
   /** For an `afterEach`: prints the end of each log if the test has failed. */
   explain(test: Mocha.Test | undefined): void {
     if (test?.state !== 'failed') return;
-    for (const each of this.#processes.filter((one) => one.lastWords() !== '').slice(-12))
+    for (const each of this.#processes.filter((one) => one.logTail() !== '').slice(-12))
       process.stderr.write(
-        `--- ${each.name}\n${each.lastWords().replace(/"(?:pid|monitor|id|atUnixMs)":[^,]*,/g, '')}\n`,
+        `--- ${each.name}\n${each.logTail().replace(/"(?:pid|monitor|id|atUnixMs)":[^,]*,/g, '')}\n`,
       );
   }
 

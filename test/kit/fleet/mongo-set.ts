@@ -1,3 +1,5 @@
+// A MongoDB replica set for a fleet: real if `MONGOD_BIN` is set, or a fake.
+
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { MongoClient, type Document } from 'mongodb';
@@ -8,12 +10,11 @@ import { MongoStandIn } from './mongo-stand-in.js';
 
 /** A replica set `rs0` with a member on each host. */
 export interface MongoSet {
-  /** Does nothing while the member runs. */
+  /** Does nothing if the member is running. */
   start(n: number): Promise<void>;
   kill(n: number): Promise<void> | void;
 }
 
-/** The real mongod that the environment names; undefined without one. */
 export const MONGOD_BIN = process.env['MONGOD_BIN'] || undefined;
 
 /** Only for a fleet on loopback. */
@@ -23,14 +24,13 @@ export async function startStandIn(fleet: Fleet): Promise<MongoStandIn> {
   return set;
 }
 
-/** How a set differs from three plain members. */
 export interface MongoSetOptions {
   readonly args?: readonly string[];
-  /** More fields of each member in the configuration of the set. */
+  /** Extra fields for each member in the replica set configuration. */
   readonly members?: readonly Document[];
 }
 
-/** Host 1 becomes the primary first. */
+/** Host 1 is the initial primary. */
 export async function startMongods(fleet: Fleet, program: string, more: MongoSetOptions = {}): Promise<MongoSet> {
   const servers = new Map<number, ProcessHandle>();
   for (const n of HOSTS) {

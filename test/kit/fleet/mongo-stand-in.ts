@@ -1,10 +1,11 @@
+// A fake three-member replica set that speaks MongoDB's wire protocol. It has no data, and elects instantly.
+
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { BSON, type Document } from 'mongodb';
 
 const OP = { reply: 1, query: 2004, message: 2013 };
 
-/** A fake three-member replica set that speaks MongoDB's wire protocol. It has no data, and elects instantly. */
 export class MongoStandIn {
   /** A test may change these. */
   readonly states = ['PRIMARY', 'SECONDARY', 'SECONDARY'];

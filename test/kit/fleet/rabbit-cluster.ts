@@ -1,3 +1,5 @@
+// Three real RabbitMQ nodes with `pause_minority`, for a fleet in namespaces.
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
@@ -6,7 +8,6 @@ import { HOSTS, type Fleet } from './fleet.js';
 
 export const RABBIT_LOGIN = { user: 'quorate', password: 'the secret of the fleet' };
 
-/** Three real nodes of RabbitMQ with `pause_minority`, for a fleet in namespaces. */
 export class RabbitCluster {
   readonly nodes = new Map<number, ProcessHandle>();
   readonly #fleet: Fleet;
@@ -56,7 +57,7 @@ export class RabbitCluster {
     return (await this.#fleet.exec(n, ['curl', '-sm20', '--noproxy', '*', '-X', method, ...login, ...data, url])).said;
   }
 
-  /** Its leader is on that node. */
+  /** Declares a queue whose leader is on node `n`. */
   async declare(n: number, name: string, type: 'quorum' | 'classic'): Promise<void> {
     await this.api(n, 'PUT', `queues/%2F/${name}`, { durable: true, arguments: { 'x-queue-type': type } });
   }

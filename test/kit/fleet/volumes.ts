@@ -1,8 +1,9 @@
+// The volume pair of the database-and-volume profile. Host 1 is the initial master.
+
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Fleet, GroupKeys } from './fleet.js';
 
-/** The pair of shared volumes of the profile. Host 1 is the master at first. */
 export class Volumes {
   readonly group: GroupKeys;
   readonly #fleet: Fleet;

@@ -1,9 +1,11 @@
+// The file to which a group's leaders append their work (`worker.mjs`), in the order in which it was done.
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { waitFor } from '../wait-for.js';
 import type { Fleet } from './fleet.js';
 
-/** One piece of work that a leader has done. */
+/** One line of the file. */
 export interface Piece {
   readonly host: string;
   readonly token: number;
@@ -11,7 +13,6 @@ export interface Piece {
   readonly atUnixMs: number;
 }
 
-/** The file to which the leaders of a group write. It has their work in the order in which it was done. */
 export class Work {
   readonly file: string;
   readonly #fleet: Fleet;
@@ -42,7 +43,7 @@ export class Work {
     return find() as Piece;
   }
 
-  /** What a sink would refuse: pieces that came after one with a higher token, or with the token of another process. */
+  /** What a token-checking store would reject: work that follows a higher token, or reuses another host's token. */
   refused(): readonly Piece[] {
     let highest = { token: 0, host: '' };
     return this.pieces().filter((piece) => {

@@ -1,3 +1,5 @@
+// A running Redis lab: its hosts and clients, the faults that can be injected, and the final accounting of writes.
+
 import { readFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
@@ -5,8 +7,8 @@ import { PORTS, type Endpoint } from '../../../tools/local-hosts/free-ports.js';
 import type { ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { sharedNowMs, type ClientPlan } from './clients/client-plan.js';
-import { reachOf, type Way } from './hosts/cut.js';
-import { keptWrites } from './writes/kept-writes.js';
+import { reachOf, type Direction } from './hosts/cut.js';
+import { savedWrites } from './writes/saved-writes.js';
 import { startScript, type LabHost } from './hosts/lab-host.js';
 import { LAB_GROUP, type MonitorProgram } from './hosts/monitor-program.js';
 import type { Network } from './hosts/network.js';
@@ -16,19 +18,16 @@ import { readHistory, type Write } from './writes/write-history.js';
 
 interface Client {
   readonly name: string;
-  /** The key of its values. It changes with every run of a client. */
+  /** The key of its set, unique to each start of a client. */
   readonly key: string;
   readonly logFile: string;
   readonly process: ProcessHandle;
-  /** When it was started. */
   readonly sinceUnixMs: number;
 }
 
 const SETTLE_TIMEOUT_MS = 30_000;
-/** Interval between two writes of a client. */
 const WRITE_EVERY_MS = 5;
 
-/** What a lab consists of; `close` removes all of it. */
 export interface LabParts {
   readonly program: MonitorProgram;
   readonly hosts: readonly LabHost[];
@@ -38,15 +37,14 @@ export interface LabParts {
   readonly close: () => void;
 }
 
-/** Hosts with real servers and monitors, and the faults that can happen to them. */
 export class Lab {
   readonly hosts: readonly LabHost[];
-  /** A host without server and monitor. */
+  /** Runs neither a server nor a monitor. */
   readonly clientHost: number;
   readonly #parts: LabParts;
   readonly #clients: Client[] = [];
-  /** The actions that end the present faults. */
-  readonly #remedies: (() => Promise<void> | void)[] = [];
+  /** Functions that undo the current faults. */
+  readonly #repairs: (() => Promise<void> | void)[] = [];
   #started = 0;
   readonly #lapses: { server: string; fromMs: number; toMs: number; isByCut: boolean }[] = [];
 
@@ -72,28 +70,25 @@ export class Lab {
     return this.#parts.network;
   }
 
-  /** All hosts but these, the host of clients included. */
+  /** All other hosts, including the client host. */
   others(...hosts: readonly number[]): readonly number[] {
     const all = [...this.hosts.map(({ number }) => number), this.clientHost];
     return all.filter((host) => !hosts.includes(host));
   }
 
-  /**
-   * Stops all packets in these directions until the next cut, or `heal`. @returns the start, on the clock of the
-   * clients
-   */
-  cut(ways: readonly Way[]): number {
+  /** Drops all packets in these directions until the next `cut` or `heal`. @returns the start, on the shared clock */
+  cut(directions: readonly Direction[]): number {
     const fromMs = sharedNowMs();
     this.#endLapses(({ isByCut }) => isByCut);
     const all = this.hosts.map(({ number }) => number);
     for (const { number } of this.hosts) {
-      if (reachOf(number, all, ways) <= all.length / 2) this.#note({ host: number, fromMs, isByCut: true });
+      if (reachOf(number, all, directions) <= all.length / 2) this.#note({ host: number, fromMs, isByCut: true });
     }
-    this.network.cut(ways);
+    this.network.cut(directions);
     return fromMs;
   }
 
-  /** Ends only the cuts. */
+  /** Ends partitions, but no other faults. */
   heal(): void {
     this.network.cut([]);
     this.#endLapses(({ isByCut }) => isByCut);
@@ -104,7 +99,7 @@ export class Lab {
     this.#note({ host, fromMs, isByCut: false });
   }
 
-  /** Sends a signal to the server of a host. @returns the time, on the clock of the clients */
+  /** @returns the time, on the shared clock */
   signalServer(host: number, signal: NodeJS.Signals): number {
     const atMs = sharedNowMs();
     if (signal !== 'SIGCONT') this.noteLapse(host, atMs);
@@ -112,7 +107,7 @@ export class Lab {
     return atMs;
   }
 
-  /** Ends all processes of the host, and its link until it is started again. */
+  /** Kills the host's processes and takes its link down, until `boot` or `repair`. */
   async crash(host: number): Promise<void> {
     const { monitor, server } = this.host(host);
     if (server !== null) this.noteLapse(host);
@@ -127,14 +122,14 @@ export class Lab {
     await this.host(host).monitor.restart();
   }
 
-  /** Adds an action that the next `repair` carries out. */
-  untilRepaired(remedy: () => Promise<void> | void): void {
-    this.#remedies.push(remedy);
+  /** Registers a function for the next `repair` to call. */
+  untilRepaired(undo: () => Promise<void> | void): void {
+    this.#repairs.push(undo);
   }
 
-  /** Ends every fault: cuts, dead links, and processes that were stopped or ended. */
+  /** Repairs every fault: partitions, downed links, and stopped or killed processes. */
   async repair(): Promise<void> {
-    for (const remedy of this.#remedies.splice(0)) await remedy();
+    for (const undo of this.#repairs.splice(0)) await undo();
     this.network.cut([]);
     for (const { number, monitor, server } of this.hosts) {
       this.network.setLink(number, 'up');
@@ -145,23 +140,22 @@ export class Lab {
     this.#endLapses(() => true);
   }
 
-  /** Ends every fault and every client, so that a test that failed does not fail the next. */
+  /** Also stops the clients, so that a failed test does not affect the next. */
   async restore(): Promise<void> {
     await this.#stopClients();
     this.#clients.length = 0;
     await this.repair();
   }
 
-  /** Waits until all running monitors find everything healthy and agree. */
+  /** Waits until all running monitors agree that the group is healthy. */
   async settle(timeoutMs = SETTLE_TIMEOUT_MS): Promise<void> {
     const missing = async () => {
       await this.#restartServers();
       return await obstacleOf(this.hosts, this.#parts.program);
     };
-    await this.waitFor('the group to be well', missing, timeoutMs);
+    await this.waitFor('the group to be healthy', missing, timeoutMs);
   }
 
-  /** Polls until nothing is missing. */
   async waitFor(
     what: string,
     missing: () => Promise<string | null> | string | null,
@@ -170,7 +164,7 @@ export class Lab {
     await waitUntil({ what, timeoutMs, timers, missing, everyMs: 20 });
   }
 
-  /** Starts a client on a host. It sticks to the server of host `to`; without `to` it asks all monitors for the master. */
+  /** Starts a client on host `on`. It stays with the server on host `to`, or by default asks the monitors. */
   async startClient(name: string, { on, to }: { on: number; to?: number }): Promise<void> {
     const { dir, network } = this.#parts;
     const key = `${name}-${++this.#started}`;
@@ -198,7 +192,7 @@ export class Lab {
     );
   }
 
-  /** Waits until a client has an acknowledgement of this server, or of any, that is later than the given moment. */
+  /** Waits for a write that was acknowledged after `sinceMs`, by the server on host `by` if given. */
   async waitForAcknowledged(
     client: string,
     { by, sinceMs = 0 }: { by?: number; sinceMs?: number } = {},
@@ -215,8 +209,8 @@ export class Lab {
   }
 
   /**
-   * Ends the clients, compares their logs with the data of the master, and removes these data. The group must be
-   * healthy. Clients that are started later get a report of their own.
+   * Stops the clients, compares their logs with the master's data, and deletes that data, so that later clients get a
+   * fresh report. The group must be healthy.
    */
   async report(): Promise<SetReport> {
     await this.#stopClients();
@@ -232,10 +226,10 @@ export class Lab {
     return report;
   }
 
-  /** The writes of each client in lost-and-found; null if the monitors keep nothing. */
+  /** Each client's writes in lost and found; null if the monitors do not save any. */
   async #kept(): Promise<ReadonlyMap<string, ReadonlySet<number>> | null> {
     if (this.#parts.program.name !== 'quorate') return null;
-    const kept = await keptWrites({
+    const kept = await savedWrites({
       hostDirs: this.hosts.map(({ dir }) => dir),
       keys: this.#clients.map(({ key }) => key),
       sinceUnixMs: Math.min(...this.#clients.map(({ sinceUnixMs }) => sinceUnixMs)),
@@ -243,7 +237,7 @@ export class Lab {
     return new Map(this.#clients.map(({ name, key }) => [name, kept.get(key) ?? new Set()]));
   }
 
-  /** The host of the master, according to the first monitor that runs. */
+  /** According to the first running monitor. */
   async master(): Promise<LabHost> {
     const asked = this.hosts.find(({ monitor }) => monitor.isAlive());
     const answer = await asked?.ask('resp', 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', LAB_GROUP);
@@ -260,7 +254,7 @@ export class Lab {
     this.#parts.close();
   }
 
-  /** Starts ended servers again, as systemd does. A monitor ends a server that it cannot fence in another way. */
+  /** Does what systemd would. A monitor kills a server that it cannot fence in any other way. */
   async #restartServers(): Promise<void> {
     for (const { server } of this.hosts) await server?.restart();
   }
@@ -277,4 +271,12 @@ export class Lab {
     const nowMs = sharedNowMs();
     for (const lapse of this.#lapses.filter(isOver)) lapse.toMs = Math.min(lapse.toMs, nowMs);
   }
+}
+
+/** Starts two writers: `beside` stays with the master on its host, and `following` asks the monitors. */
+export async function startBothClients(lab: Lab, master: number): Promise<void> {
+  await lab.startClient('beside', { on: master, to: master });
+  await lab.startClient('following', { on: lab.clientHost });
+  await lab.waitForAcknowledged('beside');
+  await lab.waitForAcknowledged('following', { by: master });
 }

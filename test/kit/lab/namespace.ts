@@ -1,15 +1,15 @@
+// Two network namespaces connected by a veth pair, for tests that do not need a whole lab. Requires root.
+
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 
-/** How a program in a namespace ended, and what it wrote. */
 export interface Finished {
   readonly code: number | null;
   readonly output: string;
 }
 
-/** Two hosts with one cable between them, as network namespaces. Needs root. */
 export class Wire {
   readonly near = `quorate-a-${process.pid}`;
   readonly far = `quorate-b-${process.pid}`;
@@ -61,7 +61,7 @@ export class Wire {
     for (const name of [this.near, this.far]) await run('ip', ['netns', 'delete', name]).catch(() => undefined);
   }
 
-  /** Starts a program on a host, as another user if one is given. `close` ends it at the latest. */
+  /** Starts a program on a host, optionally as another user. `close` kills it if it is still running. */
   start(
     host: string,
     command: readonly string[],
@@ -82,7 +82,7 @@ export class Wire {
     return { ended, pid: child.pid ?? 0 };
   }
 
-  /** The output of a program that exits with 0. */
+  /** Returns the output; throws unless the program exits with 0. */
   async run(host: string, command: readonly string[], userId = 0): Promise<string> {
     const { code, output } = await this.start(host, command, userId).ended;
     if (code !== 0) throw new Error(`${command.join(' ')} on ${host}: exit ${code}: ${output}`);

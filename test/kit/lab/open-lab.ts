@@ -1,3 +1,5 @@
+// Creates the hosts of a Redis lab and starts their servers and monitors.
+
 import { join } from 'node:path';
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { askRedis } from '../../../tools/local-hosts/redis-client.js';
@@ -5,18 +7,18 @@ import { replicationObstacle } from '../../../tools/local-hosts/redis-process.js
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { Lab } from './lab.js';
 import { SOCKET_TIMEOUT_MS, startMonitor, startServer, type HostPlan } from './hosts/lab-host.js';
-import { beginLab } from './hosts/lab-life.js';
+import { beginLab } from './hosts/lifecycle.js';
 import { LAB_GROUP, type MonitorProgram } from './hosts/monitor-program.js';
 import { createNetwork } from './hosts/network.js';
 
 export interface LabOptions {
   readonly program: MonitorProgram;
   readonly servers?: number;
-  /** The number of further hosts, which have only a monitor. */
+  /** Additional hosts that run only a monitor. */
   readonly arbiters?: number;
 }
 
-/** Makes the hosts of a lab and starts everything on them. Only one lab at a time may be open in a process. */
+/** A process may have only one lab open at a time. */
 export async function openLab(options: LabOptions): Promise<Lab> {
   const { dir, close } = beginLab();
   try {

@@ -1,12 +1,15 @@
+// Mocha hooks and assertions for suites that use the Redis lab.
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startBothClients } from './both-clients.js';
-import type { Lab } from './lab.js';
+import { expect } from 'chai';
+import { startBothClients, type Lab } from './lab.js';
 import { openLab } from './open-lab.js';
 import type { LabHost } from './hosts/lab-host.js';
 import { requireLab } from './hosts/permission.js';
+import { reportText, violationsOf, type SetReport } from './writes/set-report.js';
 
-/** The hooks of a suite with one lab for all tests. The group is well before each test, and faults end after it. */
+/** Shares one lab across a suite. The group is healthy before each test, and faults are repaired after it. */
 export function useLab(options: Parameters<typeof openLab>[0], take: (lab: Lab) => void): void {
   let lab: Lab | null = null;
 
@@ -29,7 +32,7 @@ export function useLab(options: Parameters<typeof openLab>[0], take: (lab: Lab) 
   after(() => lab?.close());
 }
 
-/** As `useLab`, with two clients that write before each test begins. */
+/** Like `useLab`, with two clients already writing when each test begins. */
 export function useLabWithClients(
   options: Parameters<typeof openLab>[0],
   take: (lab: Lab, master: LabHost) => void,
@@ -44,4 +47,15 @@ export function useLabWithClients(
     await startBothClients(lab, master.number);
     take(lab, master);
   });
+}
+
+/**
+ * Stops the clients. Fails with the full report if two masters accepted writes at the same time, or if writes were lost
+ * that a master with a majority had acknowledged.
+ */
+export async function expectSound(lab: Lab): Promise<SetReport> {
+  const report = await lab.report();
+  expect(violationsOf(report), reportText(report)).to.deep.equal([]);
+  expect(report.acknowledged, reportText(report)).to.be.above(0);
+  return report;
 }

@@ -1,3 +1,5 @@
+// A sample note of every kind. The compiler rejects the list if one is missing.
+
 import { epoch, monitorId, serverId, type VirtualAddressNote, type Note } from '../../../sentinel/index.js';
 
 const server = serverId('10.0.0.5:6379');
@@ -52,5 +54,4 @@ const NOTES: { readonly [K in Note['kind']]: Omit<NoteOf<K>, 'kind'> } = {
   virtualAddressIncident: onHost,
 };
 
-/** A note of every kind. The compiler refuses the list above if one is missing. */
 export const EVERY_NOTE = Object.entries(NOTES).map(([kind, fields]) => ({ kind, ...fields }) as Note);

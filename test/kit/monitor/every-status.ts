@@ -1,6 +1,7 @@
+// Every status that a server can have. The compiler rejects each list if a name is missing.
+
 import type { Evidence, Fault, PlainStatus, Status, WriteStop } from '../../../sentinel/index.js';
 
-/** The compiler refuses each of these lists if one of its names is missing. */
 const PLAIN = namesOf<PlainStatus>({
   ok: 1,
   unknown: 1,
@@ -58,7 +59,6 @@ const STOPS: Readonly<Record<WriteStop['cause'], WriteStop>> = {
   'few-replicas': { cause: 'few-replicas', linked: 1, needed: 2 },
 };
 
-/** Every status that a server can have. */
 export const EVERY_STATUS: readonly Status[] = [
   ...PLAIN.map((kind) => ({ kind })),
   ...FAULTS.map((fault) => ({ kind: 'faulty', fault }) as const),

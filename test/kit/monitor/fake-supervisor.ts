@@ -1,10 +1,11 @@
+// A supervisor without servers, whose responses the test sets.
+
 import { epoch, type Change, type GroupSnapshot, type EventData, type ServerId } from '../../../sentinel/index.js';
 import type { CrashPoint, Supervisor } from '../../../src/api/supervisor.js';
 import { createEventIds } from '../../../src/api/event-id.js';
 import type { Answer } from '../../../src/texts/refusals.js';
 import { NOW_UNIX_MS, sampleSnapshot } from './sample-snapshot.js';
 
-/** A supervisor without servers. The test sets its answers. */
 export interface FakeSupervisor extends Supervisor {
   /** The groups that it shows. Tests replace them. */
   snapshots: GroupSnapshot[];

@@ -1,3 +1,5 @@
+// A monitor's HTTP server on a fake supervisor, and clients for it.
+
 import { request as startRequest } from 'node:http';
 import { createConnection } from 'node:net';
 import { createHttpServer, type HttpServer } from '../../../src/ports/http/server.js';

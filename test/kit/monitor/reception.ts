@@ -1,3 +1,5 @@
+// The dependencies of a monitor's client ports, with the audit entries captured.
+
 import type { Audit, AuditEntry } from '../../../src/net/client-limits/audit.js';
 import { createClientLimits, type ClientLimits } from '../../../src/net/client-limits/limits.js';
 import { FairScheduler, type Scheduler } from '../../../src/net/client-limits/scheduler.js';
@@ -6,7 +8,6 @@ import { sampleDiagnosis } from './sample-diagnosis.js';
 import type { LagHistory } from '../../../src/ports/page/lag-history.js';
 import { processorMs, systemTimers, type Timers } from '../../../src/platform/timers.js';
 
-/** What the ports of a monitor need, and the audit entries that they wrote. */
 export interface Reception {
   readonly scheduler: Scheduler;
   readonly limits: ClientLimits;

@@ -1,9 +1,11 @@
+// Sample diagnosis documents of a healthy monitor.
+
 import type { CheckDocument } from '../../../src/api/check.js';
 import type { Diagnosis } from '../../../src/api/diagnosis.js';
 
 const HOSTS = ['10.0.0.5', '10.0.0.6', '10.0.0.7'];
 
-/** What the monitor on a host says when all is well: it is linked with the others, and reaches every server. */
+/** The monitor is linked to all its peers, and reaches every server. */
 export function sampleCheck(host: string, hosts: readonly string[] = HOSTS): CheckDocument {
   const others = hosts.filter((each) => each !== host);
   return {

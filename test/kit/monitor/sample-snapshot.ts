@@ -1,3 +1,5 @@
+// Sample snapshots of a healthy group, which tests override as needed.
+
 import {
   epoch,
   monitorId,

@@ -1,3 +1,5 @@
+// A `Site` with all servers and monitors running, and with writing clients.
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PORTS } from '../../../tools/local-hosts/free-ports.js';
@@ -10,14 +12,10 @@ import { GROUP, Site } from './site.js';
 /** The password for RESP commands that change something. */
 export const PASSWORD = 'of the operator';
 
-/** A site with all servers and monitors running, and with clients that write. */
 export class Bed extends Site {
   readonly #writers: Writer[] = [];
 
-  /**
-   * With a secret, only programs that know it can make changes over HTTP. Without one, every program on this machine
-   * can.
-   */
+  /** Without a secret, any program on this machine can make changes over HTTP. */
   async start({ hasSecret } = { hasSecret: false }): Promise<void> {
     const secretFile = join(this.dir, 'secret');
     writeFileSync(secretFile, 'correct horse battery', { mode: 0o600 });
@@ -37,7 +35,9 @@ export class Bed extends Site {
     await waitFor(what, async () => wanted.test(await this.status(server, seenBy)), 15_000);
   }
 
-  /** Asks a second time if the connection was closed: monitors disconnect the clients of a server that changes its role. */
+  /**
+   * Retries once if the connection was closed, because monitors disconnect the clients of a server whose role changes.
+   */
   async redis(n: number, ...command: [string, ...string[]]): Promise<unknown> {
     const ask = () => askRedis({ address: this.address(n), port: PORTS.redis, command, timeoutMs: 2000 });
     return await ask().catch((error: unknown) => {

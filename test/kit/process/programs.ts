@@ -1,3 +1,5 @@
+// Runs the programs in bin/ and captures their output.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';

@@ -1,3 +1,5 @@
+// Redis hosts on loopback addresses, whose servers and monitors a test starts one by one. `Bed` starts them all.
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +16,6 @@ import { ROOT, ts } from './programs.js';
 
 export const GROUP = 'telemetry';
 
-/** Hosts whose servers and monitors a test starts one by one. `Bed` starts all of them at once. */
 export class Site {
   readonly addresses: readonly string[];
   readonly dir = mkdtempSync(join(tmpdir(), 'quorate-site-'));
@@ -64,7 +65,7 @@ export class Site {
     for (let n = 1; n <= this.addresses.length; n++) await this.startMonitor(n, settings, options);
   }
 
-  /** Starts a program of bin/ as the monitor of host n, by its first line, which has options for Node. */
+  /** Runs a program in bin/ as the monitor of host n. It is executed directly, because its shebang has Node options. */
   async launch(n: number, program: string, args: readonly string[]): Promise<ProcessHandle> {
     const command = join(ROOT, 'bin', program);
     const logFile = this.logFile(n);
@@ -74,7 +75,7 @@ export class Site {
     return handle;
   }
 
-  /** Lets this site stop the process when the site is closed. */
+  /** The process is stopped when the site is closed. */
   adopt(n: number, handle: ProcessHandle): void {
     this.#monitors.set(n, handle);
   }
@@ -124,7 +125,7 @@ export class Site {
     return ts('--monitor', this.address(n), ...args);
   }
 
-  /** Polls until monitor `seenBy` shows the wanted state. After the limit it fails, and reports the last state. */
+  /** Polls until monitor `seenBy` shows the wanted state. A timeout error includes the last state seen. */
   async waitFor(what: string, seenBy: number, isWanted: (group: GroupDocument) => boolean): Promise<void> {
     let shown = 'nothing';
     const look = async () => {
@@ -152,7 +153,7 @@ export class Site {
   /** Waits until these monitors (by default all) report no problem in the group. */
   async settle(monitors: readonly number[] = this.addresses.map((_, place) => place + 1)): Promise<void> {
     await Promise.all([...this.#servers.values()].map((server) => server.revive()));
-    for (const n of monitors) await this.waitFor('a group that is well', n, isWell);
+    for (const n of monitors) await this.waitFor('a healthy group', n, isHealthy);
   }
 
   async close(): Promise<void> {
@@ -164,7 +165,7 @@ export class Site {
   }
 }
 
-function isWell({ state, master, responder, servers }: GroupDocument): boolean {
+function isHealthy({ state, master, responder, servers }: GroupDocument): boolean {
   return (
     state === 'ok' &&
     servers.every(({ server, evidence }) => {

@@ -1,3 +1,5 @@
+// A single real RabbitMQ broker, whose durable queues survive a restart.
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +8,6 @@ import { startProcess } from '../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../wait-for.js';
 
-/** A real RabbitMQ. It keeps its durable queues over a restart. */
 export interface RabbitMq {
   readonly url: string;
   stop(): Promise<void>;
@@ -17,11 +18,11 @@ export interface RabbitMq {
   close(): Promise<void>;
 }
 
-/** Erlang's own ports. They are open on all loopback addresses, so only one RabbitMQ can run at a time. */
+/** These are bound on all loopback addresses, so only one broker can run at a time. */
 const ERLANG_PORTS = { names: '24369', nodes: '24370' };
 const STOP_TIMEOUT_MS = 10_000;
 
-/** Starts it at this address, at the usual port, and waits until it responds. */
+/** Listens on the standard port, and resolves once the broker responds. */
 export async function startRabbitMq(host: string): Promise<RabbitMq> {
   const dir = mkdtempSync(join(tmpdir(), 'quorate-rabbitmq-'));
   writeFileSync(join(dir, 'rabbitmq.conf'), `listeners.tcp.1 = ${host}:5672\n`);
@@ -36,7 +37,7 @@ export async function startRabbitMq(host: string): Promise<RabbitMq> {
     RABBITMQ_CONFIG_FILE: join(dir, 'rabbitmq.conf'),
     RABBITMQ_ENABLED_PLUGINS_FILE: join(dir, 'plugins'),
     RABBITMQ_CONF_ENV_FILE: '/dev/null',
-    // Otherwise a shell would stand between the server and its signals.
+    // Otherwise a wrapper shell would intercept the server's signals.
     RUNNING_UNDER_SYSTEMD: 'true',
   };
   const start = (name: string, command: readonly string[]) => {
@@ -47,7 +48,7 @@ export async function startRabbitMq(host: string): Promise<RabbitMq> {
       timers,
     });
   };
-  // RabbitMQ would start one itself, and leave it behind.
+  // RabbitMQ would otherwise start its own epmd, and leave it running.
   const names = await start('epmd', ['epmd', '-address', host]);
   const server = await start('rabbitmq', ['/usr/lib/rabbitmq/bin/rabbitmq-server']);
   const url = `amqp://${host}`;

@@ -1,3 +1,5 @@
+// Attaches the Redis engine to test servers.
+
 import type { EngineServer } from '../../../src/engines/contract/engine.js';
 import { createRedisEngine, type RedisEngineOptions } from '../../../src/engines/redis/engine.js';
 import type { ServerId } from '../../../sentinel/index.js';

@@ -1,3 +1,5 @@
+// A real redis-sentinel, for comparing responses.
+
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -10,7 +12,6 @@ import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../wait-for.js';
 import { portOf } from '../../unit/net/peers/link-bed.js';
 
-/** A redis-sentinel that the test has started. */
 export interface RealProcess {
   readonly host: string;
   readonly port: number;

@@ -1,3 +1,5 @@
+// Real redis-server processes for tests.
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,11 +14,11 @@ export interface RedisStart {
   readonly host: string;
   readonly port: number;
   readonly replicaOf?: { readonly host: string; readonly port: number };
-  /** Lines of redis.conf. They override those of this function. */
+  /** Extra redis.conf lines, which override the defaults. */
   readonly args?: readonly string[];
-  /** Further options of redis-cli. */
+  /** Extra redis-cli options. */
   readonly cliArgs?: readonly string[];
-  /** A directory that is kept. Default: a new one, which is removed when the server stops. */
+  /** This directory is kept. By default a temporary one is used, and removed when the server stops. */
   readonly dir?: string;
   /** False: do not wait until the server answers. For servers that load for a long time. */
   readonly isAwaited?: boolean;

@@ -1,3 +1,5 @@
+// A minimal RESP server that imitates other Redis versions and faults.
+
 import type { Socket } from 'node:net';
 import { listenAs, type TcpStub } from './tcp-stub.js';
 
@@ -10,7 +12,6 @@ export interface RedisStubOptions {
   readonly write?: (socket: Socket, reply: string) => void;
 }
 
-/** A minimal RESP server that imitates other Redis versions and faults. */
 export function startRedisStub({ replies, write = writeWhole }: RedisStubOptions): Promise<TcpStub> {
   return listenAs((socket) => {
     let unread = '';

@@ -1,3 +1,5 @@
+// A TCP server on its own loopback address, whose connections the test handles.
+
 import { createServer, type Socket } from 'node:net';
 import { serverId, type ServerId } from '../../../sentinel/index.js';
 import { freshHost } from './loopback.js';
@@ -7,7 +9,6 @@ export interface TcpStub {
   close(): Promise<void>;
 }
 
-/** Listens on an address of its own, and passes each connection to the test. */
 export async function listenAs(onConnection: (socket: Socket) => void): Promise<TcpStub> {
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {

@@ -1,3 +1,5 @@
+// Extracts links, code and anchors from Markdown, for the documentation tests.
+
 /** The targets of the links of a page, without those in code. */
 export function linksOf(text: string): string[] {
   return [...prose(text).matchAll(/\]\(([^)\s]+)\)/g)].map((match) => match[1] ?? '');

@@ -1,3 +1,5 @@
+// Measures the length and parameter count of functions, for the tidy test.
+
 import { lineAt, type SourceFile } from './source-tree.js';
 
 /** A function with a body of its own: declared, a method, or an arrow with braces. */

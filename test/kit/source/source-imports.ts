@@ -1,43 +1,42 @@
+// The import graph of the source, and its cycles.
+
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ROOT, type SourceFile } from './source-tree.js';
 
-/** The modules that a file imports or exports again, types included, as they are written. */
+/** The specifiers that a file imports or re-exports, including type-only ones. */
 export function importsOf({ text, code }: SourceFile): string[] {
   return [...text.matchAll(/\b(?:from|import)\s*\(?\s*'([^']+)'/g)]
     .filter(({ index }) => code.charAt(index) !== ' ')
     .map(([, specifier = '']) => specifier);
 }
 
-/**
- * A cycle of imports, from a file back to itself; null when there is none. `roomOf` can put files together, for example
- * by folder. Then the cycle is one between these rooms.
- */
+/** Returns an import cycle, or null. `nodeOf` can group files, for example by folder, to find cycles between groups. */
 export function findCycle(
   files: readonly SourceFile[],
-  roomOf: (path: string) => string = (path) => path,
+  nodeOf: (path: string) => string = (path) => path,
 ): string[] | null {
   const targets = new Map<string, Set<string>>();
   for (const file of files) {
-    const room = roomOf(file.path);
-    const known = targets.get(room) ?? new Set();
+    const node = nodeOf(file.path);
+    const known = targets.get(node) ?? new Set();
     for (const target of targetsOf(file))
-      if (roomOf(target) !== room || target === file.path) known.add(roomOf(target));
-    targets.set(room, known);
+      if (nodeOf(target) !== node || target === file.path) known.add(nodeOf(target));
+    targets.set(node, known);
   }
   const finished = new Set<string>();
-  const walk = (room: string, way: readonly string[]): string[] | null => {
-    if (way.includes(room)) return [...way.slice(way.indexOf(room)), room];
-    if (finished.has(room)) return null;
-    for (const target of targets.get(room) ?? []) {
-      const cycle = walk(target, [...way, room]);
+  const walk = (node: string, trail: readonly string[]): string[] | null => {
+    if (trail.includes(node)) return [...trail.slice(trail.indexOf(node)), node];
+    if (finished.has(node)) return null;
+    for (const target of targets.get(node) ?? []) {
+      const cycle = walk(target, [...trail, node]);
       if (cycle !== null) return cycle;
     }
-    finished.add(room);
+    finished.add(node);
     return null;
   };
-  for (const room of targets.keys()) {
-    const cycle = walk(room, []);
+  for (const node of targets.keys()) {
+    const cycle = walk(node, []);
     if (cycle !== null) return cycle;
   }
   return null;

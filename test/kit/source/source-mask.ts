@@ -1,4 +1,6 @@
-/** Splits a source into code and comments. Both are as long as the source, with spaces in the place of all else. */
+// Separates the code of a source file from its comments and literals.
+
+/** Both results are as long as the source, with everything else replaced by spaces. */
 export function maskSource(text: string): { readonly code: string; readonly comments: string } {
   const code = [...blank(text)];
   const comments = [...blank(text)];
@@ -22,7 +24,7 @@ function blank(text: string): string[] {
 
 function spansOf(text: string): Span[] {
   const spans: Span[] = [];
-  /** How many braces are open in each template string around the present place. */
+  /** The number of open braces in each enclosing template literal. */
   const templates: number[] = [];
   let place = 0;
   let codeStart = 0;

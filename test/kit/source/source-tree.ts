@@ -1,3 +1,5 @@
+// Lists and searches the project's files.
+
 import { readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -5,7 +7,6 @@ import { maskSource } from './source-mask.js';
 
 export const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 
-/** A source file of the project. */
 export interface SourceFile {
   /** Relative to the root of the project. */
   readonly path: string;
@@ -16,12 +17,12 @@ export interface SourceFile {
   readonly comments: string;
 }
 
-const PASSED_OVER = new Set(['node_modules', 'dist', 'coverage', '.git']);
+const IGNORED = new Set(['node_modules', 'dist', 'coverage', '.git']);
 
 /** The sorted paths of the files below a folder that have this ending, relative to the root. */
 export function listFiles(folder: string, ending: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true })
-    .filter(({ name }) => !PASSED_OVER.has(name))
+    .filter(({ name }) => !IGNORED.has(name))
     .flatMap((entry) => {
       const path = relative(ROOT, join(ROOT, folder, entry.name));
       if (entry.isDirectory()) return listFiles(path, ending);

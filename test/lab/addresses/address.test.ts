@@ -8,11 +8,10 @@ import {
   expectOneHolder,
   expectToOutliveMonitor,
   masterWithAddress,
-  moveAway,
+  switchOverFrom,
   watchLab,
 } from '../../kit/lab/addresses/address-lab.js';
-import { isAnnouncement, isClaim } from '../../kit/lab/watch/frame-form.js';
-import { wrongFrames } from '../../kit/lab/watch/heard-frames.js';
+import { isAnnouncement, isClaim, wrongFrames } from '../../kit/lab/watch/frames.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { getDocument } from '../../kit/lab/hosts/host-sockets.js';
@@ -85,7 +84,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
     const gapsMs: number[] = [];
     for (let n = 0; n < 3; n++) {
       const from = await masterWithAddress(lab, watch);
-      const askedMs = await moveAway(lab, from);
+      const askedMs = await switchOverFrom(lab, from);
       const answers = await watch.allAnsweredElsewhere(from, askedMs);
       gapsMs.push(Math.max(...answers.map(({ gapMs }) => gapMs)));
       await lab.settle();
@@ -95,7 +94,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
   });
 
   it('are announced by the new host in every kind of frame, as soon as it answers for them', async () => {
-    const askedMs = await moveAway(lab, old);
+    const askedMs = await switchOverFrom(lab, old);
     await watch.allAnsweredElsewhere(old, askedMs);
     const said = () => watch.frames().filter(({ atMs, host, form }) => atMs > askedMs && host !== old && isClaim(form));
     const forms = ['announce-request', 'announce-reply', 'announce-na'] as const;

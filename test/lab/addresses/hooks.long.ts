@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { VirtualAddressDocument, VirtualAddressesDocument } from '../../../src/api/virtual-addresses.js';
 import { AddressCloud, cloudProgram } from '../../kit/lab/addresses/address-cloud.js';
-import { expectOneHolder, masterWithAddress, moveAway, watchLab } from '../../kit/lab/addresses/address-lab.js';
+import { expectOneHolder, masterWithAddress, switchOverFrom, watchLab } from '../../kit/lab/addresses/address-lab.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { getDocument } from '../../kit/lab/hosts/host-sockets.js';
@@ -78,7 +78,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
 
   it('is released by the old host before the new one claims it in a switchover', async () => {
     const before = cloud.calls().length;
-    await moveAway(lab, old);
+    await switchOverFrom(lab, old);
     const next = await successor();
     await expectAt(next);
     expect(cloud.calls().slice(before, before + 2)).to.deep.equal([
@@ -128,7 +128,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
 
   it('moves even if its release fails; the old host reports the reason until the release succeeds', async () => {
     cloud.let('release', old, 'fails');
-    await moveAway(lab, old);
+    await switchOverFrom(lab, old);
     await expectAt(await successor(5000));
     const [address] = await addressesOf(old);
     expect(address).to.include({ is_assigned: false });
@@ -144,14 +144,14 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     it(`does not delay ${way} when its ${verb} hangs`, async () => {
       for (const host of [1, 2, 3]) if (verb === 'release' || host !== old) cloud.let(verb, host, 'hangs');
       if (verb === 'claim') lab.signalServer(old, 'SIGKILL');
-      else await moveAway(lab, old);
+      else await switchOverFrom(lab, old);
       const next = await successor(5000);
       cloud.repair();
       if (verb === 'release') return await expectAt(next);
       // The claim that hangs is cancelled when the host may no longer have the address.
       await lab.repair();
       await lab.settle();
-      const askedMs = await moveAway(lab, next);
+      const askedMs = await switchOverFrom(lab, next);
       await lab.settle();
       await expectAt((await lab.master()).number);
       expect(sharedNowMs() - askedMs).to.be.below(SOON_MS);

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { removeLab, removeLeftovers } from '../../kit/lab/hosts/leftovers.js';
+import { removeLab, removeLeftovers } from '../../kit/lab/hosts/lifecycle.js';
 import { FLOOD_LANES, MoverClient } from '../../kit/lab/addresses/mover-client.js';
 import { createNetwork, type Network } from '../../kit/lab/hosts/network.js';
 import { requireLab } from '../../kit/lab/hosts/permission.js';

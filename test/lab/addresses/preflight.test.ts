@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { ROOT } from '../../kit/source/source-tree.js';
-import { namespaceName, removeLab, removeLeftovers } from '../../kit/lab/hosts/leftovers.js';
+import { namespaceName, removeLab, removeLeftovers } from '../../kit/lab/hosts/lifecycle.js';
 import { createNetwork, type Network } from '../../kit/lab/hosts/network.js';
 import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { BOTH_ADDRESSES, bothFamiliesProgram, moveAway } from '../../kit/lab/addresses/address-lab.js';
+import { BOTH_ADDRESSES, bothFamiliesProgram, switchOverFrom } from '../../kit/lab/addresses/address-lab.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { IDLE_KEY, IdleClient } from '../../kit/lab/clients/idle-client.js';
 import type { Lab } from '../../kit/lab/lab.js';
@@ -29,7 +29,7 @@ describe('a client that is idle and connected through a virtual address', () => 
     it(`is reset at once at a switchover, and finds the new master at ${address}`, async () => {
       const old = await lab.master();
       client = await IdleClient.start(lab, address);
-      const askedMs = await moveAway(lab, old.number);
+      const askedMs = await switchOverFrom(lab, old.number);
       const ended = await client.next('ended', askedMs);
       expect(ended.text).to.equal('ECONNRESET');
       expect(ended.atMs - askedMs).to.be.below(SOON_MS);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
-import { median } from '../../../tools/bench/statistics.js';
+import { median } from '../../../tools/bench/report.js';
 import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { Work } from '../../kit/fleet/work.js';
 import { between } from '../../kit/lab/hosts/cut.js';

@@ -1,11 +1,9 @@
 import { expect } from 'chai';
-import { startBothClients } from '../../kit/lab/both-clients.js';
+import { startBothClients, type Lab } from '../../kit/lab/lab.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
-import type { Lab } from '../../kit/lab/lab.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
-import { expectSound } from '../../kit/lab/soundness.js';
-import { useLab } from '../../kit/lab/use-lab.js';
+import { expectSound, useLab } from '../../kit/lab/use-lab.js';
 
 const ARBITER = 3;
 

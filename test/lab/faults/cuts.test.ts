@@ -1,11 +1,9 @@
 import { expect } from 'chai';
-import { startBothClients } from '../../kit/lab/both-clients.js';
+import { startBothClients, type Lab } from '../../kit/lab/lab.js';
 import { between, oneWay } from '../../kit/lab/hosts/cut.js';
-import { historiesBelow } from '../../kit/lab/writes/kept-writes.js';
-import type { Lab } from '../../kit/lab/lab.js';
+import { savedEntriesOf } from '../../kit/lab/writes/saved-writes.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
-import { expectSound } from '../../kit/lab/soundness.js';
-import { useLab } from '../../kit/lab/use-lab.js';
+import { expectSound, useLab } from '../../kit/lab/use-lab.js';
 
 /** The lease, and time for a cut and an answer on a busy machine. After that the old master acknowledges no write. */
 const REFUSED_WITHIN_MS = 1100;
@@ -28,7 +26,7 @@ describe('hosts that are cut off', () => {
     expect((await lab.master()).number).not.to.equal(old);
     // The monitor of the new master reaches the old server before it hears from that host's monitor. Even so, only one of
     // the two monitors saves the diverged writes.
-    expect(lab.hosts.flatMap(({ dir }) => historiesBelow(dir))).to.have.length(1);
+    expect(lab.hosts.flatMap(({ dir }) => savedEntriesOf(dir))).to.have.length(1);
     await expectSound(lab);
   });
 

@@ -1,11 +1,9 @@
 import { expect } from 'chai';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
-import { startBothClients } from '../../kit/lab/both-clients.js';
-import type { Lab } from '../../kit/lab/lab.js';
+import { startBothClients, type Lab } from '../../kit/lab/lab.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
-import { expectSound } from '../../kit/lab/soundness.js';
-import { useLab } from '../../kit/lab/use-lab.js';
-import { closeServerPort, sendCostlyQuestions, slowDisk, slowDisks, stopSaving } from '../../kit/lab/lasting-faults.js';
+import { expectSound, useLab } from '../../kit/lab/use-lab.js';
+import { closeServerPort, floodMonitors, slowDisk, slowDisks, stopSaving } from '../../kit/lab/persistent-faults.js';
 
 describe('a group with a lasting fault', () => {
   let lab: Lab;
@@ -55,7 +53,7 @@ describe('a group with a lasting fault', () => {
   it('replaces a master whose port is closed while disks are slow and unauthenticated clients flood the monitors', () =>
     expectAnotherMaster((master) => {
       slowDisks(lab);
-      sendCostlyQuestions(lab);
+      floodMonitors(lab);
       closeServerPort(lab, master);
     }));
 });

@@ -6,7 +6,7 @@ import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
 import { openLab } from '../../kit/lab/open-lab.js';
 import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { documentOf } from '../../kit/lab/settling.js';
-import { expectSound } from '../../kit/lab/soundness.js';
+import { expectSound } from '../../kit/lab/use-lab.js';
 
 describe('a monitor that was paused during a failover, in a group without a watchdog,', () => {
   let lab: Lab;

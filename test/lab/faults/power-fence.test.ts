@@ -7,8 +7,7 @@ import { between } from '../../kit/lab/hosts/cut.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
 import type { Lab } from '../../kit/lab/lab.js';
-import { expectSound } from '../../kit/lab/soundness.js';
-import { useLabWithClients } from '../../kit/lab/use-lab.js';
+import { expectSound, useLabWithClients } from '../../kit/lab/use-lab.js';
 
 /** The power switch of the lab. The file of a host has the PIDs of its processes; without that file the switch fails. */
 const SWITCH = 'echo "$1" >> "$0/asked"; pids=$(cat "$0/$1") || exit 1; kill -KILL $pids; true';

@@ -5,8 +5,7 @@ import type { Lab } from '../../kit/lab/lab.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
-import { expectSound } from '../../kit/lab/soundness.js';
-import { useLabWithClients } from '../../kit/lab/use-lab.js';
+import { expectSound, useLabWithClients } from '../../kit/lab/use-lab.js';
 import type { Write } from '../../kit/lab/writes/write-history.js';
 
 describe('processes that hang or exit', () => {

@@ -4,8 +4,7 @@ import type { Lab } from '../../kit/lab/lab.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
 import { documentOf } from '../../kit/lab/settling.js';
-import { expectSound } from '../../kit/lab/soundness.js';
-import { useLabWithClients } from '../../kit/lab/use-lab.js';
+import { expectSound, useLabWithClients } from '../../kit/lab/use-lab.js';
 
 /** The lease, and time for an answer on a busy machine. */
 const REFUSED_WITHIN_MS = 1100;

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { waitFor } from '../../kit/wait-for.js';
-import { removeLeftovers } from '../../kit/lab/hosts/leftovers.js';
+import { removeLeftovers } from '../../kit/lab/hosts/lifecycle.js';
 import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 

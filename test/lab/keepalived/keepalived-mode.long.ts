@@ -4,10 +4,10 @@ import {
   LONG_LEASE,
   expectOneHolder,
   expectToOutliveMonitor,
-  moveAway,
+  switchOverFrom,
   watchLab,
 } from '../../kit/lab/addresses/address-lab.js';
-import type { Holding } from '../../kit/lab/watch/address-plan.js';
+import type { Holding } from '../../kit/lab/watch/holdings.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { openKeepalivedLab, type KeepalivedLab } from '../../kit/lab/addresses/keepalived-lab.js';
@@ -77,7 +77,7 @@ describe('a virtual address that keepalived moves', () => {
 
   it('moves with a switchover', async () => {
     const askedMs = sharedNowMs();
-    await moveAway(lab, old);
+    await switchOverFrom(lab, old);
     const { host, gapMs } = await watch.answeredElsewhere(old, askedMs);
     expect(gapMs).to.be.below(SOON_MS);
     await lab.settle();

@@ -26,7 +26,7 @@ import { freshHost } from '../../kit/servers/loopback.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { useAgentGroups } from '../../kit/lab/postgres/agent-group.js';
 import { DONE, forkAndRewind, promote } from '../../kit/lab/postgres/commands.js';
-import { copyInto } from '../../kit/servers/copy-bed.js';
+import { copyInto } from '../../kit/servers/diverged-writes.js';
 
 describe('the agent', () => {
   const groupOf = useAgentGroups();

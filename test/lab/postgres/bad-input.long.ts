@@ -18,7 +18,7 @@ describe('misconfigured PostgreSQL hosts', function () {
     requireLab(this);
   });
   afterEach(function () {
-    if (this.currentTest?.state === 'failed') process.stderr.write(`${lab.lastWords()}\n`);
+    if (this.currentTest?.state === 'failed') process.stderr.write(`${lab.logTail()}\n`);
     for (const mount of mounts.splice(0)) runTool('umount', ['--lazy', mount]);
     lab.close();
   });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { countLostWrites } from '../../../tools/local-hosts/writer/lost-writes.js';
+import { countLostWrites } from '../../../tools/local-hosts/writer/writer.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Bed } from '../../kit/process/bed.js';
 

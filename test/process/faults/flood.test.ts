@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { countRedirects, longestGapMs } from '../../../tools/local-hosts/writer/write-log.js';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import { residentMb } from '../../../tools/bench/process-usage.js';
-import { tryFuzz } from '../../../tools/fuzz/fuzz-trial.js';
+import { tryFuzz } from '../../../tools/fuzz/trial.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Bed } from '../../kit/process/bed.js';
 import { ROOT } from '../../kit/process/programs.js';
@@ -27,7 +27,7 @@ describe('unauthenticated clients that flood every monitor', () => {
     await waitFor('writes', () => writer.log.acknowledged.length > 100);
     const fromMs = timers.nowMs();
     const targets = bed.addresses.map((address) => `${address}:26379`);
-    const script = join(ROOT, 'tools/bench/flooder.ts');
+    const script = join(ROOT, 'tools/bench/load/resp-flood.ts');
     flooder = spawn(process.execPath, ['--import', 'tsx', script, ...targets], { cwd: ROOT, stdio: 'inherit' });
     await pause(timers, 4000);
     expect(countRedirects(writer.log, { fromMs, toMs: timers.nowMs() })).to.deep.equal({});

@@ -65,7 +65,7 @@ describe('garbage on the ports of monitors during a failover', () => {
     isOver = true;
     await Promise.all(throwers);
     for (const n of [1, 2, 3]) {
-      expect(bed.monitor(n).isAlive(), bed.monitor(n).lastWords()).to.equal(true);
+      expect(bed.monitor(n).isAlive(), bed.monitor(n).logTail()).to.equal(true);
       expect(await bed.sentinel(n, 'PING')).to.equal('PONG');
       expect((await fetch(`http://${bed.addresses[n - 1]}:${HTTP}/healthz`)).status).to.equal(200);
     }

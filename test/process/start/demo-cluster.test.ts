@@ -5,11 +5,10 @@ import { join } from 'node:path';
 import { startCluster, type Cluster } from '../../../tools/local-hosts/cluster.js';
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { PORTS } from '../../../tools/local-hosts/free-ports.js';
-import { countLostWrites } from '../../../tools/local-hosts/writer/lost-writes.js';
+import { countLostWrites, Writer } from '../../../tools/local-hosts/writer/writer.js';
 import { findProgram } from '../../../tools/local-hosts/programs.js';
 import { roleObstacle } from '../../../tools/local-hosts/redis-process.js';
 import { longestGapMs } from '../../../tools/local-hosts/writer/write-log.js';
-import { Writer } from '../../../tools/local-hosts/writer/writer.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { redisSentinelKind } from '../../../tools/bench/redis-sentinel.js';
 

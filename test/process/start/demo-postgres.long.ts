@@ -23,7 +23,7 @@ describe('the demo with PostgreSQL', () => {
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 240_000 });
     expect(status, stderr).to.equal(0);
     const { steps } = JSON.parse(stdout) as { steps: { name: string; figures: Record<string, number> }[] };
-    expect(steps.map(({ name }) => name)).to.deep.equal(['start', 'kill', 'return', 'order', 'end']);
+    expect(steps.map(({ name }) => name)).to.deep.equal(['start', 'kill', 'rejoin', 'switchover', 'end']);
     expect(steps[3]?.figures['lostWrites']).to.equal(0);
     expect(existsSync(dir)).to.equal(false);
   }).timeout(250_000);

@@ -30,11 +30,11 @@ describe('demo', () => {
     const args = [...PROGRAM, '--tour', '--json', '--dir', dir, ...HOSTS];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 120_000 });
     expect(status, stderr).to.equal(0);
-    const told = JSON.parse(stdout) as { ok: boolean; steps: { name: string; figures: Record<string, number> }[] };
-    expect(told.ok).to.equal(true);
-    expect(told.steps.map(({ name }) => name)).to.deep.equal(['start', 'kill', 'return', 'order', 'end']);
-    expect(told.steps[1]?.figures['withoutMasterMs']).to.be.within(1, 5000);
-    expect(told.steps[3]?.figures['lostWrites']).to.equal(0);
+    const output = JSON.parse(stdout) as { ok: boolean; steps: { name: string; figures: Record<string, number> }[] };
+    expect(output.ok).to.equal(true);
+    expect(output.steps.map(({ name }) => name)).to.deep.equal(['start', 'kill', 'rejoin', 'switchover', 'end']);
+    expect(output.steps[1]?.figures['withoutMasterMs']).to.be.within(1, 5000);
+    expect(output.steps[3]?.figures['lostWrites']).to.equal(0);
     expect(existsSync(dir)).to.equal(false);
   }).timeout(130_000);
 
@@ -43,11 +43,11 @@ describe('demo', () => {
       const demo = spawn(process.execPath, [...PROGRAM, '--dir', dir, ...HOSTS], {
         stdio: ['ignore', 'pipe', 'inherit'],
       });
-      let told = '';
+      let output = '';
       demo.stdout.on('data', (chunk: Buffer) => {
-        told += chunk.toString();
+        output += chunk.toString();
       });
-      const missing = () => (told.includes('Ctrl-C stops all.') ? null : told);
+      const missing = () => (output.includes('Press Ctrl-C to stop.') ? null : output);
       await waitUntil({ what: 'the demo to run', timeoutMs: 40_000, timers, missing });
       const pids = pidsOf();
       expect(pids).to.have.length(7);

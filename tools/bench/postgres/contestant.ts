@@ -1,3 +1,5 @@
+// What the PostgreSQL benchmark needs from a supervisor, and the implementation for Quorate.
+
 import { PGBOUNCER, POOLED, startPgbouncer } from '../../../test/kit/lab/postgres/pgbouncer.js';
 import {
   openPostgresLab,
@@ -9,31 +11,29 @@ import type { Writers } from '../../../test/kit/lab/postgres/writers.js';
 import type { Network } from '../../../test/kit/lab/hosts/network.js';
 import type { Address } from '../../../src/platform/endpoint/host-port.js';
 
-/** Three servers under some supervisor. All are well, and the first one is the master. */
+/** Three healthy servers, of which the first is the master. */
 export interface Cluster {
   readonly hosts: readonly [Files, ...Files[]];
   readonly network: Network;
   readonly writers: Writers;
-  /** The pooler that clients use; null if they find the master by themselves. */
+  /** Null if clients connect to the servers directly. */
   readonly pooler: Address | null;
-  /** The processes of the supervisor on the first host, by name. */
+  /** The supervisor's processes on the first host, by name. */
   readonly pids: Readonly<Record<string, number>>;
-  /** Gives the role of the master to another server. */
-  move(): Promise<unknown>;
-  /** How many of the lost rows it has kept, once all is well again; null if it keeps none. */
-  countKept(): Promise<number | null>;
+  switchover(): Promise<unknown>;
+  /** Waits for recovery, then counts the lost rows that the supervisor saved; null if it never saves any. */
+  countSaved(): Promise<number | null>;
   close(): void;
 }
 
-/** A supervisor with its settings. */
 export interface Contestant {
   readonly name: string;
   readonly hasPooler: boolean;
-  /** `isStock`: with the default times, where the supervisor has others for the faults. */
+  /** `isStock` selects the default timeouts, where the fault scenarios use shorter ones. */
   open(given: { readonly isPooled: boolean; readonly isStock: boolean }): Promise<Cluster>;
 }
 
-/** `down_after` is 1 s, and the default at rest. */
+/** `down_after` is 1 s, except in the idle scenario. */
 export function quorate(name: string, postgres: PostgresLabOptions['postgres']): Contestant {
   const open: Contestant['open'] = async ({ isPooled, isStock }) => {
     const group = isStock ? { down_after: '5s' } : {};
@@ -48,8 +48,8 @@ export function quorate(name: string, postgres: PostgresLabOptions['postgres']):
       writers: lab.writers,
       pooler: isPooled ? PGBOUNCER : null,
       pids: { monitor: master.monitor.pid(), agent: master.agent.pid() },
-      move: () => tsOn(master, 'switchover'),
-      countKept: async () => {
+      switchover: () => tsOn(master, 'switchover'),
+      countSaved: async () => {
         await lab.repair();
         return (await lab.report()).lostAndFound;
       },

@@ -1,9 +1,11 @@
+// `npm run bench:postgres`: measures failovers and switchovers under Quorate and under Patroni.
+
 import { execFileSync } from 'node:child_process';
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { renderTextTable } from '../../../src/cli/tables/text-table.js';
 import { labObstacle } from '../../../test/kit/lab/hosts/permission.js';
-import { median } from '../statistics.js';
+import { median } from '../report.js';
 import { quorate, type Contestant } from './contestant.js';
 import { PATRONI } from './patroni.js';
 import { SCENARIOS, type Figures, type Scenario } from './scenarios.js';
@@ -11,14 +13,14 @@ import { SCENARIOS, type Figures, type Scenario } from './scenarios.js';
 const CONTESTANTS = [quorate('quorate', {}), quorate('quorate-sync', { acknowledgements: 1 }), PATRONI];
 const namesOf = (all: readonly { readonly name: string }[]): string => all.map(({ name }) => name).join(',');
 
-const USAGE = `usage: npm run bench:postgres [-- OPTIONS]     (as root: it makes network namespaces)
+const USAGE = `usage: npm run bench:postgres [-- OPTIONS]     (requires root, for network namespaces)
 
-Measures failovers of three PostgreSQL servers, under Quorate and under Patroni with etcd. Each run has a new cluster.
+Measures failovers of three PostgreSQL servers, under Quorate and under Patroni with etcd. Each run uses a fresh cluster.
 
-  --runs N        how often each scenario is measured (default 3)
-  --only A,B      these scenarios: ${namesOf(SCENARIOS)}
-  --monitors A,B  these supervisors: ${namesOf(CONTESTANTS)}
-  --dir FOLDER    where the data are (default /dev/shm, which is memory)
+  --runs N        runs per scenario (default: 3)
+  --only A,B      scenarios to run: ${namesOf(SCENARIOS)}
+  --monitors A,B  supervisors to measure: ${namesOf(CONTESTANTS)}
+  --dir DIR       where to put the data (default: /dev/shm, which is in memory)
 `;
 
 const { values: options } = parseArgs({
@@ -49,12 +51,12 @@ const allSeries = chosen(SCENARIOS, options.only).flatMap((scenario) =>
     .map((contestant): Series => ({ scenario, contestant, runs: [] })),
 );
 let failures = 0;
-// The speed of a machine drifts. When the series take turns, that meets all of them alike.
+// The machine's speed drifts, so the series are interleaved to affect them all equally.
 for (let run = 0; run < Number(options.runs); run += 1) {
   for (const series of allSeries) await measureOnce(series);
 }
 const rows = allSeries.flatMap(rowsOf);
-process.stdout.write(renderTextTable(['Scenario', 'Supervisor', 'What', 'Median', 'Least', 'Most', 'Runs'], rows));
+process.stdout.write(renderTextTable(['Scenario', 'Supervisor', 'Metric', 'Median', 'Min', 'Max', 'Runs'], rows));
 const version = execFileSync('patroni', ['--version'], { encoding: 'utf8' }).trim();
 process.stdout.write(
   `${version}; data in ${options.dir}; load average ${loadavg()[0]?.toFixed(2)}; ${failures} runs failed\n`,
@@ -66,7 +68,7 @@ function chosen<Item extends { readonly name: string }>(all: readonly Item[], na
 }
 
 async function measureOnce({ scenario, contestant, runs }: Series): Promise<void> {
-  const cluster = await contestant.open({ isPooled: scenario.isPooled === true, isStock: scenario.name === 'rest' });
+  const cluster = await contestant.open({ isPooled: scenario.isPooled === true, isStock: scenario.name === 'idle' });
   const figures = await scenario
     .measure(cluster)
     .catch(String)

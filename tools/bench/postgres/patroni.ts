@@ -1,3 +1,6 @@
+// The baseline of the PostgreSQL benchmark: Patroni and etcd on the same three hosts, with the shortest timeouts that
+// Patroni accepts.
+
 import { execFile } from 'node:child_process';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +9,7 @@ import { stringify } from 'yaml';
 import { APP, findPostgres } from '../../local-hosts/postgres/postgres-host.js';
 import { waitFor } from '../../../test/kit/wait-for.js';
 import { startOn } from '../../../test/kit/lab/hosts/lab-host.js';
-import { beginLab } from '../../../test/kit/lab/hosts/lab-life.js';
+import { beginLab } from '../../../test/kit/lab/hosts/lifecycle.js';
 import { createNetwork, type Network } from '../../../test/kit/lab/hosts/network.js';
 import { filesOf } from '../../../test/kit/lab/postgres/host-files.js';
 import { CLIENT_HOST, type Files } from '../../../test/kit/lab/postgres/postgres-lab.js';
@@ -15,7 +18,6 @@ import type { Contestant } from './contestant.js';
 
 const TIMEOUT_MS = 90_000;
 
-/** Patroni with etcd on the same three hosts, and the shortest times that it accepts. */
 export const PATRONI: Contestant = {
   name: 'patroni',
   hasPooler: false,
@@ -52,8 +54,8 @@ export const PATRONI: Contestant = {
       writers: new Writers(dir, network),
       pooler: null,
       pids: { patroni: pid },
-      move: () => promisify(execFile)('ip', switchover),
-      countKept: () => Promise.resolve(null),
+      switchover: () => promisify(execFile)('ip', switchover),
+      countSaved: () => Promise.resolve(null),
       close,
     };
   },

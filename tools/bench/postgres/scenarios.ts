@@ -1,14 +1,16 @@
+// The scenarios of the PostgreSQL benchmark, and how their results are computed.
+
 import { APP, POSTGRES_PORT } from '../../local-hosts/postgres/postgres-host.js';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import { sharedNowMs } from '../../../test/kit/lab/clients/client-plan.js';
 import { between } from '../../../test/kit/lab/hosts/cut.js';
 import { CLIENT_HOST } from '../../../test/kit/lab/postgres/postgres-lab.js';
-import { overlapsOf } from '../../../test/kit/lab/writes/acknowledging.js';
+import { overlapsOf } from '../../../test/kit/lab/writes/overlaps.js';
 import type { Write } from '../../../test/kit/lab/writes/write-history.js';
 import { cpuMs } from '../process-usage.js';
 import type { Cluster } from './contestant.js';
 
-/** What one run has measured, by name. */
+/** The results of one run, by metric. */
 export type Figures = Readonly<Record<string, number>>;
 
 export interface Scenario {
@@ -25,21 +27,23 @@ export const SCENARIOS: readonly Scenario[] = [
     process.kill(pids['monitor'] ?? pids['patroni'] ?? Number.NaN, 'SIGKILL');
     network.cut(between([1], [2, 3, CLIENT_HOST]));
   }),
-  fault('move', (cluster) => void cluster.move().catch(() => undefined)),
-  { ...fault('move-pgbouncer', (cluster) => void cluster.move()), isPooled: true },
+  fault('switchover', (cluster) => void cluster.switchover().catch(() => undefined)),
+  { ...fault('switchover-pgbouncer', (cluster) => void cluster.switchover()), isPooled: true },
   fault('reader', ({ hosts }) => hosts[0].server.signal('SIGKILL'), holdUpReplay),
-  { name: 'rest', measure: measureRest },
+  { name: 'idle', measure: measureIdle },
 ];
 
-/** About 11, 17 and 25 s after its start Node collects the garbage of the start. The fault comes between the last two. */
+/** Node collects its startup garbage after about 11, 17 and 25 s. The fault is timed between the last two. */
 const START_MS = 11_000;
 const WARM_MS = 3000;
 const TIMEOUT_MS = 90_000;
 
-/** One client writes every 5 ms to the master, wherever that is. Another one stays with the first master, on its host. */
+/**
+ * One client follows the master and writes every 5 ms. Another runs on the original master's host and stays with it.
+ */
 function fault(
   name: string,
-  befall: (cluster: Cluster) => void,
+  inject: (cluster: Cluster) => void,
   prepare?: (cluster: Cluster) => Promise<void>,
 ): Scenario {
   const measure = async (cluster: Cluster): Promise<Figures> => {
@@ -52,8 +56,8 @@ function fault(
     await pause(timers, WARM_MS);
     await prepare?.(cluster);
     const sinceMs = sharedNowMs();
-    befall(cluster);
-    // Reading the logs would take the processor from the failover.
+    inject(cluster);
+    // Poll rarely: reading the logs takes CPU time away from the failover.
     const isBack = ({ outcome, endedMs }: Write) => outcome === 'acknowledged' && endedMs > sinceMs + 2000;
     do await pause(timers, 2500);
     while (!writers.writes('following').some(isBack) && sharedNowMs() < sinceMs + TIMEOUT_MS);
@@ -80,7 +84,7 @@ async function figuresOf(cluster: Cluster, sinceMs: number): Promise<Figures> {
   const there = new Set(rows?.map(({ client, value }) => `${writers.names().get(client ?? '')} ${value}`));
   const figures = {
     'ms without a writable master': Math.max(
-      ...following.map(({ endedMs }, place) => endedMs - (following[place - 1]?.endedMs ?? endedMs)),
+      ...following.map(({ endedMs }, index) => endedMs - (following[index - 1]?.endedMs ?? endedMs)),
     ),
     'ms with two masters': overlapsOf(writes).reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0),
     'errors of the following client': writes.filter(
@@ -88,11 +92,11 @@ async function figuresOf(cluster: Cluster, sinceMs: number): Promise<Figures> {
     ).length,
     'acknowledged rows lost': acknowledged.filter(({ client, value }) => !there.has(`${client} ${value}`)).length,
   };
-  const kept = figures['acknowledged rows lost'] === 0 ? null : await cluster.countKept();
-  return kept === null ? figures : { ...figures, 'of them kept': kept };
+  const kept = figures['acknowledged rows lost'] === 0 ? null : await cluster.countSaved();
+  return kept === null ? figures : { ...figures, 'of which saved in lost and found': kept };
 }
 
-/** A session on each standby reads rows that the master has removed since. */
+/** Blocks WAL replay: a session on each standby reads rows that the master then removes. */
 async function holdUpReplay({ hosts: [master, ...standbys] }: Cluster): Promise<void> {
   await master.server.sql("insert into public.writes select 'old', generate_series(1, 1000)", APP);
   await pause(timers, 300);
@@ -104,15 +108,15 @@ async function holdUpReplay({ hosts: [master, ...standbys] }: Cluster): Promise<
   await pause(timers, 1500);
 }
 
-/** In its first minute Node collects the garbage of the start once, which costs as much as 15 s of rest. */
+/** In its first minute Node collects its startup garbage once, which costs as much CPU as 15 s of idling. */
 const SETTLE_MS = 60_000;
-const REST_MS = 30_000;
+const IDLE_MS = 30_000;
 
-async function measureRest({ pids }: Cluster): Promise<Figures> {
+async function measureIdle({ pids }: Cluster): Promise<Figures> {
   await pause(timers, SETTLE_MS);
   const before = Object.entries(pids).map(([name, pid]) => ({ name, pid, ms: cpuMs(pid) }));
-  await pause(timers, REST_MS);
+  await pause(timers, IDLE_MS);
   return Object.fromEntries(
-    before.map(({ name, pid, ms }) => [`% of a core, ${name}`, (100 * (cpuMs(pid) - ms)) / REST_MS]),
+    before.map(({ name, pid, ms }) => [`% of a core, ${name}`, (100 * (cpuMs(pid) - ms)) / IDLE_MS]),
   );
 }

@@ -1,3 +1,5 @@
+// A PostgreSQL cluster on loopback addresses, with a monitor and an agent for each server.
+
 import { chmodSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { killAll, SERVER_PROGRAMS, signal } from '../../../src/engines/postgres/agent/server/processes.js';
@@ -15,7 +17,7 @@ import { prepareQuorated } from '../monitor-process.js';
 import { startProcess, type Launch, type ProcessHandle } from '../process-handle.js';
 import { PostgresHost, findPostgres } from './postgres-host.js';
 
-/** Makes a database on the first host, and starts all monitors and agents. These clone the other two servers. */
+/** Initializes the first server, then starts all monitors and agents. The agents clone the other two servers. */
 export async function startPostgresCluster(plan: ClusterPlan, quorated: string): Promise<Cluster> {
   const { addresses, dir, timers } = plan;
   const binDir = findPostgres();
@@ -58,12 +60,12 @@ function handleOf(address: string, files: PostgresHost): ServerHandle {
   };
 }
 
-/** A postmaster that is killed leaves its shared memory behind. */
+/** Tries SIGQUIT first, because a killed postmaster leaks its shared memory. */
 async function stopServer(files: PostgresHost, { timers }: ClusterPlan): Promise<void> {
   signal(files.pids()[0] ?? 0, 'SIGQUIT');
-  const missing = () => (files.pids().length === 0 ? null : 'it still runs');
-  await waitUntil({ what: 'the end of PostgreSQL', timeoutMs: 3000, timers, missing }).catch(() => undefined);
+  const missing = () => (files.pids().length === 0 ? null : 'it is still running');
+  await waitUntil({ what: 'PostgreSQL to exit', timeoutMs: 3000, timers, missing }).catch(() => undefined);
   await killAll(files.dataDir, SERVER_PROGRAMS, timers);
-  // The second process of a clone that was interrupted.
+  // An interrupted clone leaves its second process behind.
   await killAll(`${files.dataDir}.quorate`, ['pg_basebackup'], timers);
 }

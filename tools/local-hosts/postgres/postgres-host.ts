@@ -1,3 +1,5 @@
+// One PostgreSQL server for tests and tools. As on Debian, its configuration is outside the data directory.
+
 import { execFile } from 'node:child_process';
 import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
@@ -12,11 +14,11 @@ import type { Launch } from '../process-handle.js';
 import { readOrEmpty } from '../../../src/engines/postgres/host/data-directory.js';
 
 export const POSTGRES_PORT = 5432;
-/** The role and the database of the clients. They log in without a password. */
+/** The clients' role and database. They log in without a password. */
 export const APP = 'app';
 export const GROUP_PASSWORD = 'of this machine only';
 
-/** The directory with the programs of the newest PostgreSQL that Debian has installed. Throws AppError E_UNREACHABLE. */
+/** The bin directory of the newest installed Debian package. Throws `E_UNREACHABLE` if there is none. */
 export function findPostgres(): string {
   const top = '/usr/lib/postgresql';
   const versions = existsSync(top) ? readdirSync(top).toSorted((a, b) => Number(b) - Number(a)) : [];
@@ -28,16 +30,15 @@ export function findPostgres(): string {
 }
 
 export interface PostgresHostOptions {
-  /** The folder of the host. The owner of the data must be able to enter all folders above it. */
+  /** The host's directory. The data owner must be able to traverse all its parents. */
   readonly dir: string;
   readonly binDir: string;
-  /** More lines of postgresql.conf. */
+  /** Extra postgresql.conf lines. */
   readonly lines: readonly string[];
 }
 
-/** The files of one PostgreSQL, laid out as Debian does: the configuration is not in the data directory. */
 export class PostgresHost {
-  /** PostgreSQL does not run as root. */
+  /** PostgreSQL refuses to run as root. */
   readonly owner: Owner =
     process.getuid?.() === 0 ? userNamed('postgres') : { ...userInfo(), name: userInfo().username };
   readonly home: string;
@@ -68,7 +69,7 @@ export class PostgresHost {
     }
   }
 
-  /** The keys of its group in quorate.yaml. */
+  /** The group's keys in quorate.yaml. */
   groupKeys(more: Readonly<Record<string, unknown>> = {}): Readonly<Record<string, unknown>> {
     const postgres = {
       data_dir: this.dataDir,
@@ -80,14 +81,16 @@ export class PostgresHost {
     return { engine: 'postgres', auth: { password: GROUP_PASSWORD }, postgres };
   }
 
-  /** Makes a new database with the role and the table of the clients, and starts it. `inside`: a command that runs the rest on the host. */
+  /**
+   * Runs initdb, starts the server and calls `addApp`. `inside` is a command prefix that enters the host's namespace.
+   */
   async create(inside: readonly string[] = []): Promise<void> {
     await this.run(['initdb', '--no-sync', '--no-locale', '--encoding=UTF8', '--auth=peer', '-D', this.dataDir]);
     await this.start(inside);
     await this.addApp();
   }
 
-  /** Makes the role, the database and the table of the clients. */
+  /** Creates the clients' role, database and table. */
   async addApp(): Promise<void> {
     await this.sql(`create role ${APP} login`);
     await this.sql(`create database ${APP} owner ${APP}`);
@@ -105,7 +108,7 @@ export class PostgresHost {
     );
   }
 
-  /** Runs a program of PostgreSQL as the owner. */
+  /** Runs a PostgreSQL program as the data owner. */
   async run([name = '', ...args]: readonly string[], inside: readonly string[] = []): Promise<string> {
     const { uid, gid } = this.owner;
     const asOwner = process.getuid?.() === 0 ? ['setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--init-groups'] : [];
@@ -113,12 +116,12 @@ export class PostgresHost {
     return (await promisify(execFile)(command, words, { cwd: '/' })).stdout;
   }
 
-  /** Runs statements as the superuser, through the socket file. */
+  /** Runs statements as the superuser, over the Unix socket. */
   sql(text: string, database = 'postgres'): Promise<readonly Row[]> {
     return using(this.connect({ database }), (session) => session.query(text));
   }
 
-  /** Opens such a session. */
+  /** Opens a superuser session over the Unix socket. */
   connect(more: Pick<SessionOptions, 'database' | 'isReplication'>): Session {
     const { name: user, uid } = this.owner;
     const login = { user, password: '', tls: null, asUser: (connect: () => void) => asUser(uid, connect) };
@@ -131,12 +134,11 @@ export class PostgresHost {
     return processesIn(this.dataDir, SERVER_PROGRAMS).toSorted((a, b) => isPostmaster(b) - isPostmaster(a));
   }
 
-  /** Sends a signal to all of them. */
   signal(name: NodeJS.Signals): void {
     for (const pid of this.pids()) signal(pid, name);
   }
 
-  /** How its agent is started, with the quorate.yaml in the folder of the host. */
+  /** The agent reads the quorate.yaml in the host's directory. */
   agentLaunch(program: string): Launch {
     const { dir } = this.#options;
     return {

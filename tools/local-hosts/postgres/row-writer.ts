@@ -1,14 +1,16 @@
+// A PostgreSQL client that continuously inserts numbered rows on the primary, and reports the outcome of each.
+
 import { firstValue, openSession, type Session } from '../../../src/engines/postgres/sql/session.js';
 import type { Address } from '../../../src/platform/endpoint/host-port.js';
 import { errorCode } from '../../../src/platform/errors.js';
 import { within, pause, type Timers } from '../../../src/platform/timers.js';
 import { APP } from './postgres-host.js';
 
-/** What became of one row. `unknown`: the connection ended before the answer came. */
+/** The outcome is `unknown` if the connection closed before the reply arrived. */
 export interface WrittenRow {
   readonly value: number;
   readonly sentMs: number;
-  /** `address:port` of the server that has answered. */
+  /** `address:port` of the server that replied. */
   readonly server: string;
   readonly outcome: 'acknowledged' | 'refused' | 'unknown';
   /** The SQLSTATE of an error. */
@@ -16,26 +18,25 @@ export interface WrittenRow {
 }
 
 export interface RowWriterOptions {
-  /** It stays connected to each, and writes to one that is a primary. */
+  /** The writer stays connected to all of them, and writes to one that is a primary. */
   readonly servers: readonly Address[];
-  /** Stands in each of its rows. */
+  /** Identifies the writer in each of its rows. */
   readonly key: string;
   readonly everyMs: number;
-  /** It looks for another server if an answer takes longer; null: it waits for ever. */
-  readonly patienceMs: number | null;
-  /** It tries to get around a fence: it waits for no standby, and switches read-only transactions off. */
+  /** The writer looks for another server if a reply takes longer. Null disables the timeout. */
+  readonly timeoutMs: number | null;
+  /** Tries to bypass the fence by turning off synchronous commit and read-only transactions. */
   readonly isHostile: boolean;
   readonly timers: Timers;
   readonly onRow: (row: WrittenRow) => void;
 }
 
-/** Time between two questions for the role of a server, and between two connections to it, in ms. */
-const LOOK_MS = 5;
-const RETRY_MS = 50;
-/** The server has not run the statement, or has rolled it back. */
+const ROLE_POLL_MS = 5;
+const RECONNECT_MS = 50;
+/** SQLSTATEs after which the row is certainly absent: read-only transaction, and disk full. */
 const REFUSALS = ['25006', '53100'];
 
-/** Writes numbered rows until the signal aborts, one at a time, and none twice. */
+/** Writes one row at a time, never the same one twice, until the signal is aborted. */
 export async function writeRows(options: RowWriterOptions, signal: AbortSignal): Promise<void> {
   const { servers, everyMs, timers } = options;
   let value = 0;
@@ -43,29 +44,29 @@ export async function writeRows(options: RowWriterOptions, signal: AbortSignal):
   let current: Session | null = null;
   const writeTo = async (found: Found): Promise<void> => {
     current = found.session;
-    for (let isWell = true; isWell && !signal.aborted; value += 1) {
+    for (let isOk = true; isOk && !signal.aborted; value += 1) {
       const sentMs = timers.nowMs();
-      isWell = await writeRow(options, found, value);
-      if (isWell) await pause(timers, Math.max(0, everyMs - (timers.nowMs() - sentMs)));
+      isOk = await writeRow(options, found, value);
+      if (isOk) await pause(timers, Math.max(0, everyMs - (timers.nowMs() - sentMs)));
     }
     current = null;
   };
-  const tend = async (address: Address): Promise<void> => {
+  const poll = async (address: Address): Promise<void> => {
     while (!signal.aborted) {
       const session = connectTo(address);
-      const ask = asker(options, session);
+      const ask = roleQuery(options, session);
       for (let answer = await ask(); answer !== 'failed' && !signal.aborted; answer = await ask()) {
         if (current === null && answer === 'primary') {
           await (turn = writeTo({ session, address }));
           break;
         }
-        await (current === null ? pause(timers, LOOK_MS) : turn);
+        await (current === null ? pause(timers, ROLE_POLL_MS) : turn);
       }
       session.close();
-      await pause(timers, RETRY_MS);
+      await pause(timers, RECONNECT_MS);
     }
   };
-  await Promise.all(servers.map(tend));
+  await Promise.all(servers.map(poll));
 }
 
 interface Found {
@@ -77,8 +78,8 @@ function connectTo(address: Address): Session {
   return openSession({ ...address, user: APP, password: '', tls: null, database: APP, name: 'writer', settings: null });
 }
 
-function asker(
-  { isHostile, patienceMs, timers }: RowWriterOptions,
+function roleQuery(
+  { isHostile, timeoutMs, timers }: RowWriterOptions,
   session: Session,
 ): () => Promise<'primary' | 'standby' | 'failed'> {
   const settings = isHostile ? 'set synchronous_commit = local; set default_transaction_read_only = off; ' : '';
@@ -87,15 +88,15 @@ function asker(
       (rows) => (firstValue(rows) === 'f' ? 'primary' : 'standby'),
       () => 'failed' as const,
     );
-    return patienceMs === null
+    return timeoutMs === null
       ? work
-      : within({ timers, timeoutMs: patienceMs, work, onTimeout: () => 'failed' as const });
+      : within({ timers, timeoutMs: timeoutMs, work, onTimeout: () => 'failed' as const });
   };
 }
 
-/** @returns whether it was acknowledged in time */
+/** @returns whether the row was acknowledged in time */
 function writeRow(
-  { key, patienceMs, timers, onRow }: RowWriterOptions,
+  { key, timeoutMs, timers, onRow }: RowWriterOptions,
   { session, address }: Found,
   value: number,
 ): Promise<boolean> {
@@ -104,7 +105,7 @@ function writeRow(
     .query(`insert into public.writes values ('${key}', ${value}) returning current_setting('lab.server', true)`)
     .then(
       (rows) => {
-        // Behind a virtual address or a pooler the address does not tell which server it is. The lab sets its name.
+        // Behind a virtual address or a pooler, the address does not identify the server, so the lab sets `lab.server`.
         onRow({
           value,
           sentMs,
@@ -126,5 +127,5 @@ function writeRow(
         return false;
       },
     );
-  return patienceMs === null ? work : within({ timers, timeoutMs: patienceMs, work, onTimeout: () => false });
+  return timeoutMs === null ? work : within({ timers, timeoutMs: timeoutMs, work, onTimeout: () => false });
 }

@@ -1,20 +1,21 @@
+// Finds the master as a Sentinel client does: by asking the monitors and subscribing to their events.
+
 import type { Redis } from 'ioredis';
 import type { Timers } from '../../../src/platform/timers.js';
 import type { Endpoint } from '../free-ports.js';
 import { askRedis, newRedisClient } from '../redis-client.js';
 
-/** Finds the master of a group as every Sentinel client does: asks the monitors, and subscribes to their events. */
 export interface MasterFinder {
-  /** The master according to the first monitor that answers; null when none does. */
+  /** The master according to the first monitor that responds; null if none does. */
   ask(): Promise<Endpoint | null>;
   close(): void;
 }
 
-export interface MasterFinderParts {
+export interface MasterFinderOptions {
   readonly monitors: readonly Endpoint[];
   readonly group: string;
   readonly timers: Timers;
-  /** A monitor announced another master. Each monitor announces it, so the same address comes several times. */
+  /** Called once per monitor that announces a new master, so the same address arrives several times. */
   readonly onSwitch: (master: Endpoint) => void;
 }
 
@@ -22,8 +23,8 @@ const CHANNEL = '+switch-master';
 const RESUBSCRIBE_AFTER_MS = 200;
 const ANSWER_TIMEOUT_MS = 300;
 
-/** Subscribes at every monitor at once, and again whenever a monitor comes back. */
-export function findMaster({ monitors, group, timers, onSwitch }: MasterFinderParts): MasterFinder {
+/** Subscribes to all monitors, and resubscribes when one comes back. */
+export function findMaster({ monitors, group, timers, onSwitch }: MasterFinderOptions): MasterFinder {
   const subscriptions = monitors.map((monitor) =>
     subscribe({ monitor, timers, onMessage: (text) => announced(text, group, onSwitch) }),
   );
@@ -56,7 +57,7 @@ function subscribe({
     opened
       .connect()
       .then(() => opened.subscribe(CHANNEL))
-      // The end of the connection starts the next attempt.
+      // Disconnecting triggers the next attempt.
       .catch(() => opened.disconnect());
   };
   open();
@@ -77,7 +78,7 @@ async function firstAnswer(monitors: readonly Endpoint[], group: string): Promis
   try {
     return await Promise.any(monitors.map((monitor) => masterBy(monitor, group)));
   } catch {
-    // No monitor has answered.
+    // No monitor responded.
     return null;
   }
 }

@@ -1,4 +1,6 @@
-/** One write as its client saw it. Times are monotonic milliseconds. */
+// What a writing client observed, and the outage and latency figures derived from it.
+
+/** Times are monotonic. */
 export interface AcknowledgedWrite {
   readonly number: number;
   readonly issuedMs: number;
@@ -7,44 +9,40 @@ export interface AcknowledgedWrite {
   readonly server: string;
 }
 
-/** A write that failed. The client repeats it at the next master that it finds. */
+/** A failed write, which the client retries on the next master that it finds. */
 export interface Redirect {
   readonly kind: string;
   readonly atMs: number;
 }
 
-/** Everything that a writer has logged, in order. */
+/** Both lists are in chronological order. */
 export interface WriteLog {
   readonly acknowledged: readonly AcknowledgedWrite[];
   readonly redirects: readonly Redirect[];
 }
 
-/** A period of a log. Writes that were acknowledged exactly at its start or end count, too. */
+/** Both ends are inclusive. */
 export interface Span {
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-/**
- * The longest time without an acknowledged write. A gap counts if its end is in the span. 0 when fewer than two writes
- * were acknowledged.
- */
+/** The longest time between two acknowledgments, among the gaps that end within the span; 0 if there is none. */
 export function longestGapMs({ acknowledged }: WriteLog, { fromMs, toMs }: Span): number {
   let longest = 0;
-  for (const [place, { acknowledgedMs }] of acknowledged.entries()) {
-    const before = acknowledged[place - 1];
+  for (const [index, { acknowledgedMs }] of acknowledged.entries()) {
+    const before = acknowledged[index - 1];
     if (before === undefined || acknowledgedMs < fromMs || acknowledgedMs > toMs) continue;
     longest = Math.max(longest, acknowledgedMs - before.acknowledgedMs);
   }
   return longest;
 }
 
-/** The longest time from sending a write to its acknowledgement, with all repetitions. */
+/** The longest time from first sending a write to its acknowledgment, including retries. */
 export function longestWaitMs(log: WriteLog, span: Span): number {
   return Math.max(0, ...within(log, span).map(({ issuedMs, acknowledgedMs }) => acknowledgedMs - issuedMs));
 }
 
-/** How often each kind of redirect has happened. */
 export function countRedirects({ redirects }: WriteLog, { fromMs, toMs }: Span): Readonly<Record<string, number>> {
   const counts: Record<string, number> = {};
   for (const { kind, atMs } of redirects) {

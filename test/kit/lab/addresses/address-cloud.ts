@@ -1,26 +1,26 @@
+// A fake cloud API for `address_mode: hooks`, with injectable faults.
+
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { addressProgram } from './address-lab.js';
 import type { Lab } from '../lab.js';
-import { namespaceName } from '../hosts/leftovers.js';
+import { namespaceName } from '../hosts/lifecycle.js';
 import type { MonitorPlan } from '../../../../tools/local-hosts/monitor-process.js';
 import type { MonitorProgram } from '../hosts/monitor-program.js';
 
-/** The commands that a monitor runs. */
+/** The hooks that a monitor runs. */
 export type CloudVerb = 'claim' | 'release' | 'verify';
 
-/** A fault of a command on one host: it fails, or does not end. */
 export type CloudFault = 'fails' | 'hangs';
 
-/** A call that reached the cloud. */
 export interface CloudCall {
   readonly host: number;
   readonly verb: CloudVerb;
 }
 
 /**
- * A script that stands for the interface of a cloud. The cloud knows which host has the address. A claim takes the
- * address from any other host. A release does something only on the host that has the address.
+ * The hook script. The cloud records which host owns the address. A claim takes it from any other host, and a release
+ * has no effect except on the owner.
  */
 const COMMAND = `#!/bin/sh
 cloud=$1 host=$2 namespaces=$3 verb=$4 address=$5 interface=$6
@@ -50,7 +50,6 @@ case $verb in
 esac
 `;
 
-/** A cloud of a lab, and its faults. */
 export class AddressCloud {
   readonly #dir: string;
 
@@ -58,12 +57,12 @@ export class AddressCloud {
     this.#dir = cloudOf(lab.host(1).dir);
   }
 
-  /** Causes a fault that lasts until `repair`. */
+  /** Injects a fault that lasts until `repair`. */
   let(verb: CloudVerb, host: number, fault: CloudFault): void {
     writeFileSync(join(this.#dir, `${verb}-${host}`), fault);
   }
 
-  /** The host does not reach the cloud any more. */
+  /** Makes all calls from this host fail. */
   isolate(host: number): void {
     for (const verb of VERBS) this.let(verb, host, 'fails');
   }
@@ -77,7 +76,7 @@ export class AddressCloud {
     return existsSync(file) ? Number(readFileSync(file, 'utf8')) : null;
   }
 
-  /** Claims and releases that were carried out so far. */
+  /** The claims and releases so far. */
   calls(): readonly CloudCall[] {
     const file = join(this.#dir, 'calls');
     const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : [];
@@ -88,7 +87,7 @@ export class AddressCloud {
   }
 }
 
-/** Monitors that ask a cloud to move their address. */
+/** Monitors that move their address through the cloud. */
 export function cloudProgram(): MonitorProgram {
   return {
     ...addressProgram(),
@@ -107,7 +106,6 @@ function hooksOf({ address, dir }: MonitorPlan): { readonly [Verb in CloudVerb]?
   return Object.fromEntries(VERBS.map((verb) => [verb, [program, cloud, host, namespaceName(0).slice(0, -1), verb]]));
 }
 
-/** The folder of the cloud is beside the folders of the hosts. */
 function cloudOf(hostDir: string): string {
   return join(dirname(hostDir), 'cloud');
 }

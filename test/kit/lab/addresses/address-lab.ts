@@ -1,7 +1,9 @@
+// Monitor configurations and assertions for lab tests with a virtual address.
+
 import { expect } from 'chai';
-import { overlapsOf } from '../watch/address-plan.js';
+import { overlapsOf } from '../watch/holdings.js';
 import { sharedNowMs } from '../clients/client-plan.js';
-import { wrongFrames } from '../watch/heard-frames.js';
+import { wrongFrames } from '../watch/frames.js';
 import type { Lab } from '../lab.js';
 import { LAB_GROUP, quoratedProgram, type GroupSettings, type MonitorProgram } from '../hosts/monitor-program.js';
 import { AddressWatch, VIRTUAL_ADDRESS, VIRTUAL_ADDRESS_6 } from '../watch/watch.js';
@@ -15,7 +17,6 @@ export function addressProgram(settings: GroupSettings = {}): MonitorProgram {
   return { ...program, redisLines: ['bind * -::*', ...program.redisLines] };
 }
 
-/** An IPv4 and an IPv6 address. */
 export const BOTH_ADDRESSES: readonly string[] = [VIRTUAL_ADDRESS, VIRTUAL_ADDRESS_6];
 
 /** Like `addressProgram`, with an IPv4 and an IPv6 address. */
@@ -27,14 +28,13 @@ export function bothFamiliesProgram(settings: GroupSettings = {}): MonitorProgra
   });
 }
 
-/** Watches the addresses of a lab. */
 export function watchLab(lab: Lab, addresses: readonly string[] = [VIRTUAL_ADDRESS]): Promise<AddressWatch> {
   const hosts = lab.hosts.map(({ number }) => number);
   const { network, clientHost } = lab;
   return AddressWatch.start({ network, dir: lab.host(1).dir, hosts, clientHost, addresses });
 }
 
-/** Waits until only the host of the master has the address. A monitor may hear late of a new master. */
+/** Waits until only the master's host holds the address. A monitor may learn of a new master late. */
 export async function masterWithAddress(lab: Lab, watch: AddressWatch): Promise<number> {
   let master = 0;
   await lab.waitFor('the master to have the address', async () => {
@@ -47,7 +47,7 @@ export async function masterWithAddress(lab: Lab, watch: AddressWatch): Promise<
   return master;
 }
 
-/** Fails if two hosts had an address at the same time, or if a host announced an address that it did not have. */
+/** Fails if two hosts held the same address, or if a host announced one that it did not hold. */
 export function expectOneHolder(watch: AddressWatch): void {
   const holdings = watch.holdings();
   expect(overlapsOf(holdings)).to.deep.equal([]);
@@ -59,8 +59,8 @@ const LONG_LEASE_MS = 15_000;
 export const LONG_LEASE: GroupSettings = { down_after: `${LONG_LEASE_MS}ms`, lease: `${LONG_LEASE_MS}ms` };
 
 /**
- * Kills the monitor on the host of the address and starts it again. Fails if the address was ever away, also after the
- * time for which the first run had claimed it.
+ * Kills and restarts the monitor on the host that holds the address. Fails if the address ever disappears, including
+ * when the first process's claim expires.
  */
 export async function expectToOutliveMonitor(lab: Lab, watch: AddressWatch, host: number): Promise<void> {
   const before = watch.holdings().length;
@@ -71,16 +71,16 @@ export async function expectToOutliveMonitor(lab: Lab, watch: AddressWatch, host
   await monitor.restart();
   await lab.settle();
   const missing = (): string | null => (sharedNowMs() < untilMs ? 'not yet' : null);
-  await lab.waitFor('the former order to run out', missing, 2 * LONG_LEASE_MS);
+  await lab.waitFor('the previous claim to expire', missing, 2 * LONG_LEASE_MS);
   expect(watch.holders()).to.deep.equal([host]);
   expect(watch.holdings()).to.have.length(before);
 }
 
 /**
- * Moves the master away from a host. A move that is refused for a passing reason is requested again.
- * @returns the time of the request that was accepted, on the clock that all hosts share
+ * Switches over from a host, retrying while the request is refused.
+ * @returns the time of the accepted request, on the shared clock
  */
-export async function moveAway(lab: Lab, from: number): Promise<number> {
+export async function switchOverFrom(lab: Lab, from: number): Promise<number> {
   let askedMs = 0;
   await lab.waitFor('a switchover', async () => {
     askedMs = sharedNowMs();

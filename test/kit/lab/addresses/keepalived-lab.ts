@@ -1,3 +1,5 @@
+// A lab in which keepalived moves the address, using the files that Quorate generates.
+
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseDocument } from 'yaml';
@@ -16,12 +18,11 @@ import { TOOL_PATH } from '../hosts/system-tool.js';
 /** Short, so that a claim takes less than a second. */
 const LAB_ADVERT_MS = 200;
 
-/** A lab in which keepalived moves the address, with the files that Quorate makes. */
 export interface KeepalivedLab {
   readonly lab: Lab;
   /** Kills keepalived on a host, so that it cannot remove the address. */
   kill(host: number): Promise<void>;
-  /** Starts keepalived on a host, if it does not run there. */
+  /** Does nothing if it is already running. */
   start(host: number): Promise<void>;
   /** The file that tells keepalived on a host whether it may hold the address. */
   trackFile(host: number): string;
@@ -45,7 +46,7 @@ export async function openKeepalivedLab(settings: GroupSettings = {}): Promise<K
   }
 }
 
-/** Monitors that let keepalived move the address; the file of their host is in place before they start. */
+/** Generates each host's keepalived.conf before its monitor starts. */
 function keepalivedProgram(settings: GroupSettings): MonitorProgram {
   const program = addressProgram({ address_mode: 'keepalived', ...settings });
   return {
@@ -67,7 +68,7 @@ function addKeepalived({ address, dir }: MonitorPlan, configFile: string): void 
   document.setIn(['groups', 0, 'keepalived'], { ...interval, track_file });
   writeFileSync(configFile, String(document));
   const made = keepalivedFiles(readConfig(configFile, { hostName: 'lab' })).find(({ host }) => host === address);
-  if (made === undefined) throw new Error(`no keepalived.conf is made for ${address}`);
+  if (made === undefined) throw new Error(`no keepalived.conf was generated for ${address}`);
   writeFileSync(config_file, made.text);
 }
 

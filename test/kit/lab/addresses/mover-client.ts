@@ -1,3 +1,5 @@
+// Runs an address mover in a network namespace (`mover-host.ts`), and controls it with JSON lines.
+
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { VirtualAddressResult } from '../../../../sentinel/index.js';
@@ -6,22 +8,19 @@ import type { VirtualAddress } from '../../../../src/config/config.js';
 import { bundled } from '../hosts/bundled.js';
 import type { Network } from '../hosts/network.js';
 
-/** The arguments for a mover. */
 export interface MoverPlan {
   readonly addresses: readonly VirtualAddress[];
   readonly hosts: readonly string[];
 }
 
-/** What a mover can be asked to do. */
-export type MoverQuestion =
+export type MoverCommand =
   | { readonly do: 'claim'; readonly forMs: number }
   | { readonly do: 'release' | 'report' | 'findings' | 'close' | 'serve' | 'left' }
   | { readonly do: 'connect' | 'announce' | 'flood'; readonly address: string };
 
-/** How many lanes a flood has. Each lane opens one connection after the other. */
+/** Parallel loops in a flood, each of which opens one connection after another. */
 export const FLOOD_LANES = 4;
 
-/** A mover in a network namespace. It gets its commands as lines. */
 export class MoverClient {
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #waiting: ((value: unknown) => void)[] = [];
@@ -38,7 +37,7 @@ export class MoverClient {
     child.stderr.pipe(process.stderr);
   }
 
-  /** `prefix`: a command that starts the mover on that host, such as `setpriv` with its options. */
+  /** `prefix` wraps the mover's command, for example in `setpriv`. */
   static async start(
     network: Network,
     host: number,
@@ -57,7 +56,7 @@ export class MoverClient {
     return new Promise((resolve) => void this.#waiting.push(resolve));
   }
 
-  ask(request: MoverQuestion): Promise<unknown> {
+  ask(request: MoverCommand): Promise<unknown> {
     const answer = this.next();
     this.#child.stdin.write(`${JSON.stringify(request)}\n`);
     return answer;

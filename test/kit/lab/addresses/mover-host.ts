@@ -1,3 +1,5 @@
+// The process behind `MoverClient`. Each input line is a command, and gets one line in response.
+
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { announcementsOf } from '../../../../src/host/virtual-address/own/frames.js';
@@ -5,9 +7,8 @@ import { openNetworkLink } from '../../../../src/host/virtual-address/own/networ
 import { QuorateMover } from '../../../../src/host/virtual-address/own/quorate-mover.js';
 import { createLog } from '../../../../src/platform/log.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
-import { FLOOD_LANES, type MoverPlan, type MoverQuestion } from './mover-client.js';
+import { FLOOD_LANES, type MoverPlan, type MoverCommand } from './mover-client.js';
 
-// Runs a mover on a host. Each line of the input is a command, and is answered with a line.
 const plan = JSON.parse(process.argv[2] ?? '') as MoverPlan;
 const { log } = createLog({ level: 'error', name: 'mover', onFault: () => undefined });
 const findings: string[] = [];
@@ -25,10 +26,10 @@ const mover = new QuorateMover({
 await mover.start();
 answer({ isReady: true });
 createInterface({ input: process.stdin }).on('line', (line) => {
-  void carryOut(JSON.parse(line) as MoverQuestion).then(answer);
+  void carryOut(JSON.parse(line) as MoverCommand).then(answer);
 });
 
-async function carryOut(request: MoverQuestion): Promise<unknown> {
+async function carryOut(request: MoverCommand): Promise<unknown> {
   switch (request.do) {
     case 'claim':
       return mover.claim(timers.nowMs() + request.forMs, 1000);
@@ -55,7 +56,7 @@ async function carryOut(request: MoverQuestion): Promise<unknown> {
   }
 }
 
-/** Opens one connection after the other, as fast as possible, and sends nothing on them. */
+/** Opens idle connections as fast as possible. */
 function flood(address: string): Promise<boolean> {
   return new Promise((resolve) => {
     const open = (): void => {

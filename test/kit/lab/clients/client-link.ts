@@ -1,13 +1,14 @@
+// The lab client's connection to Redis, on which it adds each value to a set exactly once.
+
 import { connect } from 'node:net';
 import type { Endpoint } from '../../../../tools/local-hosts/free-ports.js';
 import { sharedNowMs } from './client-plan.js';
 
-/** A connection on which values are added to a set, each exactly once. */
 export interface ClientLink {
   readonly server: Endpoint;
   isReady(): boolean;
-  /** How long the oldest write without an answer has waited. */
-  owedMs(): number;
+  /** How long the oldest unanswered write has waited. */
+  pendingMs(): number;
   add(value: number): void;
   close(): void;
 }
@@ -16,18 +17,20 @@ export interface ClientLinkOptions {
   readonly server: Endpoint;
   readonly key: string;
   readonly password: string | undefined;
-  /** Called when the outcome of a value is known. `null`: no answer came. An error reply begins with a minus. */
+  /**
+   * Called when a write's outcome is known. `reply` is null if none arrived, and begins with a minus if it is an error.
+   */
   readonly onEnd: (value: number, sentMs: number, reply: string | null) => void;
   readonly onClosed: () => void;
 }
 
-/** So many writes may wait for their answers. A server that hangs gets no more. */
-const MAX_OWED = 400;
+/** The limit on unanswered writes, so that a hung server is not sent more. */
+const MAX_PENDING = 400;
 const CONNECT_TIMEOUT_MS = 500;
 
-/** Connects at once. It hardly parses the answers, so their times are those at which the bytes arrived. */
+/** Replies are barely parsed, so that their timestamps are those at which the bytes arrived. */
 export function openClientLink({ server, key, password, onEnd, onClosed }: ClientLinkOptions): ClientLink {
-  const owed: { value: number; sentMs: number }[] = [];
+  const pending: { value: number; sentMs: number }[] = [];
   let rest = '';
   let isLoggedIn = password === undefined;
   let isReady = false;
@@ -42,10 +45,10 @@ export function openClientLink({ server, key, password, onEnd, onClosed }: Clien
   socket.on('data', (bytes: string) => {
     const lines = `${rest}${bytes}`.split('\r\n');
     rest = lines.pop() ?? '';
-    // The first answer is the one to AUTH.
+    // The first reply is for AUTH.
     if (!isLoggedIn && lines.length > 0) isLoggedIn = lines.shift() !== undefined;
     for (const line of lines) {
-      const oldest = owed.shift();
+      const oldest = pending.shift();
       if (oldest !== undefined) onEnd(oldest.value, oldest.sentMs, line);
     }
   });
@@ -53,15 +56,15 @@ export function openClientLink({ server, key, password, onEnd, onClosed }: Clien
   socket.on('error', () => undefined);
   socket.on('close', () => {
     isReady = false;
-    for (const { value, sentMs } of owed.splice(0)) onEnd(value, sentMs, null);
+    for (const { value, sentMs } of pending.splice(0)) onEnd(value, sentMs, null);
     onClosed();
   });
   return {
     server,
-    isReady: () => isReady && owed.length < MAX_OWED,
-    owedMs: () => (owed[0] === undefined ? 0 : sharedNowMs() - owed[0].sentMs),
+    isReady: () => isReady && pending.length < MAX_PENDING,
+    pendingMs: () => (pending[0] === undefined ? 0 : sharedNowMs() - pending[0].sentMs),
     add: (value) => {
-      owed.push({ value, sentMs: sharedNowMs() });
+      pending.push({ value, sentMs: sharedNowMs() });
       socket.write(commandOf('SADD', key, String(value)));
     },
     close: () => void socket.destroy(),

@@ -1,17 +1,17 @@
+// The argument of the lab's writing client, and the clock that all lab processes share.
+
 import type { Endpoint } from '../../../../tools/local-hosts/free-ports.js';
 
-/** The argument of a client that writes. */
 export interface ClientPlan {
   /** The key of the set to which the client adds its values. */
   readonly key: string;
   readonly everyMs: number;
   readonly logFile: string;
   readonly group: string;
-  /** The monitors that it asks for the master; empty for a client that always uses one server. */
+  /** The monitors to ask for the master, unless `server` is set. */
   readonly monitors: readonly Endpoint[];
-  /** The server that the client always uses; null if it asks the monitors for the master. */
+  /** A fixed server; null to ask the monitors. */
   readonly server: Endpoint | null;
-  /** Default: the servers ask for none. */
   readonly password?: string;
 }
 

@@ -1,3 +1,5 @@
+// The lab's Redis client process. It writes unique values continuously, and logs each outcome as soon as it is known.
+
 import { openSync, writeSync } from 'node:fs';
 import type { Endpoint } from '../../../../tools/local-hosts/free-ports.js';
 import { findMaster } from '../../../../tools/local-hosts/writer/master-finder.js';
@@ -6,13 +8,12 @@ import { openClientLink, type ClientLink } from './client-link.js';
 import { sharedNowMs, type ClientPlan } from './client-plan.js';
 
 const RETRY_MS = 20;
-/** If an answer is later than this, the client asks the monitors for the master. */
+/** After this long without a reply, the client asks the monitors for the master. */
 const STALL_MS = 250;
 
-// Writes unique values all the time, each of them once, and logs the outcome of each as soon as it is known.
 const plan = JSON.parse(process.argv[2] ?? '') as ClientPlan;
 const log = openSync(plan.logFile, 'a');
-// A fence that blocks the port lets the monitor's own user through, and the monitors of the lab run as root.
+// The port-blocking fence exempts the monitor's user, and the lab's monitors run as root.
 process.setuid?.('nobody');
 const finder = plan.server === null ? findMaster({ ...plan, timers, onSwitch: moveTo }) : null;
 let link: ClientLink | null = null;
@@ -22,7 +23,7 @@ let issued = 0;
 
 process.on('SIGTERM', () => {
   isEnding = true;
-  // Closing the connection logs the writes that have no answer yet.
+  // Closing the connection logs the unanswered writes.
   if (link === null) process.exit(0);
   link.close();
 });
@@ -32,7 +33,7 @@ tick();
 
 function tick(): void {
   if (link?.isReady() && !isEnding) link.add(issued++);
-  if (finder !== null && link !== null && link.owedMs() > STALL_MS) lookSoon(RETRY_MS);
+  if (finder !== null && link !== null && link.pendingMs() > STALL_MS) lookSoon(RETRY_MS);
   const nowMs = sharedNowMs();
   const nextMs = beganMs + Math.ceil((nowMs - beganMs + 1) / plan.everyMs) * plan.everyMs;
   timers.after(nextMs - nowMs, tick);
@@ -42,14 +43,14 @@ function lookSoon(afterMs: number): void {
   if (isLooking || isEnding) return;
   isLooking = true;
   timers.after(afterMs, () => {
-    void readState().then((found) => {
+    void findServer().then((found) => {
       isLooking = false;
       if (!found) lookSoon(RETRY_MS);
     });
   });
 }
 
-async function readState(): Promise<boolean> {
+async function findServer(): Promise<boolean> {
   const master = plan.server ?? (await finder?.ask()) ?? null;
   if (master !== null) moveTo(master);
   return link !== null;
@@ -75,7 +76,7 @@ function moveTo(server: Endpoint): void {
   former?.close();
 }
 
-/** One line a write: outcome, value, sent, ended, server, and the code of a refusal. */
+/** One line per write: outcome, value, time sent, time ended, server, and the error code of a refusal. */
 function note(value: number, sentMs: number, reply: string | null, server: string): void {
   const outcome = reply === null ? 'unknown' : reply.startsWith('-') ? 'refused' : 'acknowledged';
   const code = outcome === 'refused' ? (reply?.slice(1).split(' ')[0] ?? '') : '';

@@ -1,18 +1,19 @@
+// A client process that is configured exactly as a guide shows. Like an application without failover code, it just
+// keeps writing, and logs the time of each acknowledgment.
+
 import { openSync, writeSync } from 'node:fs';
 import { runInNewContext } from 'node:vm';
 import { Redis } from 'ioredis';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { sharedNowMs } from './client-plan.js';
 
-/** The argument of a client that is set up as a guide shows it. */
 export interface DocumentedPlan {
-  /** JavaScript that makes `redis`. */
+  /** JavaScript that defines `redis`. */
   readonly source: string;
   readonly everyMs: number;
   readonly logFile: string;
 }
 
-// Writes all the time, like a program that has no code for failovers, and logs the time of each answer.
 const plan = JSON.parse(process.argv[2] ?? '') as DocumentedPlan;
 const log = openSync(plan.logFile, 'a');
 const redis = runInNewContext(`${plan.source}\nredis`, { Redis }) as Redis;

@@ -1,17 +1,17 @@
-import { rmSync } from 'node:fs';
+// Controls a client that connects through a virtual address and then sends nothing (`idle-process.ts`).
+
+import { rmSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { waitUntil } from '../../../../tools/local-hosts/deadline.js';
 import { PORTS } from '../../../../tools/local-hosts/free-ports.js';
 import type { ProcessHandle } from '../../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
-import { readIdleNotes, type IdleNote, type IdlePlan } from './idle-plan.js';
 import type { Lab } from '../lab.js';
 import { startScript } from '../hosts/lab-host.js';
 
 /** The key that an idle client sets when it can write again. */
 export const IDLE_KEY = 'idle';
 
-/** A client on a host without a server. It is connected through a virtual address, and sends nothing. */
 export class IdleClient {
   readonly address: string;
   readonly #process: ProcessHandle;
@@ -23,7 +23,7 @@ export class IdleClient {
     this.#logFile = logFile;
   }
 
-  /** Resolves when it is connected and silent. */
+  /** Resolves once it is connected and idle. */
   static async start(lab: Lab, address: string): Promise<IdleClient> {
     const { dir } = lab.host(1);
     const logFile = join(dir, `idle-client-${address}.log`);
@@ -31,8 +31,8 @@ export class IdleClient {
     const argument: IdlePlan = { address, port: PORTS.redis, key: IDLE_KEY, logFile };
     const place = { host: lab.clientHost, dir, network: lab.network };
     const process = await startScript({
-      script: 'clients/silent-client.ts',
-      name: 'silent-client',
+      script: 'clients/idle-process.ts',
+      name: 'idle-process',
       argument,
       ...place,
     });
@@ -41,7 +41,7 @@ export class IdleClient {
     return client;
   }
 
-  /** Waits for the first note of a kind after `sinceMs`. */
+  /** Waits for the first log entry of this kind after `sinceMs`. */
   async next(what: IdleNote['what'], sinceMs: number, timeoutMs = 10_000): Promise<IdleNote> {
     const find = () => this.notes().find((note) => note.what === what && note.atMs > sinceMs);
     const missing = () => (find() === undefined ? `it noted ${JSON.stringify(this.notes())}` : null);
@@ -58,4 +58,34 @@ export class IdleClient {
   stop(): Promise<void> {
     return this.#process.stop(1000);
   }
+}
+
+/** The argument of the client process. */
+export interface IdlePlan {
+  readonly address: string;
+  readonly port: number;
+  /** The key that it sets when it can write again. */
+  readonly key: string;
+  readonly logFile: string;
+}
+
+/** An entry in its log. */
+export interface IdleNote {
+  readonly atMs: number;
+  /**
+   * `silent`: PING was answered, and the client is now idle. `ended`: the connection closed. `writes`: the client
+   * reconnected, and a write was accepted.
+   */
+  readonly what: 'silent' | 'ended' | 'writes';
+  /** How the connection closed, such as ECONNRESET or FIN; otherwise the server's reply. */
+  readonly text: string;
+}
+
+function readIdleNotes(file: string): readonly IdleNote[] {
+  if (!existsSync(file)) return [];
+  const lines = readFileSync(file, 'utf8').split('\n').slice(0, -1);
+  return lines.map((line) => {
+    const [at = '', what = '', text = ''] = line.split(' ');
+    return { atMs: Number(at), what: what as IdleNote['what'], text };
+  });
 }

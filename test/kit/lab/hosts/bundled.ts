@@ -1,3 +1,5 @@
+// Bundles the lab's scripts. Tests start hundreds of them, and tsx would take most of that time.
+
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
@@ -5,7 +7,7 @@ import { ROOT } from '../../source/source-tree.js';
 
 const made = new Set<string>();
 
-/** A script below test/kit/lab as one file of JavaScript. Tests start hundreds of them, and tsx would take most of that time. */
+/** `script` is relative to test/kit/lab. Returns the path of the bundle. */
 export function bundled(script: string): string {
   const file = join(ROOT, 'dist/test/scripts', script.replace(/\.ts$/, '.js'));
   if (made.has(file)) return file;

@@ -1,27 +1,26 @@
-/** A direction in which all packets are dropped: from one host to another. Hosts are counted from 1. */
-export type Way = readonly [from: number, to: number];
+// Network partitions, as sets of directions in which packets are dropped.
 
-/** Both directions between each of the first and each of the second hosts. */
-export function between(some: readonly number[], others: readonly number[]): readonly Way[] {
+/** Hosts are numbered from 1. */
+export type Direction = readonly [from: number, to: number];
+
+/** Both directions between the two sets of hosts. */
+export function between(some: readonly number[], others: readonly number[]): readonly Direction[] {
   return [...oneWay(some, others), ...oneWay(others, some)];
 }
 
-/** Only the direction from each of the first to each of the second hosts. */
-export function oneWay(from: readonly number[], to: readonly number[]): readonly Way[] {
-  return from.flatMap((a) => to.filter((b) => b !== a).map((b): Way => [a, b]));
+export function oneWay(from: readonly number[], to: readonly number[]): readonly Direction[] {
+  return from.flatMap((a) => to.filter((b) => b !== a).map((b): Direction => [a, b]));
 }
 
-/** How many of the hosts a host can still exchange packets with, itself included. */
-export function reachOf(host: number, hosts: readonly number[], ways: readonly Way[]): number {
-  const isCut = (a: number, b: number) => ways.some(([from, to]) => from === a && to === b);
+/** The number of hosts with which `host` can still exchange packets, including itself. */
+export function reachOf(host: number, hosts: readonly number[], directions: readonly Direction[]): number {
+  const isCut = (a: number, b: number) => directions.some(([from, to]) => from === a && to === b);
   return hosts.filter((other) => other === host || (!isCut(host, other) && !isCut(other, host))).length;
 }
 
-/**
- * Rules for nftables that drop these packets. They replace all former rules. Host n is behind port `hn` of the bridge.
- */
-export function cutScript(ways: readonly Way[]): string {
-  const rules = ways.map(([from, to]) => `    iifname "h${from}" oifname "h${to}" drop`);
+/** An nftables script that replaces all earlier rules. Host n is on bridge port `hn`. */
+export function cutScript(directions: readonly Direction[]): string {
+  const rules = directions.map(([from, to]) => `    iifname "h${from}" oifname "h${to}" drop`);
   return [
     'add table bridge qlab',
     'delete table bridge qlab',

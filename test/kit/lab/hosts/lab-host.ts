@@ -1,3 +1,5 @@
+// One host of the lab: starts its server, its monitor and other programs in its namespace.
+
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { PORTS } from '../../../../tools/local-hosts/free-ports.js';
@@ -13,7 +15,6 @@ import type { Network } from './network.js';
 import type { Route } from './relay.js';
 import { TOOL_PATH } from './system-tool.js';
 
-/** A host of the lab, and its processes. */
 export interface LabHost {
   /** From 1. */
   readonly number: number;
@@ -22,9 +23,9 @@ export interface LabHost {
   /** Null on an arbiter's host. */
   readonly server: ProcessHandle | null;
   readonly monitor: ProcessHandle;
-  /** Sends a command to the server or the monitor. This works even if the host is cut off. */
+  /** Sends a command to the server or the monitor, even if the host is partitioned. */
   ask(port: LabPort, ...command: [string, ...string[]]): Promise<unknown>;
-  /** The socket file of a port, for protocols other than that of Redis. */
+  /** The Unix socket that leads to a port, for protocols other than RESP. */
   socket(port: LabPort): string;
 }
 
@@ -38,10 +39,9 @@ export interface HostPlan {
   readonly hasServer: boolean;
 }
 
-/** How long a server or a monitor may take to answer through a port. */
 export const SOCKET_TIMEOUT_MS = 2000;
 
-/** Starts the server of a host and the relay behind its ports; the monitor is started with `startMonitor`. */
+/** Starts the host's relay and server. */
 export async function startServer(plan: HostPlan): Promise<ProcessHandle | null> {
   const { number, site, program, network } = plan;
   const { address, dir, servers } = site;
@@ -55,7 +55,7 @@ export async function startServer(plan: HostPlan): Promise<ProcessHandle | null>
   return await startOn(network, number, prepareRedis({ address, port: PORTS.redis, dir, master, lines }));
 }
 
-/** Starts the monitor of a host, after `startServer`. */
+/** Call after `startServer`. */
 export async function startMonitor(plan: HostPlan, server: ProcessHandle | null): Promise<LabHost> {
   const { number, site, program, network } = plan;
   const { address, dir } = site;
@@ -68,7 +68,6 @@ export async function startMonitor(plan: HostPlan, server: ProcessHandle | null)
   return { number, address, dir, server, monitor, socket, ask };
 }
 
-/** Starts a script of the lab on a host. */
 export function startScript({ script, name, argument, host, dir, network }: Script): Promise<ProcessHandle> {
   const args = [bundled(script), JSON.stringify(argument)];
   const logFile = join(dir, `${name}.log`);
@@ -84,7 +83,7 @@ interface Script {
   readonly network: Network;
 }
 
-/** Starts a program on a host. `ip netns exec` replaces itself with the program, so the PID is that of the program. */
+/** `ip netns exec` replaces itself with the program, so the PID is the program's. */
 export function startOn(network: Network, host: number, launch: Launch): Promise<ProcessHandle> {
   const command = findProgram({ name: 'ip', path: TOOL_PATH });
   const args = [...network.inside(host), launch.command, ...launch.args];

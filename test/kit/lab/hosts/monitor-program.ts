@@ -1,3 +1,5 @@
+// The monitors that a lab can run: quorated, and redis-sentinel for comparison.
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { prepareQuorated, type MonitorPlan } from '../../../../tools/local-hosts/monitor-process.js';
@@ -10,20 +12,19 @@ export const LAB_GROUP = 'telemetry';
 const PASSWORD = 'of the lab';
 const ROOT = new URL('../../../..', import.meta.url).pathname;
 
-/** A kind of monitor, and what its users put into the configuration of their servers. */
 export interface MonitorProgram {
   readonly name: string;
   readonly redisLines: readonly string[];
-  /** The password for changes through the RESP port; undefined if none is needed. */
+  /** The password for changes over RESP; undefined if none is required. */
   readonly password: string | undefined;
-  /** Writes the configuration of a monitor. */
+  /** Writes the monitor's configuration. */
   prepare(site: MonitorPlan): Launch;
 }
 
-/** Further settings of the group in quorate.yaml. */
+/** Extra keys for the group in quorate.yaml. */
 export type GroupSettings = Readonly<Record<string, unknown>>;
 
-/** Quorate: servers start fenced. */
+/** The servers start fenced. */
 export function quoratedProgram(group: GroupSettings = {}): MonitorProgram {
   const settings = { monitor: { password: PASSWORD, secret_file: 'secret' }, group: { lease: '1s', ...group } };
   const prepare = prepareQuorated({ quorated: join(ROOT, 'bin/quorated'), settings });
@@ -38,10 +39,7 @@ export function quoratedProgram(group: GroupSettings = {}): MonitorProgram {
   };
 }
 
-/**
- * redis-sentinel, for comparison. With `isAdvised` the servers have the settings that its documentation recommends for
- * a master that is cut off.
- */
+/** With `isAdvised`, the servers have the settings that Sentinel's documentation recommends against partitions. */
 export function redisSentinelProgram({ isAdvised }: { isAdvised: boolean }): MonitorProgram {
   const kind = redisSentinelKind({ redisSentinel: findProgram({ name: 'redis-sentinel', path: TOOL_PATH }) });
   return {

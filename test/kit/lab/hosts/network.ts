@@ -1,21 +1,22 @@
-import { cutScript, type Way } from './cut.js';
-import { namespaceName } from './leftovers.js';
+// The lab's network: hosts behind one bridge, each in its own namespace.
+
+import { cutScript, type Direction } from './cut.js';
+import { namespaceName } from './lifecycle.js';
 import { runTool } from './system-tool.js';
 
-/** Hosts with addresses of their own behind one switch; each host and the switch are a network namespace. */
 export interface Network {
-  /** Hosts are counted from 1. */
+  /** Hosts are numbered from 1. */
   address(host: number): string;
   /** The name of the host's network namespace. */
   name(host: number): string;
-  /** Arguments of `ip` in front of a command that is to run on the host. */
+  /** The arguments to `ip` that run a command on the host. */
   inside(host: number): readonly string[];
-  /** Drops all packets in these directions. Former cuts end. */
-  cut(ways: readonly Way[]): void;
+  /** Drops all packets in these directions, replacing any earlier partition. */
+  cut(directions: readonly Direction[]): void;
   setLink(host: number, state: 'up' | 'down'): void;
 }
 
-/** Makes the namespaces of this process's lab. The caller removes them with `removeLab`. */
+/** The caller removes the namespaces with `removeLab`. */
 export function createNetwork(hosts: number, addressOf = labAddress): Network {
   const bridge = namespaceName('switch');
   runTool('ip', ['netns', 'add', bridge]);
@@ -25,7 +26,7 @@ export function createNetwork(hosts: number, addressOf = labAddress): Network {
     address: addressOf,
     name: namespaceName,
     inside: (host) => ['netns', 'exec', namespaceName(host)],
-    cut: (ways) => void runTool('ip', ['netns', 'exec', bridge, 'nft', '-f', '-'], cutScript(ways)),
+    cut: (directions) => void runTool('ip', ['netns', 'exec', bridge, 'nft', '-f', '-'], cutScript(directions)),
     setLink: (host, state) => {
       const lines = [`link set eth0 ${state}`, ...(state === 'up' ? [addAddress6(host)] : [])];
       runTool('ip', ['-n', namespaceName(host), '-batch', '-'], `${lines.join('\n')}\n`);

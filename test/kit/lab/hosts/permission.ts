@@ -1,13 +1,15 @@
+// Checks whether the lab can run on this machine.
+
 import { existsSync } from 'node:fs';
 
-/** Why namespaces cannot be made here; null when they can. */
+/** Null if network namespaces can be created; otherwise the reason. */
 export function labObstacle(): string | null {
-  if (process.platform !== 'linux') return 'the lab needs the network namespaces of Linux';
-  if (process.getuid?.() !== 0) return 'the lab makes network namespaces: run it as root';
+  if (process.platform !== 'linux') return 'the lab requires Linux network namespaces';
+  if (process.getuid?.() !== 0) return 'the lab creates network namespaces: run it as root';
   return existsSync('/proc/self/ns/net') ? null : 'this kernel has no network namespaces';
 }
 
-/** For the hook of a suite: skips the suite if the lab cannot run here. On a build machine it fails instead. */
+/** For a `before` hook: skips the suite if the lab cannot run, but fails in CI. */
 export function requireLab(test: { skip(): void }): void {
   const obstacle = labObstacle();
   if (obstacle === null) return;

@@ -1,13 +1,14 @@
+// Forwards Unix sockets to ports inside a host. Unix sockets do not belong to a network namespace, so a test can reach
+// even a partitioned host.
+
 import { createServer, connect } from 'node:net';
 
-/** A socket file, and the address and port inside the host's namespace to which its connections lead. */
 export interface Route {
   readonly socket: string;
   readonly address: string;
   readonly port: number;
 }
 
-// Socket files do not belong to a network namespace. So a test can reach a host that is cut off from all others.
 const routes = JSON.parse(process.argv[2] ?? '[]') as Route[];
 for (const { socket, address, port } of routes) {
   const server = createServer((near) => {

@@ -1,3 +1,5 @@
+// Three PostgreSQL hosts with agents but no monitors, for tests of the agent.
+
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +9,7 @@ import { runCommand } from '../../run-command.js';
 import { freshHost } from '../../servers/loopback.js';
 import { AgentHost, type HostOptions } from './agent-host.js';
 
-/** Three hosts with empty data directories. Nothing runs at first. */
+/** The data directories start empty, and nothing is running. */
 export class AgentGroup {
   readonly hosts: readonly [AgentHost, AgentHost, AgentHost];
   readonly #dir = mkdtempSync(join(tmpdir(), 'quorate-pg-'));
@@ -61,7 +63,7 @@ export async function initDatabase({ files }: AgentHost): Promise<void> {
 
 let template: string | null = null;
 
-/** The same from a copy, which takes a tenth of the time. So the masters of all groups have one system identifier. */
+/** Ten times faster than `initDatabase`, but the masters of all groups then share one system identifier. */
 async function copyDatabase(host: AgentHost): Promise<void> {
   const { dataDir } = host.files;
   if (template !== null) return void (await runCommand('cp', ['-aT', template, dataDir]));

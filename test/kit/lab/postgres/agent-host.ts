@@ -1,3 +1,5 @@
+// PostgreSQL and its agent on a loopback address. There is no monitor: the test sends the commands.
+
 import { mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { serverId, type ServerId, type ServerReport } from '../../../../sentinel/index.js';
@@ -27,12 +29,12 @@ import { tsOn } from './postgres-lab.js';
 const AGENT = new URL('../../../../bin/quorate-postgres', import.meta.url).pathname;
 const GROUP = 'main';
 
-/** What a test changes on all hosts. */
+/** Applied to all hosts. */
 export interface HostOptions {
   /** Extra keys for the group, and under `postgres`. */
   readonly group?: Readonly<Record<string, unknown>>;
   readonly postgres?: Readonly<Record<string, unknown>>;
-  /** More lines of postgresql.conf. */
+  /** Extra postgresql.conf lines. */
   readonly lines?: readonly string[];
   /** Shell code to run before the named PostgreSQL program. It can change the arguments. */
   readonly before?: Readonly<Record<string, string>>;
@@ -44,7 +46,6 @@ export interface HostLocation {
   readonly addresses: readonly string[];
 }
 
-/** PostgreSQL and its agent at a loopback address. There is no monitor: the test gives the commands. */
 export class AgentHost implements ContractServer {
   readonly id: ServerId;
   readonly files: PostgresHost;
@@ -80,7 +81,7 @@ export class AgentHost implements ContractServer {
     await this.send({ kind: 'status', group: this.#note });
   }
 
-  /** Waits for a report that fulfils the condition. */
+  /** Waits for a report that satisfies the condition. */
   async reports(what: string, isWanted: (report: ServerReport) => boolean): Promise<ServerReport> {
     const server = this.attach();
     const seen: ServerReport[] = [];
@@ -92,7 +93,6 @@ export class AgentHost implements ContractServer {
     return seen[0] as ServerReport;
   }
 
-  /** With another configuration. */
   async restartAgent(options: HostOptions): Promise<void> {
     await this.killAgent();
     this.#configure(options);
@@ -181,7 +181,7 @@ export class AgentHost implements ContractServer {
   async close(): Promise<void> {
     await this.killAgent();
     this.files.signal('SIGCONT');
-    // A postmaster that is killed leaves its shared memory behind.
+    // A killed postmaster would leak its shared memory.
     signal(this.files.pids()[0] ?? 0, 'SIGQUIT');
     await waitFor('the end', () => this.files.pids().length === 0, 2000).catch(() => this.kill('SIGKILL'));
   }
@@ -203,7 +203,7 @@ export class AgentHost implements ContractServer {
   }
 }
 
-/** With these the agent needs no restart. The lab has the stock settings. */
+/** These settings spare the agent a restart. The lab uses the stock settings instead. */
 const LINES = ['wal_log_hints = on', 'max_wal_senders = 15', 'fsync = off'];
 const NO_SYNC = 'set -- --no-sync "$@"';
 

@@ -1,3 +1,5 @@
+// Command sequences that several agent tests share.
+
 import { expect } from 'chai';
 import { waitFor } from '../../wait-for.js';
 import type { AgentHost } from './agent-host.js';

@@ -1,3 +1,5 @@
+// Faults for the PostgreSQL lab.
+
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { POSTGRES_PORT } from '../../../../tools/local-hosts/postgres/postgres-host.js';
@@ -7,13 +9,13 @@ import { waitFor } from '../../wait-for.js';
 import { runTool } from '../hosts/system-tool.js';
 import type { Files, PostgresLab, PostgresLabHost } from './postgres-lab.js';
 
-/** Kills one process of the server: the first whose title matches, or the postmaster. */
+/** Signals the first server process whose title matches, or by default the postmaster. */
 export function signalOne({ server }: Files, name: NodeJS.Signals, title?: RegExp): void {
   const pid = server.pids().find((each) => title?.test(titleOf(each)) !== false);
   if (pid !== undefined) process.kill(pid, name);
 }
 
-/** Makes a firewall drop all packets of other hosts to the server. Its monitor can still be reached. `match` narrows the rule. */
+/** Drops packets from other hosts to the server. Its monitor remains reachable. `match` narrows the rule. */
 export function closePort(lab: PostgresLab, { number }: Files, match = ''): void {
   const inHost = [...lab.network.inside(number), 'nft'];
   const rule = `iifname "eth0" tcp dport ${POSTGRES_PORT} ${match} drop`;
@@ -25,12 +27,12 @@ export function closePort(lab: PostgresLab, { number }: Files, match = ''): void
   lab.untilRepaired(() => void runTool('ip', [...inHost, 'delete', 'table', 'inet', 'closed']));
 }
 
-/** Drops only new connections, as a full table of connection tracking does. */
+/** Drops only new connections, as a full conntrack table does. */
 export function dropNewConnections(lab: PostgresLab, host: Files): void {
   closePort(lab, host, 'tcp flags & (syn | ack) == syn');
 }
 
-/** Makes each flush of the server slower, also in the processes that it starts later. */
+/** Delays every fsync of the server, including processes that it starts later. */
 export function slowDisk(lab: PostgresLab, { server }: Files, delayMs: number): void {
   const calls = ['-e', 'trace=fsync,fdatasync', '-e', `inject=fsync,fdatasync:delay_enter=${delayMs}ms`];
   const pids = server.pids().flatMap((pid) => ['-p', String(pid)]);
@@ -38,7 +40,7 @@ export function slowDisk(lab: PostgresLab, { server }: Files, delayMs: number): 
   lab.untilRepaired(() => void child.kill());
 }
 
-/** Whether strace has reached the server. */
+/** Whether strace has attached to the server. */
 export function isTraced({ server }: Files): boolean {
   return !/^TracerPid:\s+0$/m.test(readFileSync(`/proc/${server.pids()[0]}/status`, 'latin1'));
 }

@@ -1,3 +1,5 @@
+// The directories and configuration of a host in the PostgreSQL lab.
+
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { prepareQuorated } from '../../../../tools/local-hosts/monitor-process.js';
@@ -8,7 +10,7 @@ import type { PostgresLabOptions } from './postgres-lab.js';
 
 export const BIN = new URL('../../../../bin', import.meta.url).pathname;
 
-/** A host before its monitor and its agent run. */
+/** A host before its monitor and agent are started. */
 export interface Files {
   readonly number: number;
   readonly address: string;
@@ -16,11 +18,11 @@ export interface Files {
   readonly name: string;
   readonly dir: string;
   readonly server: PostgresHost;
-  /** The command in front of one that is to run on this host. */
+  /** The prefix that runs a command on this host. */
   readonly inside: readonly string[];
 }
 
-/** `POSTGRES_BIN` names the programs of another version. */
+/** `POSTGRES_BIN` selects another PostgreSQL version. */
 export function filesOf(
   network: Network,
   { number, dir: top, lines }: { number: number; dir: string; lines: readonly string[] },

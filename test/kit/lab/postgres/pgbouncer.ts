@@ -1,3 +1,5 @@
+// PgBouncer in front of the PostgreSQL lab's virtual address.
+
 import { chownSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { APP, GROUP_PASSWORD, POSTGRES_PORT } from '../../../../tools/local-hosts/postgres/postgres-host.js';
@@ -7,16 +9,14 @@ import { TOOL_PATH } from '../hosts/system-tool.js';
 import { CLIENT_HOST, type PostgresLab, type PostgresLabOptions } from './postgres-lab.js';
 
 export const VIRTUAL_ADDRESS = '10.77.0.100';
-/** Where the PgBouncer of a lab listens. */
 export const PGBOUNCER = { host: `10.77.0.${CLIENT_HOST}`, port: 6432 };
 
-/** A group with a virtual address, and with a PgBouncer that leads there. */
 export const POOLED: PostgresLabOptions = {
   group: { virtual_addresses: [{ address: `${VIRTUAL_ADDRESS}/32`, interface: 'eth0' }] },
   postgres: { pgbouncer: [PGBOUNCER.host] },
 };
 
-/** Starts it on the host of the clients. It ends with the lab. */
+/** Runs on the client host until the lab is closed. */
 export async function startPgbouncer(lab: PostgresLab): Promise<void> {
   const dir = join(lab.dir, 'pgbouncer');
   const { name, uid, gid } = lab.host(1).server.owner;

@@ -1,3 +1,5 @@
+// The PostgreSQL lab: hosts with a server, an agent and a monitor, their faults, and the final accounting of rows.
+
 import { execFile } from 'node:child_process';
 import { chmodSync, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +14,7 @@ import { sharedNowMs } from '../clients/client-plan.js';
 import { between } from '../hosts/cut.js';
 import { getDocument, getText } from '../hosts/host-sockets.js';
 import { startOn, startScript } from '../hosts/lab-host.js';
-import { beginLab } from '../hosts/lab-life.js';
+import { beginLab } from '../hosts/lifecycle.js';
 import { LAB_GROUP } from '../hosts/monitor-program.js';
 import { createNetwork, type Network } from '../hosts/network.js';
 import { BIN, filesOf, writeConfig, type Files } from './host-files.js';
@@ -24,14 +26,14 @@ import { runTool } from '../hosts/system-tool.js';
 
 export type { Files };
 
-/** The host of the clients. The others are 1 to 3. */
+/** The servers are on hosts 1 to 3. */
 export const CLIENT_HOST = 4;
 
 export interface PostgresLabOptions {
   /** Extra keys for the group, and under `postgres`. */
   readonly group?: Readonly<Record<string, unknown>>;
   readonly postgres?: Readonly<Record<string, unknown>>;
-  /** More lines of postgresql.conf. */
+  /** Extra postgresql.conf lines. */
   readonly lines?: readonly string[];
   /** Runs when host 1 has its database, before any monitor or agent is started. */
   readonly prepare?: (hosts: readonly Files[], network: Network) => Promise<void>;
@@ -42,7 +44,7 @@ export interface PostgresLabHost extends Files {
   readonly agent: ProcessHandle;
 }
 
-/** Three hosts as an operator has them at first: one PostgreSQL with stock settings and data, and two empty directories. */
+/** Starts from what an operator has: one PostgreSQL server with stock settings and data, and two empty directories. */
 export async function openPostgresLab(options: PostgresLabOptions = {}): Promise<PostgresLab> {
   const { dir, close } = beginLab();
   try {
@@ -77,7 +79,6 @@ export async function openPostgresLab(options: PostgresLabOptions = {}): Promise
   }
 }
 
-/** What `ts` has printed. */
 export interface Printed {
   readonly code: number;
   readonly stdout: string;
@@ -94,14 +95,13 @@ export function tsOn({ inside, dir }: Pick<Files, 'inside' | 'dir'>, ...args: re
   });
 }
 
-/** Hosts with PostgreSQL, its agent and a monitor, and the faults that can happen to them. */
 export class PostgresLab {
   readonly hosts: readonly PostgresLabHost[];
   readonly network: Network;
   readonly dir: string;
   readonly writers: Writers;
   readonly close: () => void;
-  readonly #remedies: (() => Promise<unknown> | void)[] = [];
+  readonly #repairs: (() => Promise<unknown> | void)[] = [];
   #lapses: Lapse[] = [];
 
   constructor({ hosts, network, dir, close }: Pick<PostgresLab, 'hosts' | 'network' | 'dir' | 'close'>) {
@@ -109,7 +109,7 @@ export class PostgresLab {
     this.network = network;
     this.dir = dir;
     this.close = () => {
-      // A postmaster that is killed leaves its shared memory behind.
+      // A killed postmaster would leak its shared memory.
       for (const { agent, server } of hosts) {
         agent.kill('SIGKILL');
         signal(server.pids()[0] ?? 0, 'SIGQUIT');
@@ -192,7 +192,7 @@ export class PostgresLab {
   /** Asynchronous writes that this server acknowledges from now on may be lost, until `endLapses`. @returns the time */
   noteLapse({ name }: Files, lagMs = 200): number {
     const fromMs = sharedNowMs();
-    // A commit may be on its way to the standbys for a while on a busy machine.
+    // On a busy machine, a commit may take a while to reach the standbys.
     this.#lapses.push({ server: name, fromMs: fromMs - lagMs, toMs: Number.POSITIVE_INFINITY });
     return fromMs;
   }
@@ -214,13 +214,13 @@ export class PostgresLab {
     host.server.signal('SIGKILL');
   }
 
-  untilRepaired(remedy: () => Promise<unknown> | void): void {
-    this.#remedies.push(remedy);
+  untilRepaired(undo: () => Promise<unknown> | void): void {
+    this.#repairs.push(undo);
   }
 
   /** Clears every fault. The agents restart their servers. */
   async repair(): Promise<void> {
-    for (const remedy of this.#remedies.splice(0)) await remedy();
+    for (const undo of this.#repairs.splice(0)) await undo();
     this.network.cut([]);
     for (const { number, server, monitor, agent } of this.hosts) {
       this.network.setLink(number, 'up');
@@ -261,7 +261,7 @@ export class PostgresLab {
   }
 
   /** The end of each log, to explain a failure. */
-  lastWords(lines = 25): string {
+  logTail(lines = 25): string {
     const tail = (file: string): string =>
       `--- ${file}\n${existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n').slice(-lines).join('\n') : ''}`;
     return this.hosts
@@ -269,7 +269,7 @@ export class PostgresLab {
       .join('\n');
   }
 
-  /** Removes the data of a server, as after a new disk. */
+  /** Deletes the server's data, as if its disk had been replaced. */
   async wipe({ agent, server }: PostgresLabHost): Promise<void> {
     await agent.stop(3000);
     server.signal('SIGKILL');

@@ -1,3 +1,5 @@
+// Compares the writers' logs with the rows on the master and in lost and found.
+
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { APP } from '../../../../tools/local-hosts/postgres/postgres-host.js';
@@ -10,7 +12,6 @@ export interface RowReport extends SetReport {
   readonly phantoms: number;
 }
 
-/** Compares the logs of the writers with the rows on the master and in lost-and-found. */
 export async function rowReport(
   { hosts, writers }: { readonly hosts: readonly Files[]; readonly writers: Writers },
   master: Files,

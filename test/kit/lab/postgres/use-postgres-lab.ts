@@ -1,3 +1,5 @@
+// Mocha hooks and assertions for suites that use the PostgreSQL lab.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -30,7 +32,7 @@ export function usePostgresLab(
   });
   afterEach(async function () {
     if (this.currentTest?.state === 'failed')
-      process.stderr.write(`${lab?.lastWords(Number(process.env['LINES'] ?? 25))}\n`);
+      process.stderr.write(`${lab?.logTail(Number(process.env['LINES'] ?? 25))}\n`);
     await lab?.writers.stop();
     lab?.writers.forget();
     await lab?.repair();

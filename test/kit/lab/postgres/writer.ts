@@ -1,3 +1,5 @@
+// The lab's PostgreSQL client process. It writes rows continuously, and logs each outcome for `readHistory`.
+
 import { openSync, writeSync } from 'node:fs';
 import { writeRows, type RowWriterOptions } from '../../../../tools/local-hosts/postgres/row-writer.js';
 import { systemTimers } from '../../../../src/platform/timers.js';
@@ -5,11 +7,10 @@ import { sharedNowMs } from '../clients/client-plan.js';
 
 export type WriterPlan = Omit<RowWriterOptions, 'timers' | 'onRow'> & { readonly logFile: string };
 
-// Writes rows all the time, and logs the outcome of each in the form that `readHistory` reads.
 const plan = JSON.parse(process.argv[2] ?? '') as WriterPlan;
 const log = openSync(plan.logFile, 'a');
 await import('pg');
-// A fence that blocks the port lets the monitor's own user through, and the monitors of the lab run as root.
+// The port-blocking fence exempts the monitor's user, and the lab's monitors run as root.
 process.setuid?.('nobody');
 const stop = new AbortController();
 process.on('SIGTERM', () => stop.abort());

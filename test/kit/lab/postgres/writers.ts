@@ -1,3 +1,5 @@
+// Starts and stops the clients of the PostgreSQL lab, and reads their logs. Each client's rows have a unique key.
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Address } from '../../../../src/platform/endpoint/host-port.js';
@@ -18,7 +20,6 @@ export interface WriterOptions {
 /** After this timeout, a writer with several servers tries another. */
 const WRITE_TIMEOUT_MS = 500;
 
-/** The clients of a lab. The rows of each have a key of their own. */
 export class Writers {
   readonly #dir: string;
   readonly #network: Network;
@@ -32,8 +33,8 @@ export class Writers {
 
   async start(name: string, { on, servers, isHostile = false, everyMs = 5 }: WriterOptions): Promise<void> {
     const key = `${name}-${++this.#started}`;
-    const patienceMs = servers.length > 1 ? WRITE_TIMEOUT_MS : null;
-    const argument: WriterPlan = { key, servers, isHostile, everyMs, patienceMs, logFile: this.#logOf(key) };
+    const timeoutMs = servers.length > 1 ? WRITE_TIMEOUT_MS : null;
+    const argument: WriterPlan = { key, servers, isHostile, everyMs, timeoutMs, logFile: this.#logOf(key) };
     const script = 'postgres/writer.ts';
     this.#running.set(name, {
       key,
@@ -55,7 +56,7 @@ export class Writers {
     );
   }
 
-  /** The first acknowledged write of this writer that fulfils the condition. */
+  /** The first acknowledged write of this writer that satisfies the condition. */
   async acknowledged(
     name: string,
     isWanted: (write: Write) => boolean = () => true,

@@ -1,39 +1,39 @@
+// Continuously records which hosts hold the virtual addresses, and which host responds for them.
+
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { waitUntil } from '../../../../tools/local-hosts/deadline.js';
 import type { ProcessHandle } from '../../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
-import { holdingsOf, readWatched, type Holding, type WatchPlan, type Watched } from './address-plan.js';
-import { readHeard, type AttributedFrame } from './heard-frames.js';
+import { holdingsOf, readWatched, type Holding, type WatchPlan, type Watched } from './holdings.js';
+import { readHeard, type AttributedFrame } from './frames.js';
 import { startScript } from '../hosts/lab-host.js';
 import type { Network } from '../hosts/network.js';
 import { runTool } from '../hosts/system-tool.js';
 
 export const VIRTUAL_ADDRESS = '10.77.0.100';
-/** The second address of a group that has an IPv4 and an IPv6 address. */
 export const VIRTUAL_ADDRESS_6 = 'fd77::100';
 const LOOK_EVERY_MS = 5;
 
-/** The hosts and addresses that are watched, and the host that asks the network. */
 export interface WatchSite {
   readonly network: Network;
   readonly dir: string;
   readonly hosts: readonly number[];
-  /** The host that asks the network which host has the addresses. */
+  /** The host that queries the network. */
   readonly clientHost: number;
   /** Default: only the IPv4 address. */
   readonly addresses?: readonly string[];
 }
 
-/** A host begins to answer for an address. */
+/** The moment at which a host begins to respond for an address. */
 export interface Answer {
   readonly atMs: number;
   readonly host: number | null;
-  /** The time since the last answer of any host. */
+  /** The time since the previous response from any host. */
   readonly gapMs: number;
 }
 
-/** Checks all the time which hosts have the addresses, and which host answers for them. Default: the first address. */
+/** Methods that take an address default to the first. */
 export class AddressWatch {
   readonly addresses: readonly string[];
   readonly #site: WatchSite;
@@ -57,18 +57,16 @@ export class AddressWatch {
       [...files].map(([host, logFile]) => {
         const framesFile = host === clientHost ? framesFileOf(site) : null;
         const argument: WatchPlan = { addresses: addressesOf(site), everyMs: LOOK_EVERY_MS, logFile, framesFile };
-        return startScript({ script: 'watch/address-watch.ts', name: `watch-${host}`, argument, host, dir, network });
+        return startScript({ script: 'watch/watcher.ts', name: `watch-${host}`, argument, host, dir, network });
       }),
     );
     return new AddressWatch(site, files, processes);
   }
 
-  /** The times in which each host had each address. */
   holdings(): readonly Holding[] {
     return this.#site.hosts.flatMap((host) => holdingsOf(host, this.#watched(host)));
   }
 
-  /** The hosts that have an address at this moment. */
   holders(address = this.#first()): readonly number[] {
     const last = (host: number) => this.#watched(host).findLast((each) => each.address === address);
     return this.#site.hosts.filter((host) => last(host)?.text === 'here');
@@ -88,7 +86,7 @@ export class AddressWatch {
     return readHeard(framesFileOf(this.#site)).map((frame) => ({ ...frame, host: this.#hostOf(frame.mac) }));
   }
 
-  /** Waits until this host has all addresses and no other host has one. With null: until no host has one. */
+  /** Waits until this host alone holds all addresses; with null, until no host holds any. */
   async waitFor(host: number | null, timeoutMs = 10_000): Promise<void> {
     const wanted = host === null ? '' : String(host);
     const missing = () => {
@@ -109,7 +107,7 @@ export class AddressWatch {
     await waitUntil({ what: `host ${host} to answer for the address`, timeoutMs: 5000, timers, missing, everyMs: 20 });
   }
 
-  /** Waits for the first answer after `sinceMs` from another host than `old`. */
+  /** Waits for the first response after `sinceMs` from a host other than `old`. */
   async answeredElsewhere(old: number, sinceMs: number, timeoutMs = 10_000, address = this.#first()): Promise<Answer> {
     const find = () => this.answers(address).find(({ atMs, host }) => atMs > sinceMs && host !== null && host !== old);
     const missing = () => (find() === undefined ? 'it does not' : null);

@@ -1,33 +1,32 @@
-import { acknowledgingIntervals, overlapsOf, type Interval, type Overlap } from './acknowledging.js';
+// Accounts for every write of a run, in the manner of Jepsen's set test.
+
+import { acknowledgingIntervals, overlapsOf, type Interval, type Overlap } from './overlaps.js';
 import type { Write } from './write-history.js';
 
-/**
- * A time during which a server was cut off from the majority, stopped or killed. Its writes in that time may be lost.
- */
+/** A period in which a server was partitioned from the majority, stopped or killed, so that its writes may be lost. */
 export interface Lapse {
   readonly server: string;
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-/** The outcome of a run, in the manner of Jepsen's set test. */
 export interface SetReport {
   readonly total: number;
   readonly acknowledged: number;
   readonly refused: number;
   /** Values that the master holds at the end. */
   readonly survivors: number;
-  /** Acknowledged, and not there at the end. */
+  /** Acknowledged, but missing at the end. */
   readonly lost: readonly Write[];
-  /** Of those: acknowledged by a server that had no majority at that time. */
+  /** Lost writes that were acknowledged during a lapse. */
   readonly lostInLapse: number;
-  /** The other lost writes: acknowledged by a master that should have kept them. */
+  /** The other lost writes, which are violations. */
   readonly unexcused: readonly Write[];
-  /** Of all lost writes: found in lost-and-found; null if the monitors keep nothing. */
+  /** Lost writes that are in lost and found; null if the monitors do not save any. */
   readonly lostAndFound: number | null;
-  /** Not acknowledged, but there at the end. This is allowed, because the answer may have been lost. */
+  /** Present but unacknowledged. This is allowed, because the reply may have been lost. */
   readonly foundUnacknowledged: number;
-  /** Refused, and there at the end: never allowed. */
+  /** Present but refused, which is never allowed. */
   readonly foundRefused: number;
   readonly intervals: readonly Interval[];
   readonly overlaps: readonly Overlap[];
@@ -38,15 +37,14 @@ export interface SetReportOptions {
   readonly writes: readonly Write[];
   /** By client, the values that the master holds at the end. */
   readonly survivors: ReadonlyMap<string, ReadonlySet<number>>;
-  /** By client, the values in lost-and-found; null or left out if nothing is kept. */
+  /** By client, the values in lost and found; null or absent if the monitors do not save any. */
   readonly kept?: ReadonlyMap<string, ReadonlySet<number>> | null;
   readonly lapses: readonly Lapse[];
 }
 
 /** A write may be in transit when the fault begins. */
-const ON_ITS_WAY_MS = 50;
+const IN_FLIGHT_MS = 50;
 
-/** Compares the answers that the clients got with the data at the end. */
 export function setReport({ writes, survivors, kept = null, lapses }: SetReportOptions): SetReport {
   const isThere = ({ client, value }: Write) => survivors.get(client)?.has(value) === true;
   const count = (outcome: Write['outcome'], more: (write: Write) => boolean = () => true) =>
@@ -80,25 +78,25 @@ export function violationsOf({ overlaps, lost, unexcused, lostAndFound, foundRef
         `${servers.join(' and ')} both acknowledged writes for ${(toMs - fromMs).toFixed(1)} ms (${writes} writes)`,
     ),
     ...(unexcused.length > 0
-      ? [`${unexcused.length} writes are lost that a master with a majority had acknowledged`]
+      ? [`${unexcused.length} writes were lost that a master with a majority had acknowledged`]
       : []),
-    ...(unfound > 0 ? [`${unfound} writes are lost and were not kept`] : []),
-    ...(foundRefused > 0 ? [`${foundRefused} writes were refused and are there`] : []),
+    ...(unfound > 0 ? [`${unfound} writes were lost and not saved`] : []),
+    ...(foundRefused > 0 ? [`${foundRefused} writes were refused but are present`] : []),
   ];
 }
 
-/** The report for people; times count from the first acknowledgement. */
+/** Times are relative to the first acknowledgment. */
 export function reportText(report: SetReport): string {
   const { intervals, lost, lostInLapse } = report;
   const beganMs = intervals[0]?.fromMs ?? 0;
   const at = (ms: number) => `${((ms - beganMs) / 1000).toFixed(3)} s`;
   return [
     `writes ${report.total}, acknowledged ${report.acknowledged}, refused ${report.refused}, survivors ${report.survivors}`,
-    `lost ${lost.length}, of them by a server without a majority ${lostInLapse}, in lost-and-found ${report.lostAndFound ?? '-'}`,
-    `found unacknowledged ${report.foundUnacknowledged}, found though refused ${report.foundRefused}`,
-    `two servers acknowledging: ${report.overlapMs.toFixed(1)} ms in ${report.overlaps.length} times`,
+    `lost ${lost.length}, of which without a majority ${lostInLapse}, in lost-and-found ${report.lostAndFound ?? '-'}`,
+    `present but unacknowledged ${report.foundUnacknowledged}, present but refused ${report.foundRefused}`,
+    `two servers acknowledging: ${report.overlapMs.toFixed(1)} ms in ${report.overlaps.length} periods`,
     ...acknowledgingIntervals(report.unexcused).map(
-      ({ server, fromMs, toMs }) => `  ${server} acknowledged from ${at(fromMs)} to ${at(toMs)} what is lost`,
+      ({ server, fromMs, toMs }) => `  ${server} lost writes that it acknowledged from ${at(fromMs)} to ${at(toMs)}`,
     ),
     ...intervals.map(({ server, fromMs, toMs }) => `  ${server} acknowledged from ${at(fromMs)} to ${at(toMs)}`),
     '',
@@ -107,6 +105,6 @@ export function reportText(report: SetReport): string {
 
 function isInLapse({ server, endedMs }: Write, lapses: readonly Lapse[]): boolean {
   return lapses.some(
-    (lapse) => lapse.server === server && endedMs >= lapse.fromMs - ON_ITS_WAY_MS && endedMs <= lapse.toMs,
+    (lapse) => lapse.server === server && endedMs >= lapse.fromMs - IN_FLIGHT_MS && endedMs <= lapse.toMs,
   );
 }

@@ -1,4 +1,6 @@
-/** The outcome of one write, as its client knows it. Times are monotonic ms, the same for all clients. */
+// The log in which a lab client records the outcome of each write.
+
+/** Times are on the shared monotonic clock. */
 export interface Write {
   readonly client: string;
   readonly value: number;

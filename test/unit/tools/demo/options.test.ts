@@ -17,7 +17,7 @@ describe('demo options', () => {
     });
   });
 
-  it('accept a tour, JSON, a folder, and other addresses', () => {
+  it('accept a tour, JSON, a directory, and other addresses', () => {
     const options = read('--tour', '--json', '--dir', '/x', '--hosts', '127.1.0.1,127.1.0.2,127.1.0.3');
     expect(options).to.include({ isTour: true, isJson: true, dir: '/x' });
     expect(options.addresses).to.deep.equal(['127.1.0.1', '127.1.0.2', '127.1.0.3']);

@@ -14,7 +14,7 @@ describe('agreement of the monitors', () => {
     for (const server of servers.splice(0)) server.close();
   });
 
-  const tell = async (...answers: readonly unknown[]) => {
+  const serve = async (...answers: readonly unknown[]) => {
     for (const [place, answer] of answers.entries()) {
       const server = createServer((request, response) => {
         response.end(request.url === '/api/v1/groups/telemetry' ? JSON.stringify(answer) : '?');
@@ -26,19 +26,19 @@ describe('agreement of the monitors', () => {
     const plans = ADDRESSES.map((address): MonitorPlan => ({ ...all, address }));
     return await missingAgreement(plans);
   };
-  const well = { state: 'ok', master: '127.0.42.1', epoch: 3 };
+  const healthy = { state: 'ok', master: '127.0.42.1', epoch: 3 };
 
-  it('exists if all monitors show the same table without a problem', async () => {
-    expect(await tell(well, well, well)).to.equal(null);
+  it('exists if all monitors report the same healthy state', async () => {
+    expect(await serve(healthy, healthy, healthy)).to.equal(null);
   });
 
   it('is missing while one monitor does not answer', async () => {
-    expect(await tell(well, well)).to.match(/^http:\/\/127\.0\.42\.3:8379\/.*ECONNREFUSED/);
+    expect(await serve(healthy, healthy)).to.match(/^http:\/\/127\.0\.42\.3:8379\/.*ECONNREFUSED/);
   });
 
   it('is missing while one monitor names another master', async () => {
-    expect(await tell(well, { ...well, master: '127.0.42.2' }, well)).to.equal(
-      '127.0.42.1 tells "ok" with master 127.0.42.1 in epoch 3, but 127.0.42.2 tells "ok" with master 127.0.42.2 in epoch 3',
+    expect(await serve(healthy, { ...healthy, master: '127.0.42.2' }, healthy)).to.equal(
+      '127.0.42.1 reports "ok" with master 127.0.42.1 in epoch 3, but 127.0.42.2 reports "ok" with master 127.0.42.2 in epoch 3',
     );
   });
 
@@ -47,22 +47,22 @@ describe('agreement of the monitors', () => {
       { server: '127.0.42.1', status: { kind: 'ok', text: 'ok' } },
       { server: '127.0.42.2', status: { kind: 'down', text: 'down (refused)' } },
     ];
-    const table = { ...well, state: 'degraded', servers, notes: [{ kind: 'monitor-absent', text: 'Start it.' }] };
-    expect(await tell(table, table, table)).to.equal(
-      'the monitors say "degraded"; 127.0.42.2 is "down (refused)"; Start it.',
+    const group = { ...healthy, state: 'degraded', servers, notes: [{ kind: 'monitor-absent', text: 'Start it.' }] };
+    expect(await serve(group, group, group)).to.equal(
+      'the monitors report "degraded"; 127.0.42.2 is "down (refused)"; Start it.',
     );
   });
 
   it('is missing while one monitor is in another epoch', async () => {
-    expect(await tell(well, well, { ...well, epoch: 4 })).to.contain('in epoch 4');
+    expect(await serve(healthy, healthy, { ...healthy, epoch: 4 })).to.contain('in epoch 4');
   });
 
   it('is missing while all monitors report a problem', async () => {
-    const unwell = { ...well, state: 'degraded' };
-    expect(await tell(unwell, unwell, unwell)).to.equal('the monitors say "degraded"');
+    const unhealthy = { ...healthy, state: 'degraded' };
+    expect(await serve(unhealthy, unhealthy, unhealthy)).to.equal('the monitors report "degraded"');
   });
 
-  it('is missing if an answer is not a table', async () => {
-    expect(await tell({ error: 'x' }, well, well)).to.contain('answers 200 without a table');
+  it('is missing if a response is not a group document', async () => {
+    expect(await serve({ error: 'x' }, healthy, healthy)).to.contain('returned 200 without a group document');
   });
 });

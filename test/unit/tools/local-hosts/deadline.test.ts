@@ -23,7 +23,7 @@ describe('waiting with a deadline', () => {
     expect(timers.nowMs()).to.equal(20);
   });
 
-  it('reports after the limit the awaited condition and what was still missing', async () => {
+  it('times out with the awaited condition and what was still missing', async () => {
     const timers = fakeTimers();
     const reason = await waitUntil({
       what: 'three monitors',

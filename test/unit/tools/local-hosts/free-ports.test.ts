@@ -18,7 +18,7 @@ describe('free ports', () => {
       expect(error).to.have.property('hint', 'Do this.');
       expect(error)
         .to.have.property('message')
-        .that.contains('127.0.41.1:8379 is taken')
+        .that.contains('127.0.41.1:8379 is in use')
         .and.contains('192.0.2.1:8379 is not an address of this machine')
         .and.not.contains('127.0.41.2');
     } finally {

@@ -5,11 +5,11 @@ const statOf = (command: string, state: string) =>
   `42 (${command}) ${state} 1 42 42 0 -1 4194560 100 0 0 0 7 3 0 0 20 0 4 0 987654 1000 100 184467\n`;
 
 describe('proc stat', () => {
-  it('gives the start time and the processor time', () => {
+  it('gives the start time and the CPU time', () => {
     expect(parseProcStat(statOf('redis-server', 'S'))).to.deep.equal({ startTicks: 987654, cpuTicks: 10 });
   });
 
-  it('works for a command name with blanks and parentheses', () => {
+  it('works for a command name with spaces and parentheses', () => {
     expect(parseProcStat(statOf('a) R 1 (b', 'S'))).to.deep.equal({ startTicks: 987654, cpuTicks: 10 });
   });
 

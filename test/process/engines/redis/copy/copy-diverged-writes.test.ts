@@ -8,7 +8,13 @@ import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { attach, closeAttached, PROMOTE } from '../../../../kit/servers/redis-engine.js';
-import { copyInto, positionOf, waitForEqual, waitForLink, type Copied } from '../../../../kit/servers/copy-bed.js';
+import {
+  copyInto,
+  positionOf,
+  waitForEqual,
+  waitForLink,
+  type Copied,
+} from '../../../../kit/servers/diverged-writes.js';
 
 /** Two servers with a common lineage. `replica` was promoted, and `master` does not know that. */
 async function fork(lines: readonly string[] = []): Promise<{ master: RedisProcess; replica: RedisProcess }> {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { copyInto } from '../../../../kit/servers/copy-bed.js';
+import { copyInto } from '../../../../kit/servers/diverged-writes.js';
 import { TIMEOUT_MS, attach, closeAttached } from '../../../../kit/servers/redis-engine.js';
 
 const FOR_EVER = '2147483647';

@@ -28,7 +28,7 @@ describe('the report of the lab', () => {
     const report = setReport({ writes, survivors: new Map([['c', new Set([0, 3, 4])]]), lapses: [] });
     expect(report).to.include({ total: 5, acknowledged: 3, survivors: 3, foundUnacknowledged: 1, foundRefused: 0 });
     expect(report.lost.map(({ value }) => value)).to.deep.equal([1]);
-    expect(violationsOf(report)).to.deep.equal(['1 writes are lost that a master with a majority had acknowledged']);
+    expect(violationsOf(report)).to.deep.equal(['1 writes were lost that a master with a majority had acknowledged']);
   });
 
   it('excuses the loss of writes that a server acknowledged without a majority', () => {
@@ -48,7 +48,7 @@ describe('the report of the lab', () => {
     const kept = (...values: number[]) => setReport({ ...excused, kept: new Map([['c', new Set(values)]]) });
     expect(kept(1, 4)).to.include({ lostAndFound: 2 });
     expect(violationsOf(kept(1, 4))).to.deep.equal([]);
-    expect(violationsOf(kept(1, 2))).to.deep.equal(['1 writes are lost and were not kept']);
+    expect(violationsOf(kept(1, 2))).to.deep.equal(['1 writes were lost and not saved']);
     expect(setReport(excused)).to.include({ lostAndFound: null });
     expect(violationsOf(setReport(excused))).to.deep.equal([]);
   });
