@@ -62,7 +62,7 @@ export class InstallSite {
       if (on === 'checkout') await this.#pack(script);
       else if (isInTurn) for (const address of on) outputs.push(await this.host(address).run(script));
       else outputs.push(...(await Promise.all(on.map((address) => this.host(address).run(script)))));
-      if (script.includes('quorated')) await this.settle();
+      if (/\b(?:enable --now|restart|start) .*quorated/.test(script)) await this.settle();
     }
     return outputs.join('');
   }

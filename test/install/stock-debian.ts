@@ -11,7 +11,7 @@ const PACKAGES = 'systemd,systemd-sysv,dbus,iproute2,openssh-server,openssh-clie
 /**
  * Hosts have no access to the internet. So the packages that the guides install are downloaded here, but not installed.
  */
-const DOWNLOADED = ['redis-server', 'nftables'];
+const DOWNLOADED = ['redis-server', 'redis-sentinel', 'nftables'];
 const BUILD_TIMEOUT_MS = 600_000;
 
 const finishFor = (downloaded: readonly string[]): string => `set -e
