@@ -2,7 +2,7 @@
 
 import { EXIT } from '../platform/errors.js';
 import { CHECK } from './commands/check.js';
-import { defineCommand, type Definition, type Entry } from './commands/definition.js';
+import { defineCommand, JSON_OUTPUT, type Definition, type Entry } from './commands/definition.js';
 import { HISTORY_COMMANDS } from './commands/history.js';
 import { MAINTENANCE_COMMANDS } from './commands/maintain.js';
 import { MEMBER_COMMANDS } from './commands/members.js';
@@ -10,6 +10,7 @@ import { MASTER_COMMANDS } from './commands/master.js';
 import { SHOW } from './commands/show.js';
 import { TOOL_COMMANDS } from './commands/tools.js';
 import { renderCompletion } from './completion.js';
+import { renderJson } from './terminal/json-output.js';
 import { WATCH } from './watch/command.js';
 
 /** Defined here because it needs the list of all commands. */
@@ -18,10 +19,11 @@ const COMPLETION = defineCommand({
   args: '<shell>',
   summary: 'print a completion script for bash or zsh',
   example: 'completion bash',
-  options: {},
+  options: JSON_OUTPUT,
   completes: 'shells',
-  async run(io, _options, shell) {
-    io.stdout.write(renderCompletion(shell, COMMANDS, io.programName));
+  async run(io, options, shell) {
+    const text = renderCompletion(shell, COMMANDS, io.programName);
+    io.stdout.write(options.json === true ? renderJson({ text }) : text);
     return EXIT.ok;
   },
 });

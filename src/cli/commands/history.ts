@@ -5,7 +5,7 @@ import { withMonitor } from '../client/session.js';
 import { resolveGroupNames, fetchHistory, fetchEvents, fetchGroups, fetchWhy } from '../client/requests.js';
 import { renderHistory, renderEvent, renderWhy } from '../tables/history-table.js';
 import type { Io } from '../terminal/io.js';
-import { renderJson } from '../terminal/json-output.js';
+import { renderJson, renderJsonLine } from '../terminal/json-output.js';
 import { styleOf } from '../terminal/style.js';
 import { printable } from '../../platform/values/printable.js';
 import type { EventDocument } from '../../api/event.js';
@@ -81,7 +81,7 @@ async function showLog(io: Io, options: HistoryOptions): Promise<number> {
   const known = new Set<string>();
   const print = (events: readonly EventDocument[]): void => {
     for (const event of events.toSorted((a, b) => a.at.localeCompare(b.at))) {
-      io.stdout.write(`${options.json === true ? JSON.stringify(event) : printable(renderEvent(event))}\n`);
+      io.stdout.write(options.json === true ? renderJsonLine(event) : `${printable(renderEvent(event))}\n`);
     }
   };
   const readEvents = async (fetchGroup: FetchEvents): Promise<readonly EventDocument[]> => {

@@ -81,7 +81,7 @@ export const MASTER_COMMANDS: readonly Entry[] = [
     args: '<addresses...>',
     summary: 'set the order; the first server becomes master',
     example: 'add server 10.0.0.6 10.0.0.5 10.0.0.7',
-    options: { ...GROUP, ...DRY_RUN },
+    options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },
     isChange: true,
     completes: 'servers',
     run: (io, options, addresses) => setOrder(io, addresses, options),

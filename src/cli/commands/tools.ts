@@ -24,6 +24,7 @@ export const TOOL_COMMANDS: readonly Entry[] = [
       '--name <name>': 'member name, unique across all groups',
       '--role <role>': 'purpose of the program; must match on all members',
       '--fingerprint <file...>': 'files that must be identical on all members',
+      '--json': 'log role changes to standard error as JSON lines',
     },
     run: async (io, options, command) => (await import('./run/run.js')).run(io, command, options),
   }),
@@ -75,7 +76,7 @@ export const TOOL_COMMANDS: readonly Entry[] = [
     args: '<method> <path>',
     summary: 'send a signed request to the HTTP API',
     example: 'request PUT /api/v1/groups/telemetry/order --data \'{"order": ["10.0.0.6", "10.0.0.5"]}\'',
-    options: { '--data <json>': 'request body (default: {})' },
+    options: { '--data <json>': 'request body (default: {})', '--json': 'print the response as JSON (default)' },
     async run(io, options, method, path) {
       if (!path.startsWith('/'))
         throw usage(`"${path}" is not a path`, 'A path starts with a slash, as in /api/v1/groups.');

@@ -11,3 +11,8 @@ export function renderDone(
 export function renderJson(content: object): string {
   return `${JSON.stringify(content, null, 2)}\n`;
 }
+
+/** One document of a stream, in the JSON Lines format. */
+export function renderJsonLine(content: object): string {
+  return `${JSON.stringify(content)}\n`;
+}

@@ -7,6 +7,7 @@ import { withMonitor, listMonitors, type GroupOptions } from '../client/session.
 import { fetchGroupList, fetchGroups, fetchHistory } from '../client/requests.js';
 import { openFullScreen, type FullScreen } from '../terminal/full-screen.js';
 import { CHANGE_INTERRUPTED, type Io } from '../terminal/io.js';
+import { renderJsonLine } from '../terminal/json-output.js';
 import { styleOf } from '../terminal/style.js';
 import type { Run, Action } from './action.js';
 import { initialState, applySnapshot, applyPreview, type Snapshot } from './watch-state.js';
@@ -15,6 +16,7 @@ import { renderScreen } from './screen.js';
 
 interface WatchOptions extends GroupOptions {
   readonly interval: string | undefined;
+  readonly json: boolean | undefined;
 }
 
 /** More than fit on most screens. */
@@ -22,11 +24,16 @@ const MAX_CHANGES = '50';
 
 export async function watch(io: Io, options: WatchOptions): Promise<number> {
   const intervalMs = readInterval(options.interval ?? '1');
+  const timers = io.timers ?? systemTimers;
+  while (options.json === true) {
+    const groups = await withMonitor(io, options, (client) => fetchGroups(client, options.group));
+    io.stdout.write(renderJsonLine({ groups }));
+    await pause(timers, intervalMs);
+  }
   const terminal = io.openTerminal?.() ?? null;
   if (terminal === null) {
-    throw new AppError('E_USAGE', 'ts watch requires a terminal', { hint: 'Without one, use ts show server.' });
+    throw new AppError('E_USAGE', 'ts watch requires a terminal', { hint: 'Without one, use ts watch --json or ts show server.' });
   }
-  const timers = io.timers ?? systemTimers;
   const poll = await createPoller(io, options, timers);
   const first = await poll(options.group);
   const screen = openFullScreen(terminal);

@@ -57,6 +57,10 @@ describe('ts --dry-run and --json', () => {
     expect(missing.map(({ name }) => name)).to.deep.equal([]);
   });
 
+  it('every command accepts --json', () => {
+    expect(COMMANDS.filter(({ options }) => !('--json' in options)).map(({ name }) => name)).to.deep.equal([]);
+  });
+
   type Case = readonly [line: string, expected: string, state?: () => Partial<GroupDocument>];
 
   const PREVIEWS: readonly Case[] = [
@@ -64,6 +68,7 @@ describe('ts --dry-run and --json', () => {
     ['switchover 10.0.0.6 --at 03:00', 'the preview'],
     ['switchover --local', 'telemetry: the preview', () => ({ lease: { ...healthy.lease, is_enabled: true } })],
     ['failover', 'the preview'],
+    ['add server 10.0.0.6 10.0.0.5 10.0.0.7', 'the preview'],
     ['failover 10.0.0.6 --force --yes', 'the preview'],
     ['pause --for 30m --reason disks', 'pause automatic failovers of telemetry for 30m: disks.'],
     ['resume', 'which are not paused'],

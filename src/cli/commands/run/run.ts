@@ -12,6 +12,7 @@ import { duration } from '../../../platform/values/quantity.js';
 import type { GroupOptions } from '../../client/session.js';
 import { DEFAULT_CONFIG_FILE, readRunConfig } from '../../client/host-config.js';
 import type { Io } from '../../terminal/io.js';
+import { renderJsonLine } from '../../terminal/json-output.js';
 import { Wrapper, type RunMode } from './wrapper.js';
 
 interface RunOptions extends GroupOptions {
@@ -24,6 +25,7 @@ interface RunOptions extends GroupOptions {
   readonly name: string | undefined;
   readonly role: string | undefined;
   readonly fingerprint: readonly string[] | undefined;
+  readonly json: boolean | undefined;
 }
 
 export async function run(io: Io, command: readonly string[], options: RunOptions): Promise<number> {
@@ -42,7 +44,7 @@ export async function run(io: Io, command: readonly string[], options: RunOption
     socket: () => memberSocketOf(dataDir, group),
     env: { ...io.env, QUORATE_GROUP: group },
     timers: io.timers ?? systemTimers,
-    say: (text: string): void => void io.stderr.write(`ts run: ${text}\n`),
+    say: (text: string): void => void io.stderr.write(options.json === true ? renderJsonLine({ group, text }) : `ts run: ${text}\n`),
     signal: stop.signal,
   };
   try {

@@ -1,6 +1,9 @@
 import { PassThrough } from 'node:stream';
 import type { ReadStream, WriteStream } from 'node:tty';
 import { expect } from 'chai';
+import type { GroupDocument } from '../../../../src/api/group.js';
+import { AppError } from '../../../../src/platform/errors.js';
+import { systemTimers } from '../../../../src/platform/timers.js';
 import { serverId } from '../../../../sentinel/index.js';
 import { startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
 import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
@@ -120,8 +123,21 @@ describe('ts watch', () => {
     const { exitCode, stderr } = await ts(['watch', ...at], { openTerminal: () => null });
     expect([exitCode, stderr]).to.deep.equal([
       64,
-      'ts: ts watch requires a terminal [E_USAGE]\nWithout one, use ts show server.\n',
+      'ts: ts watch requires a terminal [E_USAGE]\nWithout one, use ts watch --json or ts show server.\n',
     ]);
+  });
+
+  it('--json prints one line at each refresh, and needs no terminal', async () => {
+    let refreshes = 0;
+    const after: typeof systemTimers.after = (ms, run) => {
+      if (ms !== 7000) return systemTimers.after(ms, run);
+      if (++refreshes === 2) throw new AppError('E_TIMEOUT', 'the test is over');
+      beds[0]!.supervisor.snapshots = [sampleSnapshot({ hasQuorum: false })];
+      return systemTimers.after(0, run);
+    };
+    const { stdout } = await ts(['watch', '--json', '--interval', '7', ...at], { timers: { ...systemTimers, after } });
+    const lines = stdout.trimEnd().split('\n');
+    expect(lines.map((line) => (JSON.parse(line) as { groups: GroupDocument[] }).groups[0]?.has_quorum)).to.deep.equal([true, false]);
   });
 
   for (const interval of ['0', '1s', '-1', '4000']) {
