@@ -60,7 +60,7 @@ export interface Start {
   /** Any integer. The same seed and inputs produce the same effects. */
   readonly seed: number;
   readonly now: number;
-  /** What the last run left on disk; null at the first start. */
+  /** The state that the previous run persisted; null at the first start. */
   readonly record: DurableRecord | null;
 }
 
@@ -145,7 +145,7 @@ export function inspect(state: State): GroupSnapshot {
   return snapshot(state);
 }
 
-/** The latest moment for the next `tick`, on the clock of `now`. */
+/** The deadline for the next `tick`, on the clock of `now`. */
 export function deadline(state: State): number {
   state.pace.dueAtMs = nextDeadline(state);
   return state.pace.dueAtMs;

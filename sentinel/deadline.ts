@@ -13,8 +13,8 @@ import type { State } from './state/state.js';
 const SHORTEST_MS = 2;
 
 /**
- * The earliest moment at which a tick can change anything. Deadlines that have passed do not count: this step has dealt
- * with them.
+ * The earliest time at which a tick can change anything. Past deadlines are ignored, because this step has handled
+ * them.
  */
 export function nextDeadline(state: State): number {
   const { tickMs, idleTickMs } = state.periods;

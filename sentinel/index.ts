@@ -17,7 +17,7 @@ export { epoch, hostOf, monitorId, serverId } from './model/ids.js';
 export type { Epoch, MonitorId, ServerId } from './model/ids.js';
 export type { VirtualAddressResult, Input } from './model/input.js';
 export type { VirtualAddressNote, Evidence, Heartbeat, SaveProgress, Message, View } from './model/message.js';
-export type { FirstStart, Note } from './show/note.js';
+export type { FirstStart, Note } from './show/notes.js';
 export { forecast } from './show/forecast.js';
 export type { Forecast, ServerOutlook } from './show/forecast.js';
 export type { FailoverBudget } from './show/forecast.js';

@@ -20,7 +20,7 @@ export function invariant(condition: boolean, rule: string): asserts condition {
   if (!condition) throw new InvariantError(rule);
 }
 
-/** Checks what must be true after every step, whatever the input was, as far as one monitor can see it. */
+/** Checks the invariants that a single monitor can verify. They hold for any input. */
 export function checkInvariants(state: State, before: DurableRecord): void {
   const { record } = state;
   invariant(record.promised >= before.promised, 'the promised epoch never regresses');

@@ -15,18 +15,18 @@ export function maybeTilt(state: State, before: number): void {
   emitEvent(state, { kind: 'monitorPaused', pauseMs: Math.round(gapMs) });
   for (const health of state.serverHealth.values()) forgetSilence(health, state.now);
   for (const peer of state.peers.values()) if (peer.heardAtMs !== null) peer.heardAtMs = state.now;
-  // Another leader may have been elected during the pause. A leader that continues with its old group state would undo
-  // the other one's changes. If there is none, the next leader finishes what this one has started.
+  // Another leader may have been elected during the suspension, and continuing with the old group state would undo its
+  // changes. If not, the next leader completes this one's task.
   if (state.leadership.state !== 'idle') {
     state.leadership = { state: 'idle' };
     endRequests(state, { kind: 'paused' });
   }
-  // Answers that waited during the pause say nothing about the speed of the network or of the disk.
+  // Replies that queued during the suspension say nothing about network or disk latency.
   state.pace.sentAtMs.clear();
   const { writing } = state.pace;
   if (writing !== null) state.pace.writing = { ...writing, sinceMs: writing.sinceMs + gapMs };
   state.corrections.clear();
-  // The next heartbeats tell who leads. Disk times are not part of this wait: one stalled disk would keep every monitor
+  // The next heartbeats reveal the leader. The wait excludes disk latency, or one stalled disk would keep every monitor
   // from leading.
   state.standDownUntilMs = state.now + state.periods.leaderTimeoutMs + 3 * majorityTripMs(state);
   state.isHeartbeatDue = true;

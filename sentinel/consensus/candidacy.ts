@@ -74,7 +74,7 @@ function masterLostAtMs(state: State): number | null {
   const { groupState } = state.record;
   if (groupState === null || !state.isOdown) return null;
   const health = healthOf(state, groupState.master);
-  // After a pause of this monitor, the others may have replaced it already.
+  // While this monitor was suspended, the others may have replaced the master.
   return isUnusable(health) && !health.isForgotten ? health.downSinceMs : null;
 }
 
@@ -101,9 +101,9 @@ function isVoting({ config, record: { promised, votedFor }, durable }: State): b
 }
 
 /**
- * Whether too many voters are still writing a vote to disk. Another candidate may win with these votes. A new election
- * would accept them away, and could not be won before they are on disk. Heartbeats show the end of a write late, so on
- * fast disks they count only after a lost election.
+ * Whether so many voters are still persisting a vote that another candidate may win. A new election would invalidate
+ * those votes, and could not finish before the writes do. Heartbeats report a completed write with a delay, so on fast
+ * disks this applies only after a lost election.
  */
 function mayRivalWin(state: State): boolean {
   if (isEnough(state, (voter) => !isWritingVote(state, voter))) return false;
@@ -185,14 +185,12 @@ function isPartitionHealing(state: State, { cause, sinceMs }: Looking): boolean 
   );
 }
 
-/**
- * A voter agrees to a failover only if it considers the master down itself. Without enough of them no election is won.
- */
+/** A voter supports a failover only if it considers the master down itself, so an election needs enough such voters. */
 function canBeAgreed(state: State, master: ServerId): boolean {
   return countAgreeing(state, master) >= needed(state) || !isRuleOn(state.config, 'finds-master-down');
 }
 
-/** Whether there is anything that a leader could do. */
+/** Whether a leader could make progress. */
 function canHelp(state: State, cause: Cause): boolean {
   const { groupState } = state.record;
   if (cause !== 'failover' && cause !== 'resume') return true;

@@ -25,8 +25,8 @@ import { pauseLeftMs } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 
 /**
- * Starts an election in an epoch above all known ones. This monitor votes for itself, and asks the others at the same
- * time. Its own vote counts once it is on disk.
+ * Starts an election in an epoch above all known ones. The candidate requests votes while it persists its own, which
+ * counts once it is durable.
  */
 export function campaign(state: State, intent: Intent): Campaigning {
   const epoch = (highestKnown(state) + 1) as Epoch;
@@ -142,7 +142,7 @@ function purposeOf(state: State, intent: Intent): VoteRequest['purpose'] {
   return intent.kind === 'failover' || phase === 'promoting' ? 'failover' : 'change';
 }
 
-/** Which rule forbids the vote; null if none does. */
+/** The rule that forbids the vote, or null. */
 function whyNot(state: State, from: MonitorId, request: VoteRequest): VoteRefusal | null {
   const { promised, votedFor, groupState } = state.record;
   const muted = mutedReason(state, state.config.self);

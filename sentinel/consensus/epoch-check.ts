@@ -35,7 +35,10 @@ export function highestKnown(state: State): Epoch {
   return highest as Epoch;
 }
 
-/** The highest epoch that enough voters claim. One claim alone may be a mistake; many show what this monitor missed. */
+/**
+ * The highest epoch that enough voters claim. A single claim may be corrupt; several prove that this monitor missed
+ * elections.
+ */
 function claimedByMany(state: State): number {
   const claims = votersOf(state).map((voter) => state.peers.get(voter)?.claimed ?? 0);
   return claims.toSorted((a, b) => b - a)[Math.max(1, peersNeededToRecover(claims.length)) - 1] ?? 0;

@@ -122,7 +122,7 @@ export function resendWrite(state: State, write: Write): void {
   }
 }
 
-/** Whether so many voters have the group state on disk that every later leader will find it. */
+/** Whether the group state is durable on enough voters that every later leader will find it. */
 export function isStoredByMajority(state: State, write: Write): boolean {
   const isStored = (voter: MonitorId): boolean =>
     voter === state.config.self ? isStoredHere(state, write.groupState) : write.stored.has(voter);
@@ -146,7 +146,7 @@ function isStoredHere(state: State, groupState: GroupState): boolean {
   return compareGroupStates(state.durable.groupState, groupState) >= 0 && !isBoundByFormerVoters(state, groupState);
 }
 
-/** A leader's write: stored unless a higher epoch was promised. */
+/** Stores a leader's write, unless this monitor has promised a higher epoch. */
 export function onWrite(state: State, from: MonitorId, epoch: Epoch, groupState: GroupState): void {
   if (whyCannotPromise(state) !== null || isImpossible(state, epoch)) return;
   if (groupState.epoch !== epoch || !isWellFormed(groupState) || isForeign(state, from, groupState)) return;
@@ -169,7 +169,9 @@ export function onWrite(state: State, from: MonitorId, epoch: Epoch, groupState:
   send(state, from, answer);
 }
 
-/** Counts a voter's answer to a write; true when the voter has promised a higher epoch: this leader must stop. */
+/**
+ * Counts a voter's reply to a write. Returns true if the voter has promised a higher epoch, which deposes this leader.
+ */
 export function onWritten(from: MonitorId, answer: Written, write: Write | null): boolean {
   if (write === null || answer.epoch !== write.groupState.epoch) return false;
   if (answer.version === write.groupState.version) (answer.isStored ? write.stored : write.refused).add(from);
@@ -222,7 +224,7 @@ function isForeign(state: State, from: MonitorId, { voters, next, former }: Grou
   return true;
 }
 
-/** Stores `groupState` as this monitor's own, and reports what is new in it. */
+/** Stores `groupState`, and emits events for what has changed. */
 function adopt(state: State, groupState: GroupState, from: MonitorId | null, extra: Partial<DurableRecord> = {}): void {
   const before = state.record.groupState;
   const isNewMaster = before !== null && before.master !== groupState.master;
@@ -230,14 +232,14 @@ function adopt(state: State, groupState: GroupState, from: MonitorId | null, ext
     before === null || isNewTenure(before, groupState)
       ? firstHighWaterMark(state, groupState)
       : state.record.highWaterMark;
-  // The group state proves that a leader was elected in its epoch: this monitor has no vote left in that epoch or
-  // below.
+  // The group state proves that its epoch had a leader, so this monitor can no longer vote in that epoch or an earlier
+  // one.
   const isLater = groupState.epoch > state.record.promised;
   const { promised, votedFor } = isLater ? { promised: groupState.epoch, votedFor: null } : state.record;
   noteNewPause(state, groupState);
   save(state, { groupState, highWaterMark, promised, votedFor, ...extra });
   state.isHeartbeatDue = true;
-  // Only a new group waits for its first lease. A monitor that lost its disk has had that time since its start.
+  // Only a new group gets a grace period for its first lease. A monitor that lost its disk had one at startup.
   if (before === null && !isFounded(state)) state.groupStateSinceMs = state.now;
   state.corrections.clear();
   reportMemberChanges(state, before, groupState);
@@ -263,8 +265,8 @@ function adopt(state: State, groupState: GroupState, from: MonitorId | null, ext
 }
 
 /**
- * The position that the master had a moment ago, during the change or before the first group state; null if that is not
- * known. Without it, a master that comes back empty before its next report would count as complete.
+ * The master's recent position, from during the change or before the first group state; null if unknown. Without it, a
+ * master that restarts empty before its next report would appear to have all the data.
  */
 function firstHighWaterMark(state: State, { master, version }: GroupState): Position | null {
   const { highWaterMark, groupState } = state.record;

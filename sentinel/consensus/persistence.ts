@@ -83,7 +83,7 @@ function reportedBefore(state: State, { echoes }: Heartbeat): number {
   return isImpossible(state, reported) ? 0 : reported;
 }
 
-/** The disk failed: nothing is promised until it works again. */
+/** After a failed write, the monitor makes no promises until the disk recovers. */
 export function onPersistFailed(state: State, reason: string): void {
   const cause = { kind: 'diskFailed', reason } as const;
   if (state.muted === null) {
@@ -95,7 +95,7 @@ export function onPersistFailed(state: State, reason: string): void {
   state.nextPersistAtMs = state.now + PERSIST_RETRY_MS;
 }
 
-/** Records what is on disk. After a disk failure this monitor votes again when its latest record is on disk. */
+/** Records what is durable. After a disk failure, voting resumes once the latest record is on disk. */
 export function onPersisted(state: State, written: DurableRecord): void {
   const isVoteForOther = written.promised > state.durable.promised && written.votedFor !== state.config.self;
   state.durable = written;
@@ -118,7 +118,7 @@ export function maybeRetryPersist(state: State): void {
   persistRecord(state);
 }
 
-/** Whether both records promise the same. The high-water mark does not count: on disk it may be a little older. */
+/** Whether both records hold the same promises. The high-water mark is ignored, because the persisted one may lag. */
 function isSamePromise(a: DurableRecord, b: DurableRecord): boolean {
   const isSameVote = a.promised === b.promised && a.votedFor === b.votedFor;
   const isSameGroupState =

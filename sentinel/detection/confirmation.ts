@@ -16,8 +16,8 @@ export function isFailoverAllowed(state: State): boolean {
 }
 
 /**
- * Whether the master is down, and may still come back. One that is back without its data would empty the replicas. A
- * crash loop counts as one loss, from its first crash on.
+ * Whether the master is down but within the confirmation delay. The delay does not apply to a master that returned
+ * without its data, which would empty the replicas. A crash loop counts as one outage from its first crash.
  */
 export function isLossUnconfirmed(state: State): boolean {
   const { config, isOdown, odownReportedAtMs, now, record, tenure } = state;
@@ -29,11 +29,11 @@ export function isLossUnconfirmed(state: State): boolean {
   return !hasLostData(state, healthOf(state, master));
 }
 
-/** A wait between two automatic failovers. */
+/** The delay between consecutive automatic failovers. */
 export interface Backoff {
-  /** The best server, which has failed as the master, too. */
+  /** The best successor, which has itself failed as master. */
   readonly successor: ServerId;
-  /** How many failovers in a row have not helped. */
+  /** The number of consecutive ineffective failovers. */
   readonly failovers: number;
   /** Minimum time since the last failover. */
   readonly delayMs: number;

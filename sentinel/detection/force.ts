@@ -56,7 +56,7 @@ export function noReplica(state: State): Outcome {
   };
 }
 
-/** The refusal of a change that needs the master. It advises waiting only for a failover that can come. */
+/** The refusal of a change that needs the master. It advises waiting only if a failover is possible. */
 export function masterDown(state: State, master: ServerId): Outcome {
   if (state.isOdown && serversOf(state).length > 1 && successors(state).length === 0) return noReplica(state);
   return { kind: currentPause(state) === null ? 'masterDown' : 'masterDownInPause', master };

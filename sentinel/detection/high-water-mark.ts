@@ -37,9 +37,8 @@ export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { be
 }
 
 /**
- * Whether a process that had the data has forked below the high-water mark. The stream from the old master may end in
- * the middle of a record. PostgreSQL counts that part as received, and drops it when it forks. No write is lost by
- * that.
+ * Whether a process that had all the data has forked below the high-water mark. The old master's stream may end in a
+ * partial record, which PostgreSQL counts as received but drops when it forks. That loses no write.
  */
 function hasDroppedPartialRecord(state: State, { before, report }: Reports): boolean {
   const { highWaterMark } = state.record;
@@ -110,7 +109,9 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   save(state, { highWaterMark: position });
 }
 
-/** False if the lineages cannot be compared, as after a restart from an append-only file: nothing may be lost then. */
+/**
+ * False if the lineages cannot be compared, as after a restart from an append-only file, which may have lost nothing.
+ */
 function isBelowHighWaterMark({ record: { highWaterMark } }: State, position: Position): boolean {
   return highWaterMark !== null && hasDiverged(position, highWaterMark) && lagBehind(highWaterMark, position) !== null;
 }

@@ -18,7 +18,7 @@ export function hasLostData(state: State, health: ServerHealth): boolean {
   return report.position !== null && hasRestarted(state, health) && isAnotherAhead(state, report.position);
 }
 
-/** Whether the master has started a new lineage by a restart, and the high-water mark is still in the old one. */
+/** Whether the master has restarted into a new lineage while the high-water mark is still in the old one. */
 export function hasRestarted({ record: { highWaterMark } }: State, { report, isRestarted }: ServerHealth): boolean {
   const position = report?.position ?? null;
   if (highWaterMark === null || position === null || position.lineage === highWaterMark.lineage) return false;
@@ -42,8 +42,8 @@ function isAnotherAhead(state: State, master: Position): boolean {
 }
 
 /**
- * The servers that a restarted master is compared with: its successor, since a failover must not lose more than it
- * saves. While no failover is possible all count, but only where the master can be fenced meanwhile.
+ * The servers to compare a restarted master with. Normally only its successor, since a failover must not lose more than
+ * it saves. While no failover is possible, all servers count, provided that the master can be fenced in the meantime.
  */
 function rivalsOf(state: State): readonly ServerId[] {
   const [successor] = currentPause(state) === null ? successors(state) : [];

@@ -6,7 +6,7 @@ import type { Evidence } from '../model/message.js';
 import { localUnfenceFailure, recentLosses } from '../state/failures.js';
 import type { State } from '../state/state.js';
 
-/** Why a server will probably fail as the master, although it looks healthy as a replica. */
+/** Why a server that is healthy as a replica will probably fail as master. */
 export type PastFailure =
   /** `reason` comes from the engine. */
   | { readonly cause: 'unfence-failed'; readonly reason: string }

@@ -58,7 +58,7 @@ export function probeDue(state: State): void {
   }
 }
 
-/** Asks every server for a report as soon as possible. */
+/** Requests a report from every server as soon as possible. */
 export function probeNow(state: State): void {
   probeAllSoon(state);
   probeDue(state);
@@ -126,9 +126,7 @@ function probe(state: State, health: ServerHealth): void {
   emit(state, { kind: 'probe', server: health.server, depth, timeoutMs: timeoutMs(state, health.server) });
 }
 
-/**
- * How long a probe may take. Over a slow network a new connection needs several round trips before the first response.
- */
+/** The probe timeout. On a slow network, a new connection needs several round trips before the first response. */
 function timeoutMs(state: State, server: ServerId): number {
   const { min, max } = TIMEOUTS_MS;
   return Math.round(Math.min(max, Math.max(min, state.config.downAfterMs)) + 4 * usualMs(state, server));
@@ -148,10 +146,7 @@ function isHealthy(state: State, health: ServerHealth): boolean {
   return health.loadingSinceMs === null && isAsInGroupState(state, health);
 }
 
-/**
- * Whether the server reports what the group state says: a master that accepts writes, or a replica linked to the
- * master.
- */
+/** Whether the server matches the group state: a writable master, or a replica connected to the master. */
 function isAsInGroupState({ record: { groupState } }: State, { report, server }: ServerHealth): boolean {
   if (groupState === null || report === null) return false;
   if (server === groupState.master)
@@ -224,7 +219,7 @@ function onRestarted(state: State, health: ServerHealth, before: ServerReport): 
   probeAllSoon(state);
 }
 
-/** Whether peers and the operator should hear of the report now rather than with the next heartbeat. */
+/** Whether the report warrants an immediate heartbeat. */
 function isNews(before: ServerReport | null, report: ServerReport): boolean {
   return (
     before === null ||
@@ -254,7 +249,8 @@ function healthContext(state: State, health: ServerHealth): HealthContext {
 }
 
 /**
- * How old this monitor's lease promise to the local monitor is. The local monitor itself uses the lease that it holds.
+ * The age of this monitor's promise to the server's local monitor. The local monitor itself uses the lease that it
+ * holds.
  */
 function leaseOf(state: State, localMonitor: MonitorId | null): HealthContext['lease'] {
   const { given } = state.lease;

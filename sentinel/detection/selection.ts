@@ -9,7 +9,7 @@ import type { Position, ServerReport } from '../model/report.js';
 export interface Candidate {
   readonly server: ServerId;
   readonly report: ServerReport | null;
-  /** Whether it answered recently enough for its report to be believed. */
+  /** Whether its report is recent enough to trust. */
   readonly isReachable: boolean;
   /** Zero-based index in the operator's order. */
   readonly place: number;
@@ -19,7 +19,7 @@ export interface Candidate {
   readonly isControllable: boolean;
   /** Whether its local monitor is present and can get a lease, to unfence it; always true without leases. */
   readonly isGuarded: boolean;
-  /** Whether an operator is about to restart its host. */
+  /** Whether its host is drained. */
   readonly isDrained?: boolean;
   /** Whether the configuration bars it from becoming the master. */
   readonly isBarred?: boolean;
@@ -37,19 +37,19 @@ export interface Rules {
   readonly maxLinkDownMs: number;
   /** Too few servers respond to be sure that one of them has every acknowledged write. */
   readonly isUnconfirmed?: boolean;
-  /** The master still serves, so every successor will get all its writes. */
+  /** A switchover: the master is up, so every successor will receive all its writes. */
   readonly isPlanned?: boolean;
-  /** The former master that waits for an operator. */
+  /** The failed master that awaits a manual rejoin. */
   readonly failed?: ServerId | null;
 }
 
-/** Why a server cannot be the successor, and the limit that it breaks, if the reason has one. */
+/** Why a server is ineligible, with the exceeded limit if there is one. */
 export type Exclusion =
   | { readonly unfit: 'too-far-behind'; readonly missingBytes: number; readonly allowedBytes: number }
   | { readonly unfit: 'link-down-too-long'; readonly downMs: number; readonly allowedMs: number }
   | { readonly unfit: Exclude<Unfit, 'too-far-behind' | 'link-down-too-long'> };
 
-/** The same as `unfitness`, with the numbers. */
+/** Like `unfitness`, but includes the exceeded limit. */
 export function exclusion(candidate: Candidate, rules: Rules): Exclusion | null {
   const unfit = unfitness(candidate, rules);
   const { report } = candidate;
@@ -107,8 +107,8 @@ function isAhead(report: ServerReport | null, other: ServerReport | null): boole
 }
 
 /**
- * The furthest position that continues the high-water mark. A master that was restarted continues in a new lineage, and
- * the high-water mark may still name the old one. Then only the replicas show how far the new one went.
+ * The most advanced position that descends from the high-water mark. A restarted master starts a new lineage while the
+ * mark may still be in the old one, so only the replicas show how far the new lineage reached.
  */
 function latestPosition(candidates: readonly Candidate[], highWaterMark: Position | null): Position | null {
   if (highWaterMark === null) return null;
@@ -145,8 +145,8 @@ export function isRefusing({ report }: Pick<Candidate, 'report'>): boolean {
 }
 
 /**
- * Whether nothing shows that the server has the master's data: it shares no lineage with the high-water mark, or never
- * had a link.
+ * Whether there is no evidence that the server has the master's data: it shares no lineage with the high-water mark, or
+ * has never connected.
  */
 function isUnproven(report: ServerReport, highWaterMark: Position | null): boolean {
   if (highWaterMark !== null && report.position !== null) return lagBehind(highWaterMark, report.position) === null;

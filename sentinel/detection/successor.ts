@@ -137,7 +137,7 @@ function localMonitorDelayMs(state: State, server: ServerId): number {
     : (state.peers.get(localMonitor)?.heartbeat?.lateMs ?? 0);
 }
 
-/** The best server that was not tried yet; null if there is none. */
+/** The best server that has not been tried, or null. */
 export function chooseSuccessor(state: State, tried: readonly ServerId[], allowance?: Allowance): ServerId | null {
   return successors(state, allowance).find((server) => !tried.includes(server)) ?? null;
 }
@@ -148,7 +148,7 @@ export function isSeenPromoted(state: State, server: ServerId): boolean {
   return report?.role === 'master' && isReachable(state, server) && !hasLostWrites(state, server, report.position);
 }
 
-/** Whether the server has lost data since it was chosen, and another one still has them. */
+/** Whether the server has lost data since it was chosen, and another server still has that data. */
 export function hasLostWrites(state: State, server: ServerId, position: Position | null): boolean {
   if (forcedTarget(state.record.groupState) === server) return false;
   const { highWaterMark, maxLagBytes } = rulesOf(state, { acceptLossBytes: 0 });
@@ -160,7 +160,10 @@ export function hasLostWrites(state: State, server: ServerId, position: Position
   );
 }
 
-/** Another server with the old data may not be fit now. It gets `rebootAfterMs` from the loss of the master. */
+/**
+ * A server that has the old data may be temporarily ineligible. It is awaited for `rebootAfterMs` after the master was
+ * lost.
+ */
 function isWorthWaiting(state: State, highWaterMark: Position, emptied: ServerId): boolean {
   const lostAtMs = healthOf(state, state.record.groupState?.master ?? emptied).downSinceMs;
   if (lostAtMs === null || state.now - lostAtMs > state.config.rebootAfterMs) return false;
@@ -192,7 +195,7 @@ export function isNearHighWaterMark(state: State, server: ServerId, voted: Posit
   );
 }
 
-/** Every server but the master, with why it cannot replace the master. */
+/** The eligibility of every server except the master. */
 export function replicaEligibility(state: State): readonly ReplicaEligibility[] {
   const replicas = serversOf(state).filter((server) => server !== state.record.groupState?.master);
   return replicas.map((server) => ({ server, unfit: whyUnfit(state, server) }));
@@ -217,7 +220,7 @@ export function canServe(state: State, server: ServerId): boolean {
   return canActOn(state, server) || healthOf(state, server).report?.role === 'master';
 }
 
-/** Whether every server that can still respond has sent a report since `sinceMs`, or the time for that is over. */
+/** Whether every responsive server has reported since `sinceMs`, or the wait has timed out. */
 export function isSeenSince(state: State, sinceMs: number): boolean {
   if (state.now - sinceMs >= positionWaitMs(state)) return true;
   const master = state.record.groupState?.master;
@@ -246,8 +249,8 @@ export function lacksData(state: State, report: ServerReport): boolean {
 }
 
 /**
- * The master of a group that has no group state yet: the only server that reports to be a master while a majority of
- * the servers answers. Otherwise null: if several do, the operator must choose. Servers without data need no such care.
+ * The initial master of a new group: the only server that claims the role, provided that a majority of the servers
+ * respond. Otherwise null; if several claim it, the operator must choose. Stateless servers need no such precaution.
  */
 export function soleMaster(state: State): ServerId | null {
   const servers = serversOf(state);
@@ -300,7 +303,7 @@ function isFaultyLocally(state: State, server: ServerId): boolean {
   );
 }
 
-/** Whether the local monitor is present, and hears enough voters to get a lease. */
+/** Whether the local monitor is present and connected to enough voters to get a lease. */
 function hearsEnough(state: State, localMonitor: MonitorId): boolean {
   const peer = state.peers.get(localMonitor);
   if (peer === undefined || !isPresent(state, localMonitor)) return localMonitor === state.config.self;
@@ -330,7 +333,7 @@ function rulesOf(state: State, allowance: Allowance): Rules {
   };
 }
 
-/** A master that serves has every acknowledged write, so a switchover needs no other witness. */
+/** A running master has every acknowledged write, so a switchover needs no witness. */
 function lacksWitnesses(state: State): boolean {
   const needed = neededWitnesses(state);
   if (needed === 0 || (presentMaster(state) !== null && !state.isOdown)) return false;
@@ -340,9 +343,7 @@ function lacksWitnesses(state: State): boolean {
   return serversOf(state).filter(counts).length <= needed;
 }
 
-/**
- * Whether the server can be kept from acknowledging more writes: by its own local monitor, or by that of the master.
- */
+/** Whether its local monitor, or the master's, can stop the server from acknowledging further writes. */
 function canBeFinal(state: State, server: ServerId): boolean {
   const master = state.record.groupState?.master ?? server;
   if (server === master || (canActOn(state, server) && !isFaultyLocally(state, server))) return true;

@@ -14,8 +14,8 @@ export function noteTimeline(state: State, server: ServerId, { timeline, positio
 }
 
 /**
- * Remembers a timeline that this monitor or a peer has seen. A new master needs a lease from a majority, so its local
- * monitor hears of every timeline that a majority knows.
+ * Records a timeline that this monitor or a peer has seen. A new master needs a lease from a majority, so its local
+ * monitor learns of every timeline that a majority knows.
  */
 export function raiseTimeline(state: State, timeline: number): void {
   if (timeline <= (state.record.highestTimeline ?? 0)) return;

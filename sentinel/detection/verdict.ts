@@ -20,12 +20,12 @@ export function viewsOf(state: State, server: ServerId): readonly { monitor: Mon
 /** Evidence of a server that responds but accepts no writes. `writeStop` says why it accepts none. */
 const CLOSED: ReadonlySet<Evidence> = new Set<Evidence>(['fenced', 'unfence-failed']);
 
-/** Whether a monitor has evidence that the server does not serve at all. */
+/** Whether a monitor has evidence that the server is unavailable, and not merely fenced. */
 export function isSuspected({ view: { evidence } }: { readonly view: View }): boolean {
   return evidence !== null && !CLOSED.has(evidence);
 }
 
-/** Whether the quorum finds that the server does not serve at all. */
+/** Whether a quorum considers the server unavailable, and not merely fenced. */
 export function isLost(state: State, views: readonly { readonly view: View }[]): boolean {
   return views.filter((each) => each.view.isDown && isSuspected(each)).length >= quorumOf(state);
 }
@@ -89,7 +89,7 @@ export function evaluateMaster(state: State): void {
   state.isOdown = isServerOdown(state, master);
   if (state.isOdown === state.isOdownReported) return;
   const { downReportedAtMs, answeredAtMs } = healthOf(state, master);
-  // A quorum that falls apart, or a monitor that was paused, does not bring the master back.
+  // Losing the quorum, or a suspension of this monitor, does not mean that the master has recovered.
   if (!state.isOdown && downReportedAtMs !== null) return;
   state.isOdownReported = state.isOdown;
   if (!state.isOdown) return emitEvent(state, { kind: 'masterUp', server: master });

@@ -23,9 +23,9 @@ export interface Detachment {
 }
 
 /**
- * What the local server must do as a witness; null if nothing. The plan must be on this monitor's disk: after a restart
- * with an older group state it would tell the server to follow the lost master again. The successor is detached by its
- * promotion, and may have to fetch writes from the lost master before.
+ * The detachment required of the local server as a witness, or null. The plan must be durable here, or a restart with
+ * an older group state would reattach the server to the lost master. The successor is detached only by its promotion,
+ * because it may first need to fetch writes from the lost master.
  */
 export function detachmentHere(state: State): Detachment | null {
   const { groupState } = state.record;
@@ -49,8 +49,8 @@ export function masterFence(state: State): NonNullable<Heartbeat['masterFence']>
 }
 
 /**
- * Whether the lost master's local monitor has confirmed its fence under the plan of this epoch, also through a third
- * monitor. Then no write is acknowledged any more, and a witness counts without being detached.
+ * Whether the lost master's local monitor has confirmed its fence in this epoch, directly or through a third monitor.
+ * No more writes can then be acknowledged, so witnesses count without being detached.
  */
 export function isFenceConfirmed(state: State, epoch: Epoch): boolean {
   return !isRuleOn(state.config, 'detach-witnesses') || isFenceReported(state, epoch);
@@ -70,8 +70,8 @@ function isReportedByPeer({ peers }: State, fence: Heartbeat['masterFence'], epo
 }
 
 /**
- * Whether the master is lost, and acknowledged no write without its replicas. What the successor and its witnesses lack
- * was then never acknowledged, however much it is.
+ * Whether the master is lost and never acknowledged a write without its replicas. Whatever the successor and its
+ * witnesses are missing was then never acknowledged.
  */
 export function isCoveredBySync(state: State): boolean {
   const master = state.record.groupState?.master;
@@ -80,7 +80,7 @@ export function isCoveredBySync(state: State): boolean {
   return isDown && report?.isSyncAssured === true;
 }
 
-/** Whether an operator waits for a failover, and has agreed that it may lose writes. */
+/** Whether a pending failover request accepts the loss of writes. */
 export function isLossAccepted({ requests }: State): boolean {
   return [...requests.values()].some(({ change }) => change.kind === 'failover' && change.acceptLossBytes > 0);
 }

@@ -39,9 +39,9 @@ export function onElected(state: State, leadership: Campaigning): Leadership {
   return task === null ? becomeLeader(state, leadership.epoch) : begin(state, leadership.epoch, { task, trail });
 }
 
-/** Executes an operator's request under an epoch that this monitor leads already. */
+/** Executes an operator's request in an epoch that this monitor already leads. */
 export function beginRequested(state: State, epoch: Epoch, id: string): Leadership {
-  // The high-water marks of the votes are as old as the election.
+  // The voters' high-water marks date from the election, and are stale.
   state.votedHighWaterMark = null;
   const task = requestedTask(state, id);
   return task === null ? becomeLeader(state, epoch) : begin(state, epoch, { task, trail: [] });
@@ -74,8 +74,8 @@ function planOf(state: State, task: Exclude<Task, { kind: 'rollback' }>): GroupS
 }
 
 /**
- * If the voters stay the same, one version of the group state is enough. Otherwise a joint consensus comes first. A
- * server also leaves a synchronous group in two steps.
+ * A change of voters goes through joint consensus, and a removal from a synchronous group also takes two versions. Any
+ * other change takes one.
  */
 function membersPlan(state: State, { master, next }: Extract<Task, { kind: 'members' }>): GroupStateChange {
   const stable = { phase: 'stable', master, target: null } as const;
@@ -104,7 +104,7 @@ function adoptHighWaterMarks(state: State, leadership: Campaigning): void {
   state.votedHighWaterMark = { highWaterMark };
 }
 
-/** A forced promotion comes before an unfinished one, which may never succeed. */
+/** A forced promotion takes precedence over an unfinished one, which may never succeed. */
 function forcedTask(state: State, { intent }: Campaigning): Task | null {
   const change = intent.kind === 'request' ? state.requests.get(intent.id)?.change : undefined;
   return intent.kind === 'request' && change?.kind === 'force' ? taskFor(state, change, intent.id) : null;
@@ -153,7 +153,7 @@ function wasRolledBack(state: State, former: ServerId, target: ServerId): boolea
   });
 }
 
-/** A lost master is replaced first; the members' change waits for the next leader. */
+/** A lost master is replaced first, and the next leader resumes the membership change. */
 function unfinishedMembers(state: State, { master, next }: GroupState): Task | null {
   if (next === null || state.isOdown) return null;
   return { kind: 'members', master, next, request: null };
@@ -218,7 +218,7 @@ function lostMasterTask(target: ServerId): Extract<Task, { kind: 'failover' }> {
   return { kind: 'failover', cause: 'master-down', target, tried: [], order: null, request: null };
 }
 
-/** The task for a request that can be executed now; null if nothing is left to do (the request is answered then). */
+/** The task for a request. If there is nothing to do, replies to the request and returns null. */
 function requestedTask(state: State, id: string): Task | null {
   const change = state.requests.get(id)?.change;
   const { groupState } = state.record;
@@ -260,7 +260,7 @@ function membersTask(state: State, change: MemberChange, request: string): Task 
   return { kind: 'members', master: groupState.master, next: afterChange(state, change), request };
 }
 
-/** Sets another order. Its first server becomes the master if it is not the master yet. */
+/** Sets a new order, and makes its first server the master. */
 function orderTask(state: State, order: readonly ServerId[], request: string): Task | null {
   const { groupState } = state.record;
   const [first] = order;
@@ -272,7 +272,7 @@ function orderTask(state: State, order: readonly ServerId[], request: string): T
   return { ...lostMasterTask(first), order, request };
 }
 
-/** The end of a pause is written together with the failover that has waited for it. */
+/** Resuming is recorded in the same write as the failover that the pause was holding back. */
 function pauseTask(state: State, pause: Pause | null, request: string): Task | null {
   const { groupState } = state.record;
   const target = pause === null && canReplace(state) ? chooseSuccessor(state, []) : null;
@@ -280,9 +280,7 @@ function pauseTask(state: State, pause: Pause | null, request: string): Task | n
   return groupState && { kind: 'update', master: groupState.master, order: groupState.order, pause, request };
 }
 
-/**
- * Gives the master's role to the best replica: by a switchover while the master lives, by a failover when it is lost.
- */
+/** Moves the role to the best replica: by a switchover if the master is up, otherwise by a failover. */
 function changeMasterTask(state: State, acceptLossBytes: number, request: string): Task | null {
   const target = chooseSuccessor(state, [], { acceptLossBytes, takesFailed: true });
   const { groupState } = state.record;

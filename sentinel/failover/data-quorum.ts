@@ -11,18 +11,18 @@ import type { Underway } from '../state/leadership.js';
 import { healthOf } from '../state/server-health.js';
 import type { PendingRequest, State } from '../state/state.js';
 
-/** How long a removal waits for the replicas before it is refused. Nothing has changed until then. */
+/** How long a removal waits for the replicas before it is refused, with nothing changed. */
 const CATCH_UP_MS = 2000;
 
 /** Minimum timeout for a recorded removal. Meanwhile, commits wait for the remaining replicas. */
 export const REMOVAL_TIMEOUT_MS = 5000;
 
-/** Time between two probes while a removal waits. */
+/** The probe interval while a removal waits. */
 const PROBE_MS = 50;
 
 /**
- * The server that would leave a synchronous group with this order; null if none would. It may have the only second copy
- * of a write. So it first stops acknowledging, and then the others must catch up (the argument is in README.md).
+ * The server that this order removes from a synchronous group, or null. It may hold the only second copy of a write, so
+ * it must stop acknowledging and the others must catch up before it leaves (see README.md).
  */
 export function leavingServer(state: State, order = state.record.groupState?.next?.order): ServerId | null {
   const { config } = state;
@@ -38,7 +38,7 @@ export function fewAcknowledgers(state: State, order: readonly ServerId[]): Outc
   return { kind: 'tooFewAcknowledgers', acknowledgements, left };
 }
 
-/** Whether a requested removal waits longer for the replicas that stay. Records the position that they must reach. */
+/** Whether a removal is still waiting for the remaining replicas. Records the position that they must reach. */
 export function isCatchUpAwaited(state: State, request: PendingRequest): boolean {
   if (removedServerOf(state, request) === null) return false;
   const sinceMs = request.evaluateAfterMs ?? state.now;
@@ -74,7 +74,7 @@ export function maybeMarkRemoval(state: State, leadership: Underway): Underway {
   return { ...leadership, task: { ...task, mark: report.position } };
 }
 
-/** Why the server of a planned removal may not leave yet; null if it may, or none is leaving. */
+/** Why a planned removal cannot complete yet, or null. */
 export function whyNotRemovable(state: State, { task }: Underway): Outcome | null {
   const server = leavingServer(state);
   if (task.kind !== 'members' || server === null) return null;

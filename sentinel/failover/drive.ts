@@ -106,11 +106,11 @@ function whileConfirming(state: State, leadership: Underway): LeadershipEvent | 
 function whileCatchingUp(state: State, leadership: Underway): LeadershipEvent | null {
   const marked = maybeMark(state, leadership);
   state.leadership = marked;
-  // After a pause the last responses may be out of date, so the timeout is checked before them.
+  // After a suspension the latest responses may be stale, so the timeout is checked first.
   if (state.now >= catchUpByMs(state, leadership)) return { kind: 'timeout' };
   if (leadership.state === 'preparing' && isStreaming(state, marked)) return { kind: 'streaming' };
   if (leadership.state === 'synchronizing' && isCaughtUp(state, marked)) return { kind: 'caughtUp' };
-  // If the master has come back empty, the replicas keep their data only for a moment.
+  // If the master has restarted empty, the replicas are about to lose their data too.
   if (state.isOdown) return { kind: 'failed', abortCause: { kind: 'masterLost' } };
   if (marked.task.kind === 'switchover') hurry(state, [marked.task.former, marked.task.target]);
   return null;
@@ -120,7 +120,7 @@ function whileActivating(state: State, leadership: Underway): LeadershipEvent | 
   if (isMasterWritable(state)) return { kind: 'writable' };
   if (isLeftFenced(state)) return whileLeftFenced(state, masterAfter(leadership.task));
   if (state.now - leadership.sinceMs >= ANNOUNCE_TIMEOUT_MS && !isLocalMonitorMissed(state)) return { kind: 'timeout' };
-  // Until the local monitor has unfenced the master, probes would only take time from it.
+  // Probes would only slow down the local monitor while it unfences the master.
   if (!isLocalMonitorUnfencing(state))
     hurry(
       state,
@@ -160,7 +160,7 @@ function whileWriting(
   return state.now - write.sentAtMs >= writeMs(state) ? { kind: 'resendDue' } : null;
 }
 
-/** The plan of a removal stands until the remaining replicas have every write that the leaving one has acknowledged. */
+/** A removal stays pending until the remaining replicas have every write that the departing one acknowledged. */
 function whileRecorded(state: State, leadership: Underway): LeadershipEvent | null {
   const marked = maybeMarkRemoval(state, leadership);
   state.leadership = marked;
@@ -170,15 +170,15 @@ function whileRecorded(state: State, leadership: Underway): LeadershipEvent | nu
 }
 
 /**
- * How long the plan may take to reach a majority. A voter that promised a lease under an older set of voters agrees to
- * another membership change only when that lease has expired.
+ * The timeout for storing the plan on a majority. A voter that promised a lease under an older set of voters accepts
+ * another membership change only after that lease expires.
  */
 function recordingMs(state: State, { task }: Underway): number {
   const boundMs = task.kind === 'members' ? (state.config.lease?.lengthMs ?? 0) : 0;
   return 3 * writeMs(state) + boundMs;
 }
 
-/** The servers are probed again as soon as they have answered. */
+/** Probes the servers back to back. */
 function hurry(state: State, servers: readonly ServerId[]): void {
   for (const server of servers) {
     const health = healthOf(state, server);

@@ -13,7 +13,7 @@ import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
-/** A failover has helped when the master has accepted writes for this long with all other servers as its replicas. */
+/** A failover counts as effective once the new master has been writable, with all replicas connected, for this long. */
 const REPLICATED_MS = 1000;
 
 /** The local monitor abandons a master that keeps failing, provided that another server would do better. */

@@ -37,12 +37,12 @@ export function noopMemberChange(state: State, change: MemberChange): Outcome | 
   return isSettled ? { kind: 'memberSettled', change: change.kind, member } : null;
 }
 
-/** Whether to wait longer for a new member that is not ready yet. It is probed again until then. */
+/** Whether to keep waiting for a new member to become ready. */
 export function isNewMemberAwaited(state: State, change: Change, sinceMs: number): boolean {
   return change.kind === 'add' && state.now - sinceMs < NEW_MEMBER_TIMEOUT_MS && whyNotReady(state, change) !== null;
 }
 
-/** Why the members cannot be changed in this way now; null if they can. */
+/** Why the membership change is currently impossible, or null. */
 export function impossibleMemberChange(state: State, change: MemberChange): Outcome | null {
   const { groupState } = state.record;
   if (groupState === null) return { kind: 'noMaster' };
@@ -62,7 +62,9 @@ export function impossibleMemberChange(state: State, change: MemberChange): Outc
   );
 }
 
-/** A host may have one monitor and one server of a group. With more of them no monitor there may fence. */
+/**
+ * A host may run only one monitor and one server per group. Otherwise its servers have no local monitor to fence them.
+ */
 function whyDuplicateHost(state: State, { monitor, server }: Add): Outcome | null {
   const { voters, order } = membershipOf(state);
   const beside = [...besides(voters, monitor), ...besides(order, server)];
@@ -109,7 +111,7 @@ function crowd(state: State, change: MemberChange): Outcome | null {
   return isTooLarge ? { kind: 'groupTooLarge', max: MAX_MEMBERS } : null;
 }
 
-/** If only the monitor on a server's own host can change the server, every server needs such a monitor. */
+/** If the engine can only be controlled locally, every server needs a local monitor. */
 function unkept(state: State, change: MemberChange): Outcome | null {
   if (state.config.actsFrom !== 'own-host') return null;
   const { voters, order } = afterChange(state, change);
@@ -128,7 +130,7 @@ function fewReplicas(state: State, change: MemberChange): Outcome | null {
   return { kind: 'tooFewReplicas', min: minHealthyReplicas, left };
 }
 
-/** The group must be able to decide before the change, during it, and after it. */
+/** The group needs a quorum before, during and after the change. */
 function lostMajority(state: State, change: MemberChange): Outcome | null {
   const { voters } = afterChange(state, change);
   const { quorum } = state.config;

@@ -12,7 +12,7 @@ import { emit, emitEvent, type State } from '../state/state.js';
 import { endRequests } from './request-replies.js';
 import { masterAfter, proceed, proceedPromoting } from './underway.js';
 
-/** Whether this failover must wait for the fence of the lost master. An operator who forces it vouches for that. */
+/** Whether this failover must wait until the lost master is fenced. With `--force`, the operator vouches for that. */
 export function needsPowerFence(state: State, leadership: Underway): boolean {
   const { task, epoch } = leadership;
   if (state.config.hasPowerFence !== true || !isRuleOn(state.config, 'power-fence')) return false;
@@ -27,7 +27,7 @@ export function confirmByMs(state: State, leadership: Underway): number {
   return leadership.sinceMs + leaderTimeoutMs(state) + (isHeard ? state.periods.livenessMs : 0);
 }
 
-/** Nobody has confirmed the fence in time. */
+/** Called when the fence was not confirmed in time. */
 export function powerOff(state: State, leadership: Underway): Underway {
   const server = lostMaster(state, leadership);
   emitEvent(state, { kind: 'powerFenceStarted', server });

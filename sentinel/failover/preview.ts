@@ -21,14 +21,11 @@ import type { State } from '../state/state.js';
 export type Preview =
   /** The request would be refused, or has nothing to do. */
   | { readonly kind: 'answered'; readonly outcome: Outcome }
-  /**
-   * `master` would take the role of a healthy `former`. The switchover is rolled back if it cannot catch up within
-   * `timeoutMs`.
-   */
+  /** A switchover from `former` to `master`. It is rolled back if `master` cannot catch up within `timeoutMs`. */
   | { readonly kind: 'switchover'; readonly former: ServerId; readonly master: ServerId; readonly timeoutMs: number }
   /**
-   * `master` would be promoted without the help of `former`, which is lost; null if the group has no group state yet.
-   * The writes that it is missing would be lost.
+   * A failover from `former`, which is null if the group has no group state yet. The writes that `master` is missing
+   * would be lost.
    */
   | {
       readonly kind: 'promotion';
@@ -58,11 +55,11 @@ export interface Loss {
   readonly missingBytes: number | null;
   /** The configuration lists it in `never_promote`. */
   readonly neverPromote?: true;
-  /** The other servers, and what becomes of the data that only they have. */
+  /** The other servers, and what happens to their diverged writes. */
   readonly others: readonly { readonly server: ServerId; readonly fate: Fate }[];
 }
 
-/** `overwritten`: it replicates from the new master already, or nothing is saved on its host. */
+/** `overwritten`: it already replicates from the new master, or its host cannot save diverged writes. */
 export type Fate = 'saved' | 'saved-on-return' | 'overwritten';
 
 export type PreviewedChange = Extract<Change, { readonly kind: 'order' | 'failover' | 'force' | 'reset' }>;
@@ -84,7 +81,7 @@ export function previewOf(state: State, change: PreviewedChange): Preview {
     }
     case 'failover': {
       const { highWaterMark, groupState } = state.record;
-      // Witnesses give the successor what they have.
+      // The successor would fetch missing writes from its witnesses.
       const known = neededWitnesses(state) === 0 ? knownLag(state, task.target) : null;
       const missing = known ?? missingBytes(healthOf(state, task.target).report, highWaterMark);
       return { kind: 'promotion', former: groupState?.master ?? null, master: task.target, missingBytes: missing };

@@ -32,7 +32,7 @@ export function afterRecording(state: State, leadership: Underway): Leadership {
   return finish(state, leadership);
 }
 
-/** Both majorities agreed: the new members take the place of the old ones. */
+/** Both majorities have agreed, so the new membership replaces the old. */
 function enterMembers(state: State, leadership: Underway, task: Extract<Task, { kind: 'members' }>): Leadership {
   if ((state.record.groupState?.next ?? null) === null) return finish(state, leadership);
   const stable = { phase: 'stable', master: task.master, target: null } as const;
@@ -45,7 +45,7 @@ export function onPromoted(state: State, leadership: Underway, event: { position
   const { task } = leadership;
   const target = masterAfter(task);
   emitEvent(state, { kind: 'serverPromoted', server: target });
-  // PostgreSQL drops an incomplete record in its promotion, so the position before it counts, too.
+  // PostgreSQL drops a partial record when it is promoted, so the earlier position counts too.
   const before = healthOf(state, target).report?.position ?? null;
   const isSame = before !== null && event.position !== null && sharedLineage(before, event.position) !== null;
   if (task.kind === 'failover') maybeReportLoss(state, target, [event.position, isSame ? before : null]);
@@ -64,13 +64,13 @@ export function onPromoted(state: State, leadership: Underway, event: { position
 }
 
 /**
- * Tries the same server once more, then the next one; a switchover is rolled back instead. A server that was too slow
- * to respond, but is seen to be the master by now, has not failed: it may accept writes already.
+ * Retries the same server once, then tries the next; a switchover is rolled back instead. A promotion that timed out
+ * has succeeded if the server now reports the master role, since it may already accept writes.
  */
 export function onPromotionFailed(state: State, leadership: Underway, event: { abortCause: AbortCause }): Leadership {
   const { task } = leadership;
   const seen = healthOf(state, masterAfter(task)).report;
-  // A former master has that role without having asked any witness.
+  // A former master reports that role without having consulted any witness.
   const isPromoted = isSeenPromoted(state, masterAfter(task)) && neededWitnesses(state) === 0;
   if (seen !== null && isPromoted) return onPromoted(state, leadership, seen);
   if (task.kind !== 'failover') return rollBack(state, leadership, event);
@@ -82,12 +82,12 @@ export function onPromotionFailed(state: State, leadership: Underway, event: { a
   return promoteNext(state, leadership, { ...task, tried });
 }
 
-/** A majority has the master on disk: waits until the master accepts writes. */
+/** Once the new master is committed, waits until it accepts writes. */
 export function awaitActivation(state: State, leadership: Underway): Underway {
   return proceed(state, leadership, 'activating');
 }
 
-/** A majority has the new master on disk, and its local monitor is dead: the leader unfences it. */
+/** The new master is committed but its local monitor is dead, so the leader unfences it. */
 export function unfenceAsLeader(state: State, leadership: Underway): Underway {
   emit(state, { kind: 'unfence', server: masterAfter(leadership.task) });
   return proceed(state, leadership, 'unfencing');
@@ -110,7 +110,7 @@ export function finish(state: State, leadership: Underway): Leading {
   }
   if (task.kind === 'failover') reportEnd(state, leadership, { cause: task.cause, outcome: 'done' });
   if (task.kind === 'rollback') reportEnd(state, leadership, { cause: 'switchover', outcome: 'rolled-back' });
-  // A failed switchover that no operator asked for is retried, but less and less often.
+  // A failed automatic switchover is retried with backoff.
   if (task.kind === 'rollback' && task.request === null) backOffAfterFailure(state, state.periods.retryMs);
   else noteSuccess(state);
   releaseWriters(state, task);

@@ -34,7 +34,7 @@ export function delegateActions(state: State): void {
 /** Only the local monitor fences a server and saves its diverged writes, and power fencing needs no local monitor. */
 type LeadersAction = Exclude<ServerAction, { readonly kind: 'fence' | 'saveDivergedWrites' | 'powerOff' }>;
 
-/** Whether a leader can ask another monitor for an action. */
+/** Which actions a leader can delegate. */
 const IS_DELEGATED: Readonly<Record<LeadersAction['kind'], boolean>> = {
   promote: true,
   follow: true,
@@ -54,7 +54,7 @@ function isDelegated(action: LeadersAction): action is DelegatedAction {
 /** Allows for clock drift: at least this fraction of a locally measured interval has elapsed on every other clock. */
 const CLOCK_DRIFT_FACTOR = 0.9;
 
-/** The request to the local monitor; empty if no local monitor can be asked. Then the action fails at the next step. */
+/** The request to the local monitor. If there is none, returns nothing, and the action fails in the next step. */
 function ask(state: State, action: LeadersAction): readonly Effect[] {
   const { asked, now } = state;
   const { kind, server } = action;
@@ -159,7 +159,7 @@ export function onActionRequest(state: State, from: MonitorId, act: ActionReques
   const reply = refusal && ({ kind: 'actionRefused', epoch, seq, refusal } as const);
   state.asked.received.set(from, { epoch, seq, reply });
   if (reply !== null) return send(state, from, reply);
-  // A majority has voted for this leader, so nobody leads an earlier epoch any more.
+  // A majority has voted for this leader, so all earlier epochs are over.
   if (epoch > state.record.promised) save(state, { promised: epoch, votedFor: null });
   emit(state, { kind: 'performFor', requester: { monitor: from, epoch, seq }, action });
 }
@@ -174,7 +174,7 @@ export function onPerformedFor(state: State, input: Extract<Input, { readonly ki
   probeSoon(state, server);
 }
 
-/** Why this monitor refuses the leader's request; null if it agrees. */
+/** Why this monitor refuses the leader's request, or null. */
 function whyNot(state: State, { epoch, heard, withinMs, action }: ActionRequest): ActionRefusal | null {
   const { config, now, pace, record } = state;
   if (!isLocalServer(state, action.server)) return { kind: 'notLocalMonitor', monitor: config.self };

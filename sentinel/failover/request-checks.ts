@@ -85,8 +85,8 @@ export function evaluateRequests(state: State): void {
       continue;
     }
     if (isNewLeaseAwaited(state, request)) continue;
-    // The local monitor was out of reach when the operator asked. Now it renews its lease, and no other monitor is
-    // elected.
+    // The local monitor was unreachable when the request arrived. It is now renewing its lease, so no other monitor can
+    // be elected.
     const localMonitor = state.tenureSinceMs > request.sinceMs ? null : usableLocalMonitor(state);
     if (request.from === null && localMonitor !== null && localMonitor !== state.config.self) {
       forwardRequest(state, id, { ...request, to: localMonitor, evaluateAfterMs: null });
@@ -108,7 +108,7 @@ export function evaluateRequests(state: State): void {
   }
 }
 
-/** The outcome of a request that would not be started now; null if it would be. */
+/** The outcome if the request cannot start now; otherwise null. */
 export function earlyAnswer(state: State, change: Change): Outcome | null {
   return (
     absence(state) ??
@@ -140,14 +140,14 @@ function isNewLeaseAwaited(state: State, { sinceMs }: PendingRequest): boolean {
   return (usableLocalMonitor(state) ?? state.config.self) !== state.config.self;
 }
 
-/** Whether an election could not be won yet. A lost one spends an epoch, and may cost the master its lease. */
+/** Whether an election cannot be won yet. A lost election uses up an epoch, and may cost the master its lease. */
 function isTooEarlyToCampaign(state: State): boolean {
   if (leaseForbids(state, state.config.self) !== null) return true;
   if (state.leadership.state === 'idle' && isElectionOpen(state)) return true;
   return state.leadership.state === 'idle' && hasQuorum(state) && !isEnough(state, (voter) => mayVote(state, voter));
 }
 
-/** Whether a lost master on this host must still be fenced. That comes before any request. */
+/** Whether a lost master on this host has yet to be fenced, which takes precedence over requests. */
 function isBeingFenced(state: State): boolean {
   const { groupState } = state.record;
   return groupState !== null && state.isOdown && !isFencedHere(state, groupState.master);
@@ -172,8 +172,8 @@ export function expireRequests(state: State): void {
 }
 
 /**
- * While the master's local monitor has its lease, no other monitor is elected. So a request fails on a monitor that
- * cannot hear the local monitor.
+ * No other monitor can be elected while the master's local monitor holds the lease, so a request times out on a monitor
+ * that cannot reach it.
  */
 function whyLate(state: State, { to }: PendingRequest): Outcome {
   const { self } = state.config;
@@ -203,7 +203,7 @@ function usableLocalMonitor(state: State): MonitorId | null {
   return localMonitor !== null && usableVoters(state).includes(localMonitor) ? localMonitor : null;
 }
 
-/** All monitors link with the new one, so that it hears enough of them to know what it may promise. */
+/** Connects all monitors to the new one, which must hear from a majority before it may vote. */
 function invite(state: State, monitor: MonitorId | null): void {
   if (monitor === null || isMember(state, monitor)) return;
   admit(state, monitor);
@@ -234,8 +234,8 @@ function mistake(state: State, change: Change): Outcome | null {
 }
 
 /**
- * Why this monitor cannot lead now. A request that was made here (`from` is null) needs only the quorum: a monitor that
- * cannot vote forwards it.
+ * Why this monitor cannot lead, or null. A local request (`from` is null) needs only a quorum, because a muted monitor
+ * forwards it.
  */
 function whyNoQuorum(state: State, from: MonitorId | null): Outcome | null {
   const { self } = state.config;
@@ -244,7 +244,7 @@ function whyNoQuorum(state: State, from: MonitorId | null): Outcome | null {
   return hasQuorum(state) ? null : { kind: 'noQuorum', counts: voterCounts(state) };
 }
 
-/** The response when the group already has what the request asks for. */
+/** The outcome if the request is already satisfied, or null. */
 function settled(state: State, change: Change): Outcome | null {
   const { groupState } = state.record;
   if (change.kind === 'add' || change.kind === 'remove') return noopMemberChange(state, change);
@@ -260,7 +260,7 @@ function settled(state: State, change: Change): Outcome | null {
   return { kind: 'orderSet', order: groupState.order, master: groupState.master, isNew: false };
 }
 
-/** The refusal while another change is in progress. An equal request is not refused: it joins the running one. */
+/** The refusal while another change is in progress. An identical request joins the running one instead. */
 function busy(state: State, change: Change, asId = ''): Outcome | null {
   const { leadership } = state;
   if (leadership.state === 'looking' && leadership.hasReportedNoSuccessor) return null;
@@ -305,7 +305,9 @@ function impossibleForce(state: State, server: ServerId): Outcome | null {
   return unfit === null ? null : { kind: 'serverUnfit', server, unfit };
 }
 
-/** A pause is written under the current master, so a lost one must be replaced first. The end of a pause does that. */
+/**
+ * A pause is recorded under the current master, so a lost one must be replaced first. Resuming triggers that failover.
+ */
 function impossiblePause(state: State, pause: Pause | null): Outcome | null {
   const { groupState } = state.record;
   if (groupState === null) return { kind: 'noMaster' };
@@ -332,10 +334,7 @@ function impossibleOrder(state: State, order: readonly ServerId[]): Outcome | nu
   return writeLoss(state, groupState.master, [first]);
 }
 
-/**
- * The refusal of a switchover after which clients could not write. `fit`: the servers that could be promoted, best
- * first.
- */
+/** Refuses a switchover that would make the group unwritable. `fit` lists the eligible servers, best first. */
 function writeLoss(state: State, master: ServerId, fit: readonly ServerId[]): Outcome | null {
   const servers = fit.flatMap((server) => {
     const health = healthOf(state, server);

@@ -34,10 +34,10 @@ export interface ResetPlan {
   readonly waitMs: number;
 }
 
-/** More epochs than the lost hosts can have used without this one, and far fewer than count as impossible. */
+/** More epochs than the lost hosts can have used, but far below the plausibility limit. */
 const RESET_EPOCH_GAP = 100_000;
 
-/** A reset that is not repeated this long after its wait is forgotten. */
+/** A pending reset expires if it is not repeated within this time after its wait ends. */
 const FORGET_MS = 10_000;
 
 /** Returns an outcome instead if a reset is unnecessary or impossible. Has no side effects. */
@@ -82,7 +82,7 @@ export function requestReset(state: State): Outcome | null {
     state.reset = { lost, sinceMs };
     return { kind: 'resetWaits', waitMs };
   }
-  // Two monitors that reset at the same time must not write different group states of one version.
+  // Concurrent resets must not write different group states with the same version.
   const index = currentVoters(state).indexOf(state.config.self) + 1;
   const epoch = ((Math.floor(highestKnown(state) / RESET_EPOCH_GAP) + 2) * RESET_EPOCH_GAP + index) as Epoch;
   const role = plan.isPromotion
@@ -121,7 +121,7 @@ function isSeen(state: State, server: ServerId): boolean {
   return isServing || isAnswering(state, server);
 }
 
-/** A configured number that the members could never reach. */
+/** Refuses if the remaining members could never satisfy `quorum` or `minHealthyReplicas`. */
 function whyUnusable({ config: { quorum, minHealthyReplicas } }: State, { voters, order }: Membership): Outcome | null {
   if (quorum !== null && quorum > voters.length) return { kind: 'quorumTooHigh', quorum, left: voters.length };
   const left = order.length - 1;

@@ -34,7 +34,7 @@ export function maybeMark(state: State, leadership: Underway): Underway {
   return { ...leadership, task: { ...task, mark: report.position } };
 }
 
-/** Whether the successor has reached the position that the master had a moment ago, and could accept writes soon. */
+/** Whether the successor has reached the master's recent position, and has no replay backlog. */
 export function isStreaming(state: State, leadership: Underway): boolean {
   const { task } = leadership;
   if (task.kind !== 'switchover') return false;
@@ -59,7 +59,7 @@ export function onHeld(state: State, leadership: Underway, event: { position: Po
   return proceed(state, leadership, 'synchronizing', { task: { ...task, held: event.position } });
 }
 
-/** Whether the successor, by its latest report, has all that the held master has. */
+/** Whether the successor has reached the master's final position. */
 export function isCaughtUp(state: State, leadership: Underway): boolean {
   const { task } = leadership;
   return task.kind === 'switchover' && hasReached(state, leadership, task.held);
@@ -75,7 +75,7 @@ function hasReached(state: State, leadership: Underway, mark: Position | null): 
   return reach !== null && reach >= mark.offset;
 }
 
-/** Makes the held master a replica of its successor; from here on there is no way back without another promotion. */
+/** Makes the master a replica of its successor. From here on, a rollback needs another promotion. */
 export function demote(state: State, leadership: Underway): Underway {
   const { task } = leadership;
   if (task.kind !== 'switchover') return leadership;
@@ -83,7 +83,7 @@ export function demote(state: State, leadership: Underway): Underway {
   return proceed(state, leadership, 'demoting');
 }
 
-/** The old master accepts no more writes: the successor is promoted. */
+/** Promotes the successor, now that the old master accepts no writes. */
 export function onDemoted(state: State, leadership: Underway): Underway {
   const { task } = leadership;
   if (task.kind !== 'switchover') return leadership;
@@ -108,12 +108,12 @@ export function rollBackUnreleased(state: State, leadership: Underway): Leadersh
   return undo(state, leadership, { kind: 'addressStays', reason: state.virtualAddress.problem });
 }
 
-/** The master is down, or an action on a server failed: the switchover is rolled back. */
+/** Rolls back because the master went down or an action failed. */
 export function rollBack(state: State, leadership: Underway, event: { abortCause: AbortCause }): Leadership {
   return undo(state, leadership, event.abortCause);
 }
 
-/** The old master stays the master; it may have been demoted already, so its role is confirmed first. */
+/** Restores the old master. It may already have been demoted, so it is promoted first. */
 function undo(state: State, leadership: Underway, abortCause: AbortCause): Leadership {
   const { task } = leadership;
   if (task.kind !== 'switchover') return leadership;

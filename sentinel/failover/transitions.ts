@@ -69,7 +69,7 @@ export type LeadershipEvent =
 export interface Transition {
   readonly from: LeadershipState;
   readonly on: LeadershipEvent['kind'];
-  /** Every state that the action may lead to. */
+  /** The possible next states. */
   readonly to: readonly LeadershipState[];
   readonly why: string;
   readonly act: (state: State, leadership: Leadership, event: LeadershipEvent) => Leadership;
@@ -208,7 +208,7 @@ export function fire(state: State, event: LeadershipEvent): Transition | null {
   if (found === undefined) return null;
   const wasUnderway = 'task' in state.leadership;
   state.leadership = found.act(state, state.leadership, event);
-  // From one step of a change to the next, peers would learn nothing new.
+  // Transitions within a task change nothing that a heartbeat carries.
   if (!wasUnderway || !('task' in state.leadership)) state.isHeartbeatDue = true;
   return found;
 }
@@ -253,9 +253,9 @@ function campaignForRequest(state: State, _leadership: Leadership, event: On<'re
 }
 
 /**
- * Some requests need a new election even under the current leader. A lost master may still have a lease, and a master
- * on another host still has its virtual addresses: only an election shows that these have ended. And a monitor that has
- * promised a later epoch, even if only to itself, stores no group state of this epoch any more.
+ * Some requests need a new election even under the current leader. A lost master may still hold a lease, and a remote
+ * master its virtual addresses; only an election proves that these have expired. Also, a monitor that has promised a
+ * later epoch rejects writes in this one.
  */
 function serveRequest(state: State, leadership: Leading, event: On<'requested'>): Leadership {
   const isOver = state.isOdown || highestKnown(state) > leadership.epoch;

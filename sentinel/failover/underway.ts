@@ -14,7 +14,7 @@ interface Change {
   readonly write?: Write | null;
 }
 
-/** Moves the leadership to its next state, and adds the state that it leaves to the trail. */
+/** Enters the next state, and records the duration of the current one. */
 export function proceed(state: State, leadership: Underway, to: Underway['state'], change: Change = {}): Underway {
   const left = { phase: leadership.state, durationMs: state.now - leadership.sinceMs };
   return { ...leadership, write: null, ...change, state: to, sinceMs: state.now, trail: [...leadership.trail, left] };
@@ -40,8 +40,8 @@ export function proceedPromoting(state: State, leadership: Underway, server: Ser
 }
 
 /**
- * Asks for a promotion. With leases the promoted server stays fenced, because the command may arrive late, when another
- * server is already the master.
+ * Requests a promotion. With leases the promoted server stays fenced, because the command may arrive after another
+ * server has become master.
  */
 export function emitPromote(state: State, server: ServerId, witnesses = 0): void {
   const unfences = state.config.lease === null || !isRuleOn(state.config, 'fence-before-promote');

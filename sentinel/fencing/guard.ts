@@ -59,7 +59,7 @@ function isOutOfServiceHere(state: State): boolean {
 /** Fences or unfences the local server, and releases the lease once the server is gone. */
 export function reconcileGuard(state: State): void {
   const server = guardedServer(state);
-  // While a removed host is added again, its server has no local monitor: so the result of a fence is missed.
+  // While a removed host is being re-added, its server has no local monitor, so the result of a fence would be missed.
   if (server === null && state.guard.state !== 'unknown') become(state, 'unknown');
   if (server === null) return;
   noteProcess(state, server);
@@ -78,9 +78,9 @@ export function awaitsToken(state: State): boolean {
   return server !== null && lacksToken(state, server) && !isGone(state, server) && shouldUnfence(state, server);
 }
 
-/** What the watchdog of the local server must do. It stops the traffic of that server even if this monitor is dead. */
+/** A command for the watchdog, which blocks the local server's traffic even if this monitor is dead. */
 export type WatchdogCommand =
-  /** Let the traffic pass until then, on the monotonic clock, and stop it afterwards. */
+  /** Allow traffic until `untilMs` on the monotonic clock, then block it. */
   | { readonly kind: 'renew'; readonly server: ServerId; readonly untilMs: number }
   /**
    * `expire`: the server may accept writes, and has no lease. `disarm`: it accepts none, so clients may read from it.
@@ -99,8 +99,7 @@ export function watchdogCommand(state: State): WatchdogCommand | null {
 }
 
 /**
- * The same for a monitor that is being stopped. While failovers are paused, an operator who stops the monitor wants the
- * master to continue without it.
+ * The command at shutdown. If failovers are paused, the operator intends the master to continue without its monitor.
  */
 export function finalWatchdogCommand(state: State): WatchdogCommand | null {
   const order = watchdogCommand(state);
@@ -126,7 +125,7 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
     state.guard = { ...state.guard, obstacle: unfenceErrorIn(result) };
     noteUnfenceResult(state, server, result);
     become(state, isDone ? 'unfenced' : 'unknown');
-    // A server that can be unfenced does not refuse connections: it has been started again since.
+    // A successful unfence proves that the server has restarted since it refused connections.
     if (isDone && isGone(state, server))
       Object.assign(healthOf(state, server), { refusals: 0, nextProbeAtMs: state.now });
     if (isDone) reportGuard(state, 'serverUnfenced');
@@ -160,8 +159,8 @@ function shouldUnfence(state: State, server: ServerId): boolean {
 }
 
 /**
- * Whether the successor of a switchover has accepted writes already. All monitors may have lost the group state that
- * says so.
+ * Whether a switchover's successor has already accepted writes. Every monitor may have lost the group state that
+ * recorded this.
  */
 function isSuperseded(state: State, server: ServerId): boolean {
   const target = state.record.groupState?.target ?? null;
@@ -213,12 +212,12 @@ function maybeFence(state: State, server: ServerId): void {
   // A server that has been unresponsive this long is unlikely to respond now, so escalate quickly.
   const { askMs, timeoutMs } =
     isDown && unansweredSinceMs !== null ? hungFenceTimeouts(guard) : fenceTimeouts(state, isHarmless);
-  // A server that has not answered yet may only be busy. It is not stopped before it counts as down.
+  // A server that has not responded yet may just be busy, so its clients stay connected until it is down.
   const keepsClients = isMadeReplica || (report === null ? !isDown : report.role === 'replica');
   emit(state, { kind: 'fence', server, askMs, timeoutMs, keepsClients });
 }
 
-/** A host that was too busy to stop the server in time gets twice as long at the next attempt, up to some seconds. */
+/** Doubles the timeout after each failed attempt, up to a few seconds, in case the host is overloaded. */
 function hungFenceTimeouts({ failures }: Guard): typeof HUNG {
   return { ...HUNG, timeoutMs: HUNG.timeoutMs * 2 ** Math.min(4, failures) };
 }
@@ -242,13 +241,14 @@ function fenceTimeouts(state: State, isHarmless: boolean): { askMs: number; time
 }
 
 /**
- * Whether the server is left as it is: its local monitor may still get its first lease of this run, or has only just
- * tried.
+ * Whether to defer fencing: the local monitor may still get its first lease of this run, or the last attempt was too
+ * recent.
  */
 function isLeftAlone(state: State, server: ServerId): boolean {
   if (state.now - state.guard.sinceMs < GUARD_RETRY_MS && state.now - state.startedAtMs >= GUARD_RETRY_MS) return true;
   const health = healthOf(state, server);
-  // A server that has hung since this monitor started may be an unfenced master when it wakes up, also a replaced one.
+  // A server that has been hung since this monitor started may wake up as an unfenced master, even after being
+  // replaced.
   const isSuspect = localMaster(state) === server || health.evidence === 'silent';
   const isRisk = health.answeredAtMs === null && isSuspect && !holdsLease(state);
   if (health.report === null && !health.isDown && !isRisk) return true;
@@ -268,10 +268,10 @@ export function isFounded({ peers }: State): boolean {
 }
 
 /**
- * Whether the server may be the only master of a group that was running before its monitors were installed. They must
- * not stop it before all of them run, nor during a slow command. While most servers respond and none of the others is a
- * master, no other server can have been promoted. A host that is partitioned has no such proof: its monitor may have
- * lost the group state with its disk.
+ * Whether the server may be the only master of a group that predates its monitors. It must not be stopped while they
+ * are being installed, or during a slow command. As long as most servers respond and no other is a master, none can
+ * have been promoted. A partitioned host has no such proof, since its monitor may have lost the group state with its
+ * disk.
  */
 function mayBeSoleMaster(state: State, server: ServerId): boolean {
   const servers = serversOf(state);

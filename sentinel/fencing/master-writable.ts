@@ -68,8 +68,8 @@ function isUnfencedBy(state: State, localMonitor: MonitorId, groupState: GroupSt
 }
 
 /**
- * Whether as many replicas are linked as the master needs, or all that respond. The promotion disconnects replicas that
- * followed the successor before it: only reports since then count.
+ * Whether the master has the replicas that it requires, or all responsive ones. A promotion disconnects the successor's
+ * replicas, so only later reports count.
  */
 function hasReplicas(state: State, groupState: GroupState): boolean {
   const sinceMs = state.unreportedSwitch?.sinceMs ?? Number.NEGATIVE_INFINITY;

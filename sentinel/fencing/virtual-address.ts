@@ -29,7 +29,7 @@ export function reconcileVirtualAddress(state: State): void {
   emit(state, { kind: 'releaseVirtualAddress', timeoutMs: state.periods.fenceLeadMs });
 }
 
-/** Tells the shell once to prepare when a server of this host is to become the master or is being unfenced. */
+/** Asks the shell to prepare, once, when the local server is about to become master. */
 function noteExpected(state: State): void {
   const { groupState } = state.record;
   const isTarget = groupState !== null && groupState.target !== null && isLocalServer(state, groupState.target);
@@ -58,10 +58,7 @@ export function onVirtualAddressMoved(
   noteProblem(state, result.reason);
 }
 
-/**
- * Whether a switchover has to wait: the group state may name the successor only after this host has released the
- * addresses.
- */
+/** Whether a switchover must wait for this host to release the addresses before it records the new master. */
 export function waitsForVirtualAddress(state: State, action: Action): boolean {
   const { leadership } = state;
   const isSwitchover = leadership.state === 'promoting' && leadership.task.kind === 'switchover';
@@ -74,9 +71,9 @@ export function awaitVirtualAddress(state: State, position: Position | null): vo
 }
 
 /**
- * Whether this host may have the addresses. In a switchover that this monitor leads, they stay until the old master is
- * demoted: soon after that the successor accepts writes. A leader elsewhere was elected by voters whose promises had
- * expired.
+ * Whether this host may hold the addresses. In a switchover that this monitor leads, they stay until the old master is
+ * demoted, shortly before the successor accepts writes. A remote leader can only have been elected after the promises
+ * to this monitor expired.
  */
 function mayHold(state: State): boolean {
   const { leadership, record } = state;
@@ -115,12 +112,12 @@ function onClaimed(state: State, result: VirtualAddressResult): void {
     emitEvent(state, { kind: 'addressAcquired' });
     return;
   }
-  // Some of the addresses may be on this host all the same. The next claim tries the missing ones again.
+  // Some of the addresses may have been assigned anyway. The next claim retries the missing ones.
   if (address.state === 'held') become(state, { state: 'claiming' });
   noteProblem(state, result.reason);
 }
 
-/** Whether the addresses stay while a restarted local monitor asks for its lease again: it may have a right to them. */
+/** Whether to leave the addresses in place while a restarted local monitor reacquires its lease. */
 function isLeftAlone(state: State): boolean {
   const isOfFormerRun = state.virtualAddress.untilMs === Number.NEGATIVE_INFINITY;
   return isAcquiringLease(state) && isOfFormerRun && state.guard.state !== 'fenced';
@@ -144,13 +141,13 @@ export function onVirtualAddressIncident(state: State, { kind, text }: AddressIn
   emitEvent(state, { kind, text });
 }
 
-/** Another machine has the address, or the address was wrong and has been repaired. */
+/** An address conflict, or a repaired misconfiguration. */
 interface AddressIncident {
   readonly kind: 'addressConflict' | 'addressRepaired';
   readonly text: string;
 }
 
-/** Records a problem on this host that would make the addresses useless here; null if it is over. */
+/** Records a problem that would make the addresses unusable on this host; null clears it. */
 export function onVirtualAddressWarning(state: State, text: string | null): void {
   if (state.virtualAddress.doubt === text) return;
   state.virtualAddress = { ...state.virtualAddress, doubt: text };
@@ -174,15 +171,15 @@ export function virtualAddressNotes(state: State): readonly VirtualAddressNote[]
   return notes;
 }
 
-/** Whether this host has none of the virtual addresses: only then may another host have them. */
+/** Whether this host has released all virtual addresses, so that another may claim them. */
 export function isVirtualAddressFree(state: State): boolean {
   return state.virtualAddress.state === 'free' || !isRuleOn(state.config, 'release-address');
 }
 
 /**
- * Whether a request moves the virtual addresses away from another host. The monitor there keeps them until its lease
- * expires, and may not hear of the switchover. So the switchover needs the votes of a majority whose promises to that
- * monitor have ended.
+ * Whether a request moves the virtual addresses off another host. Its monitor may not learn of the switchover, and
+ * holds them until its lease expires. The switchover therefore needs the votes of a majority whose promises to that
+ * monitor have expired.
  */
 export function movesRemoteVirtualAddress(state: State, request: string): boolean {
   const master = state.record.groupState?.master;

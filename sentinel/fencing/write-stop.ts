@@ -13,7 +13,7 @@ import { unfenceFailureOf } from '../detection/past-failures.js';
 import { isLost, viewsOf } from '../detection/verdict.js';
 
 export type WriteStop =
-  /** Too few monitors promise its local monitor a lease. */
+  /** Too few voters grant the lease. */
   | { readonly cause: 'no-lease' }
   /** The master is fenced although leases are disabled. */
   | { readonly cause: 'fenced' }
@@ -47,8 +47,7 @@ function hasSeen({ view }: { readonly view: View }): boolean {
 }
 
 /**
- * Why the master is fenced; null if it is unfenced. Its local monitor knows best; without a local monitor its own
- * report counts.
+ * Why the master is fenced, or null. Its local monitor is authoritative; without one, the master's own report is used.
  */
 function closure(state: State, localMonitor: MonitorId | null): WriteStop | null {
   const master = state.record.groupState?.master;
@@ -80,7 +79,7 @@ function shortageOf(state: State, master: ServerId): Shortage {
       linked: Math.max(0, reported.linked - strangers),
       needed: Math.max(1, reported.needed - strangers),
     };
-  // The master has reported that it has too few. The reports of the replicas may be newer.
+  // The master reported too few replicas, but the replicas' reports may be newer.
   const needed = minReplicas(state);
   return { linked: Math.min(linkedReplicas(state, master).length, Math.max(0, needed - 1)), needed };
 }

@@ -4,18 +4,14 @@ import type { CoreConfig, LeaseLength } from '../model/config.js';
 import { majorityTripMs, maxLateMs } from '../members/pace.js';
 import { save, type State } from '../state/state.js';
 
-/** Factor by which a lease is lengthened in one step. The voters have to write each new length to disk once. */
+/** The factor by which a lease grows. It grows in steps because voters must persist each new length. */
 const STEP = 1.25;
 
-/**
- * A voter promises leases of up to this many times the configured length, and always those of up to a minute (in ms).
- */
+/** A voter grants leases of up to `MAX_TIMES` the configured length, or `ALWAYS_MS` if that is longer. */
 const MAX_TIMES = 10;
 const ALWAYS_MS = 60_000;
 
-/**
- * The configured length, or more if renewals would come too late because the network is slow or this monitor acts late.
- */
+/** The configured length, extended if network or scheduling delays would make renewals late. */
 export function requestedLengthMs(state: State, { lengthMs }: LeaseLength): number {
   const neededMs = 0.75 * lengthMs + 2.5 * majorityTripMs(state) + Math.min(lengthMs, 4 * maxLateMs(state));
   let askedMs = lengthMs;
@@ -48,6 +44,7 @@ export function noteLength(state: State, lengthMs: number): void {
   const neededMs = Math.max(maxMs, config.lease?.lengthMs ?? 0);
   if (2 * neededMs > longestLeaseMs) return;
   save(state, { longestLeaseMs: neededMs });
-  // The shorter length may be on disk from now on. A longer lease is promised only after its length is on disk again.
+  // The shorter length may reach the disk at any time now, so a longer lease must wait until its length is persisted
+  // again.
   state.durable = { ...state.durable, longestLeaseMs: neededMs };
 }

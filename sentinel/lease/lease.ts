@@ -23,27 +23,27 @@ export function localMaster(state: State): ServerId | null {
   return localMonitorOf(state, groupState.master) === state.config.self ? groupState.master : null;
 }
 
-/** Whether a majority has promised, and keeps the promise for longer than it takes to fence. */
+/** Whether a majority's promises will outlast the time needed to fence. */
 export function holdsLease(state: State): boolean {
   return localMaster(state) !== null && state.now < leaseEndMs(state);
 }
 
-/** When the lease counts as lost: early enough to fence before the promises expire, even if this monitor acts late. */
+/** The effective end of the lease: early enough to fence before the promises expire, allowing for scheduling delay. */
 export function leaseEndMs(state: State): number {
   return state.lease.heldUntilMs - state.periods.fenceLeadMs - maxLateMs(state);
 }
 
 /**
- * Whether this monitor has only just started to ask for a lease: it was started, or the group got its first group
- * state. A server that accepts writes is left alone during this time.
+ * Whether this monitor is in the grace period after its start or the first group state, during which a writable server
+ * is not fenced.
  */
 export function isAcquiringLease({ now, periods, groupStateSinceMs }: State): boolean {
   return now - groupStateSinceMs < periods.acquireLeaseMs;
 }
 
 /**
- * The lease request for the next heartbeat; null if this monitor has nothing to ask. It asks even if its disk is full:
- * a monitor that cannot write cannot vote for another candidate either.
+ * The lease request for the next heartbeat, or null. A full disk does not prevent it, because a monitor that cannot
+ * write cannot vote for another candidate either.
  */
 export function requestLease(state: State, seq: number): LeaseRequest | null {
   const master = localMaster(state);
@@ -83,9 +83,9 @@ export function isUnusable({ isDown, evidence }: ServerHealth): boolean {
 }
 
 /**
- * A local monitor asks for a lease. The voter promises it only if both have the same group state and the voter has
- * promised no higher epoch. The promise runs from now, which is later than the moment from which the local monitor
- * counts. Its length must be on disk first, because the voter needs it after a restart.
+ * Grants a lease only if both monitors have the same group state and this voter has promised no higher epoch. The
+ * promise runs from now, so it ends after the requester's own deadline. Its length must already be durable, because the
+ * voter needs it after a restart.
  */
 export function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): void {
   const { groupState, promised } = state.record;
@@ -95,8 +95,7 @@ export function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): 
   if (compareGroupStates(groupState, beat.version) !== 0 || promised > groupState.epoch) return;
   const maxMs = maxLengthMs(state.config);
   if (request.lengthMs > maxMs) return;
-  // The local monitor also reports the longest lease that any voter promised. A voter that loses its persistent state
-  // asks this one for it.
+  // Also record the longest lease that the requester knows of, for voters that lose their persistent state.
   noteLength(state, Math.min(maxMs, Math.max(request.lengthMs, beat.longestLeaseMs)));
   if (request.lengthMs > state.durable.longestLeaseMs) return;
   promise(state, { localMonitor: from, lengthMs: request.lengthMs, groupState });
@@ -104,8 +103,8 @@ export function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): 
 }
 
 /**
- * Whether this voter knows its earlier promises, and no other local monitor may still rely on one. It needs no disk
- * here: a voter that cannot write votes for nobody.
+ * Whether this voter knows its earlier promises, and no other local monitor may still rely on one. A failed disk is no
+ * obstacle, because a voter that cannot write cannot vote.
  */
 function canPromise(state: State, localMonitor: MonitorId): boolean {
   const { given } = state.lease;
@@ -116,8 +115,8 @@ function canPromise(state: State, localMonitor: MonitorId): boolean {
 }
 
 /**
- * A restart may have cost this voter the group state that ended a switchover, and its promise to the new local monitor.
- * That is not so if that local monitor has no later group state itself.
+ * Whether a restart may have lost the group state that completed a switchover, and with it a promise to the successor's
+ * local monitor. Ruled out if that monitor has no later group state either.
  */
 function mayOweSuccessor(state: State): boolean {
   const { groupState } = state.record;
@@ -176,10 +175,7 @@ export function onRelease(state: State, from: MonitorId): void {
   if (state.lease.given?.localMonitor === from) state.lease.given = null;
 }
 
-/**
- * The peer has the same group state as this monitor. If its server is no longer the master there, it has dropped its
- * lease.
- */
+/** Called when a peer has the same group state. If its server is no longer the master, it has dropped its lease. */
 export function onSameGroupState(state: State, peer: MonitorId): void {
   const { groupState } = state.record;
   if (
@@ -192,7 +188,7 @@ export function onSameGroupState(state: State, peer: MonitorId): void {
   state.isHeartbeatDue = true;
 }
 
-/** Forgets every promise that was made to this monitor; acknowledgements that come later do not count. */
+/** Discards all promises made to this monitor, including replies still in flight. */
 export function dropLease(state: State): void {
   const { lease } = state;
   lease.asked.clear();
@@ -244,8 +240,8 @@ function forgottenUntilMs({ config, lease }: State): number {
 }
 
 /**
- * The lease lasts as long as the shortest promise that it needs. It stays valid when the voters change once: they do
- * not agree to a second change until the promises have expired.
+ * The lease expires with the earliest promise of its majority. It survives one change of voters, and they refuse a
+ * second change until the promises have expired.
  */
 function countLease(state: State): void {
   const untilMs = Math.min(...electorates(state).map((voters) => neededUntilMs(state, voters)));

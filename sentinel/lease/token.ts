@@ -11,12 +11,12 @@ import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
 const TOKENS_PER_VERSION = 1_000_000;
-/** After a power cut a later epoch may use the last versions again, so an epoch counts for more than they do. */
+/** After a power failure a later epoch may reuse the last few versions, so an epoch must outweigh them. */
 const VERSIONS_PER_EPOCH = 10;
 
 /**
- * Learns which group states may be older than this run. Each epoch that has had a leader is on the disks of a majority.
- * Only the leader of the last one can tell which of its versions are still to come.
+ * Determines which group states may predate this run. Every epoch that had a leader is durable on a majority, but only
+ * the latest leader knows which of its versions it has already written.
  */
 export function noteSpentGroupStates(state: State): void {
   const { config, tokens, peers, record } = state;
@@ -42,7 +42,8 @@ export function takeToken(state: State): { readonly token?: number } {
 }
 
 /**
- * Whether the local server must wait for a new group state. One that has worked since before this run keeps its token.
+ * Whether the local server must wait for a new group state. A server that was unfenced before this run retains its
+ * token.
  */
 export function lacksToken(state: State, server: ServerId): boolean {
   const { config, guard } = state;

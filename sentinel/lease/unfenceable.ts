@@ -59,9 +59,9 @@ function guardedUntilMs(state: State, localMonitor: MonitorId): number {
 }
 
 /**
- * Until when a master without a local monitor may accept writes. It stops by itself only after its replicas stop
- * answering, if its engine can do that. A fenced master may still be unfenced by a command that its leader has already
- * sent. All this holds during a switchover, too, since it may have been rolled back.
+ * Until when an unfenceable master may accept writes. If its engine supports that, it stops by itself after losing its
+ * replicas. A fenced master may still receive an unfence that is in flight. This also applies during a switchover,
+ * which may have been rolled back.
  */
 export function unfenceableUntilMs(state: State): number {
   const { groupState } = state.record;
@@ -72,7 +72,7 @@ export function unfenceableUntilMs(state: State): number {
   if (health.evidence === 'fenced') return (health.fencedSinceMs ?? state.now) + length.unfenceableMs;
   const silentSinceMs = health.unansweredSinceMs ?? health.askedAtMs;
   if (health.evidence !== 'silent' || silentSinceMs === null) return 0;
-  // If this monitor could not see the promotion of the master, the master may have lost its replicas only then.
+  // If this monitor missed the promotion, the master may have had its replicas until then.
   return Math.max(silentSinceMs, state.tenureSinceMs) + length.unfenceableMs;
 }
 

@@ -43,7 +43,7 @@ export function reconcileConnections(state: State): void {
   reconcileLinks(state, wantedPeers(state));
 }
 
-/** Links with a monitor that an operator requests to add. */
+/** Connects to a monitor that is being added. */
 export function admit(state: State, joiner: MonitorId): void {
   if (isMember(state, joiner) || joiner === state.config.self) return;
   if (!state.joining.has(joiner) && state.joining.size >= MAX_JOINING) return;
@@ -83,8 +83,8 @@ export function watchedServers(state: State): readonly ServerId[] {
 }
 
 /**
- * Which monitors to link with, and whether each was removed. The configured ones count only while this monitor has no
- * group state or is not in it: one of them must tell it the group state.
+ * The monitors to connect to, and whether each is a former member. Configured peers count only until this monitor has a
+ * group state that includes it.
  */
 function wantedPeers(state: State): Map<MonitorId, boolean> {
   const { groupState } = state.record;

@@ -22,7 +22,7 @@ export function currentVoters({ config, record: { groupState } }: State): readon
   return groupState?.voters ?? config.voters;
 }
 
-/** The sets of voters that decide: each of them by a majority of its own. Two while the voters change. */
+/** The sets of voters whose majorities are required: two during joint consensus. */
 export function electorates(state: State): readonly (readonly MonitorId[])[] {
   const next = state.record.groupState?.next ?? null;
   if (next === null) return [currentVoters(state)];
@@ -63,7 +63,7 @@ export function isMember(state: State, monitor: MonitorId): boolean {
   return votersOf(state).includes(monitor);
 }
 
-/** The entry of this monitor among the removed hosts; null while it is a member, and where it never was one. */
+/** The record of this monitor's removal; null if it is a member or never was. */
 export function ownRemoval(state: State): Former | null {
   const { self } = state.config;
   if (isMember(state, self)) return null;
@@ -120,10 +120,7 @@ export function isLive(state: State, peer: Peer): boolean {
   return peer.isLinked && peer.heardAtMs !== null && state.now - peer.heardAtMs < livenessMs(state, peer);
 }
 
-/**
- * Whether the link to the peer is new. A probe that the peer sent before may still be unanswered, so the peer cannot
- * probe again yet.
- */
+/** Whether the peer has just reconnected. It may still be waiting for an earlier probe, so its views may be stale. */
 export function isNewlyLinked({ now, config }: State, { isLinked, linkChangedAtMs }: Peer): boolean {
   return isLinked && now - (linkChangedAtMs ?? now) < config.downAfterMs;
 }
@@ -168,7 +165,7 @@ export function mutedReason(state: State, monitor: MonitorId): MuteCause | null 
   return whyCannotPromise(state) ?? (isMember(state, monitor) ? null : { kind: 'notMember' });
 }
 
-/** Why this monitor could not keep a promise; null if it could. A future voter must be able to keep one, too. */
+/** Why this monitor could not keep a promise, or null. Also applies to a monitor that is joining. */
 export function whyCannotPromise({ muted, isRecovering, pace, now }: State): MuteCause | null {
   if (muted !== null) return muted;
   if (isRecovering) return { kind: 'noState' };
@@ -176,7 +173,7 @@ export function whyCannotPromise({ muted, isRecovering, pace, now }: State): Mut
   return isStuck ? { kind: 'diskStuck' } : null;
 }
 
-/** A write to disk that takes as long as this counts as stuck. */
+/** A disk write counts as stuck after this long. */
 const STUCK_MS = 10_000;
 
 /**
@@ -193,7 +190,7 @@ export function isAwaitingVoters(state: State): boolean {
   });
 }
 
-/** Twice the time between two attempts to link with a monitor. */
+/** Twice the reconnect interval. */
 const AWAIT_VOTERS_MS = 2000;
 
 /** Whether enough voters are present to decide anything. */
@@ -210,7 +207,7 @@ function union<T>(first: readonly T[], second: readonly T[]): readonly T[] {
   return second.length === 0 ? first : [...new Set([...first, ...second])];
 }
 
-/** The count of the voters. While the voters change, there are two counts: of the old and of the new voters. */
+/** One count per electorate: two during joint consensus. */
 export function voterCounts(state: State): readonly VoterCount[] {
   const present = liveVoters(state);
   const usable = usableVoters(state);

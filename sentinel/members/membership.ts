@@ -26,8 +26,8 @@ export function isSameElectorate(a: readonly MonitorId[], b: readonly MonitorId[
 }
 
 /**
- * Whether this voter still keeps a promise from an older set of voters than the one that `groupState` is about to
- * replace. It may not agree to a further change before that promise has expired (the argument is in README.md).
+ * Whether this voter is still bound by a promise made under an older set of voters than the one that `groupState`
+ * replaces. It must reject a further change until that promise expires (see README.md).
  */
 export function isBoundByFormerVoters(state: State, groupState: GroupState): boolean {
   if (groupState.next === null) return false;

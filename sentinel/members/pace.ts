@@ -8,7 +8,7 @@ import type { DurableRecord } from '../model/record.js';
 import { healthOf } from '../state/server-health.js';
 import type { Peer, State } from '../state/state.js';
 
-/** How long a sent heartbeat is remembered until its echo comes. */
+/** How long the send time of a heartbeat is retained, awaiting its echo. */
 const ECHO_MS = 20_000;
 
 /** Allocates a heartbeat sequence number and records the send time. */
@@ -30,14 +30,14 @@ export function noteEcho(state: State, peer: Peer, beat: Heartbeat): void {
   const sentAtMs = echo === undefined ? undefined : state.pace.sentAtMs.get(echo.seq);
   if (echo === undefined || sentAtMs === undefined || echo.seq === echoTo(state, peer.heartbeat)?.seq) return;
   const ms = Math.max(0, state.now - sentAtMs - echo.heldMs);
-  // A peer that was paused or partitioned answers all heartbeats that have waited. That says nothing about the network.
+  // A suspended or partitioned peer echoes queued heartbeats, which says nothing about network latency.
   const hasWaited = peer.silence !== null && sentAtMs < peer.silence.endMs && peer.silence.ms > QUEUED_FRACTION * ms;
   if (!hasWaited) peer.trips = measured(peer.trips, ms);
 }
 
-/** Longer than the time between two heartbeats ever is. */
+/** Longer than any heartbeat interval. */
 const LONG_SILENCE_MS = 2500;
-/** If the network only becomes slow, the silence is half as long as the round trip. */
+/** If the network merely slows down, the silence is half the round trip. */
 const QUEUED_FRACTION = 0.75;
 
 function echoTo({ config }: State, beat: Heartbeat | null): Heartbeat['echoes'][number] | undefined {
@@ -64,13 +64,13 @@ export function measureSchedulingDelay(state: State): void {
   if (now < pace.dueAtMs) return;
   const ms = now - pace.dueAtMs;
   pace.dueAtMs = Number.POSITIVE_INFINITY;
-  // A long pause is over when it is noticed, and says nothing about the next step.
+  // A suspension is over by the time it is noticed, and does not predict the next delay.
   if (ms >= state.periods.tiltTriggerMs) return;
   pace.late = measured(pace.late, ms);
   pace.lateSinceMs = isTooLate(state, lateMs(state)) ? (pace.lateSinceMs ?? now) : null;
 }
 
-/** How late this monitor usually runs its steps. */
+/** The median scheduling delay. */
 export function lateMs({ pace }: State): number {
   return Math.round(medianOf(pace.late));
 }
@@ -100,10 +100,10 @@ export function noteWritten({ pace, now }: State, record: DurableRecord | null):
   pace.writing = record === null || record === writing.record ? null : { ...writing, sinceMs: now };
 }
 
-/** After this time a measurement counts half as much. */
+/** The half-life of a disk latency sample. */
 const HALF_LIFE_MS = 1000;
 
-/** How long this monitor's disk needs for a record, by the current write and the latest one. */
+/** This monitor's disk latency, from the last write and the one in progress. */
 export function diskMs({ pace, now }: State): number {
   const latelyMs = pace.diskMs * 0.5 ** ((now - pace.writtenAtMs) / HALF_LIFE_MS);
   return Math.round(pace.writing === null ? latelyMs : Math.max(latelyMs, now - pace.writing.sinceMs));
@@ -130,10 +130,10 @@ export function isBackoffOver(state: State): boolean {
   );
 }
 
-/** A first wait is at most this many times `leaderTimeoutMs`. */
+/** The initial backoff is at most this multiple of `leaderTimeoutMs`. */
 const MAX_BACKOFF_TIMEOUTS = 4;
 
-/** Resets the count of failed attempts: the group has what it needed. */
+/** Resets the backoff. */
 export function noteSuccess({ pace }: State): void {
   pace.failures = 0;
 }
@@ -141,7 +141,7 @@ export function noteSuccess({ pace }: State): void {
 /** The failure count resets after this long without a failure. */
 const FORGET_MS = 60_000;
 
-/** How often failures can double a waiting time. */
+/** The maximum exponent of the backoff. */
 const MAX_DOUBLINGS = 5;
 
 function failuresInRow({ pace, now }: State): number {
@@ -153,12 +153,12 @@ function backoffFactor(state: State): number {
   return 2 ** Math.min(MAX_DOUBLINGS, Math.max(0, failuresInRow(state) - 1));
 }
 
-/** How long it takes until enough monitors have answered a message that needs no disk. */
+/** The round-trip time to a majority. */
 export function majorityTripMs(state: State): number {
   return majorityMs(state, (voter) => (voter === state.config.self ? 0 : tripMs(state, voter)));
 }
 
-/** How long it takes until enough monitors, this one included, have something on disk and have confirmed it. */
+/** The time for a majority, including this monitor, to persist and acknowledge a write. */
 export function agreementMs(state: State): number {
   return majorityMs(state, (voter) => {
     if (voter === state.config.self) return diskMs(state);
@@ -212,8 +212,8 @@ function tripMs(state: State, monitor: MonitorId): number {
 }
 
 /**
- * Round-trip time to a monitor now. If the network has just become slow, a probe of the server beside it shows this
- * first: by the latest response, or by one that is still missing. A server that hangs says nothing of the network.
+ * The current round-trip time to a monitor. A sudden slowdown shows first in the probes of its server, as a slow or
+ * outstanding response. A hung server says nothing about the network.
  */
 function presentTripMs(state: State, monitor: MonitorId): number {
   const times = [...state.serverHealth.values()].map(({ server, took, askedAtMs, evidence, isDown }) => {
@@ -242,9 +242,7 @@ export function catchUpMs(state: State, former: ServerId, target: ServerId): num
   return state.config.switchoverTimeoutMs + 4 * Math.max(usualMs(state, former), usualMs(state, target));
 }
 
-/**
- * How long it takes until enough voters are done, if each needs the time `ofVoter`. Absent voters are not waited for.
- */
+/** The time until a majority has finished, if each voter takes `ofVoter`. Absent voters are ignored. */
 function majorityMs(state: State, ofVoter: (voter: MonitorId) => number): number {
   const present = liveVoters(state);
   const times = electorates(state).map((voters) => {

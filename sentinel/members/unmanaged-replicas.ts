@@ -30,7 +30,7 @@ export function requiredReplicas(state: State): number {
   return min === 0 ? 0 : min + unmanagedReplicasOf(state).length;
 }
 
-/** Whether this is the server of this removed host, and still follows a member. */
+/** Whether this host was removed, but its server still replicates from a member. */
 export function followsFormerGroup(state: State, server: ServerId, { upstream }: ServerReport): boolean {
   if (upstream === null || state.config.lease === null || ownRemoval(state)?.server !== server) return false;
   return serversOf(state).includes(upstream.master);

@@ -6,9 +6,8 @@ import type { Position } from './report.js';
 export type ServerAction =
   /**
    * Make the server a master, and confirm that it is one; idempotent. With `unfences` (where there are no leases) it
-   * accepts writes immediately, otherwise only after `unfence`. `isReturn`: the server is the recorded master already.
-   * It stays fenced or unfenced, as it was. `witnesses`: first it must get all writes of so many other servers that
-   * acknowledge no more.
+   * accepts writes immediately, otherwise only after `unfence`. `isReturn`: the server is already the recorded master,
+   * and its fence is left unchanged. `witnesses`: it must first obtain all writes of this many detached servers.
    */
   | {
       readonly kind: 'promote';
@@ -67,7 +66,7 @@ export type Action = ServerAction['kind'];
  */
 export type DelegatedAction = Extract<ServerAction, { readonly kind: 'promote' | 'follow' | 'hold' | 'resume' }>;
 
-/** Who asked for an action: the leader of `epoch`. `seq` shows which of its requests is answered. */
+/** The leader that delegated an action. `seq` identifies its request. */
 export interface Requester {
   readonly monitor: MonitorId;
   readonly epoch: Epoch;

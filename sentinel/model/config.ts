@@ -6,13 +6,11 @@ import type { Rule } from './switchable-rules.js';
 export interface CoreConfig {
   readonly group: string;
   readonly self: MonitorId;
-  /** The operator's order at first start; the group state's order holds once there is a group state. */
+  /** The initial order. Once there is a group state, its order applies instead. */
   readonly servers: readonly ServerId[];
   /** Every monitor that votes, this one included. */
   readonly voters: readonly MonitorId[];
-  /**
-   * How many monitors must consider a server down, 1..voters; null: a majority of the voters, however many there are.
-   */
+  /** How many monitors must consider a server down, 1..voters; null: a majority of the current voters. */
   readonly quorum: number | null;
   readonly downAfterMs: number;
   readonly rebootAfterMs: number;
@@ -22,10 +20,7 @@ export interface CoreConfig {
   readonly switchoverTimeoutMs: number;
   /** How long one action (promote, follow) may take before it counts as failed. */
   readonly actionTimeoutMs: number;
-  /**
-   * Where a server can be promoted, or told to follow: from every host, or only by the monitor on its own host. Absent:
-   * from anywhere.
-   */
+  /** Whether any monitor can promote or reconfigure a server, or only its local monitor. Default: `anywhere`. */
   readonly actsFrom?: 'anywhere' | 'own-host';
   /** Leases and fences; null if they are off and any majority may replace the master immediately. */
   readonly lease: LeaseLength | null;
@@ -33,7 +28,7 @@ export interface CoreConfig {
   readonly hasPowerFence?: boolean;
   /** Whether the group has virtual addresses, at which its master accepts writes. */
   readonly hasVirtualAddress: boolean;
-  /** With fewer linked replicas the master itself refuses writes; null: half of the servers, however many there are. */
+  /** With fewer linked replicas the master itself refuses writes; null: half of the current servers. */
   readonly minHealthyReplicas: number | null;
   /**
    * How many replicas must have a write before the master acknowledges it. Absent or 0: replication is asynchronous.
@@ -55,7 +50,7 @@ export interface CoreConfig {
   readonly minWorking?: number;
   /** For a watched group: all servers work, and none is the master. */
   readonly isActiveActive?: boolean;
-  /** How many replicas are pointed at a new master at the same time; they may answer slowly while they copy. */
+  /** How many replicas are reconfigured concurrently. They may respond slowly while they sync. */
   readonly parallelSyncs: number;
   /** Unix time minus the monotonic time of the steps, measured at the start. */
   readonly unixOffsetMs: number;
@@ -64,7 +59,7 @@ export interface CoreConfig {
 }
 
 export interface LeaseLength {
-  /** For how long a voter promises. */
+  /** The duration of a voter's promise. */
   readonly lengthMs: number;
   /** Subtracted by the local monitor to allow for clock drift. */
   readonly marginMs: number;
@@ -72,7 +67,7 @@ export interface LeaseLength {
   readonly unfenceableMs: number;
 }
 
-/** The time, and the settings that apply. */
+/** The current time and settings. */
 export interface Moment {
   readonly config: CoreConfig;
   readonly periods: Periods;
@@ -80,15 +75,15 @@ export interface Moment {
 }
 
 export interface Periods {
-  /** Between two probes of a server on another host. */
+  /** The probe interval for remote servers. */
   readonly probeMs: number;
-  /** Between two probes of the server on the local host: more often than the others, but at most ten a second. */
+  /** The probe interval for the local server: shorter, but at least 100 ms. */
   readonly localProbeMs: number;
-  /** Between two refusals that count as proof when seen from another host. */
+  /** Minimum interval between two refused connections that prove a remote server is down. */
   readonly refusalGapMs: number;
   /** How old a report may become at rest; until then a ping is enough. */
   readonly reportMs: number;
-  /** Between two heartbeats at rest, and while this monitor leads a change. */
+  /** The heartbeat interval at rest, and while this monitor leads a change. */
   readonly heartbeatMs: number;
   readonly busyHeartbeatMs: number;
   /** A peer that was not heard for this long is not counted as present. */
@@ -107,24 +102,24 @@ export interface Periods {
   readonly retryMs: number;
   /** How long a server may differ from the group state before it is corrected. */
   readonly graceMs: number;
-  /** A step that comes later than this after the last one means that this process was paused. */
+  /** A longer gap between steps means that this process was suspended. */
   readonly tiltTriggerMs: number;
-  /** Between two probes of the successor while a switchover waits for it. */
+  /** The probe interval while a switchover waits for its successor. */
   readonly catchUpProbeMs: number;
-  /** How long before its end a lease counts as lost, so that the server is fenced in time. */
+  /** How long before the lease expires fencing starts. */
   readonly fenceLeadMs: number;
   /**
-   * How long a local monitor leaves a serving master unfenced while it asks for a lease, after its start or after its
-   * first group state.
+   * The grace period for acquiring a lease after startup or the first group state. A writable master is not fenced
+   * during it.
    */
   readonly acquireLeaseMs: number;
-  /** How much earlier than planned a regular task may run, so that it runs together with another one. */
+  /** How early a periodic task may run, to share a wake-up with another. */
   readonly slackMs: number;
-  /** The longest time between two ticks: work without a deadline of its own is done at least this often. */
+  /** Maximum interval between ticks, for work that has no deadline of its own. */
   readonly tickMs: number;
   /** Replaces `tickMs` while the group is healthy. If local probes are infrequent, they are then the only ticks. */
   readonly idleTickMs: number;
-  /** Between two writes of the master's position to the disk. */
+  /** Minimum interval between writes of the high-water mark. */
   readonly highWaterMarkMs: number;
 }
 
@@ -134,7 +129,7 @@ export function periodsOf(config: CoreConfig): Periods {
   const heartbeatMs = clamp(lengthMs / 4, 50, 2000);
   const localProbeMs = Math.max(100, probeMs / (config.localProbeFactor ?? 10));
   const tiltTriggerMs = clamp(config.downAfterMs / 2, 250, 2000);
-  // Half of the time that counts as a pause, so that a slightly late tick does not count as one.
+  // Half the tilt threshold, so that a slight delay does not trigger it.
   const tickMs = Math.min(250, tiltTriggerMs / 2);
   const slackMs = 25;
   return {

@@ -12,7 +12,7 @@ import type { Epoch, MonitorId, ServerId } from './ids.js';
 export interface GroupState {
   /** Epoch of the leader that wrote this version. */
   readonly epoch: Epoch;
-  /** Grows by one with every write; group states are ordered by (epoch, version). */
+  /** Incremented by every write. Group states are ordered by (epoch, version). */
   readonly version: number;
   readonly phase: Phase;
   /** The server that holds the role. In `promoting` the lost one, until the promotion is confirmed. */
@@ -23,18 +23,18 @@ export interface GroupState {
   readonly order: readonly ServerId[];
   /** The monitors whose majority decides. */
   readonly voters: readonly MonitorId[];
-  /** Hosts that were removed, the latest last. Each is told so when it comes back. At most `MAX_FORMER`. */
+  /** Removed hosts, oldest first; at most `MAX_FORMER`. Each is informed when it returns. */
   readonly former: readonly Former[];
   /**
-   * The members after the change that is in progress; null if there is none. Its voters differ from `voters` by one at
-   * most. Until the change ends, everything takes a majority of both.
+   * The pending membership, or null. Its voters differ from `voters` by at most one. Until the change completes, every
+   * decision needs a majority of both.
    */
   readonly next: Membership | null;
   /** An operator has paused automatic failovers; null if not. */
   readonly pause: Pause | null;
   /**
-   * The target or master that an operator has promoted by force; absent once another server has the role. The other
-   * servers may have data that it is missing, in lineages that cannot be compared with its own.
+   * The target or master of a forced promotion; absent once another server has the role. Other servers may have data
+   * that it is missing, in lineages that cannot be compared with its own.
    */
   readonly forced?: ServerId | undefined;
   /**
@@ -48,11 +48,11 @@ export interface GroupState {
   readonly sinceUnixMs: number;
 }
 
-/** For how long, and why, no monitor replaces the master by itself. */
+/** A suspension of automatic failover. */
 export interface Pause {
   /** How long it lasts. The monitors count this time on their monotonic clocks (`state/pause.ts`). */
   readonly forMs: number;
-  /** When it should end: Unix time in ms, by the clock of the monitor that was asked. It decides nothing. */
+  /** The planned end, for display only: Unix time in ms, by the clock of the monitor that received the request. */
   readonly untilUnixMs: number;
   /** Supplied by the operator. */
   readonly reason: string;
@@ -61,7 +61,7 @@ export interface Pause {
 /** A pause as displayed. */
 export type PauseNotice = Omit<Pause, 'forMs'>;
 
-/** The record of a server that waits for an operator. */
+/** A failed master that awaits a manual rejoin. */
 export interface Failure {
   readonly server: ServerId;
   /** The leader that replaced it. */

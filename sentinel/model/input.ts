@@ -41,19 +41,19 @@ export type Input =
   | { readonly kind: 'addressConflict'; readonly text: string }
   /** A virtual address on this host was wrong, and has been repaired. */
   | { readonly kind: 'addressRepaired'; readonly text: string }
-  /** Why the virtual addresses do not work on this host, or may not come to it; null if the problem is gone. */
+  /** Why the virtual addresses are unusable on this host; null when the problem is resolved. */
   | { readonly kind: 'virtualAddressWarning'; readonly text: string | null }
   /** An operator asks for a change; answered by exactly one `answer` effect with the same id. */
   | { readonly kind: 'requested'; readonly id: string; readonly change: Change }
-  /** The record of a `persist` effect is on disk. It includes all that the records before it held. */
+  /** The record of a `persist` effect is on disk. It subsumes all earlier records. */
   | { readonly kind: 'persisted'; readonly record: DurableRecord }
-  /** A record could not be written: the promises that depend on it were not made. */
+  /** A record could not be written, so the promises that depend on it were dropped. */
   | { readonly kind: 'persistFailed'; readonly reason: string }
   /** The server closed the connection that the probes use: the earliest sign that its process exited. */
   | { readonly kind: 'connectionLost'; readonly server: ServerId }
-  /** An operator is about to restart this host, or has finished. */
+  /** This host was drained or undrained. */
   | { readonly kind: 'drained'; readonly isDrained: boolean }
-  /** Somebody has set the clock of the host; see `unixOffsetMs` of the state. */
+  /** The host's clock was set; see `State.unixOffsetMs`. */
   | { readonly kind: 'clockSet'; readonly unixOffsetMs: number };
 
 /** `reason` is shown to the operator. */

@@ -10,20 +10,20 @@ import type { GroupState, Version } from './group-state.js';
 export type Message =
   | Heartbeat
   | { readonly kind: 'groupState'; readonly groupState: GroupState }
-  /** "My server does not respond; probe it yourself, now." */
+  /** The sender's local server is unresponsive; the receiver should probe it immediately. */
   | { readonly kind: 'probeRequest'; readonly server: ServerId }
-  /** "I promise: for the length that you asked for, from now, I vote for nobody else." Answers heartbeat `seq`. */
+  /** Grants the lease requested in heartbeat `seq`: the sender votes for no other monitor for its length. */
   | { readonly kind: 'leased'; readonly seq: number }
-  /** "My server does not serve any more; you are free of your promise." */
+  /** The sender's server accepts no more writes, which frees the receiver from its promise. */
   | { readonly kind: 'release' }
-  /** "Somebody wants to add this monitor: link with it, so that it can learn what it must know as a voter." */
+  /** The monitor is being added. The receiver should connect to it, so that it can catch up. */
   | { readonly kind: 'invite'; readonly monitor: MonitorId }
   | VoteRequest
   | Vote
   | { readonly kind: 'write'; readonly epoch: Epoch; readonly groupState: GroupState }
   | Written
   | ActionRequest
-  /** How an action ended. The leader of `epoch` had asked for it in the `actionRequest` with this `seq`. */
+  /** The result of the `actionRequest` with this `epoch` and `seq`. */
   | { readonly kind: 'actionResult'; readonly epoch: Epoch; readonly seq: number; readonly result: ActionResult }
   /** The monitor refuses that `actionRequest`. */
   | { readonly kind: 'actionRefused'; readonly epoch: Epoch; readonly seq: number; readonly refusal: ActionRefusal }
@@ -42,7 +42,7 @@ export interface ActionRequest {
   readonly epoch: Epoch;
   /** Grows with every `actionRequest` of a leader. */
   readonly seq: number;
-  /** The latest heartbeat of the local monitor that the sender has heard, and how long ago that was at least, in ms. */
+  /** The receiver's latest heartbeat known to the sender, and a lower bound on its age in ms. */
   readonly heard: { readonly seq: number; readonly agoMs: number };
   /** How long after this message was sent the local monitor may still start. The sender waits for twice as long. */
   readonly withinMs: number;
@@ -54,18 +54,16 @@ export interface Heartbeat {
   readonly kind: 'heartbeat';
   /** Grows with every heartbeat. */
   readonly seq: number;
-  /** The next heartbeat leaves after this many ms at the latest. */
+  /** Maximum time until the next heartbeat. */
   readonly everyMs: number;
-  /**
-   * What the sender knows of each peer. It tells the peer the round-trip time, and whether the peer forgot a promise.
-   */
+  /** Lets each peer measure the round-trip time, and detect that it has forgotten a promise. */
   readonly echoes: readonly Echo[];
-  /** How long the sender's disk needs for a record now. */
+  /** The sender's current disk latency. */
   readonly diskMs: number;
   /** The sender's scheduling delay. */
   readonly lateMs: number;
   readonly promised: Epoch;
-  /** The promised epoch on the sender's disk: only that is remembered after a crash. */
+  /** The promised epoch that would survive a crash of the sender. */
   readonly durableEpoch: Epoch;
   readonly version: Version | null;
   /** The master in the sender's group state: two group states of the same version must name the same master. */
@@ -80,10 +78,7 @@ export interface Heartbeat {
    * promised it.
    */
   readonly longestLeaseMs: number;
-  /**
-   * The local monitor to which the sender has given a promise, and how much of it was left when this was sent; null
-   * without one.
-   */
+  /** The holder of the sender's promise, and its remaining time; null without one. */
   readonly promise: { readonly localMonitor: MonitorId; readonly leftMs: number } | null;
   /** For how much longer the sender votes for nobody, because it was restarted or the master is unfenceable. */
   readonly abstainsMs: number;
@@ -100,24 +95,22 @@ export interface Heartbeat {
   /** As in the sender's record. */
   readonly highestTimeline?: number | undefined;
   /**
-   * The master that the sender's group state replaces is fenced. `own`: the sender is its local monitor. `heard`: the
-   * local monitor says so.
+   * The outgoing master is fenced. `own`: the sender is its local monitor. `heard`: its local monitor told the sender.
    */
   readonly masterFence?: 'own' | 'heard' | undefined;
   /** Why the sender cannot vote; null if it can. */
   readonly muted: MuteCause | null;
   /** What is wrong with the virtual addresses on the sender's host. */
   readonly virtualAddressNotes: readonly VirtualAddressNote[];
-  /** How much of the pause in the sender's group state is over; absent if that group state has none. */
+  /** The elapsed part of the pause; absent if the sender's group state has none. */
   readonly pausedMs?: number | undefined;
-  /** An operator is about to restart the sender's host. */
+  /** The sender's host is drained. */
   readonly isDrained?: true | undefined;
 }
 
 /**
- * Something that is wrong with the virtual addresses on a host: they could not be claimed or released
- * (`virtualAddressProblem`), they would be useless there (`virtualAddressWarning`), or another machine or program has
- * interfered (`virtualAddressIncident`).
+ * A problem with the virtual addresses on a host: a claim or release failed (`virtualAddressProblem`), they would be
+ * unusable there (`virtualAddressWarning`), or another machine or program has interfered (`virtualAddressIncident`).
  */
 export interface VirtualAddressNote {
   readonly kind: 'virtualAddressProblem' | 'virtualAddressWarning' | 'virtualAddressIncident';
@@ -138,9 +131,7 @@ export interface Echo {
 
 /** Asks voters to promise not to vote for a replacement of the master. */
 export interface LeaseRequest {
-  /**
-   * The length of the lease. It is part of the request, so that a changed setting is safe while not all hosts have it.
-   */
+  /** Part of the request, so that hosts can safely differ while the setting is being changed. */
   readonly lengthMs: number;
 }
 
@@ -165,11 +156,11 @@ export interface View {
   readonly answeredAgoMs: number | null;
   /** This monitor's progress in saving the server's diverged writes, or null. */
   readonly divergence: SaveProgress | null;
-  /** Those of its last report; absent without any. */
+  /** From its last report; absent if there are none. */
   readonly concerns?: readonly Concern[] | undefined;
 }
 
-/** Why a server is not a replica yet: it has writes that would be lost. */
+/** Progress in saving the diverged writes that keep a server from rejoining. */
 export type SaveProgress =
   /** `percent` is null while the size is unknown. */
   { readonly kind: 'underway'; readonly percent: number | null } | { readonly kind: 'failed'; readonly reason: string };
@@ -180,7 +171,7 @@ export type Evidence = 'refused' | 'silent' | 'loading' | 'fenced' | 'unfence-fa
 export interface Observation {
   readonly kind: 'observation';
   readonly views: readonly View[];
-  /** The master, by all that the sender has heard; null before it has found one. */
+  /** The master according to all observations that the sender has; null until one is found. */
   readonly master: ElectedMaster | null;
   readonly isDrained?: true | undefined;
 }
@@ -198,9 +189,9 @@ export interface VoteRequest {
   readonly epoch: Epoch;
   /** `failover` replaces a failed master; `change` retains the master or performs a switchover. */
   readonly purpose: 'failover' | 'change';
-  /** An operator has asked for it, so a pause does not forbid it. */
+  /** Requested by an operator, and therefore allowed during a pause. */
   readonly isRequested?: true | undefined;
-  /** The candidate's own copy: a voter that is behind learns from it. */
+  /** Lets a lagging voter catch up. */
   readonly groupState: GroupState | null;
 }
 

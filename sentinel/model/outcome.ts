@@ -71,12 +71,12 @@ export type Busy =
   /** A change that was found unfinished was executed in place of the request. */
   | { readonly kind: 'otherChangeFinished' }
   | { readonly kind: 'otherLeader' }
-  /** A reset is executed when it is repeated `waitMs` after it was first asked for. */
+  /** A reset takes effect when it is repeated at least `waitMs` after the first request. */
   | { readonly kind: 'resetWaits'; readonly waitMs: number }
   /** The master does not respond, and the quorum has not agreed on that. */
   | { readonly kind: 'masterSuspect'; readonly master: ServerId }
   | { readonly kind: 'masterDown'; readonly master: ServerId }
-  /** No failover follows, because an operator has switched them off. */
+  /** Automatic failover is paused. */
   | { readonly kind: 'masterDownInPause'; readonly master: ServerId }
   /** Only the shell notices this. */
   | { readonly kind: 'tooManyRequests' };
@@ -85,7 +85,7 @@ export type Busy =
 export type NoMajority =
   | { readonly kind: 'monitorMuted'; readonly monitor: MonitorId; readonly cause: MuteCause }
   | { readonly kind: 'noQuorum'; readonly counts: readonly VoterCount[] }
-  /** `refusals`: what the voters said; empty if too few of them answered. */
+  /** `refusals` is empty if too few voters replied. */
   | { readonly kind: 'notElected'; readonly refusals: readonly RefusedVote[] }
   | { readonly kind: 'membersNotAgreed' }
   | { readonly kind: 'majorityLost' }
@@ -96,7 +96,7 @@ export type NoMajority =
 export type MuteCause =
   /** `reason`: the error text of the system. */
   | { readonly kind: 'diskFailed'; readonly reason: string }
-  /** A write to the disk has taken more than ten seconds, and has not ended. */
+  /** A disk write has been pending for more than ten seconds. */
   | { readonly kind: 'diskStuck' }
   /** It does not know what it promised in an earlier run. */
   | { readonly kind: 'noState' }
@@ -124,11 +124,11 @@ export type VoteRefusal =
   | { readonly kind: 'masterUnfenceable'; readonly leftMs: number }
   /** The candidate wants a failover, and the voter does not consider the master down. */
   | { readonly kind: 'masterUp'; readonly master: ServerId }
-  /** The candidate wants a failover that nobody asked for, and an operator has paused those. */
+  /** The candidate wants an automatic failover during a pause. */
   | { readonly kind: 'failoversPaused'; readonly leftMs: number }
   /** The candidate wants another change, and the master is down. */
   | { readonly kind: 'masterDown'; readonly master: ServerId }
-  /** It works on a change itself. */
+  /** It is leading a change itself. */
   | { readonly kind: 'busy' };
 
 /** The master cannot be replaced, or not by the named server. */
@@ -143,7 +143,7 @@ export type MasterChangeRefused =
     }
   /** A master that is up is not replaced by force. */
   | { readonly kind: 'masterUp'; readonly master: ServerId; readonly server: ServerId }
-  /** The master was lost during a switchover, and nobody can replace it. */
+  /** The master was lost during a switchover, and no replica is eligible. */
   | { readonly kind: 'noReplicaLeft' }
   | { readonly kind: 'promotionFailed'; readonly server: ServerId }
   | PowerFenceFailed
@@ -169,12 +169,12 @@ export type Unfit =
   | 'priority-0'
   /** The configuration bars it. */
   | 'never-promote'
-  /** It has failed as the master, and only an operator may bring it back. */
+  /** It failed as master, and awaits a manual rejoin. */
   | 'failed'
   /** Its engine has found that a promotion would fail. */
   | 'unpromotable'
   | 'never-synced'
-  /** It has data, but nothing shows how they relate to those of the master. */
+  /** It has data, but that data cannot be compared with the master's. */
   | 'unknown-age'
   | 'link-down-too-long'
   | 'too-far-behind'
@@ -192,9 +192,9 @@ export type MemberChangeRefused =
   | { readonly kind: 'groupTooLarge'; readonly max: number }
   /** The server would have no monitor on its host, and no other monitor can act on it. */
   | { readonly kind: 'serverUnmonitored'; readonly server: ServerId }
-  /** The master must have `least` replicas, and `left` would be left. */
+  /** The master requires `min` replicas, but only `left` would remain. */
   | { readonly kind: 'tooFewReplicas'; readonly min: number; readonly left: number }
-  /** Each write must be acknowledged by so many replicas, and `left` would be left. */
+  /** Each write needs `acknowledgements` replicas, but only `left` would remain. */
   | { readonly kind: 'tooFewAcknowledgers'; readonly acknowledgements: number; readonly left: number }
   /** Without `server` too few replicas have all acknowledged writes. `behind`: those that may be missing some. */
   | {
@@ -230,7 +230,7 @@ export type Late =
   | { readonly kind: 'localMonitorSilent'; readonly localMonitor: MonitorId; readonly by: MonitorId }
   /** The old master did not get its role back in time. */
   | { readonly kind: 'rollbackTimeout'; readonly master: ServerId }
-  /** The monitor that carried it out was paused. */
+  /** The coordinator was suspended. */
   | { readonly kind: 'paused' }
   /** The core gave no response. Only the shell notices this. */
   | { readonly kind: 'unanswered' };

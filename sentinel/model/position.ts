@@ -3,9 +3,9 @@
 import { MAX_ANCESTORS, type Position } from './report.js';
 
 /**
- * Up to which offset `position` has the writes of `reference`, counted in the youngest lineage that both share. If both
- * are in the same lineage, this may be beyond the end of `reference`. Null if they share no lineage, or when `position`
- * has writes of the shared lineage that `reference` never had.
+ * The offset up to which `position` has the writes of `reference`, in their most recent common lineage. Within one
+ * lineage, this may exceed the offset of `reference`. Null if they share no lineage, or if `position` has writes in the
+ * common lineage that `reference` never had.
  */
 export function reachIn(reference: Position, position: Position): number | null {
   const lineage = sharedLineage(reference, position);
@@ -20,14 +20,14 @@ export function lagBehind(reference: Position, position: Position): number | nul
   return reach === null ? null : Math.max(0, reference.offset - reach);
 }
 
-/** The position that is further on; the first one when they cannot be compared. */
+/** The more advanced position, or the first if they cannot be compared. */
 export function furthest(a: Position | null, b: Position | null): Position | null {
   if (a === null || b === null) return a ?? b;
   if (b.ancestors.some(({ lineage }) => lineage === a.lineage)) return b;
   return (reachIn(a, b) ?? 0) > a.offset ? b : a;
 }
 
-/** `position`, with the older ancestors that only `known` names. */
+/** Extends the ancestry of `position` with older ancestors from `known`. */
 export function completed(position: Position, known: Position): Position {
   const oldest = position.ancestors.at(-1)?.lineage ?? position.lineage;
   const index = known.lineage === oldest ? 0 : known.ancestors.findIndex(({ lineage }) => lineage === oldest) + 1;
@@ -63,12 +63,12 @@ function descendsFrom(position: Position, lineage: string): boolean {
   return position.lineage === lineage || position.ancestors.some((ancestor) => ancestor.lineage === lineage);
 }
 
-/** Where one lineage branches off from another one, and how much it has written since. */
+/** The point at which two lineages diverge. */
 export interface Fork {
   /** The lineage that both share up to `offset`. */
   readonly lineage: string;
   readonly offset: number;
-  /** How many bytes follow that the other lineage is missing; 0 when it has all of them. */
+  /** Bytes written since then that the other lineage is missing. */
   readonly bytes: number;
 }
 

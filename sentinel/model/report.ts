@@ -8,11 +8,11 @@ export type ProbeResult =
   | { readonly kind: 'alive' }
   /** The server responds only that it is still loading its data. */
   | { readonly kind: 'loading' }
-  /** Nobody listens at the address (the connection was refused or reset by the host). */
+  /** The host refused or reset the connection. */
   | { readonly kind: 'refused' }
   /** The probe timed out, or the host is unreachable. */
   | { readonly kind: 'silent' }
-  /** The server responds but cannot be supervised: a mistake of configuration, not a failure of the server. */
+  /** The server responds but cannot be supervised. This is a configuration error, not a server failure. */
   | { readonly kind: 'faulty'; readonly fault: Fault; readonly detail: string };
 
 /**
@@ -34,11 +34,11 @@ export type WriteRefusal =
 /** Why clients cannot write to a master that responds: its own refusal, or a fence (`fencing/write-stop.ts`). */
 export type WriteStopCause = WriteRefusal | 'no-lease' | 'loading' | 'fenced' | 'no-permission' | 'unfence-failed';
 
-/** How many replicas a master finds connected, and how many it asks for before it accepts writes. */
+/** How many replicas are connected to a master, and how many it requires to accept writes. */
 export interface Shortage {
   readonly linked: number;
   readonly needed: number;
-  /** The replicas are needed to acknowledge writes. Absent: they only have to be there. */
+  /** The replicas must acknowledge writes. If absent, they need only be connected. */
   readonly isSync?: true;
 }
 
@@ -97,14 +97,11 @@ export interface ServerReport {
   readonly countedReplicas?: readonly ServerId[];
   /** The server knows that no monitor has ever unfenced it. So no other server can have replaced it. */
   readonly isNeverUnfenced?: true;
-  /** Its commits wait for replicas, and will never continue without them. */
+  /** Its commits always wait for replicas. */
   readonly isSyncAssured?: true;
   /** Its lineage's number, if the engine has one. A promotion must use a higher number than any before. */
   readonly timeline?: number;
-  /**
-   * It acknowledges nothing to the master that the failover of this epoch replaces. So its position counts as a
-   * witness's.
-   */
+  /** It was detached from the master that this epoch's failover replaces, so it counts as a witness. */
   readonly detachedInEpoch?: number;
   /** The replicas whose acknowledgement a synchronous master may count. Absent on all other servers. */
   readonly acknowledgers?: readonly ServerId[];
@@ -135,9 +132,9 @@ export interface Upstream {
    * A failover has ended the link. It stays down until the replica is told to follow, also if the master is the same.
    */
   readonly isDetached?: true;
-  /** Whether a first copy of the data is on its way now. */
+  /** Whether an initial sync is in progress. */
   readonly isSyncing: boolean;
-  /** How far that copy is; absent if the engine cannot report it. */
+  /** Its progress; absent if the engine cannot report it. */
   readonly copy?: CopyProgress;
 }
 
@@ -166,10 +163,7 @@ export interface Ancestor {
   readonly forkOffset: number;
 }
 
-/**
- * Each promotion, and each restart of a master, adds an ancestor. Few servers are away for so long that this is not
- * enough.
- */
+/** Each promotion or restart of a master adds an ancestor. A server is rarely absent for this many. */
 export const MAX_ANCESTORS = 16;
 
 /** The report of a writable master or a connected replica. */

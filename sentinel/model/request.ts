@@ -15,7 +15,7 @@ export type Change =
   | { readonly kind: 'force'; readonly server: ServerId }
   /** Continue without an absent majority, which the operator declares permanently lost. */
   | { readonly kind: 'reset' }
-  /** Switch automatic failovers off for a time, or on again (null). */
+  /** Pause automatic failover, or resume it (null). */
   | { readonly kind: 'pause'; readonly pause: Pause | null }
   /**
    * Add a host (its monitor and its server), or an arbiter (only a monitor). The server is placed before `before`, or

@@ -11,12 +11,12 @@ import { healthOf } from '../state/server-health.js';
 
 export const SAVE_RETRY_MS = 10_000;
 
-/** After a network failure the link to a monitor can come back this much later than its server. */
+/** After a partition, a monitor may reconnect this much later than its server. */
 const LOCAL_MONITOR_WAIT_MS = 3000;
 
 /**
- * Whether the server may hold writes that the master is missing. A server that is a master may, until the opposite is
- * proven. A replica has only copied from a master, so it counts only if `hasOwnWrites`.
+ * Whether the server may have diverged writes. A master is assumed to until proven otherwise, a replica only if
+ * `hasOwnWrites`.
  */
 export function mayHoldMore(state: State, server: ServerId, master: ServerId): boolean {
   if (!areDivergedWritesSaved(state, server)) return false;
@@ -112,7 +112,8 @@ function isComparable(state: State, server: ServerId, master: ServerId): boolean
 }
 
 /**
- * Whether the server surely has no extra writes. An unfenced master elsewhere may have taken one since its last report.
+ * Whether the server certainly has no diverged writes. An unfenced remote master may have accepted one since its last
+ * report.
  */
 function isProvenPrefix(state: State, server: ServerId, report: ServerReport, master: ServerId): boolean {
   if (report.role === 'replica') return !hasOwnWrites(state, report, master);

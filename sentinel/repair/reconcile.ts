@@ -71,9 +71,9 @@ function hasDrift(state: State, groupState: GroupState): boolean {
 }
 
 /**
- * Whether a majority has this group state, and no monitor that is present has a newer one. With an old group state, a
- * monitor that was away would undo what the others did meanwhile. While the voters change, a majority of the old ones
- * is enough: it shares a voter with every majority of the new ones.
+ * Whether a majority has this group state, and no present monitor has a newer one. A monitor with a stale group state
+ * would undo the others' changes. During joint consensus a majority of the old voters suffices, because it intersects
+ * every majority of the new ones.
  */
 function isConfirmed(state: State, groupState: GroupState, sinceMs = Number.NEGATIVE_INFINITY): boolean {
   const knowing = liveVoters(state).filter((voter) => knowsItsGroupState(state, voter));
@@ -127,10 +127,9 @@ function correct(state: State, server: ServerId, groupState: GroupState): void {
 }
 
 /**
- * The monitor that corrects the server. The leader corrects all servers without delay. Later each local monitor
- * corrects its own server, and the master's local monitor the rest. A server that may hold writes of its own is left to
- * its local monitor if that is present: it fences the server, compares the lineages and saves the extra writes on its
- * host.
+ * The monitor responsible for correcting the server. The leader corrects all servers immediately. Afterwards, each
+ * local monitor corrects its own, and the master's local monitor the rest. A server that may have diverged writes is
+ * left to its local monitor, if present, which fences it and saves them on its host.
  */
 function enforcerOf(state: State, server: ServerId, groupState: GroupState): MonitorId | null {
   const own = localMonitorOf(state, server);

@@ -85,14 +85,11 @@ function outlookOf(state: State, server: ServerId, ranked: readonly ServerId[]):
     : { server, kind: 'excluded', ...exclusion };
 }
 
-/**
- * How long each part of a failover may take now if the master's host is lost, in ms. All attempts are taken to succeed
- * the first time.
- */
+/** The maximum duration of each part of a failover if the master's host were lost now, in ms, assuming no retries. */
 export interface FailoverBudget {
   /** Until the quorum considers the master down, and the positions of the replicas are known. */
   readonly noticeMs: number;
-  /** Until the lease of the old master has ended, and a monitor campaigns. Runs beside `noticeMs`. */
+  /** Until the lease of the old master has ended, and a monitor campaigns. Concurrent with `noticeMs`. */
   readonly fenceMs: number;
   /** Until a leader is elected, and its plan is on the disks of a majority. */
   readonly voteMs: number;
@@ -120,7 +117,7 @@ function failoverBudget(state: State, master: ServerId): FailoverBudget | null {
   };
 }
 
-/** What follows if a host is lost. `stop`: why the master would refuse writes then; null if it would accept them. */
+/** The consequence of losing a host. `stop`: why the master would then refuse writes, or null. */
 export type HostLoss =
   | { readonly kind: 'masterStays' | 'masterReplaced'; readonly master: ServerId; readonly stop: WriteStop | null }
   /** The master is lost, and nobody can replace it. */
@@ -135,7 +132,7 @@ export type HostLoss =
 /** A replica that cannot be promoted. */
 export type ExcludedReplica = { readonly server: ServerId } & Exclusion;
 
-/** What follows if the host is lost now. The group must be at rest, with this master. */
+/** The consequence of losing the host now. The group must be stable, with this master. */
 function lossOf(state: State, master: ServerId, host: string): HostLoss {
   const after = withoutHost(state, host);
   const isMasterLost = hostOf(master) === host;
@@ -208,7 +205,7 @@ function withoutHost(state: State, host: string): State | null {
   };
 }
 
-/** What only `viewer` remembers of the server on its host, as far as its heartbeat tells it. */
+/** The unfence failures of `viewer`, as reported in its heartbeat. */
 function failuresOf({ peers, now, tenure }: State, viewer: MonitorId): Pick<State, 'lastingUnfenceFailure' | 'tenure'> {
   const reason = peers.get(viewer)?.heartbeat?.unfenceFailure;
   return {

@@ -40,7 +40,7 @@ function checkWrites(state: State): void {
   emitEvent(state, { kind: 'writesRefused', server, cause: stop.cause });
 }
 
-/** If an operator ends the pause, the group state has none any more, and the request is the event. */
+/** Resuming removes the pause from the group state and is reported as a request, so only expiry is reported here. */
 function checkPause(state: State): void {
   const { lasting, record } = state;
   const isPaused = currentPause(state) !== null;

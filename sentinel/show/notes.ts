@@ -1,11 +1,11 @@
-// Derives the operator's notes from the current state.
+// Derives the notes below the table from the current state, as data. src/texts/ renders them.
 
 import { isImpossible } from '../consensus/epoch-check.js';
-import type { MonitorId } from '../model/ids.js';
+import type { MonitorId, Epoch, ServerId } from '../model/ids.js';
 import { virtualAddressNotes } from '../fencing/virtual-address.js';
-import { currentBackoff, isLossUnconfirmed } from '../detection/confirmation.js';
+import { currentBackoff, isLossUnconfirmed, type Backoff } from '../detection/confirmation.js';
 import { currentFailure, isDrained, pauseNotice } from '../state/pause.js';
-import { lostSync, writeStop } from '../fencing/write-stop.js';
+import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { maxLengthMs } from '../lease/lease-length.js';
 import {
   hasQuorum,
@@ -21,9 +21,9 @@ import { removalOf } from '../members/membership.js';
 import { unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import { isTooLate, lateMs } from '../members/pace.js';
 import { viewsOf } from '../detection/verdict.js';
-import { peersNeededToRecover } from '../model/quorum.js';
+import { peersNeededToRecover, type VoterCount } from '../model/quorum.js';
 import { masterFence } from '../detection/witnesses.js';
-import { forcedTarget } from '../model/group-state.js';
+import { forcedTarget, type Failure, type PauseNotice } from '../model/group-state.js';
 import type { State } from '../state/state.js';
 import { bestForcible } from '../detection/force.js';
 import {
@@ -36,9 +36,99 @@ import {
   whyUnfit,
 } from '../detection/successor.js';
 import { healthOf } from '../state/server-health.js';
-import type { FirstStart, Note } from './note.js';
-import type { View } from '../model/message.js';
+import type { View, VirtualAddressNote } from '../model/message.js';
 import type { Concern } from '../model/report.js';
+import type { Removal } from '../model/event.js';
+import type { ReplicaEligibility, MuteCause } from '../model/outcome.js';
+
+export type Note =
+  | VirtualAddressNote
+  /** The host of this monitor was removed from the group. */
+  | ({ readonly kind: 'removed' } & Removal)
+  /** This monitor does not belong to the group yet. */
+  | { readonly kind: 'notMember'; readonly group: string; readonly monitor: MonitorId }
+  /** An operator has paused automatic failovers. `isMasterDown`: nobody replaces it until the pause ends. */
+  | ({ readonly kind: 'paused'; readonly isMasterDown: boolean } & PauseNotice)
+  | { readonly kind: 'votersChange'; readonly voters: readonly MonitorId[] }
+  /** `firstStart`: what a first start needs besides a quorum; null if the group has a group state, or needs no more. */
+  | { readonly kind: 'noQuorum'; readonly counts: readonly VoterCount[]; readonly firstStart: FirstStart | null }
+  /** `successor`: the replica that will replace the master; null if there is none. */
+  | {
+      readonly kind: 'writesRefused';
+      readonly master: ServerId;
+      readonly stop: WriteStop;
+      readonly successor: ServerId | null;
+    }
+  /** The master acknowledges writes although it is missing replicas for synchronous replication. */
+  | { readonly kind: 'syncLost'; readonly master: ServerId; readonly linked: number; readonly needed: number }
+  /** Unmanaged replicas follow the master. */
+  | { readonly kind: 'unmanagedReplicas'; readonly master: ServerId; readonly replicas: readonly ServerId[] }
+  | { readonly kind: 'monitorAbsent'; readonly monitor: MonitorId }
+  /** The monitor claims an impossible epoch, so its messages are ignored. */
+  | { readonly kind: 'monitorIgnored'; readonly monitor: MonitorId; readonly epoch: Epoch }
+  | { readonly kind: 'monitorMuted'; readonly monitor: MonitorId; readonly cause: MuteCause }
+  /** The monitor gets too little CPU time. */
+  | { readonly kind: 'monitorLate'; readonly monitor: MonitorId; readonly lateMs: number }
+  /** The monitor asks for a longer lease than this one promises. */
+  | { readonly kind: 'leaseTooLong'; readonly monitor: MonitorId; readonly requestedMs: number; readonly maxMs: number }
+  /** Two monitors hold different group states of the same version. */
+  | { readonly kind: 'groupStatesDiffer'; readonly monitors: readonly [MonitorId, MonitorId] }
+  /** There is no group state yet, because several servers claim to be master. `servers`: all of the group, in order. */
+  | { readonly kind: 'severalMasters'; readonly masters: readonly ServerId[]; readonly servers: readonly ServerId[] }
+  /** There is no group state yet, because these servers do not respond. */
+  | { readonly kind: 'serversAwaited'; readonly servers: readonly ServerId[] }
+  /** There is no group state yet, because no server claims to be master. */
+  | { readonly kind: 'noMaster'; readonly servers: readonly ServerId[] }
+  /** The servers elect their master themselves. None of them claims to be master, or several do. */
+  | { readonly kind: 'mastersElected'; readonly masters: readonly ServerId[] }
+  /** With power fencing: nobody has confirmed the fence of `master`, so `target` waits until its host is off. */
+  | { readonly kind: 'powerFenceAwaited'; readonly target: ServerId; readonly master: ServerId }
+  | { readonly kind: 'promotionUnderway'; readonly target: ServerId | null; readonly master: ServerId }
+  /** The master is down, and is replaced if it stays down for `delayMs`. */
+  | { readonly kind: 'lossUnconfirmed'; readonly master: ServerId; readonly delayMs: number }
+  /** Recent failovers were ineffective, so the next one is delayed. */
+  | ({ readonly kind: 'backoff' } & Backoff)
+  /** The preferred master was replaced, and waits for an operator. */
+  | ({ readonly kind: 'serverFailed'; readonly master: ServerId } & Failure)
+  /** The monitor's host is drained. */
+  | { readonly kind: 'hostDrained'; readonly monitor: MonitorId }
+  /** The engine has found a problem. */
+  | { readonly kind: 'concern'; readonly problem: string }
+  /** The only server of the group is down. */
+  | { readonly kind: 'onlyServerDown'; readonly server: ServerId }
+  /** The master is down. `isPromotableWithLoss`: a replica could be promoted if a loss of writes were accepted. */
+  | {
+      readonly kind: 'noSuccessor';
+      readonly master: ServerId;
+      readonly replicas: readonly ReplicaEligibility[];
+      readonly isPromotableWithLoss: boolean;
+      /** The master responds, but as a replica or without its data. */
+      readonly isMasterRunning: boolean;
+      /** The best server for a forced promotion; null if no server responds. */
+      readonly forceCandidate: ServerId | null;
+    }
+  /** The server cannot be supervised. */
+  | { readonly kind: 'serverFaulty'; readonly server: ServerId; readonly detail: string; readonly seenBy: MonitorId }
+  /** The monitor failed to save the server's diverged writes. */
+  | {
+      readonly kind: 'divergedWritesNotSaved';
+      readonly server: ServerId;
+      readonly monitor: MonitorId;
+      readonly reason: string;
+    }
+  /** The monitor cannot send notifications on this channel. Only the shell notices that, and adds this note. */
+  | { readonly kind: 'channelFailing'; readonly channel: string; readonly monitor: MonitorId; readonly reason: string }
+  /** Processes of these names run as the same monitor. Only the shell notices that, and adds this note. */
+  | { readonly kind: 'duplicateIdentity'; readonly monitor: MonitorId; readonly names: readonly string[] };
+
+/** What a monitor without persistent state needs before it votes. */
+export interface FirstStart {
+  readonly monitor: MonitorId;
+  /** How many other monitors it must have heard. */
+  readonly othersNeeded: number;
+  /** Whether it hears no other monitor: it may be a new host that nobody has added yet. */
+  readonly isAlone: boolean;
+}
 
 /** Empty when the group is healthy. */
 export function notesOf(state: State): readonly Note[] {
@@ -77,7 +167,7 @@ function pauseNotes(state: State): readonly Note[] {
   return pause === null ? [] : [{ kind: 'paused', ...pause, isMasterDown: state.isOdown }];
 }
 
-/** What waits for an operator, or for the end of `confirmDelayMs`. */
+/** Notes about drained hosts, manual rejoin, backoff and the confirmation delay. */
 function waitingNotes(state: State): readonly Note[] {
   const drained = votersOf(state).filter((voter) => isDrained(state, voter));
   const notes = drained.toSorted().map((monitor): Note => ({ kind: 'hostDrained', monitor }));
@@ -228,7 +318,7 @@ function divergenceNotes(state: State): readonly Note[] {
   return notes;
 }
 
-/** What each host that can be heard says of its virtual addresses, in the order of the monitors. */
+/** The virtual address notes of every present monitor, in voter order. */
 function allAddressNotes(state: State): readonly Note[] {
   const { self } = state.config;
   return liveVoters(state).flatMap((voter) =>
@@ -247,3 +337,4 @@ export function concernNotes(views: readonly View[]): readonly Note[] {
   const texts = views.flatMap(concernsIn).flatMap(({ text }) => text ?? []);
   return [...new Set(texts)].toSorted().map((problem) => ({ kind: 'concern', problem }));
 }
+

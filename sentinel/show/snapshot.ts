@@ -6,7 +6,7 @@ import type { MuteCause } from '../model/outcome.js';
 import type { Details, Position } from '../model/report.js';
 import type { Former, Phase } from '../model/group-state.js';
 import { writeStop, type WriteStop } from '../fencing/write-stop.js';
-import type { Note } from './note.js';
+import { notesOf, type Note } from './notes.js';
 import { statusOf, type Status } from './status.js';
 import { isNeverPromoted } from '../model/config.js';
 import {
@@ -19,7 +19,6 @@ import {
   serversOf,
   votersOf,
 } from '../members/members.js';
-import { notesOf } from './notes.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
 import { isServerOdown, viewsOf } from '../detection/verdict.js';
 import { heldMs, promiseLeft } from '../lease/lease.js';
@@ -67,14 +66,14 @@ export interface GroupSnapshot {
   readonly notes: readonly Note[];
 }
 
-/** Which monitor may let the master accept writes, and which voters have promised not to vote the master away. */
+/** The holder of the lease, and the voters' promises. */
 export interface LeaseSnapshot {
   /** False when leases are disabled, or when the master has no local monitor. */
   readonly isOn: boolean;
   readonly localMonitor: MonitorId | null;
-  /** How long the local monitor may still let its server accept writes, as it last said; null without a lease. */
+  /** The remaining lease time, as last reported; null without a lease. */
   readonly heldMs: number | null;
-  /** The voters that keep a promise, in the order of their ids; how much of it is left, in ms. */
+  /** Active promises and their remaining time in ms, sorted by monitor. */
   readonly promises: readonly {
     readonly monitor: MonitorId;
     readonly localMonitor: MonitorId;
@@ -102,7 +101,7 @@ export interface ServerSnapshot {
   readonly sdownForMs: number | null;
   readonly answeredAgoMs: number | null;
   readonly instance: string | null;
-  /** What else its engine reports; absent if that is nothing. */
+  /** Engine-specific facts; absent if there are none. */
   readonly details?: Details | undefined;
   /** In an active-active group: Unix time in ms at which this monitor saw it fail or come back. */
   readonly sinceUnixMs?: number | undefined;

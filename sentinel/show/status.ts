@@ -27,11 +27,11 @@ export type Status =
   | { readonly kind: 'savingDivergedWrites'; readonly percent: number | null }
   /** It gets the data of the master, and serves no client until then. */
   | ({ readonly kind: 'copying' } & CopyProgress)
-  /** Its engine has found a problem, and has this word for it. */
+  /** Its engine has found a problem; `word` is the label. */
   | { readonly kind: 'concern'; readonly word: string; readonly stopsWrites?: true }
   | { readonly kind: PlainStatus };
 
-/** The kinds that need no more fields. */
+/** The kinds that have no further fields. */
 export type PlainStatus =
   | 'ok'
   | 'unknown'
@@ -44,9 +44,9 @@ export type PlainStatus =
   | 'unfenceable'
   /** The master serves, but the group may not survive one more failure. */
   | 'degraded'
-  /** The master acknowledges writes that fewer replicas have than the configuration asks for. */
+  /** The master acknowledges writes with fewer synchronous replicas than configured. */
   | 'syncLost'
-  /** The preferred master was replaced, and waits for an operator. The other server works in its place. */
+  /** The preferred master has failed and awaits a manual rejoin, while another server has taken over. */
   | 'failed'
   | 'takeover'
   | 'followsAnother'

@@ -27,7 +27,7 @@ export interface ServerHealth {
   restarts: Streak | null;
   /** How long its latest responses took. */
   took: Recent;
-  /** Since when the server, as a master, refuses writes without being fenced; null while it does not. */
+  /** When the server, as an unfenced master, began to refuse writes; null if it does not. */
   refusingSinceMs: number | null;
   /** When the server last refused writes as a master because its memory was full; null if that was never seen. */
   fullAtMs: number | null;
@@ -40,13 +40,13 @@ export interface ServerHealth {
   isReportWanted: boolean;
   /** When the oldest unanswered probe was sent; null after a response. */
   unansweredSinceMs: number | null;
-  /** When the first of the latest refusals in a row came, and how many there were. */
+  /** The start and count of the current run of refused connections. */
   refusedSinceMs: number | null;
   refusals: number;
   loadingSinceMs: number | null;
-  /** Since when the server refuses writes because it is fenced, although it is the recorded master. */
+  /** When the recorded master was first seen fenced; null if it is not. */
   fencedSinceMs: number | null;
-  /** Since when the server reports that it is a replica, although it is the recorded master. */
+  /** When the recorded master first reported the replica role; null if it does not. */
   mismatchSinceMs: number | null;
   /** Whether peers were already asked to probe the server since it stopped answering. */
   hasAlertedPeers: boolean;
@@ -102,8 +102,8 @@ export interface HealthContext {
   /** The group state says that it is the master and nothing is being changed. */
   readonly isMaster: boolean;
   /**
-   * Whether promises let the local monitor unfence the server. `fresh`: it is about to do so. `old`: it has had enough
-   * time for that.
+   * Whether the local monitor has the promises that it needs to unfence the server. `fresh`: it is about to. `old`: it
+   * has had enough time.
    */
   readonly lease: 'none' | 'fresh' | 'old';
   /**
@@ -168,7 +168,7 @@ export function evaluateHealth(health: ServerHealth, from: HealthContext, at: Mo
   return true;
 }
 
-/** For a monitor that was paused: answers that were missing during the pause do not count against the server. */
+/** After this monitor was suspended, responses missed in the meantime do not count against the server. */
 export function forgetSilence(health: ServerHealth, now: number): void {
   if (health.askedAtMs !== null) health.askedAtMs = now;
   health.unansweredSinceMs = null;
@@ -199,8 +199,7 @@ function verdictOf(health: ServerHealth, from: HealthContext, at: Moment): Verdi
   }
   if (from.hasLostData) return { evidence: 'refused', isDown: true };
   if (health.fencedSinceMs !== null) {
-    // Its local monitor has had the promises that it needs, and still does not unfence it: more than a lease is
-    // missing.
+    // The local monitor has had the lease and still has not unfenced the server, so the cause lies elsewhere.
     const evidence = from.lease === 'old' ? 'unfence-failed' : 'fenced';
     return { evidence, isDown: at.now - health.fencedSinceMs > at.config.downAfterMs + from.firstLeaseMs };
   }
@@ -221,13 +220,13 @@ function refusalVerdict(health: ServerHealth, from: HealthContext, at: Moment): 
   return { evidence: 'refused', isDown: isProof || missingMs(health, at.now) > at.config.downAfterMs + from.usualMs };
 }
 
-/** For how long the server has not answered. */
+/** How long the server has been unresponsive. */
 export function missingMs(health: ServerHealth, now: number): number {
   const since = health.unansweredSinceMs ?? health.askedAtMs;
   return since === null ? 0 : now - since;
 }
 
-/** After how many ms a missing response is shown, and the other monitors are asked to probe the server. */
+/** The delay after which an unresponsive server is suspect, and peers are asked to probe it. */
 export function suspicionMs(config: CoreConfig): number {
   return Math.min(100, config.downAfterMs / 4);
 }

@@ -13,7 +13,7 @@ const REPEATED = 3;
 /** How long a server that could not be unfenced is chosen last. */
 const UNFENCE_FAILURE_MEMORY_MS = 600_000;
 
-/** The streak with one more failure. */
+/** Adds a failure to the streak. */
 export function extended(streak: Streak | null, now: number): Streak {
   return { count: (streak?.count ?? 0) + 1, firstAtMs: streak?.firstAtMs ?? now, lastAtMs: now };
 }
@@ -23,7 +23,7 @@ export function isRepeated(streak: Streak | null, sinceMs = Number.POSITIVE_INFI
   return streak !== null && streak.count >= REPEATED && streak.firstAtMs <= sinceMs;
 }
 
-/** Counts a crash of the master once, however many signs of it come. */
+/** Counts each crash of the master once, however often it is detected. */
 export function noteCrash({ tenure, now }: State): void {
   if (!tenure.isCrashed) tenure.crashes = extended(tenure.crashes, now);
   tenure.isCrashed = true;
@@ -31,7 +31,7 @@ export function noteCrash({ tenure, now }: State): void {
   tenure.replicatedSinceMs = null;
 }
 
-/** The masters that were lost one after the other, as long as no failover has helped. */
+/** The consecutive short-lived masters; empty once the current one has proven stable. */
 export function recentLosses({ tenure, record }: State): readonly ServerId[] {
   return tenure.hasProvenStable ? [] : (record.groupState?.shortLived ?? []);
 }

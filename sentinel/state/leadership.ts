@@ -37,14 +37,14 @@ export interface Campaigning {
   readonly askedAtMs: number;
 }
 
-/** Was elected and has nothing more to do; may write the group state until somebody leads a higher epoch. */
+/** Elected, with no task. May write the group state until another monitor leads a higher epoch. */
 export interface Leading {
   readonly state: 'leading';
   readonly epoch: Epoch;
   readonly sinceMs: number;
 }
 
-/** Was elected and executes a task. */
+/** Elected, and executing a task. */
 export interface Underway {
   readonly state:
     | 'recording'
@@ -62,9 +62,9 @@ export interface Underway {
   readonly epoch: Epoch;
   readonly task: Task;
   readonly sinceMs: number;
-  /** The group state on its way to a majority; null if the state does not write. */
+  /** The write in progress, or null. */
   readonly write: Write | null;
-  /** The states gone through so far, for the report at the end. */
+  /** The states completed so far, for the final report. */
   readonly trail: readonly { readonly phase: string; readonly durationMs: number }[];
   /** In a switchover: the successor is promoted, but the old master's host still has the virtual addresses. */
   readonly promoted?: { readonly position: Position | null };
@@ -95,16 +95,16 @@ export type Task =
       readonly isForced?: true;
       readonly request: string | null;
     }
-  /** Give the role of a healthy master to `target`, and make `order` the order. */
+  /** Switch over to `target`, and set the order. */
   | {
       readonly kind: 'switchover';
-      /** The master that gives its role away. */
+      /** The outgoing master. */
       readonly former: ServerId;
       readonly target: ServerId;
       readonly order: readonly ServerId[];
       /** The master's position when the switchover started. The successor must reach it. Null until it is known. */
       readonly mark: Position | null;
-      /** Where the master's lineage ends; null until its writes are held. */
+      /** The master's final position; null until its writes are held. */
       readonly held: Position | null;
       readonly request: string | null;
     }
@@ -132,16 +132,16 @@ export type Task =
       readonly master: ServerId;
       readonly abortCause: AbortCause;
       readonly request: string | null;
-      /** How often the server has not confirmed its role in time; absent: never. */
+      /** The number of failed attempts. Default: 0. */
       readonly failures?: number;
     };
 
-/** A version of the group state on its way to a majority. */
+/** A version of the group state that is being replicated. */
 export interface Write {
   readonly groupState: GroupState;
   /** The other voters that have it on disk. */
   readonly stored: Set<MonitorId>;
-  /** The voters that know it but do not agree to it yet, because an old promise binds them. */
+  /** The voters that rejected it because an old promise still binds them. */
   readonly refused: Set<MonitorId>;
   sentAtMs: number;
 }

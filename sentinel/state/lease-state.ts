@@ -26,14 +26,14 @@ export interface LeaseState {
   readonly asked: Map<number, { readonly atMs: number; readonly lengthMs: number }>;
   /** Until when each voter keeps its promise, by this monitor's clock and with the margin taken off. */
   readonly promisedUntilMs: Map<MonitorId, number>;
-  /** Until then a majority keeps its promise. */
+  /** When the majority's promises expire. */
   heldUntilMs: number;
 }
 
 /** A promise, and the group state under which it was given. */
 export interface Given {
   readonly localMonitor: MonitorId;
-  /** Since when it has been renewed without a gap. */
+  /** The start of its uninterrupted renewals. */
   readonly sinceMs: number;
   readonly untilMs: number;
   readonly groupState: GroupState;

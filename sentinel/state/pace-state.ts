@@ -6,13 +6,13 @@ import type { DurableRecord } from '../model/record.js';
 
 export interface Pace {
   /**
-   * Number of the last heartbeat. It starts with the Unix time in ms, so that a late response to an earlier run matches
-   * no heartbeat of this run: no run sends more than one per ms.
+   * The sequence number of the last heartbeat. It starts at the Unix time in ms, so that a late reply to an earlier run
+   * cannot match; no run sends more than one per ms.
    */
   seq: number;
-  /** When the recent heartbeats were sent, by number: the response to one tells the round-trip time. */
+  /** Send times of recent heartbeats by sequence number, for measuring round trips. */
   readonly sentAtMs: Map<number, number>;
-  /** The latest record that is being written, and since when the disk has not answered; null if there is none. */
+  /** The latest record being written, and when the disk last made progress; null if idle. */
   writing: { readonly record: DurableRecord; readonly sinceMs: number } | null;
   /** How long the disk needed for the latest record, and when that was written. */
   diskMs: number;
@@ -20,11 +20,9 @@ export interface Pace {
   /** When the next step is due, and how late the latest steps came. */
   dueAtMs: number;
   late: Recent;
-  /** Since when this monitor cannot keep up; null while it can. */
+  /** When the scheduling delay became excessive; null if it is not. */
   lateSinceMs: number | null;
-  /**
-   * How many attempts to lead failed in a row, when the last one failed, and until when this monitor makes no other.
-   */
+  /** Consecutive failed attempts to lead, the time of the last, and the end of the backoff. */
   failures: number;
   failedAtMs: number;
   backoffUntilMs: number;

@@ -41,7 +41,7 @@ export function noteNewPause(state: State, { pause }: GroupState): void {
   state.record = { ...state.record, pausedMs: 0 };
 }
 
-/** A restart of all monitors lengthens a pause by this at most, besides the time for which they are stopped. */
+/** A restart of all monitors extends a pause by at most this, plus their downtime. */
 const SAVE_MS = 10_000;
 
 /** Saves the count periodically, and at the end: a pause that is over must not start again after a restart. */
@@ -51,7 +51,7 @@ export function maybeSavePause(state: State): void {
   if (unsavedMs >= SAVE_MS || (unsavedMs > 0 && pauseLeftMs(state) === 0)) save(state, { pausedMs: overMs });
 }
 
-/** Up to this difference all monitors show the planned end of a pause, and so the same text. */
+/** Within this tolerance, all monitors show the planned end of a pause, and hence the same text. */
 const PAUSE_END_TOLERANCE_MS = 60_000;
 
 /** The pause that is in force, with its end by this host's clock. */
@@ -74,7 +74,7 @@ export function failedServer(state: State): ServerId | null {
   return currentFailure(state)?.server ?? null;
 }
 
-/** Whether an operator is about to restart the host of the monitor, as far as it has reported. */
+/** Whether the monitor has reported that its host is drained. */
 export function isDrained(state: State, monitor: MonitorId): boolean {
   return monitor === state.config.self ? state.isDrained : state.peers.get(monitor)?.heartbeat?.isDrained === true;
 }

@@ -28,15 +28,12 @@ export interface State {
   /** Monotonic ms of the step in progress. */
   now: number;
   readonly startedAtMs: number;
-  /**
-   * Since when this monitor has a group state in this run: since its start, or since it learned of its first group
-   * state.
-   */
+  /** When this run started or, if later, received its first group state. */
   groupStateSinceMs: number;
-  /** Turns `now` into Unix time in ms, to show. Changes when somebody sets the clock of the host. */
+  /** Converts `now` to Unix time in ms, for display. Changes when the host's clock is set. */
   unixOffsetMs: number;
   record: DurableRecord;
-  /** The record that is on disk for certain: only this is promised to other monitors. */
+  /** The record known to be on disk. Only this is promised to other monitors. */
   durable: DurableRecord;
   readonly pace: Pace;
   readonly lease: LeaseState;
@@ -63,33 +60,30 @@ export interface State {
   readonly serverHealth: Map<ServerId, ServerHealth>;
   readonly peers: Map<MonitorId, Peer>;
   leadership: Leadership;
-  /** Until then this monitor leaves the election to another candidate. */
+  /** This monitor defers to another candidate until then. */
   standDownUntilMs: number;
-  /** Since when the master has served without a local monitor that could fence it; null while it has one. */
+  /** When the master became unfenceable; null if it is not. */
   unfenceableSinceMs: number | null;
   /** A new master that is not announced to clients until it accepts writes, or null. */
   unreportedSwitch: UnreportedSwitch | null;
   /** Whether the quorum considers the master down. */
   isOdown: boolean;
-  /** Whether the last event said so. */
+  /** Whether the last event reported odown. */
   isOdownReported: boolean;
   /** When that was last reported. */
   odownReportedAtMs: number;
-  /** Whether an operator is about to restart this host. */
+  /** Whether this host is drained. */
   isDrained: boolean;
-  /** When the pause in the group state started at the latest. */
+  /** An upper bound on the start of the pause. */
   pauseBeganMs: number;
   readonly lasting: Lasting;
   nextHeartbeatAtMs: number;
-  /** Something in the views changed: peers hear it at the end of this step. */
+  /** Whether to send a heartbeat at the end of this step. */
   isHeartbeatDue: boolean;
   highWaterMarkSavedAtMs: number;
   /** Whether the high-water mark has risen since then. */
   isHighWaterMarkUnsaved: boolean;
-  /**
-   * The high-water mark that this monitor and its voters know together, from its election until a successor is
-   * promoted; null if there was none.
-   */
+  /** The merged high-water marks of this monitor's voters, from its election until the promotion; otherwise null. */
   votedHighWaterMark: { readonly highWaterMark: Position | null } | null;
   /**
    * When this monitor learned of the current master; the start of this run if that master was in its group state
@@ -101,16 +95,16 @@ export interface State {
   lastingUnfenceFailure: { readonly reason: string; readonly atMs: number } | null;
   /** Cached, because each step looks them up many times. */
   readonly localMonitors: LocalMonitorCache;
-  /** Monitors that an operator requests to add, and until when this monitor keeps a link to them for that. */
+  /** Monitors that are being added, and until when to stay connected to each. */
   readonly joining: Map<MonitorId, number>;
-  /** Candidates that get their response when a promise of this monitor has ended. */
+  /** Vote requests that are deferred until a promise expires. */
   readonly deferredVoteRequests: Map<MonitorId, VoteRequest>;
   readonly connections: Connections;
   readonly requests: Map<string, PendingRequest>;
   /** The reset that an operator has confirmed here, and that waits for the end of all leases; null if there is none. */
   reset: { readonly lost: readonly MonitorId[]; readonly sinceMs: number } | null;
   readonly corrections: Map<ServerId, Correction>;
-  /** What the local monitors of other servers were asked to do. */
+  /** Actions delegated to or by this monitor. */
   readonly asked: RemoteActions;
   /** Diverged writes that this monitor is saving, or failed to save. */
   readonly divergences: Map<ServerId, Divergence>;
@@ -153,13 +147,13 @@ export interface Peer {
   trips: Recent;
   /** The last long time without a heartbeat from it, and when that ended; null if there was none. */
   silence: { readonly endMs: number; readonly ms: number } | null;
-  /** The epoch that the peer last named, believed or not. */
+  /** The epoch that the peer last claimed, even if implausible. */
   claimed: Epoch | null;
   /** The highest promised epoch that the peer ever reported to be on its disk. */
   durableEpoch: Epoch;
   /** When it first said that the process of the server on its host is gone; null if it does not say so. */
   goneAtMs: number | null;
-  /** The version of the group state that was last sent to it unasked. */
+  /** The version of the group state that was last pushed to it. */
   sentVersion: Version | null;
 }
 
@@ -171,7 +165,7 @@ export interface PendingRequest {
   /** The monitor that the request was forwarded to; null while it is executed here. */
   readonly to: MonitorId | null;
   readonly sinceMs: number;
-  /** Moves on when the disks or the network turn out to be slow. */
+  /** Extended if the disks or the network turn out to be slow. */
   deadlineMs: number;
   /**
    * The request is evaluated by probes after this moment, which may be in the future; null once it is being executed.

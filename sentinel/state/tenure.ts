@@ -4,11 +4,11 @@ import type { Evidence } from '../model/message.js';
 
 /** Times are monotonic ms. */
 export interface Tenure {
-  /** Since when it accepts writes without an interruption; null while it does not, or while that does not matter. */
+  /** The start of its uninterrupted availability; null while it is unavailable, or once that no longer matters. */
   healthySinceMs: number | null;
-  /** Since when all other servers follow it, too. */
+  /** Likewise, with all replicas connected. */
   replicatedSinceMs: number | null;
-  /** Whether the failover to it has helped. */
+  /** Whether the failover to it was effective. */
   hasProvenStable: boolean;
   /** Its crashes since it was last healthy for `STABLE_MS`, or null. */
   crashes: Streak | null;

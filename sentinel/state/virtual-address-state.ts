@@ -13,9 +13,9 @@ export interface VirtualAddressHold {
   readonly retryAtMs: number;
   /** Why the last attempt failed; null if it did not. */
   readonly problem: string | null;
-  /** Whether they will probably come to this host, and the shell was told so. */
+  /** Whether the shell was asked to prepare for a claim. */
   readonly isExpected: boolean;
-  /** What is wrong on this host, even while the addresses are elsewhere; null if nothing is. */
+  /** A problem on this host, even while the addresses are elsewhere; otherwise null. */
   readonly doubt: string | null;
   /** The latest change that somebody else made to them, and when it was seen; null if there was none in this run. */
   readonly incident: { readonly text: string; readonly atMs: number } | null;

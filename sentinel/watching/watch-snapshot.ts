@@ -4,13 +4,12 @@ import type { WriteStop } from '../fencing/write-stop.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { View } from '../model/message.js';
 import { lagBehind } from '../model/position.js';
-import type { Note } from '../show/note.js';
+import { concernNotes, type Note } from '../show/notes.js';
 import type { GroupSnapshot, MonitorSnapshot, ServerSnapshot } from '../show/snapshot.js';
 import { concernStatus, mostFrequent, type PlainStatus, type Status } from '../show/status.js';
 import type { ServerHealth } from '../state/detector.js';
 import { claimants, isAgreedDown, isReached } from './merge.js';
 import { freshObservations, type HeardObservation, type Watch } from './watch-state.js';
-import { concernNotes } from '../show/notes.js';
 
 export function watchSnapshot(known: Watch): GroupSnapshot {
   const watch: SeenWatch = { ...known, observations: freshObservations(known) };

@@ -60,11 +60,11 @@ export function watchDeadline({ now, periods, serverHealth, reportedAtMs }: Watc
   const probes = [...serverHealth.values()].flatMap(({ askedAtMs, nextProbeAtMs }) =>
     askedAtMs === null ? nextProbeAtMs : [],
   );
-  // Half of the time that counts as a pause, so that a slightly late step does not count as one.
+  // Half the tilt threshold, so that a slight delay does not trigger it.
   return Math.min(now + periods.tiltTriggerMs / 2, reportedAtMs + BROADCAST_PERIOD_MS, ...probes);
 }
 
-/** After a pause of this process, answers that were missing meanwhile do not count against the servers. */
+/** After a suspension, responses missed in the meantime do not count against the servers. */
 function passTime(watch: Watch, { now, unixOffsetMs }: WatchClock): void {
   watch.unixOffsetMs = unixOffsetMs;
   const isPaused = now - watch.now > watch.periods.tiltTriggerMs;
@@ -196,7 +196,7 @@ function maybeBroadcast(watch: Watch): void {
   for (const [to, { isLinked }] of watch.peers) if (isLinked) watch.effects.push({ kind: 'send', to, message });
 }
 
-/** Whether the others should hear of it now. */
+/** Whether the observation must be sent immediately. */
 function isNews(reported: Observation | null, { master, views }: Observation): boolean {
   if (reported === null || reported.master?.version !== master?.version || reported.master?.server !== master?.server)
     return true;
