@@ -337,4 +337,3 @@ export function concernNotes(views: readonly View[]): readonly Note[] {
   const texts = views.flatMap(concernsIn).flatMap(({ text }) => text ?? []);
   return [...new Set(texts)].toSorted().map((problem) => ({ kind: 'concern', problem }));
 }
-

@@ -243,7 +243,7 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'answers from before a pause do not finish a switchover',
     'failover/drive.ts',
-    "if (state.now >= catchUpByMs(state, leadership)) return { kind: 'late' };",
+    "if (state.now >= catchUpByMs(state, leadership)) return { kind: 'timeout' };",
     '',
   ),
   mutant(

@@ -32,7 +32,9 @@ export async function watch(io: Io, options: WatchOptions): Promise<number> {
   }
   const terminal = io.openTerminal?.() ?? null;
   if (terminal === null) {
-    throw new AppError('E_USAGE', 'ts watch requires a terminal', { hint: 'Without one, use ts watch --json or ts show server.' });
+    throw new AppError('E_USAGE', 'ts watch requires a terminal', {
+      hint: 'Without one, use ts watch --json or ts show server.',
+    });
   }
   const poll = await createPoller(io, options, timers);
   const first = await poll(options.group);

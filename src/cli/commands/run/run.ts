@@ -44,7 +44,8 @@ export async function run(io: Io, command: readonly string[], options: RunOption
     socket: () => memberSocketOf(dataDir, group),
     env: { ...io.env, QUORATE_GROUP: group },
     timers: io.timers ?? systemTimers,
-    say: (text: string): void => void io.stderr.write(options.json === true ? renderJsonLine({ group, text }) : `ts run: ${text}\n`),
+    say: (text: string): void =>
+      void io.stderr.write(options.json === true ? renderJsonLine({ group, text }) : `ts run: ${text}\n`),
     signal: stop.signal,
   };
   try {

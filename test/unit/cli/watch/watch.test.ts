@@ -137,7 +137,10 @@ describe('ts watch', () => {
     };
     const { stdout } = await ts(['watch', '--json', '--interval', '7', ...at], { timers: { ...systemTimers, after } });
     const lines = stdout.trimEnd().split('\n');
-    expect(lines.map((line) => (JSON.parse(line) as { groups: GroupDocument[] }).groups[0]?.has_quorum)).to.deep.equal([true, false]);
+    expect(lines.map((line) => (JSON.parse(line) as { groups: GroupDocument[] }).groups[0]?.has_quorum)).to.deep.equal([
+      true,
+      false,
+    ]);
   });
 
   for (const interval of ['0', '1s', '-1', '4000']) {
