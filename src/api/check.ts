@@ -13,41 +13,58 @@ import type { LinkState } from '../net/peers/peer.js';
 import { toSeconds } from '../platform/values/times.js';
 import { boolean, documentSchema, numberOrNull, orNull, string, stringOrNull, type Infer } from './schema.js';
 
-/** The response to GET /api/v1/groups/:name/check. */
 export const checkDocumentSchema = documentSchema(() => ({
+  /** The name of the group. */
   group: string,
+  /** The responding monitor. */
   monitor: string,
+  /** Its version of Quorate. */
   version: string,
-  /** When the request arrived and when the response was sent, by the monitor's clock. */
+  /** When the request arrived, by the monitor's clock. */
   received_at: string,
+  /** When the response was sent, by the monitor's clock. */
   responded_at: string,
+  /** Whether `secret_file` is set. */
   has_secret: boolean,
-  /** One for each peer in the group. */
+  /** The link to each other monitor of the group. */
   links: z.array(linkDocumentSchema),
+  /** Whether each server of the group is reachable from this monitor. */
   servers: z.array(reachDocumentSchema),
+  /**
+   * The group settings that should match on all monitors, by their names in `quorate.yaml`. Nested keys have names such
+   * as `postgres.acknowledgements`. Paths, commands and credentials are omitted. Durations are in seconds, except that
+   * engine-specific keys use milliseconds.
+   */
   settings: z.record(string, z.unknown()),
-  /** Null if the host checks timed out. */
+  /** What `ts check config` would report on this host, for all groups. Null if the host checks timed out. */
   findings: orNull(z.array(findingDocumentSchema)),
 }));
 export type CheckDocument = Infer<typeof checkDocumentSchema>;
 
 const linkDocumentSchema = documentSchema(() => ({
+  /** The peer. */
   monitor: string,
-  /** Only one monitor of each pair dials, and only that one sees why connecting fails. */
+  /**
+   * Whether this monitor opens the connection. Only one monitor of each pair does, and it has the best information on
+   * why connecting fails.
+   */
   is_initiator: boolean,
-  /** Null while disconnected. */
+  /** The age of the connection; null while disconnected. */
   connected_seconds: numberOrNull,
-  /** Null while connected. */
+  /** Why there is no connection; null while connected. */
   problem: stringOrNull,
+  /** How to fix the problem, or null. */
   hint: stringOrNull,
 }));
 export type LinkDocument = Infer<typeof linkDocumentSchema>;
 
 /** Whether a server is reachable from this monitor. */
 const reachDocumentSchema = documentSchema(() => ({
+  /** The server. */
   server: string,
   /** Null if the server is reachable. */
   problem: stringOrNull,
+  /** How to fix the problem, or null. */
   hint: stringOrNull,
 }));
 export type ReachDocument = Infer<typeof reachDocumentSchema>;
@@ -77,8 +94,9 @@ const REFUSED = { problem: 'connection refused', hint: 'start the server, and ch
 
 /** A problem with a monitor's host or configuration. */
 const findingDocumentSchema = documentSchema(() => ({
+  /** The problem. */
   text: string,
-  /** Empty if `text` already includes the advice. */
+  /** How to fix it; empty if `text` already includes the advice. */
   hint: string,
   /** True for an error, false for a warning. */
   is_blocking: boolean,

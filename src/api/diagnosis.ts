@@ -20,14 +20,22 @@ export interface Diagnosis {
   describe(): DiagnosisDocument;
 }
 
-/** The response to GET /api/v1/diagnosis. */
 export const diagnosisDocumentSchema = documentSchema(() => ({
+  /** The responding monitor. */
   monitor: string,
+  /** Its version of Quorate. */
   version: string,
+  /** When its process started. */
   started_at: string,
-  /** Without secrets. */
+  /**
+   * The running configuration, including defaults. Secrets, passwords, keys, URLs and commands are omitted; fields such
+   * as `has_password` show whether they are set.
+   */
   configuration: z.record(string, z.unknown()),
-  /** The most recent JSON log lines, oldest first. */
+  /**
+   * The most recent log lines, oldest first, up to 1 MB. They contain addresses and user names, but no passwords. They
+   * are held in memory, so lines from before a restart are only in the host's journal.
+   */
   log: z.array(string),
 }));
 export type DiagnosisDocument = Infer<typeof diagnosisDocumentSchema>;

@@ -5,7 +5,15 @@ import { AppError, type ErrorCode } from '../platform/errors.js';
 import { documentSchema, string, type Infer } from './schema.js';
 
 export const errorDocumentSchema = documentSchema(() => ({
-  error: z.object({ code: string, message: string, hint: string }),
+  /** Present only in error responses. */
+  error: z.object({
+    /** A stable [error code](errors.md), such as `E_UNKNOWN_GROUP`. */
+    code: string,
+    /** What went wrong. */
+    message: string,
+    /** How to fix it. */
+    hint: string,
+  }),
 }));
 export type ErrorDocument = Infer<typeof errorDocumentSchema>;
 

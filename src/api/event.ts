@@ -12,19 +12,24 @@ import type { ReportedEvent } from './event-id.js';
 import { publicFields } from './fact.js';
 import { documentSchema, number, string, stringOrNull, type Infer } from './schema.js';
 
-/** Documented in docs/reference/events.md. */
 export const eventDocumentSchema = documentSchema(() => ({
-  /** For changes of the group state, identical on all monitors. */
+  /** The [event ID](events.md#the-id-of-an-event). For changes of the group state, it is identical on all monitors. */
   id: string,
+  /** The name of the group. */
   group: string,
+  /** The [event name](events.md). */
   event: string,
+  /** When it happened, by the reporting monitor's clock. */
   at: string,
   /** A human-readable sentence. The wording may change. */
   text: string,
+  /** The reporting monitor. */
   reported_by: string,
-  /** Version of the group state at that moment; 0 if there is none yet. */
+  /** The epoch of the group state at that moment; 0 if there was none. */
   epoch: number,
+  /** The version of the group state at that moment; 0 if there was none. */
   version: number,
+  /** The master according to that group state; null if there was none. */
   master: stringOrNull,
   /** Fields specific to this kind of event. */
   data: z.record(string, z.unknown()),

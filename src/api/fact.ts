@@ -3,13 +3,20 @@
 import * as z from 'zod/mini';
 import type { Infer } from './schema.js';
 
-/** `kind` is in kebab case, such as `monitor-absent`, and determines the other fields. `text` is for display. */
 export const factDocumentSchema = factSchemaWith({});
 export type FactDocument = Infer<typeof factDocumentSchema>;
 
 /** A fact with additional fields that are common to all its kinds. */
 export function factSchemaWith<Shape extends z.core.$ZodShape>(shape: Shape) {
-  return z.lazy(() => z.looseObject({ kind: z.string(), text: z.string(), ...shape }));
+  return z.lazy(() =>
+    z.looseObject({
+      /** For programs, in kebab case, such as `monitor-absent`. It determines the other fields. */
+      kind: z.string(),
+      /** For display: this is what `ts` prints. The wording may change. */
+      text: z.string(),
+      ...shape,
+    }),
+  );
 }
 
 export function factDocument(fact: { readonly kind: string }, text: string): FactDocument {

@@ -14,46 +14,67 @@ import { boolean, documentSchema, number, numberOrNull, orNull, string, stringOr
 import { serverDocument, serverDocumentSchema } from './server.js';
 import type { Supervisor } from './supervisor.js';
 
-/**
- * Documented in docs/reference/http.md. The fields shown in the table are identical on all monitors that have the same
- * information; `responder` describes the responding monitor.
- */
+/** The fields before `servers` are identical on all monitors that have the same information. */
 export const groupDocumentSchema = documentSchema(() => ({
+  /** The name of the group. */
   group: string,
+  /** The engine, such as `redis`. */
   engine: string,
+  /** The [overall health](#group-health) of the group. */
   state: z.enum(GROUP_STATUSES),
+  /** `unsettled` until there is a group state, then `stable`, `promoting` or `switchover`. */
   phase: string,
+  /** The epoch of the group state. */
   epoch: number,
+  /** The version of the group state. */
   version: number,
-  /** The port is omitted if the host is unambiguous. */
+  /** The master; null until there is a group state. */
   master: stringOrNull,
+  /** The server that is to become master, if any. */
   target: stringOrNull,
+  /** The servers in their configured order. */
   order: z.array(string),
+  /** When the master or the order last changed. */
   last_changed_at: stringOrNull,
+  /** The time since that change. */
   last_changed_seconds: numberOrNull,
+  /** How many monitors must agree that the master is down. */
   quorum: number,
+  /** How many votes elect a leader. */
   majority: number,
+  /** Whether enough monitors are live to replace the master. */
   has_quorum: boolean,
-  /** Empty if the group is healthy. */
+  /** Current problems and how to fix them. Empty if the group is healthy. */
   notes: z.array(factDocumentSchema),
-  /** How many members are serving, as a sentence. Absent if the table is sufficient. */
+  /**
+   * How many members are serving, as a sentence. Present only for active-active groups, for MongoDB, and with `rejoin:
+   * manual`.
+   */
   summary: z.optional(string),
-  /** Sorted by address. */
+  /** The servers, sorted by address. */
   servers: z.array(serverDocumentSchema),
+  /** The monitors, sorted by address. */
   monitors: z.array(monitorDocumentSchema),
   /** The voters after the pending membership change; null if there is none. */
   next_voters: orNull(z.array(string)),
-  /** Removed hosts, oldest first. */
+  /** The hosts that were removed from the group, oldest first. */
   former: z.array(formerDocumentSchema),
+  /** The master's lease, as last reported to the responding monitor. */
   lease: leaseDocumentSchema,
+  /** The responding monitor. */
   responder: responderDocumentSchema,
 }));
 export type GroupDocument = Infer<typeof groupDocumentSchema>;
 
-/** The responding monitor and its leadership state. */
 const responderDocumentSchema = documentSchema(() => ({
+  /** Its address and RESP port. */
   monitor: string,
+  /**
+   * Its [failover state](../internals/failover.md), such as `idle`; `watching` in a [watched
+   * group](../concepts/watched-groups.md).
+   */
   leadership: string,
+  /** The current leader, if it knows of one. */
   leader: stringOrNull,
 }));
 
@@ -124,12 +145,16 @@ function secondsSince(unixMs: number | null, nowUnixMs: number): number | null {
 }
 
 /** A monitor, as seen by the responding monitor. */
-const monitorDocumentSchema = documentSchema(() => ({
+export const monitorDocumentSchema = documentSchema(() => ({
+  /** Its address and RESP port. */
   monitor: string,
+  /** Whether it is connected and has sent a message recently. Always true for the responding monitor. */
   is_live: boolean,
-  /** Null for the responding monitor, and for one that has never connected. */
+  /** The time since its last message. Null for the responding monitor, and for one that has never connected. */
   last_contact_seconds: numberOrNull,
+  /** The highest epoch that it has promised, if known. */
   promised_epoch: numberOrNull,
+  /** The monitor that it voted for, if any. */
   voted_for: stringOrNull,
   /** Why it cannot vote; null when it can. */
   muted: orNull(factDocumentSchema),
@@ -149,14 +174,25 @@ function monitorDocument(monitor: MonitorSnapshot): MonitorDocument {
 
 /** The lease holder and the promises that back its lease. Times are as last reported. */
 const leaseDocumentSchema = documentSchema(() => ({
-  /** False when the master has no local monitor, or when leases are off. */
+  /** False if leases are off, or if the master has no local monitor. */
   is_enabled: boolean,
+  /** The monitor on the master's host. */
   local_monitor: stringOrNull,
   /** The remaining lease time; null if no lease is held. */
   remaining_ms: numberOrNull,
   /** How many promises the lease needs, including the local monitor's own. */
   needed: number,
-  promises: z.array(z.object({ monitor: string, local_monitor: string, remaining_ms: number })),
+  /** The promises that voters have made. */
+  promises: z.array(
+    z.object({
+      /** The voter. */
+      monitor: string,
+      /** The monitor to which it made the promise. */
+      local_monitor: string,
+      /** The time until the promise expires. */
+      remaining_ms: number,
+    }),
+  ),
 }));
 export type LeaseDocument = Infer<typeof leaseDocumentSchema>;
 
@@ -176,8 +212,11 @@ function leaseDocument({ lease, majority }: GroupSnapshot): LeaseDocument {
 
 /** A host that was removed from a group. */
 const formerDocumentSchema = documentSchema(() => ({
+  /** Its monitor, if it had one. */
   monitor: stringOrNull,
+  /** Its server, if it had one. */
   server: stringOrNull,
+  /** When it was removed. */
   removed_at: string,
 }));
 export type FormerDocument = Infer<typeof formerDocumentSchema>;
@@ -191,20 +230,30 @@ function formerDocuments({ former }: GroupSnapshot): readonly FormerDocument[] {
 }
 
 export const groupsDocumentSchema = documentSchema(() => ({
+  /** A summary of each group, in configuration order. */
   groups: z.array(groupSummarySchema),
 }));
-export type GroupsDocument = Infer<typeof groupsDocumentSchema>;
 
 const groupSummarySchema = documentSchema(() => ({
+  /** The name of the group. */
   group: string,
+  /** The engine, such as `redis`. */
   engine: string,
+  /** The [overall health](#group-health) of the group. */
   state: z.enum(GROUP_STATUSES),
+  /** The master; null until there is a group state. */
   master: stringOrNull,
+  /** The epoch of the group state. */
   epoch: number,
+  /** The time since the master or the order last changed. */
   last_changed_seconds: numberOrNull,
+  /** The number of servers whose status is `ok`. */
   servers_ok: number,
+  /** The number of servers. */
   servers: number,
+  /** The number of live monitors. */
   monitors_live: number,
+  /** The number of monitors. */
   monitors: number,
 }));
 export type GroupSummary = Infer<typeof groupSummarySchema>;

@@ -6,29 +6,38 @@ import { documentSchema, string, type Infer } from './schema.js';
 
 /** An event, together with the events that explain it. */
 export const timelineEntrySchema = documentSchema(() => ({
+  /** The [event ID](events.md#the-id-of-an-event). */
   id: string,
+  /** When it happened. */
   at: string,
+  /** The [event name](events.md). */
   event: string,
+  /** A human-readable summary. */
   text: string,
-  /** One sentence each for the cause, the duration and any data loss. */
+  /**
+   * Sentences that explain why the master changed, who requested it, how long it took, and which writes were lost or
+   * saved.
+   */
   details: z.array(string),
 }));
 export type TimelineEntry = Infer<typeof timelineEntrySchema>;
 
-/** The response to GET /api/v1/groups/:name/history, oldest first. */
 export const historyDocumentSchema = documentSchema(() => ({
+  /** The name of the group. */
   group: string,
   /** The responding monitor. */
   monitor: string,
+  /** The entries, oldest first. */
   history: z.array(timelineEntrySchema),
 }));
 export type HistoryDocument = Infer<typeof historyDocumentSchema>;
 
-/** The response to GET /api/v1/groups/:name/events, oldest first. */
 export const eventsDocumentSchema = documentSchema(() => ({
+  /** The name of the group. */
   group: string,
   /** The responding monitor. */
   monitor: string,
+  /** The events reported by all monitors, oldest first. */
   events: z.array(eventDocumentSchema),
 }));
 export type EventsDocument = Infer<typeof eventsDocumentSchema>;

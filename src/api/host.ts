@@ -6,11 +6,15 @@ import { isDrained, isServing } from './group-status.js';
 import { boolean, documentSchema, orNull, string, stringOrNull, type Infer } from './schema.js';
 
 export const hostDocumentSchema = documentSchema(() => ({
+  /** The responding monitor. */
   monitor: string,
+  /** Whether the host is marked as [drained](../guides/drain.md). */
   is_drained: boolean,
+  /** The drain mark; null if there is none. */
   drain: orNull(drainDocumentSchema),
-  /** True if the host leads nothing and every group tolerates its loss. */
+  /** True if no group needs a drain and every group tolerates the loss of this host. */
   is_safe: boolean,
+  /** The effect of a restart on each group. */
   groups: z.array(hostGroupDocumentSchema),
 }));
 export type HostDocument = Infer<typeof hostDocumentSchema>;
@@ -18,19 +22,22 @@ export type HostDocument = Infer<typeof hostDocumentSchema>;
 const drainDocumentSchema = documentSchema(() => ({
   /** Distinguishes successive drains by the same owner. */
   id: string,
+  /** Who drained the host. */
   owner: string,
   /** Free text; may be empty. */
   reason: string,
-  /** ISO 8601. */
+  /** When the drain began. */
   since: string,
 }));
 export type DrainDocument = Infer<typeof drainDocumentSchema>;
 
 /** The effect of a restart on one group. */
 const hostGroupDocumentSchema = documentSchema(() => ({
+  /** The name of the group. */
   group: string,
+  /** The engine, such as `redis`. */
   engine: string,
-  /** Whether the host must be drained first. */
+  /** Whether the group is active on this host, which must therefore be drained first. */
   needs_drain: boolean,
   /** Why a restart would be unsafe even after a drain; null if it would be safe. */
   blocker: stringOrNull,

@@ -1,10 +1,12 @@
 // The documents that are streamed to the live page.
 
+import * as z from 'zod/mini';
 import type { GroupSnapshot } from '../../sentinel/index.js';
 import { shownAddresses } from '../platform/endpoint/host-port.js';
 import type { EventDocument } from './event.js';
 import type { GroupDocument, MonitorDocument } from './group.js';
 import type { TimelineEntry } from './history.js';
+import { documentSchema, number, numberOrNull, string, type Infer } from './schema.js';
 import type { ServerDocument } from './server.js';
 import type { VirtualAddressesDocument } from './virtual-addresses.js';
 
@@ -55,15 +57,20 @@ export interface GroupDetails {
 }
 
 /** Replication lag over the last hour. */
-export interface LagDocument {
+export const lagDocumentSchema = documentSchema(() => ({
   /** The sampling interval. */
-  readonly interval_seconds: number;
-  readonly servers: readonly {
-    readonly server: string;
-    /** Oldest first, ending with the current value. Null if unknown, and for a master. */
-    readonly lag_bytes: readonly (number | null)[];
-  }[];
-}
+  interval_seconds: number,
+  /** One series for each server. */
+  servers: z.array(
+    z.object({
+      /** The server. */
+      server: string,
+      /** The samples, oldest first, ending with the current value. Null if unknown, and for a master. */
+      lag_bytes: z.array(numberOrNull),
+    }),
+  ),
+}));
+export type LagDocument = Infer<typeof lagDocumentSchema>;
 
 export function lagDocument(
   { order }: GroupSnapshot,

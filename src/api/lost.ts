@@ -2,13 +2,14 @@
 
 import * as z from 'zod/mini';
 import { manifestSchema } from '../host/lost-and-found/manifest.js';
-import { documentSchema, string, type Infer } from './schema.js';
+import { documentSchema, string } from './schema.js';
 
 /** The diverged writes saved on one monitor; other monitors may have more. */
 export const lostDocumentSchema = documentSchema(() => ({
+  /** The name of the group. */
   group: string,
+  /** The responding monitor. */
   monitor: string,
-  /** Newest first. */
+  /** The `manifest.json` of each saved set of writes, newest first. */
   lost: z.array(manifestSchema),
 }));
-export type LostDocument = Infer<typeof lostDocumentSchema>;

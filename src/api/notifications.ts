@@ -4,39 +4,43 @@ import * as z from 'zod/mini';
 import { documentSchema, number, string, stringOrNull, type Infer } from './schema.js';
 
 const channelDocumentSchema = documentSchema(() => ({
+  /** The type of the channel and its receiver, such as `mail ops@example.org`. */
   channel: string,
-  /** The number of pending events. */
+  /** How many events of the group have yet to be sent. */
   pending: number,
-  /** The sending monitor; null if every monitor sends locally. */
+  /** The monitor that sends on behalf of all; null for a program, which every monitor runs. */
   sender: stringOrNull,
-  /** Null if nothing has been sent since the monitors started. */
+  /** When a monitor last sent an event; null if none has since it started. */
   last_sent_at: stringOrNull,
-  /** The failing monitor and its error, if any. */
+  /** Which monitor cannot send, and why; otherwise null. */
   problem: stringOrNull,
 }));
 export type ChannelDocument = Infer<typeof channelDocumentSchema>;
 
 const channelTestSchema = documentSchema(() => ({
+  /** The type of the channel and its receiver. */
   channel: string,
-  /** Null on success. */
+  /** Null if the receiver accepted the test event. */
   problem: stringOrNull,
 }));
 export type ChannelTest = Infer<typeof channelTestSchema>;
 
-/** The response to GET /api/v1/groups/:name/notifications. */
 export const notificationsDocumentSchema = documentSchema(() => ({
+  /** The name of the group. */
   group: string,
   /** The responding monitor. */
   monitor: string,
+  /** One entry for each [configured channel](../guides/notifications.md). */
   channels: z.array(channelDocumentSchema),
 }));
 export type NotificationsDocument = Infer<typeof notificationsDocumentSchema>;
 
-/** The response to POST /api/v1/groups/:name/notifications/test. */
 export const notificationTestDocumentSchema = documentSchema(() => ({
+  /** The name of the group. */
   group: string,
-  /** The monitor that sent the test events. */
+  /** The responding monitor. Only this monitor sends the test events. */
   monitor: string,
+  /** The result for each channel. */
   tests: z.array(channelTestSchema),
 }));
 export type NotificationTestDocument = Infer<typeof notificationTestDocumentSchema>;

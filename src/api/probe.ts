@@ -1,22 +1,29 @@
 // Health checks of this monitor and its local server, for load balancers.
 
+import * as z from 'zod/mini';
 import { hostOf, type GroupSnapshot, type Fault, type ServerSnapshot, type View } from '../../sentinel/index.js';
 import { NOT_READY } from '../engines/member/member-state.js';
 import { statusText } from '../texts/status-text.js';
 import { muteText } from '../texts/voting-text.js';
-import { groupStatus, isDrained, type GroupStatus } from './group-status.js';
+import { groupStatus, GROUP_STATUSES, isDrained } from './group-status.js';
+import { documentSchema, numberOrNull, orNull, string, stringOrNull, type Infer } from './schema.js';
 
 /** The body of a response to a load balancer's health check. */
-export interface ProbeDocument {
-  readonly group: string;
-  readonly state: GroupStatus;
-  /** Null unless the host has exactly one server of the group. */
-  readonly server: string | null;
-  readonly role: 'master' | 'replica' | null;
-  readonly lag_bytes: number | null;
-  /** The server's status, as shown in the table. */
-  readonly text: string;
-}
+export const probeDocumentSchema = documentSchema(() => ({
+  /** The name of the group. */
+  group: string,
+  /** The [overall health](#group-health) of the group. */
+  state: z.enum(GROUP_STATUSES),
+  /** The local server; null unless the host has exactly one server of the group. */
+  server: stringOrNull,
+  /** Its role according to the group state. */
+  role: orNull(z.enum(['master', 'replica'])),
+  /** How far it is behind the master; null if unknown, and for the master. */
+  lag_bytes: numberOrNull,
+  /** Its [status](status.md), as shown in the table. */
+  text: string,
+}));
+export type ProbeDocument = Infer<typeof probeDocumentSchema>;
 
 export function probeDocument(snapshot: GroupSnapshot, local: LocalServer | null): ProbeDocument {
   return {
@@ -29,12 +36,13 @@ export function probeDocument(snapshot: GroupSnapshot, local: LocalServer | null
   };
 }
 
-/** The response to `/healthz`. */
-export interface HealthDocument {
-  readonly status: 'ok' | 'failing';
-  /** One sentence for each group in which this monitor cannot vote. */
-  readonly reasons: readonly string[];
-}
+export const healthDocumentSchema = documentSchema(() => ({
+  /** `ok` with status 200, or `failing` with status 503. */
+  status: z.enum(['ok', 'failing']),
+  /** One sentence for each group in which this monitor cannot vote, prefixed with the group's name. */
+  reasons: z.array(string),
+}));
+export type HealthDocument = Infer<typeof healthDocumentSchema>;
 
 /**
  * Checks only that the monitor can vote. HTTP shares its thread, so any response proves that the event loop is running.

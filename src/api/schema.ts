@@ -1,5 +1,6 @@
 // Building blocks for the schemas of JSON documents. A schema defines a document once: the monitor builds values of the
-// inferred type, and `ts` validates responses against it.
+// inferred type, `ts` validates responses against it, and `npm run docs` turns the doc comments of its fields into the
+// tables of docs/reference/http.md. Those comments are Markdown, with links relative to that page.
 
 import * as z from 'zod/mini';
 

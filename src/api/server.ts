@@ -11,32 +11,61 @@ import { boolean, documentSchema, number, numberOrNull, orNull, string, stringOr
 
 /** The fields up to `last_changed_seconds` form the server's row in the table. */
 export const serverDocumentSchema = documentSchema(() => ({
+  /** The name of the server: its host, with the port if the host is ambiguous. */
   server: string,
+  /** Its role according to the group state; null until there is one. */
   role: orNull(z.enum(['master', 'replica'])),
-  /** Present if the group has a custom label for the role. */
+  /**
+   * Present if the group has a custom label for the role. In an active-active group, every member has the role `master`
+   * and the label `active`.
+   */
   role_label: z.optional(string),
+  /** The master of the group. */
   master: stringOrNull,
   /** On the master: every other server, in the configured order. Empty on the others. */
   replicas: z.array(string),
+  /** The status on which the monitors agree. */
   status: factDocumentSchema,
+  /** Whether the status is `ok`. */
   is_ok: boolean,
-  /** Time since the master or the order last changed. It differs between servers only in an active-active group. */
+  /** The time since the master or the order last changed. It differs between servers only in an active-active group. */
   last_changed_seconds: numberOrNull,
+  /** The address of the server. */
   host: string,
+  /** The port of the server. */
   port: number,
+  /** The monitor on the same host, if any. */
   local_monitor: stringOrNull,
+  /** Lower values are preferred for promotion, but a server with 0 is never promoted. */
   priority: numberOrNull,
-  position: orNull(z.object({ lineage: string, offset: number })),
+  /** Its position in the replication stream. */
+  position: orNull(
+    z.object({
+      /** An unbroken sequence of writes: a replication ID in Redis, a timeline in PostgreSQL. */
+      lineage: string,
+      /** The offset within the lineage. */
+      offset: number,
+    }),
+  ),
+  /** How far it is behind the master; null if unknown, and for the master. */
   lag_bytes: numberOrNull,
-  /** State of a replica's link to its master; null on a master. */
+  /** The state of a replica's link to its master; null on a master. */
   link: orNull(z.enum(['up', 'down'])),
+  /** The epoch of the group state. */
   epoch: number,
+  /** Whether a quorum considers it down. */
   is_odown: boolean,
+  /** Identifies the server process; changes on restart. */
   instance: stringOrNull,
-  /** Engine-specific values, if any. */
+  /**
+   * PostgreSQL only: `version`, `timeline`, `slots` and `kept_wal_bytes`; on a primary also `flushed`, `synchronous`
+   * and `standbys`; on a standby `received`, `replayed` and `lag_seconds`. See [`ts show
+   * server`](ts.md#ts-show-server).
+   */
   details: z.optional(z.record(string, z.union([string, number]))),
-  /** Time since the server last replied to the responding monitor. */
+  /** The time since the server last replied to the responding monitor. */
   last_reply_seconds: numberOrNull,
+  /** Each live monitor's view of the server. */
   evidence: z.array(evidenceDocumentSchema),
 }));
 export type ServerDocument = Infer<typeof serverDocumentSchema>;
@@ -95,15 +124,23 @@ function linkOf({ role, isLinked }: ServerSnapshot): 'up' | 'down' | null {
 
 /** One monitor's view of one server. */
 const evidenceDocumentSchema = documentSchema(() => ({
+  /** The observing monitor. */
   monitor: string,
-  /** The fault, the evidence of a failure, or `ok`. */
+  /** `ok`, or a `fault` or `evidence` value as in a [server status](#server-statuses). */
   status: string,
+  /** A description of the fault, if any. */
   detail: stringOrNull,
+  /** Whether that monitor considers the server down. */
   is_down: boolean,
+  /** The role that the server reports. */
   role: orNull(z.enum(['master', 'replica'])),
+  /** The server from which it replicates. */
   follows: stringOrNull,
+  /** The state of a replica's link to its master. */
   link: orNull(z.enum(['up', 'down'])),
+  /** Whether it is copying the master's data. */
   is_syncing: boolean,
+  /** The time since the server last replied to that monitor. */
   last_reply_seconds: numberOrNull,
 }));
 export type EvidenceDocument = Infer<typeof evidenceDocumentSchema>;

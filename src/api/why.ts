@@ -8,18 +8,22 @@ import { timelineEntrySchema } from './history.js';
 import { documentSchema, numberOrNull, string, type Infer } from './schema.js';
 
 export const whyDocumentSchema = documentSchema(() => ({
+  /** The name of the group. */
   group: string,
   /** The responding monitor. */
   monitor: string,
-  /** `servers`: Quorate only watches the group, so the lists below are empty. */
+  /**
+   * `servers` for a [watched group](../concepts/watched-groups.md), in which case `servers`, `hosts` and `budget` are
+   * empty.
+   */
   elected_by: z.enum(['monitors', 'servers']),
   /** The last master change, and the last outage since then that did not lead to a failover. */
   history: z.array(timelineEntrySchema),
-  /** Whether each server would be promoted now. */
+  /** Whether each `server` would be promoted now. */
   servers: z.array(factSchemaWith({ server: string })),
-  /** The effect of losing each host. Empty while the master is down or changing. */
+  /** The effect of losing each `host`. Empty while the master is down or changing. */
   hosts: z.array(factSchemaWith({ host: string })),
-  /** Empty if no server could take over. */
+  /** The phases of a failover after the loss of the master's host. Empty if no server could take over. */
   budget: z.array(budgetDocumentSchema),
 }));
 export type WhyDocument = Infer<typeof whyDocumentSchema>;
@@ -44,6 +48,7 @@ export function whyDocument({ forecast, last, ...known }: WhySource): WhyDocumen
 
 /** One phase of a failover. */
 const budgetDocumentSchema = documentSchema(() => ({
+  /** The phase, as explained under [`ts why`](ts.md#ts-why). */
   phase: z.enum(['detect', 'fence', 'vote', 'promote', 'address']),
   /** The current upper bound; null if the phase does not apply to this group. */
   max_ms: numberOrNull,

@@ -110,19 +110,19 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
   const { Metrics } = await import('../ports/metrics/metrics.js');
   const { LagHistory } = await import('../ports/page/lag-history.js');
   const { createHttpServer } = await import('../ports/http/server.js');
-  const { ownHostNames } = await import('../ports/http/host-names.js');
+  const { localHostNames } = await import('../ports/http/host-names.js');
   const diagnosis = await openDiagnosis(options, shared);
   const metrics = new Metrics(shared);
   const lag = new LagHistory(shared);
   const scheduler = putFailoverFirst(shared);
-  const ownNames = [config.name, ...config.httpNames, ...ownHostNames(hostname(), readIfExists(RESOLV_CONF))];
+  const allowedHosts = [config.name, ...config.httpNames, ...localHostNames(hostname(), readIfExists(RESOLV_CONF))];
   const server = createHttpServer({
     ...shared,
     scheduler,
     diagnosis,
     host,
     port,
-    ownNames,
+    allowedHosts,
     secrets: credentials.secrets,
     metrics,
     lag,

@@ -40,11 +40,11 @@ export class ConnectionLimits {
   /** Evicts another connection if necessary. Returns false if none can be evicted. */
   admit(connection: LimitedConnection): boolean {
     const { max, maxPerSender, onFull } = this.#options;
-    const own = this.#senders.get(connection.sender);
-    const isOwnFull = own !== undefined && own.connections.size >= maxPerSender;
-    if (isOwnFull || this.#bufferedBy.size >= max) {
-      const [sender, usage] = isOwnFull ? [connection.sender, own] : this.#busiestSender();
-      onFull(isOwnFull ? 'connections_per_sender' : 'connections', sender);
+    const existing = this.#senders.get(connection.sender);
+    const isSenderFull = existing !== undefined && existing.connections.size >= maxPerSender;
+    if (isSenderFull || this.#bufferedBy.size >= max) {
+      const [sender, usage] = isSenderFull ? [connection.sender, existing] : this.#busiestSender();
+      onFull(isSenderFull ? 'connections_per_sender' : 'connections', sender);
       if (!evictIdlest(usage)) return false;
     }
     const usage = this.#senders.get(connection.sender) ?? { connections: new Set(), bufferedBytes: 0 };
@@ -77,7 +77,7 @@ export class ConnectionLimits {
     return usage.bufferedBytes <= Math.min(fairShare, MAX_BUFFERED_BYTES_PER_SENDER);
   }
 
-  #busiestSender(): readonly [sender: string, crowd: SenderUsage] {
+  #busiestSender(): readonly [sender: string, usage: SenderUsage] {
     let largest: readonly [string, SenderUsage] = ['', { connections: new Set(), bufferedBytes: 0 }];
     for (const entry of this.#senders) if (entry[1].connections.size > largest[1].connections.size) largest = entry;
     return largest;

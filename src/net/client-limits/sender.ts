@@ -13,7 +13,7 @@ export function senderOf({ remoteAddress }: Ends): string {
   return address.includes(':') ? `${networkOf(address)}::/64` : address;
 }
 
-export function isOwnHost({ remoteAddress, localAddress }: Ends): boolean {
+export function isLocalClient({ remoteAddress, localAddress }: Ends): boolean {
   const remote = plainAddress(remoteAddress);
   return isLoopback(remote) || (remote !== '' && remote === plainAddress(localAddress));
 }

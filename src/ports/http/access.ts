@@ -1,116 +1,150 @@
+// Authorizes admin requests. With a cluster secret, each request is signed together with a single-use nonce; without one,
+// only local clients are accepted.
+
+import { createHmac, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
-import type { Request, RequestHandler } from 'express';
-import { connectedTo, isOwnHost } from '../../net/client-limits/sender.js';
-import { AppError } from '../../platform/errors.js';
-import type { Timers } from '../../platform/timers.js';
-import { createNonces, NONCE_LIFE_MS } from './nonces.js';
+import type { Request } from 'express';
 import type { NonceDocument } from '../../api/change.js';
-import { USER_HEADER } from '../../api/signed-request.js';
 import { digestOf, isSigned, readClaim, type Claim } from '../../api/signature.js';
+import { USER_HEADER } from '../../api/signed-request.js';
+import { connectedTo, isLocalClient } from '../../net/client-limits/sender.js';
+import { AppError } from '../../platform/errors.js';
+import { constantTimeEqual } from '../../platform/secrets.js';
+import type { Timers } from '../../platform/timers.js';
 
 export interface AccessOptions {
-  /** The monitors' common secrets; without any, changes come from this host only. */
+  /** The cluster secrets. If there are none, only local clients can make changes. */
   readonly secrets: () => readonly string[];
   readonly timers: Timers;
 }
 
-/** Checks which clients may make changes over HTTP. */
-export interface Access {
-  readonly issueNonce: () => NonceDocument;
-  /**
-   * Lets a request through if it is signed with a common secret: a change, or a question that needs the same right.
-   * Otherwise the error is AppError E_UNAUTHORIZED.
-   */
-  readonly require: RequestHandler;
-  /** For the parser of the body: throws AppError E_UNAUTHORIZED when another body was signed. */
-  readonly verifyBody: (request: IncomingMessage, response: unknown, body: Buffer) => void;
-  readonly operatorOf: (request: IncomingMessage) => Operator;
-}
-
-/** Who sends a request. */
-export interface Operator {
-  /** The name that the client gave, for the log; null without one. */
+/** The sender of a request, for the audit log. */
+interface Operator {
+  /** The name that the client claims, if any. */
   readonly user: string | null;
   readonly isSigned: boolean;
 }
 
-/** Remembers which nonces were spent. */
-export function createAccess({ secrets, timers }: AccessOptions): Access {
-  const nonces = createNonces(timers);
-  const claims = new WeakMap<IncomingMessage, Claim>();
+export class Access {
+  readonly #secrets: () => readonly string[];
+  readonly #nonces: Nonces;
+  readonly #claims = new WeakMap<IncomingMessage, Claim>();
 
-  const refusalOf = (request: Request): AppError | null => {
-    const known = secrets();
-    if (known.length === 0) return localRefusal(request);
+  constructor({ secrets, timers }: AccessOptions) {
+    this.#secrets = secrets;
+    this.#nonces = new Nonces(timers);
+  }
+
+  issueNonce(): NonceDocument {
+    return { nonce: this.#nonces.issue(), expires_in_seconds: NONCE_TTL_MS / 1000 };
+  }
+
+  /** Throws AppError E_UNAUTHORIZED. The body has not been read yet, and is checked by `verifyBody`. */
+  authorize(request: Request): void {
+    const secrets = this.#secrets();
+    if (secrets.length === 0) return requireLocalClient(request);
     const claim = readClaim(request.get('authorization') ?? '');
-    if (claim === null)
-      return unauthorized('accepts such requests only when they are signed with its secret', SIGN_HINT);
+    if (claim === null) throw unauthorized('this request must be signed with the cluster secret', SIGN_HINT);
     const { method, originalUrl: path, socket } = request;
     const monitor = connectedTo(socket);
-    if (!isSigned({ ...claim, method, path, monitor }, claim, known)) {
-      return unauthorized(`is ${monitor} and has another secret than the signer of this request`, SECRET_HINT);
-    }
-    if (!nonces.spend(claim.nonce))
-      return unauthorized('did not issue this nonce, or issued it too long ago', NONCE_HINT);
-    claims.set(request, claim);
-    return null;
-  };
+    if (!isSigned({ ...claim, method, path, monitor }, claim, secrets))
+      throw unauthorized(`the signature does not match the secret of ${monitor}`, SECRET_HINT);
+    if (!this.#nonces.spend(claim.nonce))
+      throw unauthorized('the nonce is unknown, expired or already used', NONCE_HINT);
+    this.#claims.set(request, claim);
+  }
 
-  return {
-    issueNonce: () => ({ nonce: nonces.issue(), expires_in_seconds: NONCE_LIFE_MS / 1000 }),
-    require: (request, _response, next) => next(refusalOf(request) ?? undefined),
-    verifyBody: (request, _response, body) => {
-      const claim = claims.get(request);
-      if (claim !== undefined && claim.digest !== digestOf(body)) {
-        throw unauthorized('was sent another body than the one that was signed', SIGN_HINT);
-      }
-    },
-    operatorOf: (request) => {
-      const claim = claims.get(request);
-      if (claim !== undefined) return { user: readable(claim.user), isSigned: true };
-      const name = request.headers[USER_HEADER.toLowerCase()];
-      return { user: typeof name === 'string' && USER_NAME.test(name) ? readable(name) : null, isSigned: false };
-    },
-  };
+  /** Throws AppError E_UNAUTHORIZED if a different body was signed. */
+  verifyBody(request: IncomingMessage, body: Buffer): void {
+    const claim = this.#claims.get(request);
+    if (claim !== undefined && claim.digest !== digestOf(body))
+      throw unauthorized('the body does not match the signed digest', SIGN_HINT);
+  }
+
+  operatorOf(request: IncomingMessage): Operator {
+    const claim = this.#claims.get(request);
+    if (claim !== undefined) return { user: decodeUser(claim.user), isSigned: true };
+    const name = request.headers[USER_HEADER.toLowerCase()];
+    return { user: typeof name === 'string' && USER_NAME.test(name) ? decodeUser(name) : null, isSigned: false };
+  }
 }
 
-/** A header has no letters such as "ü", so clients may write them as in a URL. */
-function readable(name: string): string {
+/** Generous, to allow for slow hosts and networks. A request normally follows its nonce immediately. */
+export const NONCE_TTL_MS = 60_000;
+
+/**
+ * Single-use nonces, which prevent the replay of an intercepted request. Issued nonces are not stored: each carries its
+ * timestamp and a MAC, so unauthenticated clients can request any number. Spent nonces are stored until they expire, and
+ * only a signed request can spend one.
+ */
+export class Nonces {
+  readonly #timers: Timers;
+  readonly #key = randomBytes(32);
+  /** The expiry time of each spent nonce, in the order of spending. */
+  readonly #spent = new Map<string, number>();
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
+
+  issue(): string {
+    return this.#sign(String(Math.floor(this.#timers.nowMs())), randomBytes(16).toString('hex'));
+  }
+
+  /** False if the nonce was not issued by this process, has expired, or was already spent. */
+  spend(nonce: string): boolean {
+    const nowMs = this.#timers.nowMs();
+    for (const [old, expiresAtMs] of this.#spent) {
+      if (expiresAtMs > nowMs) break;
+      this.#spent.delete(old);
+    }
+    const [issuedAtMs = '', salt = ''] = nonce.split('.');
+    if (!constantTimeEqual(nonce, this.#sign(issuedAtMs, salt))) return false;
+    const expiresAtMs = Number(issuedAtMs) + NONCE_TTL_MS;
+    if (expiresAtMs <= nowMs || this.#spent.has(nonce)) return false;
+    this.#spent.set(nonce, expiresAtMs);
+    return true;
+  }
+
+  #sign(issuedAtMs: string, salt: string): string {
+    const mac = createHmac('sha256', this.#key).update(`${issuedAtMs}.${salt}`).digest('hex');
+    return `${issuedAtMs}.${salt}.${mac.slice(0, 32)}`;
+  }
+}
+
+const SIGN_HINT =
+  'Run ts as a user who can read the secret_file named in quorate.yaml. ts request can sign any request.';
+const SECRET_HINT =
+  "Compare secret_file on both hosts, and connect to the monitor's own address, not through a tunnel or proxy.";
+const NONCE_HINT = 'Get a new nonce from GET /api/v1/nonce for each request, and use it immediately.';
+const LOCAL_HINT =
+  "Set secret_file in quorate.yaml on every host, or run the command on the monitor's host and use its IP address.";
+
+function requireLocalClient({ socket, headers }: Request): void {
+  if (isLocalClient(socket) && isNumericHost(headers.host ?? '')) return;
+  throw unauthorized('without a cluster secret, this request is accepted only from the local host', LOCAL_HINT);
+}
+
+/** Prevents DNS rebinding: a web page whose name resolves to this host must not make changes through a local browser. */
+function isNumericHost(header: string): boolean {
+  const host = header.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
+  return host === 'localhost' || isIP(host) !== 0;
+}
+
+function unauthorized(message: string, hint: string): AppError {
+  return new AppError('E_UNAUTHORIZED', message, { hint });
+}
+
+/** The same syntax as in a signed request. */
+const USER_NAME = /^[!#-~]{1,128}$/;
+
+/** Headers are ASCII, so clients percent-encode other characters. */
+function decodeUser(name: string): string {
   try {
     const decoded = decodeURIComponent(name);
     return /\p{C}/u.test(decoded) ? name : decoded;
   } catch {
     return name;
   }
-}
-
-/** As in a signed request. */
-const USER_NAME = /^[!#-~]{1,128}$/;
-
-const SIGN_HINT =
-  'Use ts on a host whose quorate.yaml names the same secret_file, as a user who may read it; ts request sends any request.';
-const SECRET_HINT =
-  'Compare secret_file on both hosts, and name the monitor by its own address, not by that of a tunnel or a proxy.';
-const NONCE_HINT = 'Ask for one with GET /api/v1/nonce for each request, and use it at once.';
-
-function unauthorized(why: string, hint: string): AppError {
-  return new AppError('E_UNAUTHORIZED', `this monitor ${why}`, { hint });
-}
-
-function localRefusal({ socket, headers }: Request): AppError | null {
-  if (isOwnHost(socket) && isNumericHost(headers.host ?? '')) return null;
-  return new AppError(
-    'E_UNAUTHORIZED',
-    'without a common secret this monitor accepts such requests from its own host only',
-    {
-      hint: 'Set secret_file in quorate.yaml on every host, or run the command on the host of the monitor by its address.',
-    },
-  );
-}
-
-/** Stops DNS rebinding: a web page with a name for this host must not send changes through a browser that runs here. */
-function isNumericHost(header: string): boolean {
-  const host = header.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
-  return host === 'localhost' || isIP(host) !== 0;
 }

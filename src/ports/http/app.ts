@@ -13,18 +13,18 @@ import type { Diagnosis } from '../../api/diagnosis.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { Timers } from '../../platform/timers.js';
-import { createAccess } from './access.js';
+import { Access } from './access.js';
 import { createChangeAudit } from './change-audit.js';
 import { errorAnswer } from '../../api/error.js';
 import { createGroupDocuments } from '../../api/group.js';
-import { hasOwnName, requireOwnName } from './host-names.js';
-import { probeKeys, createProbes, PROBE_PATHS } from './probes.js';
-import { refuseOtherKeys, requireText } from './requests.js';
+import { isAllowedHost, requireAllowedHost } from './host-names.js';
+import { PROBES } from './probes.js';
+import { allowQueryKeys, requireText } from './requests.js';
 import { createCaches, type RouteContext } from './route.js';
 import { ROUTES } from './routes.js';
 
 /** The text for a Prometheus scrape. */
-export interface MetricsSource {
+interface MetricsSource {
   text(): Promise<string>;
   readonly contentType: string;
 }
@@ -32,30 +32,31 @@ export interface MetricsSource {
 export interface AppOptions {
   readonly supervisor: Supervisor;
   readonly diagnosis: Diagnosis;
-  /** The monitors' common secrets; without any, changes come from this host only. */
+  /** The cluster secrets. If there are none, only local clients can make changes. */
   readonly secrets: () => readonly string[];
-  /** Names of this monitor that clients may use, besides addresses and names that no stranger can own. */
-  readonly ownNames: readonly string[];
+  /** Accepted in the Host header, in addition to IP addresses and private names. */
+  readonly allowedHosts: readonly string[];
   readonly audit: Audit;
   readonly scheduler: Scheduler;
   readonly timers: Timers;
   readonly metrics: MetricsSource;
   readonly lag: Pick<LagHistory, 'lags'>;
-  /** Where unexpected failures of requests go. */
+  /** Receives unexpected errors. */
   readonly log: Pick<Log, 'error'>;
   readonly nowUnixMs: () => number;
 }
 
 const COMMON_HEADERS = { 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' };
 
-/** Answers the requests to a monitor; it holds nothing open. */
+/** The listener holds no resources. */
 export function createApp(options: AppOptions): RequestListener {
-  const scrape = answerMetrics(options);
+  const scrape = metricsHandler(options);
   const app = createRouter(options, scrape);
   return (request, response) => {
-    if (!isComplete(request)) return refuseRequest(response, 400, 'a request needs a valid path, and the header Host');
-    // Routing costs about as much as the rest of a plain scrape. If it fails, the router tries again and tells the error.
-    const isScrape = request.method === 'GET' && request.url === '/metrics' && hasOwnName(request, options.ownNames);
+    if (!isComplete(request)) return refuseRequest(response, 400, 'a valid path and a Host header are required');
+    // A plain scrape bypasses the router, which would double its cost. On failure, the router retries and reports it.
+    const isScrape =
+      request.method === 'GET' && request.url === '/metrics' && isAllowedHost(request, options.allowedHosts);
     if (isScrape) scrape(request, response).catch(() => void app(request, response));
     else app(request, response);
   };
@@ -83,30 +84,34 @@ function createRouter(options: AppOptions, scrape: RequestHandler): Express {
     response.set(COMMON_HEADERS);
     next();
   });
-  const requireName = requireOwnName(options.ownNames);
-  // Load balancers forward any host name, and learn here only whether the monitor and its server are well.
+  const requireHost = requireAllowedHost(options.allowedHosts);
+  // Probes accept any host name, because load balancers forward whatever they get. They reveal only health.
   addProbes(app, options.supervisor);
-  addRoutes(app, options, requireName, scrape);
-  app.use(requireName, refuseUnknownPath);
-  app.use(answerError(options.log));
+  addRoutes(app, options, requireHost, scrape);
+  app.use(requireHost, refuseUnknownPath);
+  app.use(errorHandler(options.log));
   return app;
 }
 
 function addProbes(app: Express, supervisor: Supervisor): void {
-  const probes = createProbes(supervisor);
-  for (const path of PROBE_PATHS) {
-    const route = app.route(path).all(refuseOtherKeys(probeKeys(path)));
-    route.get(probes[path]).options(probes[path]).all(refuseMethod('GET, HEAD, OPTIONS'));
+  for (const { path, query, handle } of PROBES) {
+    const handler: RequestHandler = (request, response) => handle(supervisor, request, response);
+    const route = app.route(path).all(allowQueryKeys(query));
+    route.get(handler).options(handler).all(refuseMethod('GET, HEAD, OPTIONS'));
   }
 }
 
-function addRoutes(app: Express, options: AppOptions, requireName: RequestHandler, scrape: RequestHandler): void {
+function addRoutes(app: Express, options: AppOptions, requireHost: RequestHandler, scrape: RequestHandler): void {
   const { supervisor, diagnosis, audit, timers, nowUnixMs } = options;
   const nowMs = (): number => timers.nowMs();
-  const access = createAccess(options);
-  const { begin, admit } = createChangeAudit({ audit, operatorOf: access.operatorOf, nowMs });
-  const verify = (request: IncomingMessage, response: unknown, body: Buffer): void => {
-    access.verifyBody(request, response, body);
+  const access = new Access(options);
+  const { begin, markAuthorized } = createChangeAudit({ audit, access, nowMs });
+  const authorize: RequestHandler = (request, _response, next) => {
+    access.authorize(request);
+    next();
+  };
+  const verify = (request: IncomingMessage, _response: unknown, body: Buffer): void => {
+    access.verifyBody(request, body);
     requireText(body);
   };
   const readBody = express.json({ limit: '64kb', inflate: false, verify });
@@ -120,14 +125,14 @@ function addRoutes(app: Express, options: AppOptions, requireName: RequestHandle
     caches: createCaches(supervisor, nowMs),
     documentOf: createGroupDocuments(options),
   };
-  for (const { method, path, right, query = [], body, handle } of ROUTES) {
+  for (const { method, path, permission, query = {}, body, handle } of ROUTES) {
     const route = app.route(path);
     const use = (...handlers: RequestHandler[]) => route[METHODS[method]](handlers);
     // Auditing comes first, so that it records every refusal.
-    if (right === 'admin') use(begin);
-    if (right !== 'public') route.all(requireName);
-    if (path.startsWith('/api/')) route.all(refuseOtherKeys(query));
-    if (right === 'admin') use(access.require, admit);
+    if (permission === 'admin') use(begin);
+    if (permission !== 'public') route.all(requireHost);
+    if (path.startsWith('/api/')) route.all(allowQueryKeys(Object.keys(query)));
+    if (permission === 'admin') use(authorize, markAuthorized);
     if (body !== undefined) use(readBody);
     use(async (request, response, next) => {
       const result = handle({ ...context, request, response, next });
@@ -141,12 +146,12 @@ function addRoutes(app: Express, options: AppOptions, requireName: RequestHandle
 
 const METHODS = { GET: 'get', PUT: 'put', POST: 'post' } as const;
 
-/** Scrapes within this time get the same text. */
-const SCRAPE_LIFE_MS = 500;
+/** Scrapes within this interval share one response. */
+const SCRAPE_TTL_MS = 500;
 
-function answerMetrics({ metrics, timers }: AppOptions) {
+function metricsHandler({ metrics, timers }: AppOptions) {
   const load = async (): Promise<Buffer> => Buffer.from(await metrics.text());
-  const scrapes = new SingleFlightCache({ load, nowMs: () => timers.nowMs(), minTtlMs: SCRAPE_LIFE_MS });
+  const scrapes = new SingleFlightCache({ load, nowMs: () => timers.nowMs(), minTtlMs: SCRAPE_TTL_MS });
   return async (_request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const bytes = await scrapes.get('');
     response.writeHead(200, { 'Content-Type': metrics.contentType, 'Content-Length': bytes.length, ...COMMON_HEADERS });
@@ -156,18 +161,20 @@ function answerMetrics({ metrics, timers }: AppOptions) {
 
 function refuseMethod(allowed: string): RequestHandler {
   return (request, response) => {
-    const usage = new AppError('E_USAGE', `${request.method} is not possible here`, { hint: `Use ${allowed}.` });
+    const usage = new AppError('E_USAGE', `method ${request.method} is not allowed`, { hint: `Use ${allowed}.` });
     response.status(405).set('Allow', allowed).json(errorAnswer(usage).document);
   };
 }
 
 function refuseUnknownPath(_request: Request, response: Response): void {
-  const paths = [...ROUTES.map(({ method, path }) => `${method} ${path}`), ...PROBE_PATHS].join(', ');
-  const usage = new AppError('E_USAGE', 'there is nothing at this path', { hint: `There is ${paths}.` });
+  const paths = [...ROUTES.map(({ method, path }) => `${method} ${path}`), ...PROBES.map(({ path }) => path)].join(
+    ', ',
+  );
+  const usage = new AppError('E_USAGE', 'unknown path', { hint: `Available routes: ${paths}.` });
   response.status(404).json(errorAnswer(usage).document);
 }
 
-function answerError(log: Pick<Log, 'error'>) {
+function errorHandler(log: Pick<Log, 'error'>) {
   return (error: unknown, request: Request, response: Response, _next: NextFunction): void => {
     const { status, document } = errorAnswer(error);
     if (status === 500) log.error({ err: error, method: request.method, path: request.path }, 'http request failed');

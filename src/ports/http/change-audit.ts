@@ -1,66 +1,66 @@
+// Writes an audit line for each admin request when it completes, even if the client has disconnected.
+
 import type { Request, RequestHandler } from 'express';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { Audit } from '../../net/client-limits/audit.js';
 import type { ErrorDocument } from '../../api/error.js';
 import type { ChannelTest, NotificationTestDocument } from '../../api/notifications.js';
-import type { Operator } from './access.js';
-import { Gate } from './gate/gate.js';
+import type { Access } from './access.js';
+import { HttpConnection } from './connection.js';
 
-/** Logs each request for a change when it has ended, even if the client has gone. */
-export interface ChangeAudit {
-  /** Runs before everything that can refuse the request. */
+interface ChangeAudit {
+  /** Must precede every handler that can reject the request. */
   readonly begin: RequestHandler;
-  /** Runs after the check of the client's rights. */
-  readonly admit: RequestHandler;
+  /** Runs after authorization. */
+  readonly markAuthorized: RequestHandler;
 }
 
-/** Characters of a body that the log shows. */
-const SHOWN_CHARACTERS = 512;
+/** Longer bodies are truncated in the log. */
+const MAX_LOGGED_CHARACTERS = 512;
 
-export interface ChangeAuditOptions {
+interface ChangeAuditOptions {
   readonly audit: Audit;
-  readonly operatorOf: (request: Request) => Operator;
+  readonly access: Access;
   readonly nowMs: () => number;
 }
 
-/** Makes the two handlers. */
-export function createChangeAudit({ audit, operatorOf, nowMs }: ChangeAuditOptions): ChangeAudit {
-  const admitted = new WeakSet<Request>();
+export function createChangeAudit({ audit, access, nowMs }: ChangeAuditOptions): ChangeAudit {
+  const authorized = new WeakSet<Request>();
   return {
     begin: (request, response, next) => {
-      const beganAtMs = nowMs();
+      const startedAtMs = nowMs();
       const { remoteAddress = '?', remotePort = 0 } = request.socket;
       const { name } = request.params;
-      const answer = response.json.bind(response);
+      const respond = response.json.bind(response);
       response.json = (document: Partial<ErrorDocument & NotificationTestDocument>) => {
         const error = document.error ?? failureOf(document.tests);
-        const { user, isSigned } = operatorOf(request);
+        const { user, isSigned } = access.operatorOf(request);
         audit.write({
           port: 'HTTP',
-          by: !admitted.has(request) ? null : isSigned ? 'secret' : 'local',
+          by: !authorized.has(request) ? null : isSigned ? 'secret' : 'local',
           ...(user === null ? {} : { user }),
           from: joinAddress(remoteAddress, remotePort),
           request: `${request.method} ${request.path}`,
           group: name === undefined ? null : String(name),
-          args: JSON.stringify(request.body)?.slice(0, SHOWN_CHARACTERS) ?? '',
+          args: JSON.stringify(request.body)?.slice(0, MAX_LOGGED_CHARACTERS) ?? '',
           outcome: error?.code ?? 'done',
           ...(error === undefined ? {} : { text: error.message }),
-          durationMs: Math.round(nowMs() - beganAtMs),
+          durationMs: Math.round(nowMs() - startedAtMs),
         });
-        return answer(document);
+        return respond(document);
       };
       next();
     },
-    admit: (request, _response, next) => {
-      admitted.add(request);
-      // A client that may make changes keeps its connection when the port is full.
-      if (request.socket instanceof Gate) request.socket.isTrusted = true;
+    markAuthorized: (request, _response, next) => {
+      authorized.add(request);
+      // An authorized client is exempt from eviction when the port is full.
+      if (request.socket instanceof HttpConnection) request.socket.isTrusted = true;
       next();
     },
   };
 }
 
-/** A test of the notifications is answered without an error, whatever it finds. */
+/** A notification test responds with 200 even if it fails. */
 function failureOf(tests: readonly ChannelTest[] | undefined): { code: 'failed'; message: string } | undefined {
   if (tests?.length === 0) return { code: 'failed', message: 'no channel is configured' };
   const problems = tests?.flatMap(({ channel, problem }) => (problem === null ? [] : `${channel}: ${problem}`)) ?? [];

@@ -1,40 +1,34 @@
+// Validates the Host header. Otherwise a web page could point its own name at this address, and read the responses
+// through a browser inside the network (DNS rebinding).
+
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import type { RequestHandler } from 'express';
 import { AppError } from '../../platform/errors.js';
 
-/** Endings that nobody can own in the public DNS. */
-const PRIVATE_ENDINGS = ['.localhost', '.local', '.internal', '.lan', '.home.arpa'];
+/** Suffixes that cannot be registered in the public DNS. */
+const PRIVATE_SUFFIXES = ['.localhost', '.local', '.internal', '.lan', '.home.arpa'];
 
-/**
- * Refuses requests for a host name that is not the monitor's. Otherwise a web page could point its own name at this
- * address, and read the answers through a browser inside the network (DNS rebinding). Throws AppError E_HOST_NAME.
- */
-export function requireOwnName(ownNames: readonly string[]): RequestHandler {
+/** Rejects other host names with AppError E_HOST_NAME. */
+export function requireAllowedHost(allowedHosts: readonly string[]): RequestHandler {
   return (request, _response, next) => {
-    if (hasOwnName(request, ownNames)) return next();
+    if (isAllowedHost(request, allowedHosts)) return next();
     const name = nameIn(request.headers.host ?? '');
-    next(
-      new AppError(
-        'E_HOST_NAME',
-        `this monitor does not know itself by the name ${JSON.stringify(name.slice(0, 256))}`,
-        {
-          hint: 'Ask it by its address, or add the name to monitor.http_names in its quorate.yaml.',
-        },
-      ),
-    );
+    throw new AppError('E_HOST_NAME', `the host name ${JSON.stringify(name.slice(0, 256))} is not allowed`, {
+      hint: "Use the monitor's IP address, or add the name to monitor.http_names in its quorate.yaml.",
+    });
   };
 }
 
-/** Whether the request names this monitor, or a name that no stranger can own. */
-export function hasOwnName({ headers }: IncomingMessage, ownNames: readonly string[]): boolean {
+/** IP addresses and names that an attacker cannot register are always allowed. */
+export function isAllowedHost({ headers }: IncomingMessage, allowedHosts: readonly string[]): boolean {
   const name = nameIn(headers.host ?? '');
-  const isSafe = isIP(name) !== 0 || !name.includes('.') || PRIVATE_ENDINGS.some((ending) => name.endsWith(ending));
-  return isSafe || ownNames.some((own) => own.toLowerCase() === name);
+  const isSafe = isIP(name) !== 0 || !name.includes('.') || PRIVATE_SUFFIXES.some((suffix) => name.endsWith(suffix));
+  return isSafe || allowedHosts.some((allowed) => allowed.toLowerCase() === name);
 }
 
-/** The names of a host in its own network: with and without the search domains. */
-export function ownHostNames(hostName: string, resolvConf: string): readonly string[] {
+/** The host name, and its first label combined with each search domain. */
+export function localHostNames(hostName: string, resolvConf: string): readonly string[] {
   const [first = hostName] = hostName.split('.');
   const domains = [...resolvConf.matchAll(/^(?:search|domain)[ \t]+(.+)$/gm)].flatMap(([, names = '']) =>
     names.trim().split(/\s+/),
@@ -42,7 +36,7 @@ export function ownHostNames(hostName: string, resolvConf: string): readonly str
   return [hostName, ...domains.map((domain) => `${first}.${domain}`)];
 }
 
-/** Without the port, the brackets of an IPv6 address and the dot at the end of a full name. */
+/** Strips the port, the brackets of an IPv6 address and a trailing dot. */
 function nameIn(header: string): string {
   return header
     .replace(/:\d*$/, '')

@@ -70,11 +70,19 @@ function durationField(min: string, max: string) {
 
 export const emptyBody = { schema: z.strictObject({}), example: '{}' };
 
-export const serverBody = { schema: z.strictObject({ server: addressField }), example: '{"server": "10.0.0.5"}' };
+export const serverBody = {
+  schema: z.strictObject({
+    /** The server whose diverged writes are discarded. */
+    server: addressField,
+  }),
+  example: '{"server": "10.0.0.5"}',
+};
 
 export const pauseBody = {
   schema: z.strictObject({
+    /** The length of the pause, from `1m` to `7d`. */
     for: durationField('1m', '7d'),
+    /** One line of at most 256 characters. */
     reason: z.pipe(z.string('must be a string').check(z.trim()), lineField(1, 256)),
   }),
   example: '{"for": "30m", "reason": "new disks"}',
@@ -84,8 +92,11 @@ export const pauseBody = {
 export const drainBody = {
   schema: z.pipe(
     z.strictObject({
+      /** Who is draining the host. One line of at most 128 characters. */
       owner: z.prefault(lineField(1, 128), 'api'),
+      /** One line of at most 4096 characters. */
       reason: z.prefault(lineField(0, 4096), ''),
+      /** Overrides a drain by another owner. */
       force: z.prefault(z.boolean('must be true or false'), false),
     }),
     z.transform(({ owner, reason, force }) => ({ owner, reason, isForced: force })),
@@ -97,6 +108,7 @@ const ORDER_ERROR = `must be a list of 1 to ${MAX_MEMBERS} addresses`;
 
 export const orderBody = {
   schema: z.strictObject({
+    /** The servers of the group, with the intended master first. */
     order: z
       .array(z.string(ORDER_ERROR), ORDER_ERROR)
       .check(z.minLength(1, ORDER_ERROR), z.maxLength(MAX_MEMBERS, ORDER_ERROR)),
@@ -112,8 +124,11 @@ const BYTES_ERROR = 'must be a whole number, 0 or more';
 
 export const failoverBody = {
   schema: z.strictObject({
+    /** How many bytes of acknowledged writes may be lost; none by default. The three fields are mutually exclusive. */
     accept_loss_bytes: z.optional(z.int(BYTES_ERROR).check(z.gte(0, BYTES_ERROR))),
+    /** If the master is lost, promotes this server regardless of its data. */
     force: z.optional(addressField),
+    /** Allows only a switchover, so the request is refused if the master is down. */
     planned: z.optional(z.literal(true, 'must be true')),
   }),
   example: '{"accept_loss_bytes": 0}',
@@ -136,7 +151,16 @@ export function failoverChange(body: BodyOf<typeof failoverBody>, { order }: Gro
 }
 
 export const addBody = {
-  schema: z.partial(z.strictObject({ host: addressField, arbiter: addressField, before: addressField })),
+  schema: z.partial(
+    z.strictObject({
+      /** A host with a server and a monitor. Exactly one of `host` and `arbiter` is required. */
+      host: addressField,
+      /** A host with a monitor but no server. */
+      arbiter: addressField,
+      /** The server before which the new one is placed in the order. */
+      before: addressField,
+    }),
+  ),
   example: '{"host": "10.0.0.8", "before": "10.0.0.6"}',
 };
 
@@ -155,7 +179,13 @@ export function addChange({ host, arbiter, before }: BodyOf<typeof addBody>, sna
   return { kind: 'add', monitor, server, before: serverAt(snapshot, before) };
 }
 
-export const removeBody = { schema: z.strictObject({ host: addressField }), example: '{"host": "10.0.0.7"}' };
+export const removeBody = {
+  schema: z.strictObject({
+    /** The host to remove. */
+    host: addressField,
+  }),
+  example: '{"host": "10.0.0.7"}',
+};
 
 /** Also matches a former member, so that the request can be repeated. */
 export function removeChange({ host: text }: BodyOf<typeof removeBody>, snapshot: GroupSnapshot): Change {
@@ -173,7 +203,7 @@ function usualPort({ order }: GroupSnapshot): number {
   const ports = [...new Set(order.map((server) => splitAddress(server).port))];
   const [only] = ports;
   if (only !== undefined && ports.length === 1) return only;
-  throw new AppError('E_USAGE', 'the servers of this group have several ports', { hint: 'Write HOST:PORT.' });
+  throw new AppError('E_USAGE', 'the servers of this group have several ports', { hint: 'Use HOST:PORT.' });
 }
 
 function monitorAt({ monitors }: GroupSnapshot, host: string): MonitorId | null {
@@ -214,14 +244,14 @@ export function queryOf({ originalUrl }: Pick<Request, 'originalUrl'>): URLSearc
 }
 
 /** Rejects unknown and repeated query parameters, so that a typo cannot yield a plausible response. */
-export function refuseOtherKeys(known: readonly string[]): RequestHandler {
+export function allowQueryKeys(known: readonly string[]): RequestHandler {
   return (request, _response, next) => {
     const keys = [...queryOf(request).keys()];
-    const wrong = keys.find((key, place) => !known.includes(key) || keys.indexOf(key) !== place);
+    const wrong = keys.find((key, index) => !known.includes(key) || keys.indexOf(key) !== index);
     if (wrong === undefined) return next();
-    const problem = known.includes(wrong) ? 'is there twice' : 'is not known here';
-    throw new AppError('E_USAGE', `"${wrong.slice(0, 64)}" after the question mark ${problem}`, {
-      hint: known.length === 0 ? 'Leave it out.' : `Possible: ${known.join(', ')}.`,
+    const problem = known.includes(wrong) ? 'duplicate' : 'unknown';
+    throw new AppError('E_USAGE', `${problem} query parameter "${wrong.slice(0, 64)}"`, {
+      hint: known.length === 0 ? 'This path takes no parameters.' : `Valid parameters: ${known.join(', ')}.`,
     });
   };
 }
@@ -230,11 +260,25 @@ const DEFAULT_LIMIT = 100;
 /** A longer response would block the event loop for too long. */
 const MAX_LIMIT = 1000;
 
+export const LIMIT_QUERY = {
+  limit: `How many of the latest entries to return: ${DEFAULT_LIMIT} by default, and at most ${MAX_LIMIT}.`,
+};
+
 export function limitOf(request: Request): number {
   const limit = queryOf(request).get('limit') ?? String(DEFAULT_LIMIT);
   if (/^[1-9]\d{0,5}$/.test(limit)) return Math.min(Number(limit), MAX_LIMIT);
-  throw new AppError('E_USAGE', `limit is "${limit.slice(0, 64)}"`, { hint: 'Give a number, as in ?limit=100.' });
+  throw new AppError('E_USAGE', `invalid limit "${limit.slice(0, 64)}"`, {
+    hint: 'Use a positive integer, as in ?limit=100.',
+  });
 }
+
+export const PREVIEW_QUERY = {
+  order: 'Previews `PUT .../order` with these comma-separated servers.',
+  accept_loss_bytes: 'Previews a failover that may lose this many bytes.',
+  force: 'Previews the forced promotion of this server.',
+  reset: 'Previews `POST .../members/reset`. Takes no value.',
+  planned: 'Previews a switchover. Takes no value.',
+};
 
 /** The query mirrors the body of the change. An empty query means a failover without data loss. */
 export function previewedChange(request: Request, snapshot: GroupSnapshot): PreviewedChange {

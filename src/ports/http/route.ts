@@ -1,9 +1,11 @@
 // What a route consists of, and what its handler can use.
 
 import type { NextFunction, Request, RequestHandler, Response } from 'express';
+import type * as z from 'zod/mini';
 import { serverId, type GroupSnapshot } from '../../../sentinel/index.js';
 import type { Diagnosis } from '../../api/diagnosis.js';
 import type { GroupDocument } from '../../api/group.js';
+import type { Infer } from '../../api/schema.js';
 import { findSnapshot, type Supervisor } from '../../api/supervisor.js';
 import { whyDocument } from '../../api/why.js';
 import { lastFailover } from '../../events/history/last-failover.js';
@@ -14,36 +16,42 @@ import type { PageHandlers } from '../page/page-handlers.js';
 import type { Access } from './access.js';
 import { parseBody, type BodySchema } from './requests.js';
 
-interface Endpoint {
+interface Endpoint<Schema> {
   readonly path: string;
   /** Markdown, for the route table in docs/reference/http.md. */
   readonly summary: string;
-  /** The accepted query parameters. Below `/api/`, any other is rejected. */
-  readonly query?: readonly string[];
+  /** The accepted query parameters, with their descriptions. Below `/api/`, any other is rejected. */
+  readonly query?: Readonly<Record<string, string>>;
+  /** The schema of the JSON response, which also types the handler. Omitted if the handler responds itself. */
+  readonly response?: Schema;
 }
 
-interface Read<Input> extends Endpoint {
+type Result<Schema> = NoInfer<Infer<Schema> | Promise<Infer<Schema>>>;
+
+interface Read<Input, Schema> extends Endpoint<Schema> {
   readonly method: 'GET';
   /**
    * `public`: any request. `read`: the Host header must name this monitor. `admin`: the request must also be signed
    * (or local, if there is no secret), and is audited.
    */
-  readonly right: 'public' | 'read' | 'admin';
+  readonly permission: 'public' | 'read' | 'admin';
   /** Returns the JSON response, or undefined if it has responded itself. Failures are thrown as AppError. */
-  handle(input: Input): unknown;
+  handle(input: Input): Result<Schema>;
 }
 
 /** Every change requires a JSON body, which a web page of another origin cannot send. */
-interface Write<Input, Body> extends Endpoint {
+interface Write<Input, Body, Schema> extends Endpoint<Schema> {
   readonly method: 'PUT' | 'POST';
-  readonly right: 'admin';
+  readonly permission: 'admin';
   readonly body: BodySchema<Body>;
-  handle(input: Input, body: Body): unknown;
+  handle(input: Input, body: Body): Result<Schema>;
 }
 
-type Definition<Input, Body> = Read<Input> | Write<Input, Body>;
+type Definition<Input, Body, Schema> = Read<Input, Schema> | Write<Input, Body, Schema>;
 
-export interface Route extends Endpoint, Pick<Definition<never, unknown>, 'method' | 'right'> {
+export interface Route
+  extends Endpoint<z.ZodMiniType>,
+    Pick<Definition<never, unknown, never>, 'method' | 'permission'> {
   readonly body?: BodySchema<unknown>;
   readonly handle: (call: Call) => unknown;
 }
@@ -71,12 +79,12 @@ export interface GroupCall extends Call {
   readonly snapshot: GroupSnapshot;
 }
 
-export function route<Body>(definition: Definition<Call, Body>): Route {
+export function route<Body, Schema extends z.ZodMiniType>(definition: Definition<Call, Body, Schema>): Route {
   return { ...definition, handle: (call) => invoke(definition, call) };
 }
 
 /** A route below `/api/v1/groups/:name`. An unknown group is rejected before the handler runs. */
-export function groupRoute<Body>(definition: Definition<GroupCall, Body>): Route {
+export function groupRoute<Body, Schema extends z.ZodMiniType>(definition: Definition<GroupCall, Body, Schema>): Route {
   return {
     ...definition,
     path: `/api/v1/groups/:name${definition.path}`,
@@ -87,7 +95,7 @@ export function groupRoute<Body>(definition: Definition<GroupCall, Body>): Route
   };
 }
 
-function invoke<Input extends Call, Body>(definition: Definition<Input, Body>, input: Input): unknown {
+function invoke<Input extends Call, Body, Schema>(definition: Definition<Input, Body, Schema>, input: Input): unknown {
   if (definition.method === 'GET') return definition.handle(input);
   return definition.handle(input, parseBody(definition.body, input.request.body));
 }

@@ -1,17 +1,21 @@
-// The routes of the HTTP API. The router, the index in a 404 response and the route table in docs/reference/http.md are
-// derived from this list; run the unit tests with UPDATE_DOCS=1 to regenerate the table.
+// The routes of the HTTP API. The router, the index in a 404 response and the tables in docs/reference/http.md are derived
+// from this list; `npm run docs` regenerates the tables.
 
 import type { Change } from '../../../sentinel/index.js';
-import type { DoneDocument } from '../../api/change.js';
+import { doneDocumentSchema, nonceDocumentSchema, type DoneDocument } from '../../api/change.js';
+import { checkDocumentSchema } from '../../api/check.js';
+import { diagnosisDocumentSchema } from '../../api/diagnosis.js';
 import { sampleEvent } from '../../api/event.js';
-import { factDocument, type FactDocument } from '../../api/fact.js';
-import { groupSummary, type GroupsDocument } from '../../api/group.js';
-import type { EventsDocument, HistoryDocument } from '../../api/history.js';
-import type { LostDocument } from '../../api/lost.js';
-import type { NotificationsDocument, NotificationTestDocument } from '../../api/notifications.js';
-import { healthDocument } from '../../api/probe.js';
+import { factDocument, factDocumentSchema, type FactDocument } from '../../api/fact.js';
+import { groupDocumentSchema, groupsDocumentSchema, groupSummary } from '../../api/group.js';
+import { eventsDocumentSchema, historyDocumentSchema } from '../../api/history.js';
+import { hostDocumentSchema } from '../../api/host.js';
+import { lostDocumentSchema } from '../../api/lost.js';
+import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../api/notifications.js';
+import { healthDocument, healthDocumentSchema } from '../../api/probe.js';
 import { snapshotOf, type Supervisor } from '../../api/supervisor.js';
-import { virtualAddressesDocument } from '../../api/virtual-addresses.js';
+import { virtualAddressesDocument, virtualAddressesDocumentSchema } from '../../api/virtual-addresses.js';
+import { whyDocumentSchema } from '../../api/why.js';
 import { AppError } from '../../platform/errors.js';
 import { previewText } from '../../texts/forecast-text.js';
 import { answerOf, type Answer } from '../../texts/refusals.js';
@@ -22,10 +26,12 @@ import {
   emptyBody,
   failoverBody,
   failoverChange,
+  LIMIT_QUERY,
   limitOf,
   orderBody,
   orderChange,
   pauseBody,
+  PREVIEW_QUERY,
   previewedChange,
   removeBody,
   removeChange,
@@ -38,62 +44,66 @@ export const ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/',
-    right: 'read',
+    permission: 'read',
     summary: 'The [live page](../guides/page.md).',
     handle: ({ page, request, response, next }) => page.page(request, response, next),
   }),
   route({
     method: 'GET',
     path: '/page/:version/*name',
-    right: 'read',
+    permission: 'read',
     summary: 'Static files of the live page.',
     handle: ({ page, request, response, next }) => page.file(request, response, next),
   }),
   route({
     method: 'GET',
     path: '/api/v1/live',
-    right: 'read',
-    summary: 'An [event stream](#live) with an overview of all groups.',
+    permission: 'read',
+    summary: 'An [event stream](#event-streams) with an overview of all groups.',
     handle: ({ page, request, response, next }) => page.live(request, response, next),
   }),
   route({
     method: 'GET',
     path: '/api/v1/groups',
-    right: 'read',
-    summary: 'A summary of each group in `groups`, in configuration order.',
-    handle: ({ supervisor, documentOf }): GroupsDocument => ({
+    permission: 'read',
+    summary: 'Lists the groups.',
+    response: groupsDocumentSchema,
+    handle: ({ supervisor, documentOf }) => ({
       groups: supervisor.groupNames().map((name) => groupSummary(documentOf(snapshotOf(supervisor, name)))),
     }),
   }),
   groupRoute({
     method: 'GET',
     path: '',
-    right: 'read',
-    summary: 'The [state of the group](#a-group).',
+    permission: 'read',
+    summary: 'The state of the group.',
+    response: groupDocumentSchema,
     handle: ({ documentOf, snapshot }) => documentOf(snapshot),
   }),
   groupRoute({
     method: 'GET',
     path: '/live',
-    right: 'read',
-    summary: 'An [event stream](#live) with the overview and all details of this group.',
+    permission: 'read',
+    summary: 'An [event stream](#event-streams) with the overview and all details of this group.',
     handle: ({ page, request, response, next }) => page.live(request, response, next),
   }),
   groupRoute({
     method: 'GET',
     path: '/addresses',
-    right: 'read',
-    summary: 'The [virtual addresses](#the-virtual-addresses-of-a-group) on this host.',
+    permission: 'read',
+    summary: 'The virtual addresses on this host.',
+    response: virtualAddressesDocumentSchema,
     handle: async ({ caches, group, snapshot }) =>
       virtualAddressesDocument(snapshot, await caches.addresses.get(group)),
   }),
   groupRoute({
     method: 'GET',
     path: '/history',
-    right: 'read',
-    summary: 'A condensed [timeline](#history) of the group.',
-    query: ['limit'],
-    handle: async ({ caches, group, snapshot, request }): Promise<HistoryDocument> => ({
+    permission: 'read',
+    summary: 'A condensed timeline of the group.',
+    query: LIMIT_QUERY,
+    response: historyDocumentSchema,
+    handle: async ({ caches, group, snapshot, request }) => ({
       group,
       monitor: snapshot.self,
       history: (await caches.history.get(group)).slice(-limitOf(request)),
@@ -102,10 +112,11 @@ export const ROUTES: readonly Route[] = [
   groupRoute({
     method: 'GET',
     path: '/events',
-    right: 'read',
-    summary: 'The [events](#history) of the group, from all monitors.',
-    query: ['limit'],
-    handle: ({ supervisor, group, snapshot, request }): EventsDocument => ({
+    permission: 'read',
+    summary: 'The events of the group, from all monitors.',
+    query: LIMIT_QUERY,
+    response: eventsDocumentSchema,
+    handle: ({ supervisor, group, snapshot, request }) => ({
       group,
       monitor: snapshot.self,
       events: supervisor.events(group).slice(-limitOf(request)),
@@ -114,65 +125,72 @@ export const ROUTES: readonly Route[] = [
   groupRoute({
     method: 'GET',
     path: '/check',
-    right: 'read',
-    summary: '[Checks](#the-check-of-a-group) of this monitor, its host and its peer links.',
+    permission: 'read',
+    summary: 'Checks this monitor, its host and its peer links.',
+    response: checkDocumentSchema,
     handle: ({ diagnosis, snapshot }) => diagnosis.check(snapshot),
   }),
   groupRoute({
     method: 'GET',
     path: '/why',
-    right: 'read',
-    summary: 'The cause of the last failover, and a [forecast](#forecasts) of the next.',
+    permission: 'read',
+    summary: 'The cause of the last failover, and a forecast of the next.',
+    response: whyDocumentSchema,
     handle: ({ caches, group }) => caches.why.get(group),
   }),
   groupRoute({
     method: 'GET',
     path: '/preview',
-    right: 'read',
-    summary: 'A [dry run](#forecasts) of a new order, a failover or a reset.',
-    query: ['order', 'accept_loss_bytes', 'force', 'reset', 'planned'],
+    permission: 'read',
+    summary: 'A [dry run](#dry-runs) of a new order, a failover or a reset.',
+    query: PREVIEW_QUERY,
+    response: factDocumentSchema,
     handle: previewChange,
   }),
   groupRoute({
     method: 'PUT',
     path: '/order',
-    right: 'admin',
+    permission: 'admin',
     summary: 'Sets the server order, and switches over to the first server.',
     body: orderBody,
+    response: doneDocumentSchema,
     handle: (call, body) => submit(call, orderChange(body, call.snapshot)),
   }),
   groupRoute({
     method: 'POST',
     path: '/failover',
-    right: 'admin',
-    summary:
-      'Promotes the best replica. `planned` allows only a switchover, and is refused if the master is down. If the master is lost, `force` names a server to promote regardless of its data.',
+    permission: 'admin',
+    summary: 'Promotes the best replica.',
     body: failoverBody,
+    response: doneDocumentSchema,
     handle: (call, body) => submit(call, failoverChange(body, call.snapshot)),
   }),
   groupRoute({
     method: 'POST',
     path: '/pause',
-    right: 'admin',
-    summary: 'Pauses automatic failover for 1m to 7d.',
+    permission: 'admin',
+    summary: 'Pauses automatic failover.',
     body: pauseBody,
+    response: doneDocumentSchema,
     handle: (call, { for: forMs, reason }) =>
       submit(call, { kind: 'pause', pause: { forMs, untilUnixMs: call.nowUnixMs() + forMs, reason } }),
   }),
   groupRoute({
     method: 'POST',
     path: '/resume',
-    right: 'admin',
+    permission: 'admin',
     summary: 'Resumes automatic failover.',
     body: emptyBody,
+    response: doneDocumentSchema,
     handle: (call) => submit(call, { kind: 'pause', pause: null }),
   }),
   groupRoute({
     method: 'GET',
     path: '/lost',
-    right: 'read',
-    summary: 'The [diverged writes](#diverged-writes) saved on this monitor.',
-    handle: async ({ supervisor, caches, group }): Promise<LostDocument> => ({
+    permission: 'read',
+    summary: 'The diverged writes saved on this monitor.',
+    response: lostDocumentSchema,
+    handle: async ({ supervisor, caches, group }) => ({
       group,
       monitor: supervisor.monitor,
       lost: await caches.lost.get(group),
@@ -181,61 +199,67 @@ export const ROUTES: readonly Route[] = [
   groupRoute({
     method: 'POST',
     path: '/lost/:id/drop',
-    right: 'admin',
+    permission: 'admin',
     summary: 'Deletes saved diverged writes.',
     body: emptyBody,
+    response: doneDocumentSchema,
     handle: async ({ supervisor, caches, group, request }) => {
       const id = String(request.params['id']);
       if ((await supervisor.lost(group)?.drop(id)) !== true)
         throw noDivergedWrites(supervisor, `"${id.slice(0, 256)}"`);
       caches.lost.invalidate(group);
-      return done(`${id} is removed from ${supervisor.monitor}.`);
+      return done(`Deleted ${id} from ${supervisor.monitor}.`);
     },
   }),
   groupRoute({
     method: 'POST',
     path: '/lost/discard',
-    right: 'admin',
+    permission: 'admin',
     summary: 'Discards diverged writes that this monitor could not save, so that the server can rejoin.',
     body: serverBody,
+    response: doneDocumentSchema,
     handle: ({ supervisor, group, snapshot }, body) => {
       const server = resolveServer(body.server, snapshot.order);
       if (!supervisor.discardDivergedWrites(group, server))
         throw noDivergedWrites(supervisor, `of ${server} that it could not save`);
-      return done(`${server} becomes a replica now; its diverged writes are discarded.`);
+      return done(`${server} will rejoin as a replica; its diverged writes are discarded.`);
     },
   }),
   groupRoute({
     method: 'POST',
     path: '/members/add',
-    right: 'admin',
-    summary: 'Adds a `host`, optionally `before` another in the order, or an `arbiter` (a monitor without a server).',
+    permission: 'admin',
+    summary: 'Adds a host or an arbiter.',
     body: addBody,
+    response: doneDocumentSchema,
     handle: (call, body) => submit(call, addChange(body, call.snapshot)),
   }),
   groupRoute({
     method: 'POST',
     path: '/members/remove',
-    right: 'admin',
+    permission: 'admin',
     summary: 'Removes a host.',
     body: removeBody,
+    response: doneDocumentSchema,
     handle: (call, body) => submit(call, removeChange(body, call.snapshot)),
   }),
   groupRoute({
     method: 'POST',
     path: '/members/reset',
-    right: 'admin',
+    permission: 'admin',
     summary:
       '[Recovers from the loss of the majority](../guides/operate.md#recover-from-the-loss-of-the-majority). Returns `E_BUSY` until all leases have expired; retry every few seconds.',
     body: emptyBody,
+    response: doneDocumentSchema,
     handle: (call) => submit(call, { kind: 'reset' }),
   }),
   groupRoute({
     method: 'GET',
     path: '/notifications',
-    right: 'read',
-    summary: 'The [delivery state](#receivers-of-events) of each notification channel.',
-    handle: ({ supervisor, group, snapshot }): NotificationsDocument => ({
+    permission: 'read',
+    summary: 'The delivery state of each notification channel.',
+    response: notificationsDocumentSchema,
+    handle: ({ supervisor, group, snapshot }) => ({
       group,
       monitor: snapshot.self,
       channels: supervisor.notifications(group),
@@ -244,10 +268,11 @@ export const ROUTES: readonly Route[] = [
   groupRoute({
     method: 'POST',
     path: '/notifications/test',
-    right: 'admin',
+    permission: 'admin',
     summary: 'Sends a test event on every channel.',
     body: emptyBody,
-    handle: async ({ supervisor, group, snapshot, nowUnixMs }): Promise<NotificationTestDocument> => ({
+    response: notificationTestDocumentSchema,
+    handle: async ({ supervisor, group, snapshot, nowUnixMs }) => ({
       group,
       monitor: snapshot.self,
       tests: await supervisor.testNotifications(sampleEvent(snapshot, nowUnixMs())),
@@ -256,43 +281,46 @@ export const ROUTES: readonly Route[] = [
   groupRoute({
     method: 'POST',
     path: '/drain',
-    right: 'admin',
+    permission: 'admin',
     summary: 'Moves whatever this host leads in the group to other hosts.',
     body: drainBody,
+    response: doneDocumentSchema,
     handle: async ({ supervisor, group }, claim) => resultOf(await supervisor.host.drain(group, claim)),
   }),
   groupRoute({
     method: 'POST',
     path: '/undrain',
-    right: 'admin',
-    summary:
-      'Returns a RabbitMQ or MongoDB member to service, and restores the order from before the drain. `force` overrides another owner.',
+    permission: 'admin',
+    summary: 'Returns a RabbitMQ or MongoDB member to service, and restores the order from before the drain.',
     body: drainBody,
+    response: doneDocumentSchema,
     handle: async ({ supervisor, group }, claim) => resultOf(await supervisor.host.undrain(group, claim)),
   }),
   groupRoute({
     method: 'POST',
     path: '/rebalance',
-    right: 'admin',
+    permission: 'admin',
     summary: 'Rebalances the queue leaders of RabbitMQ.',
     body: emptyBody,
+    response: doneDocumentSchema,
     handle: async ({ supervisor, group }) => resultOf(await supervisor.host.rebalance(group)),
   }),
   route({
     method: 'GET',
     path: '/api/v1/host',
-    right: 'read',
-    summary: 'Whether [this host](#the-host) is safe to restart.',
+    permission: 'read',
+    summary: 'Whether this host is safe to restart.',
+    response: hostDocumentSchema,
     // Not cached: operators restart the host based on this response.
     handle: ({ supervisor }) => supervisor.host.check(),
   }),
   route({
     method: 'POST',
     path: '/api/v1/host/drain',
-    right: 'admin',
-    summary:
-      'Marks this host as [drained](../guides/drain.md) without moving anything. `owner` defaults to `api`; `force` overrides another owner.',
+    permission: 'admin',
+    summary: 'Marks this host as [drained](../guides/drain.md) without moving anything.',
     body: drainBody,
+    response: doneDocumentSchema,
     handle: async ({ supervisor }, claim) => {
       await supervisor.host.mark(true, claim);
       return done('This host is marked as drained.');
@@ -301,33 +329,37 @@ export const ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/api/v1/host/undrain',
-    right: 'admin',
-    summary: 'Clears the drain mark. `force` overrides another owner.',
+    permission: 'admin',
+    summary: 'Clears the drain mark.',
     body: drainBody,
+    response: doneDocumentSchema,
     handle: async ({ supervisor }, claim) => {
       await supervisor.host.mark(false, claim);
-      return done('This host is not drained any more.');
+      return done('This host is no longer drained.');
     },
   }),
   route({
     method: 'GET',
     path: '/api/v1/diagnosis',
-    right: 'admin',
-    summary: 'The [configuration and recent log](#the-diagnosis-of-a-monitor) of this monitor.',
+    permission: 'admin',
+    summary: 'The configuration and recent log of this monitor.',
+    response: diagnosisDocumentSchema,
     handle: ({ diagnosis }) => diagnosis.describe(),
   }),
   route({
     method: 'GET',
     path: '/api/v1/nonce',
-    right: 'read',
-    summary: 'A `nonce` that [signs one request](#who-may-make-changes) within `expires_in_seconds`.',
+    permission: 'read',
+    summary: 'A nonce for [signing one request](#authorization).',
+    response: nonceDocumentSchema,
     handle: ({ access }) => access.issueNonce(),
   }),
   route({
     method: 'GET',
     path: '/healthz',
-    right: 'public',
+    permission: 'public',
     summary: '200 while this monitor can vote, otherwise 503.',
+    response: healthDocumentSchema,
     handle: ({ supervisor, response }) => {
       const health = healthDocument(supervisor.groupNames().flatMap((name) => supervisor.snapshot(name) ?? []));
       response.status(health.status === 'ok' ? 200 : 503);
@@ -337,7 +369,7 @@ export const ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/metrics',
-    right: 'read',
+    permission: 'read',
     summary: 'Prometheus [metrics](metrics.md).',
     handle: ({ scrape, request, response, next }) => scrape(request, response, next),
   }),

@@ -1,56 +1,54 @@
+// The HTTP listener of a monitor. Connections are bounded in number, size and duration, and even malformed input gets a
+// JSON error.
+
 import { createServer, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
 import { ConnectionLimits } from '../../net/client-limits/connection-limits.js';
-import { AppError } from '../../platform/errors.js';
+import { AppError, errorCode } from '../../platform/errors.js';
 import type { TlsAcceptor } from '../../net/tls/acceptor.js';
 import { errorAnswer } from '../../api/error.js';
 import { createApp, refuseRequest, type AppOptions } from './app.js';
-import { createArrivals } from './gate/arrivals.js';
-import { Gate } from './gate/gate.js';
-import { createRepeatedAnswers } from './gate/repeated-answers.js';
+import { HttpConnection } from './connection.js';
+import { PendingConnections, ReplayCache } from './replay-cache.js';
 
 export interface HttpServerOptions extends Omit<AppOptions, 'nowUnixMs'> {
   readonly host: string;
-  /** 0 lets the system choose; see `port` of the result. */
+  /** 0 selects a free port; see `HttpServer.port`. */
   readonly port: number;
-  /** Without it: plain HTTP. */
+  /** Omit for plain HTTP. */
   readonly tls?: Pick<TlsAcceptor, 'accept'>;
   readonly limits: ClientLimits;
   readonly nowUnixMs?: () => number;
 }
 
-/** The HTTP port of a monitor on one address. */
 export interface HttpServer {
   /** Rejects with AppError E_PORT_IN_USE or E_LISTEN. */
   listen(): Promise<void>;
-  /** Cuts every connection and frees the port. */
+  /** Closes all connections and releases the port. */
   close(): Promise<void>;
-  /** The port in use; the configured one before `listen`. */
+  /** The bound port, or the configured one before `listen`. */
   readonly port: number;
 }
 
-/** The HTTP port of a monitor (docs/reference/http.md). Every connection is bounded in size, number and time. */
 export function createHttpServer({ host, port, nowUnixMs = Date.now, ...options }: HttpServerOptions): HttpServer {
   const server = createServer(
     { ...LIMITS, noDelay: false, requireHostHeader: false },
     createApp({ ...options, nowUnixMs }),
   );
   server.maxHeadersCount = 64;
-  const cutAll = letInBehindGates(server, options);
-  server.on('clientError', (cause, socket) => answerGarbage(cause, socket, options.limits));
-  server.on('connect', (_request, socket) => refuse(socket, NO_PROXY));
-  server.on('checkExpectation', (_request, response) =>
-    refuseRequest(response, 417, 'the header Expect is not understood'),
-  );
+  const closeConnections = interceptConnections(server, options);
+  server.on('clientError', (cause, socket) => handleClientError(cause, socket, options.limits));
+  server.on('connect', (_request, socket) => refuse(socket, NOT_A_PROXY));
+  server.on('checkExpectation', (_request, response) => refuseRequest(response, 417, 'unsupported Expect header'));
   server.on('error', (err) => {
     if (server.listening) options.log.error({ err }, 'http server failed');
   });
   return {
     listen: () => listen(server, host, port),
-    close: () => close(server, cutAll),
+    close: () => close(server, closeConnections),
     get port() {
       const address = server.address();
       return typeof address === 'object' && address !== null ? address.port : port;
@@ -67,35 +65,36 @@ const LIMITS = {
 } as const;
 const CONNECTION_LIMITS = { max: 512, maxPerSender: 64, maxBufferedBytes: 16 * 1_048_576 };
 
-type Reception = Pick<HttpServerOptions, 'scheduler' | 'limits' | 'timers' | 'tls'>;
-
-/** Puts a gate and a limit of connections before Node's own listener. Returns a function that cuts all connections. */
-function letInBehindGates(server: Server, { scheduler, limits, timers, tls }: Reception): () => void {
+/** Puts the replay cache and the client limits in front of Node's listener. The result closes all connections. */
+function interceptConnections(
+  server: Server,
+  { scheduler, limits, timers, tls }: Omit<HttpServerOptions, 'host' | 'port'>,
+): () => void {
   const connectionLimits = new ConnectionLimits({
     ...CONNECTION_LIMITS,
     onFull: (limit, sender) => limits.reach(limit, sender),
   });
-  const serve = server.listeners('connection');
+  const listeners = server.listeners('connection');
   server.removeAllListeners('connection');
-  const gates = new Set<Gate>();
-  const answers = createRepeatedAnswers(() => timers.nowMs());
+  const connections = new Set<HttpConnection>();
+  const replayCache = new ReplayCache(() => timers.nowMs());
   const admit = (socket: Socket, firstBytes: Buffer | null): void => {
-    const gate = new Gate({ socket, scheduler, connectionLimits, limits, timers, answers });
-    if (!connectionLimits.admit(gate)) return void gate.destroy();
-    gates.add(gate);
-    gate.on('close', () => {
-      gates.delete(gate);
-      connectionLimits.release(gate);
+    const connection = new HttpConnection({ socket, scheduler, connectionLimits, limits, timers, replayCache });
+    if (!connectionLimits.admit(connection)) return void connection.destroy();
+    connections.add(connection);
+    connection.on('close', () => {
+      connections.delete(connection);
+      connectionLimits.release(connection);
     });
-    for (const listener of serve) listener.call(server, gate);
-    if (firstBytes !== null) gate.hold(firstBytes);
+    for (const listener of listeners) listener.call(server, connection);
+    if (firstBytes !== null) connection.receive(firstBytes);
   };
-  const arrivals = createArrivals({ answers, timers, admit });
-  const arrive = (socket: Socket): void => arrivals.add(socket);
-  server.on('connection', (socket: Socket) => (tls === undefined ? arrive(socket) : tls.accept(socket, arrive)));
+  const pending = new PendingConnections({ replayCache, timers, admit });
+  const accept = (socket: Socket): void => pending.add(socket);
+  server.on('connection', (socket: Socket) => (tls === undefined ? accept(socket) : tls.accept(socket, accept)));
   return () => {
-    arrivals.close();
-    for (const gate of gates) gate.destroy();
+    pending.close();
+    for (const connection of connections) connection.destroy();
   };
 }
 
@@ -111,55 +110,54 @@ function listen(server: Server, host: string, port: number): Promise<void> {
 }
 
 function listenError(cause: Error, host: string, port: number): AppError {
-  const isTaken = 'code' in cause && cause.code === 'EADDRINUSE';
-  if (isTaken) {
+  if (errorCode(cause) === 'EADDRINUSE') {
     return new AppError('E_PORT_IN_USE', `HTTP port in use: ${joinAddress(host, port)}`, {
-      hint: 'Stop the program that listens there, or choose another http_port.',
+      hint: 'Stop the program that is using the port, or change http_port.',
       cause,
     });
   }
   return new AppError('E_LISTEN', `cannot listen for HTTP on ${joinAddress(host, port)}: ${cause.message}`, {
-    hint: 'The address must be one of this host.',
+    hint: 'The address must belong to this host.',
     cause,
   });
 }
 
-function close(server: Server, cutAll: () => void): Promise<void> {
+function close(server: Server, closeConnections: () => void): Promise<void> {
   return new Promise((resolve) => {
     server.close(() => resolve());
-    cutAll();
+    closeConnections();
   });
 }
 
-type Garbage = readonly [status: string, problem: string];
+type Rejection = readonly [status: string, problem: string];
 
-const UNREAD: Garbage = ['503 Service Unavailable', 'this monitor had no time to read the request; repeat it'];
-const NO_HTTP: Garbage = ['400 Bad Request', 'this is not a valid HTTP request'];
-const NO_PROXY: Garbage = ['400 Bad Request', 'this is not a proxy'];
-const GARBAGE: Readonly<Record<string, Garbage>> = {
+const TOO_BUSY: Rejection = ['503 Service Unavailable', 'this monitor was too busy to read the request; try again'];
+const MALFORMED: Rejection = ['400 Bad Request', 'malformed HTTP request'];
+const NOT_A_PROXY: Rejection = ['400 Bad Request', 'this is not a proxy'];
+const REJECTIONS: Readonly<Record<string, Rejection>> = {
   HPE_HEADER_OVERFLOW: ['431 Request Header Fields Too Large', 'the headers are larger than 8 KiB'],
-  ERR_HTTP_REQUEST_TIMEOUT: ['408 Request Timeout', 'the request was not complete in time'],
+  ERR_HTTP_REQUEST_TIMEOUT: ['408 Request Timeout', 'timed out waiting for the request'],
 };
 
 /**
- * Answers input that is not HTTP, or never complete, with a short error, and closes the connection. A request can also
- * be late because this monitor had no time to read it: that is not the fault of the client.
+ * Rejects malformed or incomplete input, and closes the connection. A request can also time out because this monitor was
+ * too busy to read it, which does not count against the client.
  */
-function answerGarbage(error: Error, socket: Duplex, limits: ClientLimits): void {
-  const code = 'code' in error ? error.code : null;
-  const gate = code === 'ERR_HTTP_REQUEST_TIMEOUT' && socket instanceof Gate ? socket : null;
-  const isUnread = gate?.hasToWait() === true;
-  if (gate !== null && !isUnread) limits.reach('unfinished_request', gate.sender);
-  if (code === 'HPE_HEADER_OVERFLOW' && socket instanceof Gate) limits.reach('request_size', socket.sender);
+function handleClientError(error: Error, socket: Duplex, limits: ClientLimits): void {
+  const code = errorCode(error);
+  const connection = code === 'ERR_HTTP_REQUEST_TIMEOUT' && socket instanceof HttpConnection ? socket : null;
+  const wasTooBusy = connection?.hasQueuedInput() === true;
+  if (connection !== null && !wasTooBusy) limits.reach('unfinished_request', connection.sender);
+  if (code === 'HPE_HEADER_OVERFLOW' && socket instanceof HttpConnection) limits.reach('request_size', socket.sender);
   if (code === 'ECONNRESET' || !socket.writable) return void socket.destroy();
-  refuse(socket, isUnread ? UNREAD : (GARBAGE[String(code)] ?? NO_HTTP));
+  refuse(socket, wasTooBusy ? TOO_BUSY : (REJECTIONS[code] ?? MALFORMED));
 }
 
-function refuse(socket: Duplex, garbage: Garbage): void {
-  // After CONNECT, Node no longer listens for errors of the socket.
+function refuse(socket: Duplex, rejection: Rejection): void {
+  // After CONNECT, Node no longer listens for errors on the socket.
   socket.on('error', () => socket.destroy());
-  const [status, problem] = garbage;
-  const { document } = errorAnswer(new AppError(garbage === UNREAD ? 'E_BUSY' : 'E_USAGE', problem));
+  const [status, problem] = rejection;
+  const { document } = errorAnswer(new AppError(rejection === TOO_BUSY ? 'E_BUSY' : 'E_USAGE', problem));
   const body = JSON.stringify(document);
   const head = [`HTTP/1.1 ${status}`, 'Connection: close', 'Content-Type: application/json'];
   const length = `Content-Length: ${Buffer.byteLength(body)}`;

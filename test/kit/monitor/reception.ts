@@ -15,7 +15,7 @@ export interface Reception {
   readonly diagnosis: Diagnosis;
   readonly timers: Timers;
   readonly lag: Pick<LagHistory, 'lags'>;
-  readonly ownNames: readonly string[];
+  readonly allowedHosts: readonly string[];
   readonly entries: readonly AuditEntry[];
 }
 
@@ -29,7 +29,7 @@ export function createReception(timers: Timers = systemTimers): Reception {
     diagnosis: sampleDiagnosis(),
     timers,
     lag: { lags: () => new Map() },
-    ownNames: ['ts01.example.org'],
+    allowedHosts: ['ts01.example.org'],
     entries,
   };
 }

@@ -116,7 +116,7 @@ describe('the live page', () => {
       await page.keyboard.press('Enter');
     };
     await submit('a wrong one');
-    await page.waitForSelector('text=/Failed: .* has another secret/');
+    await page.waitForSelector('text=/Failed: .*signature does not match/');
     expect(bed.supervisor.requests).to.deep.equal([]);
     await submit('correct horse battery');
     await page.waitForSelector('text=Done: the order is set');

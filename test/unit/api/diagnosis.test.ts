@@ -61,7 +61,7 @@ describe('the self-diagnosis', () => {
     ['has never answered', { answeredAgoMs: null }, 'not responding'],
     ['refuses the password', { fault: 'wrong-password', faultDetail: 'WRONGPASS' }, 'WRONGPASS'],
   ] as const) {
-    it(`says whether it reaches a server that ${what}`, async () => {
+    it(`reports the reachability of a server that ${what}`, async () => {
       const server = serverId('10.0.0.6:6379');
       const views = [{ monitor: self, view: sampleView({ server, ...view }) }];
       const snapshot = sampleSnapshot({ servers: [sampleServer({ server, views })] });

@@ -20,7 +20,7 @@ describe('the id of an event', () => {
     });
   }
 
-  it('has a number that always grows, also within a millisecond and when the clock is set back', () => {
+  it('has a strictly increasing number, even within one millisecond or after a clock step', () => {
     const withId = createEventIds(M(5));
     const numbers = [1000, 1000, 900, 2000].map(
       (atUnixMs) => withId('g', { ...AT, atUnixMs, kind: 'monitorResumed' }).id.split('/')[5],

@@ -93,7 +93,7 @@ describe('the group document', () => {
     });
   });
 
-  it('gives a status, a note and a cause both as text and as data', () => {
+  it('represents statuses, notes and causes as both text and data', () => {
     const cause = { kind: 'diskFailed', reason: 'the disk is full' } as const;
     const monitors = [sampleMonitor({ muted: cause })];
     const stop = { cause: 'few-replicas', linked: 1, needed: 2 } as const;
@@ -126,7 +126,7 @@ describe('the group document', () => {
   });
 
   for (const unixMs of [8.64e15 + 1, -8.64e15 - 1, Number.MAX_VALUE]) {
-    it(`shows a time of ${unixMs} ms, which is outside the calendar, as the last possible date`, () => {
+    it(`shows a time of ${unixMs} ms, which is out of range, as the maximum date`, () => {
       const former = [{ monitor: monitorId('10.0.0.8:26379'), server: null, atUnixMs: unixMs }];
       const document = documentOf(sampleSnapshot({ sinceUnixMs: unixMs, former }));
       expect(document.last_changed_at).to.equal('+275760-09-13T00:00:00.000Z');
@@ -134,7 +134,7 @@ describe('the group document', () => {
     });
   }
 
-  it('gives the same table on every monitor with the same information', () => {
+  it('yields the same table on every monitor with the same information', () => {
     const here = sampleSnapshot();
     const self = monitorId('10.0.0.7:26379');
     const there: GroupSnapshot = {

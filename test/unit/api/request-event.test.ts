@@ -36,12 +36,12 @@ describe('the event of a request', () => {
     });
   }
 
-  it('says why a test has failed', () => {
+  it('explains why a test failed', () => {
     const failure = { outcome: 'failed', text: 'mail: no route' };
     expect(textOf(`POST ${GROUP}/notifications/test`, '{}', failure)).to.match(/: failed, mail: no route$/);
   });
 
-  it('says why a request was refused', () => {
+  it('explains why a request was refused', () => {
     const refusal = { outcome: 'E_BUSY', text: 'a failover is under way' };
     expect(textOf(`POST ${GROUP}/resume`, '{}', refusal)).to.equal(
       'anna on 10.0.0.9 requested the end of the pause: refused, a failover is under way',

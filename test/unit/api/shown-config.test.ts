@@ -39,12 +39,12 @@ describe('the configuration that a monitor shows', () => {
   });
   const shown = shownConfig(config);
 
-  it('has no secret, password or key, and no URL or command that may have one', () => {
+  it('omits secrets, passwords and keys, and URLs and commands that may contain them', () => {
     expect(JSON.stringify(config).split(WATCHWORD).length).to.be.above(12);
     expect(JSON.stringify(shown)).to.not.include(WATCHWORD.slice(0, 8));
   });
 
-  it('says which of them are set', () => {
+  it('shows which of them are set', () => {
     expect(shown).to.deep.include({
       secrets: 1,
       has_password: true,
@@ -55,7 +55,7 @@ describe('the configuration that a monitor shows', () => {
       .that.deep.equals({ user: 'quorate', has_password: true });
   });
 
-  it('has the settings by the names and in the units of the HTTP interface', () => {
+  it('uses the names and units of the HTTP API', () => {
     expect(shown['groups']).to.have.nested.property('[0].down_after', 5);
     expect(shown['groups']).to.have.nested.property('[0].virtual_addresses[0]', '10.0.0.100/32 on eth0');
   });

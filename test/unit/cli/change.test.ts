@@ -210,7 +210,7 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
     it('are refused without the secret, and ts prints a hint', async () => {
       const { exitCode, stderr } = await ts(addServer, { configFile: join(directory, 'quorate.yaml') });
       expect(exitCode).to.equal(3);
-      expect(stderr).to.include('only when they are signed with its secret').and.to.include('secret_file');
+      expect(stderr).to.include('must be signed with the cluster secret').and.to.include('secret_file');
       expect(bed.supervisor.requests).to.deep.equal([]);
     });
   });

@@ -99,7 +99,7 @@ Id                                 On Host     Lost Writes                 Size 
     const { exitCode, stdout } = await run('drop', '20270116T080000000Z-10.0.0.6-6379');
     expect({ exitCode, stdout }).to.deep.equal({
       exitCode: 0,
-      stdout: '20270116T080000000Z-10.0.0.6-6379 is removed from 127.0.81.2:26379.\n',
+      stdout: 'Deleted 20270116T080000000Z-10.0.0.6-6379 from 127.0.81.2:26379.\n',
     });
     expect(shelves.map(({ entries }) => entries.length)).to.deep.equal([1, 0]);
   });
@@ -116,7 +116,7 @@ Id                                 On Host     Lost Writes                 Size 
     shelves[1].heldBack = serverId('10.0.0.5:6379');
     const { exitCode, stdout, stderr } = await run('discard', '10.0.0.5', '--yes');
     expect({ exitCode, stderr }).to.deep.equal({ exitCode: 0, stderr: '' });
-    expect(stdout).to.contain('10.0.0.5:6379 becomes a replica now');
+    expect(stdout).to.contain('10.0.0.5:6379 will rejoin as a replica');
     expect(shelves[1].heldBack).to.equal(null);
   });
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isOwnHost, senderOf } from '../../../../src/net/client-limits/sender.js';
+import { isLocalClient, senderOf } from '../../../../src/net/client-limits/sender.js';
 
 describe('sender identification', () => {
   for (const [remoteAddress, sender] of [
@@ -26,7 +26,7 @@ describe('sender identification', () => {
     [undefined, undefined, false],
   ] as const) {
     it(`${remoteAddress} is ${isOwn ? '' : 'not '}on the host of ${localAddress}`, () => {
-      expect(isOwnHost({ remoteAddress, localAddress })).to.equal(isOwn);
+      expect(isLocalClient({ remoteAddress, localAddress })).to.equal(isOwn);
     });
   }
 });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import type { RefusalCode } from '../../../../src/texts/refusals.js';
-import { createAccess } from '../../../../src/ports/http/access.js';
+import { Access } from '../../../../src/ports/http/access.js';
 import { systemTimers } from '../../../../src/platform/timers.js';
 import { ask, startHttpBed, type Ask, type HttpBed } from '../../../kit/monitor/http-bed.js';
 
@@ -52,7 +52,7 @@ describe('changes over HTTP', () => {
       bed = await startHttpBed();
     });
 
-    it('set the order, and add the ports that were left out', async () => {
+    it('set the order, and fill in omitted ports', async () => {
       bed.supervisor.answer = { isDone: true, text: '10.0.0.6 is master now' };
       const { status, json } = await ask(bed, ORDER, order);
       expect([status, json]).to.deep.equal([200, { done: true, text: '10.0.0.6 is master now' }]);
@@ -94,7 +94,7 @@ describe('changes over HTTP', () => {
     }
 
     for (const [code, expected] of REFUSALS) {
-      it(`answer ${code} with ${expected}`, async () => {
+      it(`return ${expected} for ${code}`, async () => {
         bed.supervisor.answer = { isDone: false, code, text: 'this is why' };
         const { status, json } = await ask(bed, ORDER, order);
         expect([status, json]).to.deep.equal([expected, { error: { code, message: 'this is why', hint: '' } }]);
@@ -102,7 +102,7 @@ describe('changes over HTTP', () => {
     }
 
     for (const [name, body, expected] of BAD_BODIES) {
-      it(`answer ${name} with ${expected}`, async () => {
+      it(`return ${expected} for ${name}`, async () => {
         const { status, json } = await ask(bed, ORDER, { method: 'PUT', ...body });
         expect(status).to.equal(expected);
         expect(json).to.have.nested.property('error.hint').that.is.not.empty;
@@ -110,7 +110,7 @@ describe('changes over HTTP', () => {
       });
     }
 
-    it('answer 404 for an unknown group', async () => {
+    it('return 404 for an unknown group', async () => {
       expect((await ask(bed, '/api/v1/groups/nope/order', order)).status).to.equal(404);
     });
 
@@ -119,19 +119,18 @@ describe('changes over HTTP', () => {
       expect([status, bed.supervisor.requests]).to.deep.equal([400, []]);
     });
 
-    const open = createAccess({ secrets: () => [], timers: systemTimers });
+    const open = new Access({ secrets: () => [], timers: systemTimers });
 
-    it('are refused for another host, which is told what to do', () => {
+    it('are refused from a remote host, with a hint', () => {
       const request = {
         socket: { remoteAddress: '10.0.0.9', localAddress: '10.0.0.5' },
         headers: { host: '10.0.0.5' },
       };
-      let passed: unknown;
-      open.require(request as never, {} as never, (error?: unknown) => {
-        passed = error;
-      });
-      expect(passed).to.have.property('code', 'E_UNAUTHORIZED');
-      expect(passed).to.have.property('hint').that.includes('secret_file');
+      expect(() => open.authorize(request as never))
+        .to.throw()
+        .that.includes({ code: 'E_UNAUTHORIZED' })
+        .and.has.property('hint')
+        .that.includes('secret_file');
     });
 
     for (const [remoteAddress, localAddress] of [
@@ -140,11 +139,9 @@ describe('changes over HTTP', () => {
       ['::ffff:10.0.0.5', '::ffff:10.0.0.5'],
       ['10.0.0.5', '10.0.0.5'],
     ]) {
-      it(`treat ${remoteAddress} as the own host at ${localAddress}`, () => {
-        const passed: unknown[] = [];
+      it(`treat ${remoteAddress} as local to ${localAddress}`, () => {
         const request = { socket: { remoteAddress, localAddress }, headers: { host: '[::1]:8379' } };
-        open.require(request as never, {} as never, (error?: unknown) => passed.push(error));
-        expect(passed).to.deep.equal([undefined]);
+        expect(() => open.authorize(request as never)).not.to.throw();
       });
     }
   });

@@ -13,13 +13,13 @@ describe('the diagnosis of a monitor', () => {
   });
   afterEach(() => bed.server.close());
 
-  it('gives the check of a group to everybody', async () => {
+  it('serves the check of a group without authorization', async () => {
     const { status, json } = await ask(bed, '/api/v1/groups/telemetry/check');
     expect([status, json]).to.deep.equal([200, sampleCheck('10.0.0.5')]);
     expect((await ask(bed, '/api/v1/groups/other/check')).status).to.equal(404);
   });
 
-  it('gives configuration and log only to those who may make changes, and records who has read them', async () => {
+  it('serves the configuration and log only to authorized clients, and audits them', async () => {
     expect((await ask(bed, PATH)).status).to.equal(403);
     const { nonce } = (await ask(bed, '/api/v1/nonce')).json as { nonce: string };
     const monitor = `${bed.host}:${bed.server.port}`;

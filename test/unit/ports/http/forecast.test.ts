@@ -16,7 +16,7 @@ describe('the forecasts over HTTP', () => {
 
   afterEach(() => bed.server.close());
 
-  it('say why the master changed, who would take over, and how long that may take', async () => {
+  it('explain why the master changed, who would take over, and how long that may take', async () => {
     const { state } = Lab.well();
     bed.supervisor.forecast = () => forecast(state);
     bed.supervisor.events = twoFailovers;
@@ -30,13 +30,13 @@ describe('the forecasts over HTTP', () => {
     expect(json).to.have.nested.property('budget[2].last_ms').that.is.above(0);
   });
 
-  it('are empty for a group that is only watched', async () => {
+  it('are empty for a watched group', async () => {
     const { json } = await ask(bed, WHY);
     expect(json).to.include({ elected_by: 'servers' });
     expect(json).to.deep.include({ history: [], servers: [], hosts: [], budget: [] });
   });
 
-  it('preview a change, and change nothing', async () => {
+  it('preview a change without side effects', async () => {
     const { state } = Lab.well({ self: 5 });
     bed.supervisor.preview = (_group, change) => previewOf(state, change);
     const best = await ask(bed, PREVIEW);

@@ -31,7 +31,7 @@ describe('garbage on the HTTP port', () => {
     );
   });
 
-  it('gets an answer or a closed connection if some bytes of a valid request are changed', async () => {
+  it('gets a response or a closed connection if a valid request is mutated', async () => {
     const place = fc.integer({ min: 0, max: VALID.length - 1 });
     await fc.assert(
       fc.asyncProperty(
@@ -89,7 +89,7 @@ describe('garbage on the HTTP port', () => {
     });
   }
 
-  it('refuses unknown and repeated keys after the question mark', async () => {
+  it('refuses unknown and repeated query parameters', async () => {
     const statusOf = async (query: string) => (await ask(bed, `/api/v1/groups/telemetry/history?${query}`)).status;
     expect([await statusOf('limit=5'), await statusOf('last=5'), await statusOf('limit=5&limit=6')]).to.deep.equal([
       200, 400, 400,

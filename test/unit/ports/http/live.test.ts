@@ -23,11 +23,11 @@ describe('the stream for the live page', () => {
   };
   const EVERYTHING = ['overview', 'group', 'change', 'history', 'lag', 'addresses', 'now'];
 
-  it('has everything about the only group at once', async () => {
+  it('includes all details if there is only one group', async () => {
     expect(await firstMessages('/api/v1/live')).to.have.members(EVERYTHING);
   });
 
-  it('has everything about one of several groups only for those who name it', async () => {
+  it('includes the details of one of several groups only if the path names it', async () => {
     bed.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing' })];
     expect(await firstMessages('/api/v1/live')).to.deep.equal(['overview', 'overview', 'now']);
     expect(await firstMessages('/api/v1/groups/billing/live')).to.have.members(['overview', ...EVERYTHING]);

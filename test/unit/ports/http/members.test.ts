@@ -47,7 +47,7 @@ describe('members over HTTP', () => {
     });
   }
 
-  it('know a host that was removed before', async () => {
+  it('recognize a host that was already removed', async () => {
     bed.supervisor.snapshots = [sampleSnapshot({ former: [{ monitor: M8, server: S8, atUnixMs: 0 }] })];
     await ask(bed, REMOVE, { method: 'POST', body: { host: '10.0.0.8' } });
     expect(bed.supervisor.requests[0]?.change).to.deep.equal({ kind: 'remove', monitor: M8, server: S8 });

@@ -10,7 +10,7 @@ describe('the files of the live page', () => {
   });
   after(() => bed.server.close());
 
-  it('are all there, are kept by browsers, and have less than 50 KB', async () => {
+  it('are complete, cacheable, and smaller than 50 KB', async () => {
     const { text } = await ask(bed, '/');
     const urls = new Set([...text.matchAll(/"(\/page\/[^"]+)"/g)].map(([, url = '']) => url));
     expect([...urls].map((url) => url.split('/').at(-1))).to.deep.equal(['icon.svg', 'page.css', 'main.js']);
@@ -24,7 +24,7 @@ describe('the files of the live page', () => {
     expect(bytes).to.be.below(50_000);
   });
 
-  it('are sent compressed to those who understand that', async () => {
+  it('are compressed for clients that accept it', async () => {
     const [, url = ''] = /href="(\/page\/[^"]+\.css)"/.exec((await ask(bed, '/')).text) ?? [];
     const [plain, gzipped] = [await ask(bed, url), await ask(bed, url, GZIP)];
     expect(gzipped.headers['content-encoding']).to.equal('gzip');

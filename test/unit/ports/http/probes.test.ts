@@ -11,11 +11,11 @@ const LEASE = { isOn: true, localMonitor: SELF, heldMs: 3000, promises: [] };
 interface Changes {
   readonly snapshot?: Partial<GroupSnapshot>;
   readonly server?: Partial<ServerSnapshot>;
-  /** What the asked monitor sees of its own server. */
+  /** The responding monitor's view of its local server. */
   readonly view?: Partial<View>;
 }
 
-/** The server on the host of the asked monitor is the master, and its monitor holds the lease. */
+/** The local server is the master, and its monitor holds the lease. */
 function asMaster({ snapshot = {}, server = {}, view = {} }: Changes = {}): GroupSnapshot {
   return sampleSnapshot({ lease: LEASE, servers: [ownServer({ role: 'master', ...server }, view)], ...snapshot });
 }
@@ -41,7 +41,7 @@ const PROBES = ['primary', 'replica', 'read-only', 'readiness', 'health'];
 const AS_MASTER = 'primary read-only readiness health';
 const AS_REPLICA = 'replica read-only readiness health';
 
-/** What runs beside the monitor, the probes that it passes, and the answer to a ping. */
+/** The local server, the probes that it passes, and the response to a ping. */
 const CASES: readonly (readonly [what: string, snapshot: GroupSnapshot, passes: string, word: PingWord])[] = [
   ['a master with a lease', asMaster(), AS_MASTER, 'ok'],
   ['a master of a group without leases', asMaster({ snapshot: { lease: NO_LEASES } }), AS_MASTER, 'ok'],
@@ -87,7 +87,7 @@ const CASES: readonly (readonly [what: string, snapshot: GroupSnapshot, passes: 
 
 type PingWord = keyof typeof PING_STATUSES;
 
-/** Of `/v2/ping/net/:netid/`, and of the same path with `se/`. */
+/** The status codes of `/v2/ping/net/:netid/` and of its `se/` variant. */
 const PING_STATUSES = { ok: [200, 200], standby: [200, 503], down: [503, 503] };
 
 describe('the probes for load balancers', () => {
@@ -100,7 +100,7 @@ describe('the probes for load balancers', () => {
   const statusOf = async (path: string, method = 'GET') => (await ask(bed, path, { method })).status;
 
   for (const [what, snapshot, passes, word] of CASES) {
-    it(`answer 200 to ${passes || 'nothing'} beside ${what}, and ${word} to a ping`, async () => {
+    it(`return 200 for ${passes || 'nothing'} with ${what}, and ${word} to a ping`, async () => {
       bed.supervisor.snapshots = [snapshot];
       const statuses = await Promise.all(PROBES.map((name) => statusOf(`/${name}`)));
       expect(PROBES.filter((_, place) => statuses[place] === 200).join(' ')).to.equal(passes);
@@ -112,7 +112,7 @@ describe('the probes for load balancers', () => {
     });
   }
 
-  it('know the master by two more names', async () => {
+  it('have two aliases for /primary', async () => {
     for (const [snapshot, status] of [
       [asMaster(), 200],
       [asReplica(), 503],
@@ -132,19 +132,19 @@ describe('the probes for load balancers', () => {
     ['-1', 400],
     ['10 apples', 400],
   ] as const) {
-    it(`answer ${status} for a replica that lacks 2 MB, where lag=${lag}`, async () => {
+    it(`return ${status} for a replica that is 2 MB behind, with lag=${lag}`, async () => {
       bed.supervisor.snapshots = [asReplica()];
       const paths = ['/replica', '/read-only', '/readiness'].map((path) => `${path}?lag=${encodeURIComponent(lag)}`);
       expect(await Promise.all(paths.map((path) => statusOf(path)))).to.deep.equal([status, status, status]);
     });
   }
 
-  it('find no replica near enough whose lag is unknown', async () => {
+  it('fail a lag limit if the lag is unknown', async () => {
     bed.supervisor.snapshots = [asReplica({ server: { lagBytes: null } })];
     expect([await statusOf('/replica'), await statusOf('/replica?lag=1GB')]).to.deep.equal([200, 503]);
   });
 
-  it('say what they know of the server', async () => {
+  it('describe the local server in the body', async () => {
     bed.supervisor.snapshots = [asReplica({ server: { status: { kind: 'linkDown' } }, view: { isLinked: false } })];
     expect((await ask(bed, '/replica')).json).to.deep.equal({
       group: 'telemetry',
@@ -156,7 +156,7 @@ describe('the probes for load balancers', () => {
     });
   });
 
-  it('ask about the first group, unless another is named', async () => {
+  it('default to the first group', async () => {
     bed.supervisor.snapshots = [
       asMaster(),
       asReplica({ snapshot: { group: 'events' } }),
@@ -165,7 +165,7 @@ describe('the probes for load balancers', () => {
     expect(await statusOf('/primary')).to.equal(200);
     expect(await statusOf('/primary?group=events')).to.equal(503);
     expect((await ask(bed, '/v2/ping/net/events/')).text).to.equal('standby');
-    // The name of a group counts before its place.
+    // A group name takes precedence over an index.
     expect((await ask(bed, '/v2/ping/net/2/')).text).to.equal('ok');
     expect((await ask(bed, '/v2/ping/net/3')).text).to.equal('ok');
   });
@@ -177,7 +177,7 @@ describe('the probes for load balancers', () => {
     '/v2/ping/net/0',
     '/v2/ping/net/2/se/',
   ]) {
-    it(`answer ${path} with 404, because there is no such group`, async () => {
+    it(`return 404 for the unknown group in ${path}`, async () => {
       bed.supervisor.snapshots = [asMaster()];
       const { status, json } = await ask(bed, path);
       expect(status).to.equal(404);
@@ -186,12 +186,12 @@ describe('the probes for load balancers', () => {
   }
 
   for (const [path, problem] of [
-    ['/primary?group[]=events', '"group[]" after the question mark is not known here'],
-    ['/replica?lag=1MB&lag=2MB', '"lag" after the question mark is there twice'],
-    ['/liveness?verbose', '"verbose" after the question mark is not known here'],
-    ['/v2/ping/net/1?group=events', '"group" after the question mark is not known here'],
+    ['/primary?group[]=events', 'unknown query parameter "group[]"'],
+    ['/replica?lag=1MB&lag=2MB', 'duplicate query parameter "lag"'],
+    ['/liveness?verbose', 'unknown query parameter "verbose"'],
+    ['/v2/ping/net/1?group=events', 'unknown query parameter "group"'],
   ] as const) {
-    it(`answer ${path} with 400`, async () => {
+    it(`return 400 for ${path}`, async () => {
       bed.supervisor.snapshots = [asMaster()];
       const { status, json } = await ask(bed, path);
       expect(status).to.equal(400);
@@ -200,7 +200,7 @@ describe('the probes for load balancers', () => {
     });
   }
 
-  it('answer HEAD and OPTIONS with the same status and no body, and no other method', async () => {
+  it('return the same status without a body for HEAD and OPTIONS, and reject other methods', async () => {
     for (const [snapshot, status] of [
       [asMaster(), 200],
       [asReplica(), 503],
@@ -217,7 +217,7 @@ describe('the probes for load balancers', () => {
     expect([refused.status, refused.headers['allow']]).to.deep.equal([405, 'GET, HEAD, OPTIONS']);
   });
 
-  it('answer whatever name the balancer has for the monitor', async () => {
+  it('accept any host name', async () => {
     bed.supervisor.snapshots = [asMaster({ snapshot: { monitors: [sampleMonitor({ isSelf: true })] } })];
     const headers = { Host: 'redis.example' };
     expect((await ask(bed, '/primary', { headers })).status).to.equal(200);

@@ -5,32 +5,22 @@ import { AppError, ERROR_CODES } from '../../../../src/platform/errors.js';
 import { errorAnswer } from '../../../../src/api/error.js';
 import { factDocument } from '../../../../src/api/fact.js';
 import { groupDocument, groupSummary } from '../../../../src/api/group.js';
-import { PROBE_PATHS } from '../../../../src/ports/http/probes.js';
+import { PROBES } from '../../../../src/ports/http/probes.js';
 import { ROUTES } from '../../../../src/ports/http/routes.js';
 import { EVERY_NOTE } from '../../../kit/monitor/every-note.js';
 import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';
 import { NOW_UNIX_MS, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
+import { regeneratePage } from './reference-page.js';
 
 const PAGE = new URL('../../../../docs/reference/http.md', import.meta.url);
-const ROUTE_TABLE = /^\| method \| path \| right \|.*\n(?:\|.*\n)+/m;
 
-function routeTable(): string {
-  const rows = ROUTES.map(({ method, path, right, summary, query, body }) => {
-    const parameters = query === undefined ? '' : ` Query: \`${query.join('`, `')}\`.`;
-    const example = body === undefined ? '' : ` Body: \`${body.example}\``;
-    return `| ${method} | \`${path}\` | ${right} | ${summary}${parameters}${example} |\n`;
-  });
-  return `| method | path | right | description |\n| --- | --- | --- | --- |\n${rows.join('')}`;
-}
-
-if (process.env['UPDATE_DOCS'] === '1')
-  writeFileSync(PAGE, readFileSync(PAGE, 'utf8').replace(ROUTE_TABLE, routeTable));
+if (process.env['UPDATE_DOCS'] === '1') writeFileSync(PAGE, regeneratePage(readFileSync(PAGE, 'utf8')));
 const page = readFileSync(PAGE, 'utf8');
 const document = groupDocument({ snapshot: sampleSnapshot(), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
 
 type Kind = ServerOutlook['kind'] | HostLoss['kind'] | Exclude<Preview['kind'], 'answered'>;
 
-/** The compiler refuses this list if a kind is missing. */
+/** The compiler rejects this list if a kind is missing. */
 const FORECASTS: Readonly<Record<Kind, 1>> = {
   isMaster: 1,
   successor: 1,
@@ -49,8 +39,8 @@ const FORECASTS: Readonly<Record<Kind, 1>> = {
 };
 
 describe('docs/reference/http.md', () => {
-  it('has the generated route table', () => {
-    expect(ROUTE_TABLE.exec(page)?.[0]).to.equal(routeTable());
+  it('is up to date, and describes every field (npm run docs)', () => {
+    expect(page).to.equal(regeneratePage(page));
   });
 
   it('shows only example bodies that are valid', () => {
@@ -65,7 +55,7 @@ describe('docs/reference/http.md', () => {
     }));
     expect(listed).to.deep.equal([
       ...ROUTES.map(({ method, path }) => ({ method, path })),
-      ...PROBE_PATHS.map((path) => ({ method: 'GET', path })),
+      ...PROBES.map(({ path }) => ({ method: 'GET', path })),
     ]);
   });
 
@@ -77,8 +67,14 @@ describe('docs/reference/http.md', () => {
 
   it('lists every field of servers, evidence, monitors and summaries', () => {
     const [server] = document.servers;
-    const parts = [server, server?.evidence[0], document.monitors[0], groupSummary(document)];
-    for (const part of parts) for (const field of Object.keys(part ?? {})) expect(page).to.include(`\`${field}\``);
+    const parts = [
+      ['', server],
+      ['evidence[].', server?.evidence[0]],
+      ['', document.monitors[0]],
+      ['groups[].', groupSummary(document)],
+    ] as const;
+    for (const [prefix, part] of parts)
+      for (const field of Object.keys(part ?? {})) expect(page).to.include(`| \`${prefix}${field}\` |`);
   });
 
   it('lists every kind of a status', () => {
@@ -86,7 +82,7 @@ describe('docs/reference/http.md', () => {
   });
 
   it('lists every kind of a note with its fields, and no other', () => {
-    const section = page.slice(page.indexOf('The kinds of a note are'), page.indexOf('The kinds of `muted`'));
+    const section = page.slice(page.indexOf('### Notes'), page.indexOf('### Muted monitors'));
     const rows = [...section.matchAll(/^\| `(.+?)` \| (.+?) \|/gm)];
     const listed = rows.map(([, kind, fields]) => `${kind}: ${fields?.replaceAll('`', '')}`);
     const known = EVERY_NOTE.map((note) => {

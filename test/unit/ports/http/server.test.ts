@@ -25,7 +25,7 @@ describe('the HTTP server', () => {
     expect(json).to.have.nested.property('groups[1].state', 'no-quorum');
   });
 
-  it('never repeats that the host is safe to restart, however long the last check took', async () => {
+  it('never caches whether the host is safe to restart, however long the last check took', async () => {
     const { host } = bed.supervisor;
     const safe = host.check();
     host.check = () => {
@@ -48,7 +48,7 @@ describe('the HTTP server', () => {
     expect(text).to.match(/^\{\n {2}"group": "telemetry",\n/);
   });
 
-  it('lists the known groups in the answer for an unknown group', async () => {
+  it('lists the known groups in the response to an unknown group', async () => {
     const { status, json } = await ask(bed, '/api/v1/groups/nope');
     expect(status).to.equal(404);
     expect(json).to.deep.equal({
@@ -56,20 +56,20 @@ describe('the HTTP server', () => {
     });
   });
 
-  it('lists the known paths in the answer for an unknown path', async () => {
+  it('lists the known paths in the response to an unknown path', async () => {
     const { status, json } = await ask(bed, '/nope');
     expect(status).to.equal(404);
     expect(json).to.have.nested.property('error.code', 'E_USAGE');
     expect(json).to.have.nested.property('error.hint').that.includes('PUT /api/v1/groups/:name/order');
   });
 
-  it('names the allowed method in the answer for another method', async () => {
+  it('names the allowed method when it rejects another', async () => {
     const { status, headers, json } = await ask(bed, '/healthz', { method: 'DELETE' });
     expect([status, headers['allow']]).to.deep.equal([405, 'GET']);
-    expect(json).to.have.nested.property('error.message', 'DELETE is not possible here');
+    expect(json).to.have.nested.property('error.message', 'method DELETE is not allowed');
   });
 
-  it('answers a path that cannot be decoded with 400', async () => {
+  it('returns 400 for a path that cannot be decoded', async () => {
     const { status, json } = await ask(bed, '/api/v1/groups/%ff');
     expect(status).to.equal(400);
     expect(json).to.have.nested.property('error.code', 'E_USAGE');
@@ -99,7 +99,7 @@ describe('the HTTP server', () => {
   });
 
   for (const path of ['/api/v1/groups', '/api/v1/groups/telemetry']) {
-    it(`answers ${path} with 503 while this monitor starts, not with an empty list of groups`, async () => {
+    it(`returns 503 for ${path} during startup, not an empty list of groups`, async () => {
       bed.supervisor.snapshot = () => undefined;
       const { status, json } = await ask(bed, path);
       expect(status).to.equal(503);
@@ -133,7 +133,7 @@ describe('the HTTP server', () => {
     await expectRejection(second.listen(), 'E_PORT_IN_USE', `HTTP port in use: 127.0.0.1:${bed.server.port}`);
   });
 
-  it('rejects with E_LISTEN when the address is not of this host', async () => {
+  it('rejects with E_LISTEN when the address does not belong to this host', async () => {
     await expectRejection(
       otherServer({ host: '192.0.2.1', port: 0 }).listen(),
       'E_LISTEN',
@@ -141,7 +141,7 @@ describe('the HTTP server', () => {
     );
   });
 
-  it('closes although a connection is open, and can be closed twice', async () => {
+  it('closes despite an open connection, and can be closed twice', async () => {
     const { server } = await startHttpBed();
     const { createConnection } = await import('node:net');
     const socket = createConnection({ host: '127.0.0.1', port: server.port });

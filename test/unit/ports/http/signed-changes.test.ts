@@ -22,7 +22,7 @@ describe('changes on a monitor with a secret', () => {
     return (json as { nonce: string }).nonce;
   };
   const addressOf = ({ host, server }: HttpBed) => `${host}:${server.port}`;
-  /** Signs a correct request. The parameters change parts of it. */
+  /** Signs a valid request, with optional overrides. */
   const sign = async (change: Partial<SignedRequest> = {}, secrets: readonly string[] = [SECRET]): Promise<string> => {
     const request = { method: 'PUT', path: ORDER, monitor: addressOf(bed), user: 'alice', digest: digestOf(BODY) };
     return signRequest({ ...request, nonce: change.nonce ?? (await nonceOf(bed)), ...change }, secrets);
@@ -46,29 +46,32 @@ describe('changes on a monitor with a secret', () => {
     const authorization = await sign();
     expect((await send(authorization)).status).to.equal(200);
     bed.supervisor.requests.length = 0;
-    expectRefused(await send(authorization), /did not issue this nonce/);
+    expectRefused(await send(authorization), /nonce is unknown, expired or already used/);
   });
 
   it('are refused if they were signed for another monitor', async () => {
     const dead = await startHttpBed({ host: '127.72.5.2' });
     const monitor = addressOf(dead);
     await dead.server.close();
-    expectRefused(await send(await sign({ monitor })), /another secret/);
+    expectRefused(await send(await sign({ monitor })), /signature does not match/);
   });
 
-  it('are refused with the nonce of another monitor, or with an invented one', async () => {
+  it('are refused with the nonce of another monitor, or with a forged one', async () => {
     const other = await startHttpBed({ host: '127.72.5.2', secret: SECRET });
     const foreign = await nonceOf(other);
     await other.server.close();
     for (const nonce of [foreign, `9.${'a'.repeat(32)}.${'b'.repeat(32)}`, 'x']) {
-      expectRefused(await send(await sign({ nonce })), /did not issue this nonce/);
+      expectRefused(await send(await sign({ nonce })), /nonce is unknown, expired or already used/);
     }
   });
 
   it('are refused if any part was changed after signing', async () => {
-    expectRefused(await send(await sign(), { rawBody: BODY.replace('10.0.0.6', '10.0.0.7') }), /another body/);
-    expectRefused(await send(await sign(), { path: ORDER.replace('telemetry', 'billing') }), /another secret/);
-    expectRefused(await send((await sign()).replace('alice', 'bob')), /another secret/);
+    expectRefused(await send(await sign(), { rawBody: BODY.replace('10.0.0.6', '10.0.0.7') }), /body does not match/);
+    expectRefused(
+      await send(await sign(), { path: ORDER.replace('telemetry', 'billing') }),
+      /signature does not match/,
+    );
+    expectRefused(await send((await sign()).replace('alice', 'bob')), /signature does not match/);
     const stripped = await send(await sign(), { rawBody: '' });
     expect([stripped.status >= 400, bed.supervisor.requests]).to.deep.equal([true, []]);
   });
@@ -80,8 +83,8 @@ describe('changes on a monitor with a secret', () => {
     ['another scheme', 'Basic YTpi'],
   ];
   for (const [what, authorization] of STRANGE) {
-    it(`are refused with ${what}, also from this host`, async () => {
-      expectRefused(await send(authorization), /only when they are signed/);
+    it(`are refused with ${what}, even from the local host`, async () => {
+      expectRefused(await send(authorization), /must be signed with the cluster secret/);
     });
   }
 
@@ -96,7 +99,7 @@ describe('changes on a monitor with a secret', () => {
   });
 
   it('are refused if another secret signed them', async () => {
-    expectRefused(await send(await sign({}, ['wrong horse battery'])), /another secret/);
+    expectRefused(await send(await sign({}, ['wrong horse battery'])), /signature does not match/);
   });
 
   it('need a signature, but reading needs none', async () => {

@@ -1,6 +1,6 @@
 import { createConnection, type Socket } from 'node:net';
 import { expect } from 'chai';
-import { ownHostNames } from '../../../../src/ports/http/host-names.js';
+import { localHostNames } from '../../../../src/ports/http/host-names.js';
 import { ROUTES } from '../../../../src/ports/http/routes.js';
 import { entry } from '../../events/history/entries.js';
 import { waitFor } from '../../../kit/wait-for.js';
@@ -9,7 +9,7 @@ import { ask, sendBytes, startHttpBed, type HttpBed } from '../../../kit/monitor
 const secret = 'correct horse battery';
 const sampleEvent = entry(5, 1).event;
 
-describe('an unknown client on the HTTP port', () => {
+describe('an unauthenticated client on the HTTP port', () => {
   let bed: HttpBed;
   let sockets: Socket[];
   beforeEach(async () => {
@@ -43,7 +43,7 @@ describe('an unknown client on the HTTP port', () => {
     });
   }
 
-  it('can read only the health if it uses a foreign name', async () => {
+  it('can only check health if it uses a foreign host name', async () => {
     const headers = { Host: 'rebound.example:8379' };
     const { status, json } = await ask(bed, '/api/v1/groups', { headers });
     expect(status).to.equal(400);
@@ -63,7 +63,7 @@ describe('an unknown client on the HTTP port', () => {
     expect(status).to.equal(404);
   });
 
-  it('leaves a line in the log when it requests a change, and so does an authorized client', async () => {
+  it('is audited when it requests a change, as is an authorized client', async () => {
     await ask(bed, '/api/v1/groups/telemetry/failover', { method: 'POST', body: {} });
     await ask(bed, '/api/v1/groups');
     const open = await startHttpBed();
@@ -90,7 +90,7 @@ describe('an unknown client on the HTTP port', () => {
 
   for (const { method, path } of ROUTES.filter((route) => route.method !== 'GET')) {
     const asked = path.replace(':name', 'telemetry').replace(':id', 'x');
-    it(`leaves a line in the log with ${method} ${path}, whatever the reason of a refusal`, async () => {
+    it(`is audited for ${method} ${path}, whatever the reason for refusal`, async () => {
       const foreign = { Host: 'rebound.example:8379' };
       await ask(bed, asked, { method, body: {} });
       await ask(bed, asked, { method, body: {}, headers: foreign });
@@ -107,7 +107,7 @@ describe('an unknown client on the HTTP port', () => {
       );
     });
 
-    it(`leaves a line in the log with ${method} ${path} when it has the right to it`, async () => {
+    it(`is audited for ${method} ${path} when it is authorized`, async () => {
       const open = await startHttpBed();
       await ask(open, asked, { method, body: {} });
       await open.server.close();
@@ -117,16 +117,16 @@ describe('an unknown client on the HTTP port', () => {
     });
   }
 
-  it('gets the answers to several requests in one packet in their order', async () => {
+  it('gets the responses to pipelined requests in order', async () => {
     const requests = ['/healthz', '/nope', '/metrics'].map((path) => `GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`);
     const answer = await sendBytes(bed, [Buffer.from(requests.join(''))]);
     expect(answer.match(/HTTP\/1\.1 \d+/g)).to.deep.equal(['HTTP/1.1 200', 'HTTP/1.1 404', 'HTTP/1.1 200']);
   });
 
-  describe('that does not read its answers', () => {
+  describe('that does not read its responses', () => {
     const EVENTS = '/api/v1/groups/telemetry/events?limit=1000';
     const get = `GET ${EVENTS} HTTP/1.1\r\nHost: a\r\n\r\n`;
-    /** Each answer has 1000 such events: more than the buffers of the kernel hold. */
+    /** Each response has 1000 such events, which exceeds the kernel buffers. */
     const tellEvents = (characters: number) => {
       let asked = 0;
       const event = { ...sampleEvent, text: 'x'.repeat(characters) };
@@ -138,14 +138,14 @@ describe('an unknown client on the HTTP port', () => {
       return () => asked;
     };
 
-    it('is disconnected when too many bytes wait for it', async () => {
+    it('is disconnected when too much output is buffered', async () => {
       tellEvents(20_000);
       connect('127.71.3.1', get).pause();
       await waitFor('the limit', () => bed.reception.limits.counts().get('memory') === 1);
       expect((await ask(bed, '/healthz', { from: '127.71.3.2' })).status).to.equal(200);
     });
 
-    it('gets no further answer before it has read the last one', async () => {
+    it('gets no further response until it has read the previous one', async () => {
       const asked = tellEvents(6000);
       const socket = connect('127.71.3.1', get.repeat(3)).pause();
       await waitFor('the first answer', () => asked() === 1);
@@ -156,7 +156,7 @@ describe('an unknown client on the HTTP port', () => {
     });
   });
 
-  it('gets at most 1000 events in one answer', async () => {
+  it('gets at most 1000 events in one response', async () => {
     bed.supervisor.events = () => Array.from({ length: 1200 }, () => sampleEvent);
     const { json } = await ask(bed, '/api/v1/groups/telemetry/events?limit=4000');
     expect(json).to.have.property('events').with.length(1000);
@@ -176,7 +176,7 @@ describe('an unknown client on the HTTP port', () => {
     expect(answeredMeanwhile.toSorted((a, b) => a - b)[15]).to.be.below(10);
   });
 
-  it('is told that the monitor is busy if its request does not get its turn', async () => {
+  it('gets a busy error if its request is not scheduled in time', async () => {
     const busy = await startHttpBed({ scheduler: { schedule: () => undefined, close: () => undefined } });
     const { status } = await ask(busy, '/healthz');
     await busy.server.close();
@@ -184,7 +184,7 @@ describe('an unknown client on the HTTP port', () => {
     expect(busy.reception.limits.counts().get('unfinished_request') ?? 0).to.equal(0);
   });
 
-  it('does not take the connections of other clients with headers that never end', async () => {
+  it('cannot lock out other clients with headers that never end', async () => {
     for (let n = 0; n < 700; n += 1) connect(`127.71.1.${1 + (n % 20)}`, 'GET /healthz HTTP/1.1\r\nHost:');
     expect((await ask(bed, '/healthz', { from: '127.71.2.1' })).status).to.equal(200);
     expect((await ask(bed, '/metrics', { from: '127.71.1.1' })).status).to.equal(200);
@@ -197,15 +197,15 @@ describe('an unknown client on the HTTP port', () => {
 });
 
 describe('the names of a host', () => {
-  it('are its own names, and the same names with its search domains', () => {
+  it('are its host name, and its short name in each search domain', () => {
     const resolvConf =
       '# search no.example\nnameserver 10.0.0.1\nsearch  prod.example.org example.org\ndomain old.example\n';
-    expect(ownHostNames('ts01', resolvConf)).to.deep.equal([
+    expect(localHostNames('ts01', resolvConf)).to.deep.equal([
       'ts01',
       'ts01.prod.example.org',
       'ts01.example.org',
       'ts01.old.example',
     ]);
-    expect(ownHostNames('ts01.example.net', '')).to.deep.equal(['ts01.example.net']);
+    expect(localHostNames('ts01.example.net', '')).to.deep.equal(['ts01.example.net']);
   });
 });
