@@ -3,7 +3,7 @@ import type { Observer, Site } from './model/site.js';
 import { actionRefusalText } from '../texts/refusals.js';
 import { voteRefusalText } from '../texts/voting-text.js';
 
-/** Adds the messages of the monitors to the trace, without heartbeats. */
+/** Adds the monitors' messages to the trace, except for routine ones such as heartbeats. */
 export function traceMessages(site: Site): Observer {
   return {
     onEffect: (host, effect) => {

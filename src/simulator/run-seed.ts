@@ -30,7 +30,7 @@ import type { BreakableRule, Observer, Site } from './model/site.js';
 import { Violation } from './model/violation.js';
 import { World } from './world/world.js';
 
-/** The result of one scenario. */
+/** Times are in virtual ms. */
 export interface SeedResult {
   readonly seed: number;
   readonly violation: { readonly rule: string; readonly text: string } | null;
@@ -39,28 +39,23 @@ export interface SeedResult {
   readonly lost: number;
   readonly excused: Excused;
   readonly virtualMs: number;
-  /**
-   * How long nobody could write after the master was lost in lasting trouble, in virtual ms; 0 without such trouble.
-   */
+  /** How long no server was writable after the master was lost under a persistent fault; 0 without one. */
   readonly enduredMs: number;
-  /** Time from the end of the faults until the group was well, in virtual ms. */
+  /** The time from the end of the transient faults until the end of the run, when the group had recovered. */
   readonly settledMs: number;
-  /** The lines of the trace; empty unless `isLogged` was set. */
+  /** The trace; empty unless `isLogged` was set. */
   readonly log: readonly string[];
 }
 
-/** What a run is given besides its scenario. */
 export interface SeedOptions {
   readonly sabotage?: ReadonlySet<BreakableRule>;
   readonly isLogged?: boolean;
-  /** Further lines for the trace. */
+  /** Additional observers. */
   readonly watch?: readonly ((site: Site) => Observer)[];
 }
 
-/** Interval at which the world is checked for rest, in virtual ms. */
 const REST_MS = 100;
 
-/** Plays a scenario while all checkers watch. After the faults it repairs everything, and the group must recover. */
 export function runSeed(scenario: Scenario, options: SeedOptions = {}): SeedResult {
   const run = newRun(scenario, options);
   let violation: SeedResult['violation'] = null;
@@ -162,24 +157,22 @@ function playFaults(
   counts.faultsEndMs = world.now;
 }
 
-/** The servers of host `n` that came back without data. A server that was running has kept its data. */
+/** The servers on host `n` that restarted without data. One that was still running has kept its data. */
 function emptyServers(world: World, n: number): readonly ModelServer[] {
   return [...world.servers.values()].filter((server) => server.n === n && server.position.offset === 0);
 }
 
-/** Whether every monitor lets a replica replace the master although the replica lacks some writes. */
+/** Whether every monitor allows promoting a replica that is missing some writes. */
 function canReplace(world: World): boolean {
   return [...world.hosts.keys()].every((monitor) => world.configOf(monitor).maxLagBytes > 0);
 }
 
-/**
- * A probe of a lost host began on slow links. Its timeout fits them, and it may end only after they are fast again.
- */
+/** A probe of a lost host that began on slow links has a long timeout, which may expire after they have recovered. */
 function slowProbeMs({ conditions: { delayMs, jitterMs } }: LastingTrouble): number {
   return 8 * (delayMs + jitterMs);
 }
 
-/** `lateAnswerMs` is added to the timeout of the recovery. */
+/** Waits for the group to recover, and returns its master. `lateAnswerMs` extends the timeout. */
 function settle({ world, ledger }: Run, lateAnswerMs = 0): ModelServer {
   const beganMs = world.now;
   let timeoutMs = 0;
@@ -207,7 +200,7 @@ function countFailovers(counts: Run['counts']): Observer {
   };
 }
 
-/** Any other error is a defect of the simulator, or of the core. */
+/** Any other error is a bug in the simulator or the core. */
 function violationOf(error: unknown): { rule: string; text: string } {
   if (error instanceof Violation) return { rule: error.rule, text: error.message };
   if (error instanceof InvariantError) return { rule: 'invariant', text: error.message };

@@ -9,35 +9,33 @@ export interface SimulateOptions {
   readonly from: number;
   readonly seeds: number;
   readonly scenario: ScenarioOptions;
-  /** Rules that are switched off. */
+  /** The disabled rules. */
   readonly rules: ReadonlySet<BreakableRule>;
-  /** Whether to stop at the first seed that breaks a rule. */
+  /** Whether to stop at the first violation. */
   readonly isStopping: boolean;
   readonly nowMs: () => number;
-  /** The runners that play the scenarios; at least one. */
+  /** At least one. */
   readonly runners: readonly Runner[];
-  /** Called after every seed, in the order of the seeds. */
+  /** Called after every seed, in seed order. */
   readonly onSeed: (totals: Totals) => void;
 }
 
-/** The results of all seeds together. */
 export interface Totals {
   readonly seeds: number;
   readonly failovers: number;
-  /** The seeds that broke a rule, with its name. If there are many, only the first ones. */
+  /** The first `MAX_LISTED_SEEDS` seeds with a violation. */
   readonly broken: readonly { readonly seed: number; readonly rule: string }[];
   readonly violations: number;
   readonly acknowledged: number;
   readonly lost: number;
-  /** The cases in which a checker saw its rule broken, and accepted that. */
   readonly excused: Excused;
   readonly virtualMs: number;
-  /** The longest time from the end of the faults until the group was well, in virtual ms. */
+  /** The maximum `recoveryMs` of the seeds without a violation. */
   readonly recoveredMs: number;
-  /** The longest time without a master during lasting trouble, in virtual ms. */
+  /** The maximum `outageMs` of any seed. */
   readonly enduredMs: number;
   readonly tookMs: number;
-  /** The first run that broke a rule; null when none did. */
+  /** The first run with a violation, if any. */
   readonly first: SeedResult | null;
 }
 
@@ -59,7 +57,7 @@ const NOTHING: Totals = {
 /** The number of seeds that a runner gets at once. */
 export const BATCH_SEEDS = 16;
 
-/** Plays the scenarios of all seeds. The results do not depend on the number of runners. */
+/** The results do not depend on the number of runners. */
 export async function simulate(options: SimulateOptions): Promise<Totals> {
   const { from, seeds, runners, nowMs } = options;
   const beganMs = nowMs();
@@ -94,12 +92,11 @@ export async function simulate(options: SimulateOptions): Promise<Totals> {
   return totals;
 }
 
-/** Plays one scenario again, with a trace. */
+/** Runs one seed again, with a trace. */
 export function replay(seed: number, scenario: ScenarioOptions, rules: ReadonlySet<BreakableRule>): SeedResult {
   return runSeed(drawScenario(seed, scenario), { sabotage: rules, isLogged: true, watch: [traceMessages] });
 }
 
-/** The most seeds that are named. */
 const MAX_NAMED = 50;
 
 function withBroken({ broken }: Totals, seed: number, rule: string): Totals['broken'] {

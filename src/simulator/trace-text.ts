@@ -1,4 +1,4 @@
-/** The last lines of a trace with short names: `m6` is the monitor on host 10.0.0.6, `s6` the server there. */
+/** Formats the last `maxLines` lines of a trace. */
 export function renderTrace(log: readonly string[], most: number): string {
   const shown = log.slice(-most).map(renderLine);
   const left = log.length - shown.length;
@@ -11,7 +11,7 @@ function renderLine(line: string): string {
   return `${time.padStart(7)} ms  ${actor.padEnd(3)} ${shorten(text)}`;
 }
 
-/** Replaces the addresses of simulated hosts by short names. */
+/** Abbreviates addresses: `m6` is the monitor on host 10.0.0.6, and `s6` is its server. */
 export function shorten(text: string): string {
   return text
     .replaceAll(/m:10\.0\.0\.(\d+)/g, 'm$1')

@@ -3,13 +3,12 @@ import { toError } from '../platform/errors.js';
 import type { SeedResult } from './run-seed.js';
 import { playBatch, type SeedBatch } from './seed-batch.js';
 
-/** Plays scenarios, one batch of seeds at a time. */
 export interface Runner {
   play(batch: SeedBatch): Promise<readonly SeedResult[]>;
   close(): Promise<void>;
 }
 
-/** Plays in this thread. */
+/** Runs batches in the calling thread. */
 export function ownRunner(): Runner {
   return {
     play: (batch) => Promise.resolve(playBatch(batch)),
@@ -17,7 +16,7 @@ export function ownRunner(): Runner {
   };
 }
 
-/** Plays in a thread of its own, which runs the compiled `program`. */
+/** Runs batches in a worker thread, which loads the compiled `program`. */
 export function startRunner(program = new URL('./seed-worker.js', import.meta.url)): Runner {
   const worker = new Worker(program, { execArgv: [] });
   return {

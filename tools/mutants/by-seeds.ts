@@ -35,7 +35,7 @@ export async function brokenSeed({ tree, from, seeds, jobs }: Seeds): Promise<st
   return `${first.rule} after ${first.seed - from + 1} seeds`;
 }
 
-/** Joins the simulator and the changed core into one file. */
+/** Bundles the simulator with the mutated core. */
 async function buildSimulator(tree: string): Promise<URL> {
   const outfile = join(tree, 'mutant.js');
   const entryPoints = [join(tree, 'src/simulator/seed-worker.ts')];

@@ -1,6 +1,6 @@
 import type { BreakableRule } from '../../src/simulator/model/site.js';
 
-/** The rules that can be switched off, in short. docs/internals/simulator.md explains them. */
+/** docs/internals/simulator.md explains them. */
 export const RULES: Readonly<Record<BreakableRule, string>> = {
   'one-vote-an-epoch': 'a voter votes once an epoch, and in none below the one that it promised',
   'lease-promise': 'a voter that promised a lease votes for nobody else until it ends',
@@ -28,7 +28,6 @@ export const RULES: Readonly<Record<BreakableRule, string>> = {
   'persist-before-send': 'what a monitor says is on its disk before it says it',
 };
 
-/** Whether the word names a rule that can be switched off. */
 export function isRule(word: string): word is BreakableRule {
   return Object.hasOwn(RULES, word);
 }

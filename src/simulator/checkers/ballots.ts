@@ -4,10 +4,6 @@ import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 import { electoratesOf, isMajorityOf } from '../model/voters.js';
 
-/**
- * Checks elections. An epoch never goes back, is never used twice and never leaps. A voter has one vote in an epoch. A
- * leader needs the votes of a majority. Two group states of one version are equal.
- */
 export function watchBallots(site: Site): Observer {
   const book: Book = {
     site,
@@ -43,8 +39,8 @@ export function watchBallots(site: Site): Observer {
 }
 
 /**
- * The monitor must not vote for another candidate after its restart. A vote is dropped only if the process that counted
- * it is gone: that of the monitor itself, or of a candidate that crashed before the epoch was on its disk.
+ * A monitor that lost its state must still not vote twice in an epoch. Its vote is dropped only if the process that
+ * counted it is gone: the monitor itself, or a candidate that crashed before it persisted the epoch.
  */
 function forget({ site, promised, votes, stood, forgottenEpochs, forgottenVotes }: Book, monitor: MonitorId): void {
   forgottenEpochs.set(monitor, promised.get(monitor) ?? 0);
@@ -59,7 +55,7 @@ function forget({ site, promised, votes, stood, forgottenEpochs, forgottenVotes 
   }
 }
 
-/** A group state that no other monitor has ever stored is lost with this one's state. Its version may be used again. */
+/** A group state that only this monitor ever stored is lost with its disk, so that version may be reused. */
 function forgetGroupStates({ groupStates, forgottenGroupStates }: Book, monitor: MonitorId): void {
   for (const [key, { groupState, holders }] of groupStates) {
     if (holders.size > 1 || !holders.has(monitor)) continue;
@@ -70,7 +66,7 @@ function forgetGroupStates({ groupStates, forgottenGroupStates }: Book, monitor:
 
 interface Book {
   readonly site: Site;
-  /** What was dropped from `promised`, `votes` and `groupStates` when a monitor lost its state. */
+  /** The entries dropped from `promised`, `votes` and `groupStates` when a monitor lost its state. */
   readonly forgottenEpochs: Map<MonitorId, number>;
   readonly forgottenVotes: Map<string, MonitorId>;
   readonly forgottenGroupStates: Map<string, GroupState>;
@@ -82,7 +78,7 @@ interface Book {
   readonly leaders: Map<number, MonitorId>;
   /** Each group state with the monitors that have ever stored it, by epoch and version. */
   readonly groupStates: Map<string, { readonly groupState: GroupState; readonly holders: Set<MonitorId> }>;
-  /** The epochs in which a monitor stood for election. */
+  /** The epochs that have had a candidate. */
   readonly stood: Set<number>;
 }
 

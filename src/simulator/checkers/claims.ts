@@ -3,7 +3,6 @@ import type { Host } from '../model/host.js';
 import type { Observer } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 
-/** Checks that each promise is on the disk of its sender before it is sent. */
 export function watchClaims(): Observer {
   const askedMs = new Map<string, number>();
   return {
@@ -23,7 +22,6 @@ export function watchClaims(): Observer {
   };
 }
 
-/** What the sender of a message has on disk. */
 export interface Backing {
   readonly to: MonitorId;
   readonly disk: DurableRecord | null;
@@ -36,7 +34,7 @@ function broken({ monitor, disk }: Host, text: string): Violation {
   return new Violation('disk-before-word', `${monitor}: ${text}, but its disk says ${held}`);
 }
 
-/** The promise in the message that is not on disk; null when there is none. */
+/** Describes the promise in `message` that is not on the sender's disk; null if there is none. */
 export function unbacked(message: Message, { to, disk, lengthMs }: Backing): string | null {
   const promised = disk?.promised ?? 0;
   const groupState = disk?.groupState ?? null;

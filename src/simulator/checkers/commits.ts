@@ -5,8 +5,8 @@ import { Violation } from '../model/violation.js';
 import { newestGroupState } from '../model/voters.js';
 
 /**
- * Checks that no commit is lost which a synchronous master has acknowledged: whenever a server acknowledges a commit, or
- * takes a write as the master of the newest group state, it has all of them. There is no excuse.
+ * With synchronous replication, a server must have every acknowledged commit whenever it acknowledges another one, or
+ * accepts a write as the master of the newest group state. This rule has no excuses.
  */
 export function watchCommits(site: Site): Observer {
   const latest = new Map<string, Mark>();

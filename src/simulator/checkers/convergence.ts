@@ -3,15 +3,14 @@ import { isWell, snapshotsOf } from '../model/group-health.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Site } from '../model/site.js';
 
-/** The only writable server, once all monitors agree on it and report no problem; null until then. */
+/** The only writable server, once all monitors agree on it and report no problems; null until then. */
 export function recoveredMaster(site: Site): ModelServer | null {
   return isWell(site) ? ([...site.servers.values()].find((server) => server.isWritable) ?? null) : null;
 }
 
 /**
- * The time in ms after the end of all faults within which a connected group must be well again. It is longer if a
- * server lost its data, because the monitors wait for its return. It is also longer if a lineage could not be kept,
- * because they try that again only after a while.
+ * How long the group may take to recover after all faults end. The timeout is extended if a server lost its data,
+ * because the monitors wait for it to return, and if diverged writes could not be saved, because the retry is delayed.
  */
 export function boundMs(site: Site, hasLostData: boolean): number {
   const [host] = site.hosts.values();
@@ -25,7 +24,7 @@ export function boundMs(site: Site, hasLostData: boolean): number {
   );
 }
 
-/** Counts a recovery that was accepted although it took `tookMs`, more than the usual limit. */
+/** Records an excuse if the recovery needed an extended timeout. */
 export function noteExcuses(site: Site, tookMs: number): void {
   if (tookMs >= usualBoundMs(site)) site.excuse('recovery/longer-limit');
 }
@@ -37,7 +36,7 @@ function usualBoundMs(site: Site): number {
   return 6000 + 2 * downAfterMs + 2 * (lease?.lengthMs ?? 0) + (lease?.unfenceableMs ?? 0);
 }
 
-/** Whether the master answers, but cannot prove after a restart that it has its data, and nobody can take its place. */
+/** Whether the master is responding, but cannot prove after a restart that it has its data, and has no successor. */
 function looksEmptied(site: Site, snapshots: readonly GroupSnapshot[]): boolean {
   return snapshots.some(({ master, notes, servers }) => {
     const server = master === null ? undefined : site.servers.get(master);

@@ -3,7 +3,7 @@ import type { Host } from '../model/host.js';
 import type { Observer, Site } from '../model/site.js';
 import { isNewer } from '../model/voters.js';
 
-/** A version of the group state that a leader writes, and the newest version that the leader had before. */
+/** A group state that a leader writes, and the newest one that the leader knew before. */
 export interface Decision {
   readonly host: Host;
   readonly groupState: GroupState;
@@ -11,8 +11,8 @@ export interface Decision {
 }
 
 /**
- * Reports each version of the group state when the leader decides on it: when it first asks the others to store it. A leader
- * without other voters decides when it stores the group state.
+ * Reports each version of the group state when the leader first asks the others to store it. A sole voter decides when
+ * it stores the version itself.
  */
 export function watchDecisions(site: Site, onDecision: (decision: Decision) => void): Observer {
   const known = new Map<MonitorId, GroupState>();
@@ -46,7 +46,7 @@ export function watchDecisions(site: Site, onDecision: (decision: Decision) => v
   };
 }
 
-/** Whether an operator asked for the change that the monitor works on. */
+/** Whether an operator requested the change that the monitor is working on. */
 export function isWanted({ state }: Host): boolean {
   return state !== null && 'task' in state.leadership && state.leadership.task.request !== null;
 }

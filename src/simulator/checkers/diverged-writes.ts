@@ -4,15 +4,11 @@ import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 
-/**
- * Checks that an old master follows a new one only after the writes that only the old master has were kept. If it is told
- * to follow a replica, nothing is lost until that replica is promoted.
- */
 export function watchHistories(site: Site): Observer {
   const masters = new Set<ServerId>();
-  /** A server may have copied its extra writes from another old master, so the copy of any server counts. */
+  /** An old master may have copied its extra writes from another one, so a saved copy from any server counts. */
   const kept: Stream[] = [];
-  /** Old masters that were told to follow, and have not copied anything yet. */
+  /** Old masters that have been told to follow but have not copied anything yet. */
   const demoted = new Set<ModelServer>();
   const judge = (server: ModelServer): void => {
     const master = server.master === null ? undefined : site.servers.get(server.master);
@@ -20,7 +16,7 @@ export function watchHistories(site: Site): Observer {
     demoted.delete(server);
     if (master === undefined) return;
     const own = writesOf(server);
-    // Another old master is judged when it follows, too.
+    // Any other old master is checked when it is demoted in turn.
     const others = [...site.servers.values()].filter(({ role }) => role === 'master').map(writesOf);
     const safe = Math.max(...[...others, ...kept].map((copy) => common(own, copy)));
     if (safe >= own.offset) return;

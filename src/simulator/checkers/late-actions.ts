@@ -2,10 +2,6 @@ import type { Requester } from '../../../sentinel/index.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 
-/**
- * Checks monitors that act on their server because a leader asked. They must not act for a leader that they know to be
- * replaced, nor for one that has stopped waiting.
- */
 export function watchLateActions(site: Site): Observer {
   const waitsUntilMs = new Map<string, number>();
   return {
@@ -13,7 +9,7 @@ export function watchLateActions(site: Site): Observer {
       if (effect.kind === 'send' && effect.message.kind === 'actionRequest') {
         const { epoch, seq, withinMs } = effect.message;
         const key = keyOf({ monitor: host.monitor, epoch, seq });
-        // A repetition does not change for how long the leader waits.
+        // Resending a request does not extend the leader's deadline.
         if (!waitsUntilMs.has(key)) waitsUntilMs.set(key, site.agenda.now + (2 * withinMs) / host.clock.rate);
       }
       if (effect.kind !== 'performFor') return;

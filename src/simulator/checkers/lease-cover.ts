@@ -7,15 +7,10 @@ import { electoratesOf, holdsForMajority, localMonitorOf, leaseMsOf } from '../m
 import { createLocalMonitorWatch, isUnaware, watchArming } from './local-monitor-watch.js';
 
 /**
- * A local monitor that the others cannot reach needs this time to notice that they opened its server, in virtual ms. The lease
- * is added.
+ * How long an unreachable local monitor may take to notice that a leader has unfenced its server, on top of one lease.
  */
 const SURPRISE_MS = 500;
 
-/**
- * Checks that a server takes writes only under a lease: a majority of the voters has promised not to replace its
- * master. A server whose local monitor has no group state is not checked.
- */
 export function watchLeases(site: Site): Observer {
   const localMonitors = createLocalMonitorWatch(site);
   const armed = watchArming(site);
@@ -79,7 +74,7 @@ export function watchLeases(site: Site): Observer {
   };
 }
 
-/** Why the server of this local monitor may take writes without a lease; null when it may not. */
+/** Why this monitor's server may accept writes without a lease; null if it may not. */
 function excuseOf(localMonitor: Host, isGuarded: boolean, isJustOpened: boolean): Excuse | null {
   if (!isAwake(localMonitor)) return 'writes-under-lease/local-monitor-absent';
   if (isUnaware(localMonitor)) return 'writes-under-lease/local-monitor-without-group-state';
@@ -88,8 +83,8 @@ function excuseOf(localMonitor: Host, isGuarded: boolean, isJustOpened: boolean)
 }
 
 /**
- * A local monitor claims the virtual addresses until it will begin to fence, unless its lease is renewed. A fence may take a
- * fifth of the lease. The promises must last until then, because the local monitor can be cut off at any moment.
+ * A local monitor claims the virtual addresses until the moment it would start fencing, and fencing may take a fifth of
+ * the lease. The promises must cover all of that time, because the monitor can be cut off at any moment.
  */
 function fencedAtMs(site: Site, localMonitor: Host, claimedUntilMs: number): number {
   return worldTime(localMonitor, claimedUntilMs + (site.configOf(localMonitor.monitor).lease?.lengthMs ?? 0) / 5);
@@ -101,8 +96,8 @@ function longestOf(site: Site): number {
 }
 
 /**
- * The candidate that a message votes for; null when it is no vote. A monitor that asks for votes has voted for itself.
- * A late vote elects nobody when its voter already has a group state of that epoch.
+ * The candidate that a message votes for, or null. A vote request implies a vote for the sender. A late vote elects
+ * nobody if the voter already has a group state from that epoch.
  */
 function voteIn({ monitor, state }: Host, { to, message }: Extract<Effect, { kind: 'send' }>): MonitorId | null {
   if (message.kind === 'voteRequest') return monitor;
@@ -110,7 +105,9 @@ function voteIn({ monitor, state }: Host, { to, message }: Extract<Effect, { kin
   return isVote ? to : null;
 }
 
-/** A promise to a local monitor. With no time left it is a vote, which ends every promise to other local monitors. */
+/**
+ * A voter's promise to a local monitor. A vote is recorded as an expired promise, since it ends all promises to others.
+ */
 interface Bond {
   readonly localMonitor: MonitorId;
   readonly untilMs: number;
@@ -118,18 +115,15 @@ interface Bond {
 
 interface Cover {
   readonly localMonitor: Host;
-  /** Until when its server takes writes: now, or the time until which the local monitor plans to leave it open. */
+  /** The time to check: now, or the time until which the local monitor plans to leave its server unfenced. */
   readonly atMs: number;
   readonly bound: ReadonlyMap<MonitorId, Bond>;
   readonly electorates: ReadonlyMap<MonitorId, Electorates>;
-  /** The longest lease that each monitor without memory may have promised. */
+  /** The longest lease that each monitor may have promised before it lost its state. */
   readonly longest: ReadonlyMap<MonitorId, number>;
 }
 
-/**
- * The voters by the disk of a monitor, and the voters before them. A lease that the former voters promised is valid
- * until it ends.
- */
+/** The voters according to a monitor's disk, and their predecessors, whose promises remain valid until they expire. */
 interface Electorates {
   readonly now: readonly (readonly MonitorId[])[];
   readonly before: readonly (readonly MonitorId[])[];
@@ -138,12 +132,12 @@ interface Electorates {
 function noteElectorates(all: Map<MonitorId, Electorates>, { monitor }: Host, now: Electorates['now']): void {
   const known = all.get(monitor);
   if (known !== undefined && JSON.stringify(known.now) === JSON.stringify(now)) return;
-  // While a change is only planned, every election still needs the present voters. So the ones before them still count.
+  // While a change is only planned, elections still need the current voters, so their predecessors still count.
   const isPlan = now.length > 1 && known?.now.length === 1 && JSON.stringify(known.now[0]) === JSON.stringify(now[0]);
   all.set(monitor, { now, before: [...(known?.now ?? []), ...(isPlan ? known.before : [])] });
 }
 
-/** A voter that restarted is bound by its possible earlier promises. A voter that does not run cannot vote. */
+/** A restarted voter is bound by any promise that it may have made earlier. A voter that is down cannot vote. */
 function checkCover(
   site: Site,
   { localMonitor, atMs, bound, electorates, longest }: Cover,
@@ -162,7 +156,7 @@ function checkCover(
   const isCovered = (voters: readonly MonitorId[]): boolean => holdsForMajority(voters, isHeld);
   const known = electorates.get(localMonitor.monitor) ?? { now: electoratesOf(site, localMonitor.disk), before: [] };
   if (known.now.some(isCovered) || known.before.some(isCovered)) return;
-  // A local monitor with a slow or full disk uses the latest group state that it has heard of.
+  // A local monitor with a slow or full disk acts on the latest group state that it has received.
   if (electoratesOf(site, localMonitor.state?.record ?? localMonitor.disk).some(isCovered)) return;
   if (excuse !== null) return site.excuse(excuse);
   const held = [...site.hosts.keys()].filter(isHeld);

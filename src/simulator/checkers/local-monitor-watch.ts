@@ -26,21 +26,15 @@ export interface Excuses {
   excuseOf(server: ModelServer): Excuse | null;
 }
 
-/**
- * A restarted local monitor leaves its server open for this time while it asks for its lease again. Then it needs time to
- * fence.
- */
+/** A restarted local monitor leaves its server unfenced for this long while it reacquires the lease. */
 const REGAIN_MS = 500;
 
-/**
- * After the end of a local monitor the others need this time to notice it and to see that its server still answers. The lease
- * is added.
- */
+/** How long the others need to notice that a local monitor has died and its server has not, on top of one lease. */
 const NOTICE_MS = 1500;
 
 /**
- * After the return of a server that was being replaced, the monitors need at least this time to probe and correct it,
- * and at least this part of `downAfterMs`: they seldom probe a server that is down.
+ * When a server returns while it is being replaced, the monitors get this long to probe and correct it, or this
+ * fraction of `downAfterMs` if that is longer. They rarely probe a server that is down.
  */
 const RETURN_MS = 2000;
 const RETURN_PART = 0.8;
@@ -69,7 +63,10 @@ export function createLocalMonitorWatch(site: Site): LocalMonitorWatch {
   };
 }
 
-/** Knows which servers the watchdog must stop: those that their own local monitor has opened, while it keeps its memory. */
+/**
+ * Tracks which servers the watchdog must stop: those unfenced by their local monitor, unless it has since lost its
+ * state.
+ */
 export function watchArming(
   site: Site,
 ): Required<Pick<Observer, 'onAction' | 'onForgotten'>> & { isOwed(server: ModelServer): boolean } {
@@ -121,7 +118,7 @@ export function createExcuses(site: Site): Excuses {
   };
 }
 
-/** Whether only its local monitor can change a server. The others can just take its replicas away, so that its own limit stops it. */
+/** Whether only the local monitor can act on a server. The others can then stop it only by taking its replicas away. */
 function isOutOfReach(site: Site): boolean {
   return [...site.hosts.keys()].some((monitor) => site.configOf(monitor).actsFrom === 'own-host');
 }
@@ -138,21 +135,23 @@ function hasEnoughReplicas(site: Site, { id, replicaRule }: ModelServer): boolea
 }
 
 /**
- * Whether the monitor has no group state, or an older one than before: it lost its memory, and no other monitor has reached it
- * since. It may be the first one of a new group, and must not stop the only master. So it leaves its server open while it
- * sees most servers and no other master. The others have seen it end, and treat its master as unfenceable. The rule
- * `one-writer` checks whether that is enough.
+ * Whether the monitor has lost its state and has not caught up with another monitor since. It could be the first
+ * monitor of a new group and must not stop the only master, so it leaves its server unfenced while it sees most servers
+ * and no other master. The others have seen it exit and treat its master as unfenceable. `one-writer` checks that this
+ * is enough.
  */
 export function isUnaware({ disk, forgotten }: Host): boolean {
   const groupState = disk?.groupState ?? null;
   return groupState === null || (forgotten !== null && isNewer(forgotten, groupState));
 }
 
-/** The local monitor of a server, and the time that it needs after its start to fence or open the server. */
+/** A server's local monitor, and how long it needs after starting to fence or unfence the server. */
 interface Guard {
   readonly localMonitor: Host | null;
   readonly graceMs: number;
-  /** The same without a group state: such a local monitor may be the first one of its group, and gives a slow server time to obey. */
+  /**
+   * The grace period without a group state. Such a monitor may be the first of its group, and waits for a slow server.
+   */
   readonly unawareMs: number;
 }
 

@@ -6,10 +6,6 @@ import { Violation } from '../model/violation.js';
 import { watchDecisions } from './decisions.js';
 import { isMajorityOf, isSameVoters } from '../model/voters.js';
 
-/**
- * Checks that voters change one at a time. A leader replaces the old voters only when a majority of the old and one of
- * the new voters have the plan on disk.
- */
 export function watchMembers(site: Site): Observer {
   const holders = new GroupStateHolders();
   const decisions = watchDecisions(site, ({ host, groupState, before }) => {
@@ -30,7 +26,7 @@ interface Step {
   readonly holders: GroupStateHolders;
 }
 
-/** Whether the group state is the next version after `before`, with other voters. */
+/** Whether the group state directly follows `before` and has different voters. */
 function isStepOf(before: GroupState, { epoch, version, voters }: GroupState): boolean {
   return before.epoch === epoch && before.version + 1 === version && !isSameVoters(before.voters, voters);
 }

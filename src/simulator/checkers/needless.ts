@@ -7,13 +7,11 @@ import { Violation } from '../model/violation.js';
 import { isSeenByMajority } from '../model/voters.js';
 import { isWanted, watchDecisions, type Decision } from './decisions.js';
 
-/** Interval at which each master is checked, in virtual ms. */
 const SAMPLE_MS = 20;
 
-/** After its last problem a master may still be replaced for this time, in virtual ms. `downAfterMs` is added. */
+/** A master may still be replaced this long after its last problem, on top of `downAfterMs`. */
 const SETTLED_MS = 2000;
 
-/** Checks that no master is replaced as lost while it works and a majority reaches it. */
 export function watchNeedless(site: Site): Observer {
   const wellSinceMs = new Map<string, number>();
   const plans = new Set<number>();
@@ -27,17 +25,17 @@ export function watchNeedless(site: Site): Observer {
   const judge = ({ host, groupState, before }: Decision): void => {
     const { now } = site.agenda;
     const patienceMs = site.configOf(host.monitor).downAfterMs + SETTLED_MS;
-    // If a switchover can neither end nor be undone, it ends as a failover, perhaps under the next leader.
+    // A switchover that can be neither completed nor rolled back ends as a failover, possibly under the next leader.
     if (before?.phase === 'switchover' || groupState.phase === 'switchover') movedMs.set(groupState.master, now);
     const isAfterMove = now - (movedMs.get(groupState.master) ?? Number.NEGATIVE_INFINITY) < patienceMs;
-    // A leader finishes the failover that an earlier one began: its new master may already have been promoted.
+    // A leader completes its predecessor's failover, because the successor may already have been promoted.
     if (groupState.phase !== 'promoting' || before?.phase === 'promoting' || plans.has(groupState.epoch)) return;
     if (!isAfterMove) plans.add(groupState.epoch);
     const master = site.servers.get(groupState.master);
     if (master === undefined || !isWell(master) || isWanted(host)) return;
     const sinceMs = wellSinceMs.get(master.instance) ?? now;
     const lastedMs = now - sinceMs;
-    // A master that cannot prove its data after a restart looks empty, until the monitors accept its data (ADR 0010).
+    // A restarted master that cannot prove it has its data looks empty until the monitors accept it (ADR 0010).
     const doubtMs = hasProof(master) ? 0 : site.configOf(host.monitor).rebootAfterMs;
     if (lastedMs < patienceMs) return;
     if (isAfterMove) return site.excuse('needless-failover/after-switchover');
@@ -61,7 +59,7 @@ export function watchNeedless(site: Site): Observer {
   };
 }
 
-/** Whether the server reports the lineage that its data come from, or has none to report. */
+/** Whether the server reports the ancestor of its lineage, or has none. */
 function hasProof({ position, lineages }: ModelServer): boolean {
   return position.ancestors.length > 0 || !lineages.some(({ fromOffset }) => fromOffset > 0);
 }

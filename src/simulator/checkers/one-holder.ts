@@ -1,7 +1,6 @@
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 
-/** Checks that at most one host has the virtual addresses at any time, even if monitors are dead or paused. */
 export function watchHolders(site: Site): Observer {
   return {
     onMoment: () => {

@@ -7,10 +7,9 @@ import { Violation } from '../model/violation.js';
 import { createExcuses, watchArming } from './local-monitor-watch.js';
 
 /**
- * Checks that at most one server takes writes at any time. There is one exception ("The limit of this argument" in
- * sentinel/README.md): a master that was cut off while nobody could fence it takes writes until its own limit stops it.
- * local-monitor-watch.ts decides which masters these are. A server that a monitor opens while another one takes writes is no
- * exception. Nor is there one under a watchdog or with power fencing.
+ * A master that was cut off while it was unfenceable may accept writes until its replica rule stops it ("The limit of
+ * this argument" in sentinel/README.md). That excuse does not apply to a server that a monitor unfences while another
+ * one is writable, nor with a watchdog or power fencing.
  */
 export function watchWriters(site: Site): Observer {
   const excuses = createExcuses(site);
@@ -26,7 +25,7 @@ export function watchWriters(site: Site): Observer {
     onForgotten: armed.onForgotten,
     onAction: (server, action, by) => {
       armed.onAction(server, action, by);
-      // A command from before a pause of the whole host is carried out when the server wakes up.
+      // A command sent before the whole host was paused runs when the server resumes.
       if (!isAwake(by) || open.has(server.id) || !server.isWritable) return;
       if ([...site.servers.values()].some((other) => other !== server && other.isWritable)) openedBeside.add(server.id);
     },
@@ -44,7 +43,7 @@ export function watchWriters(site: Site): Observer {
   };
 }
 
-/** Without leases nothing is promised about a second master. Its cases are only counted. */
+/** Without leases a second master is allowed, so it is only counted. */
 export function countWriters(site: Site): Observer {
   return {
     onWrite: (server) => {

@@ -6,7 +6,7 @@ import { Violation } from '../model/violation.js';
 import { isSeenByMajority } from '../model/voters.js';
 import { isWanted, watchDecisions, type Decision } from './decisions.js';
 
-/** Checks that no leader moves the master by itself, or drops a pause, before the time of that pause is over. */
+/** No leader may change the master automatically, or drop a pause, before that pause expires. */
 export function watchPauses(site: Site): Observer {
   const beganMs = new Map<string, number>();
   return watchDecisions(site, ({ host, groupState, before }) => {
@@ -22,18 +22,18 @@ export function watchPauses(site: Site): Observer {
   });
 }
 
-/** How long a time lasts on the fastest clock. Heartbeats have whole milliseconds. */
+/** The real length of `ms` on the fastest clock, less the rounding of heartbeats to whole milliseconds. */
 function shortestMs(site: Site, ms: number): number {
   return ms / Math.max(...[...site.hosts.values()].map(({ clock }) => clock.rate)) - 1;
 }
 
-/** After this time without any trouble no monitor finds a master down, in virtual ms. `downAfterMs` is added. */
+/** After this long without a fault, on top of `downAfterMs`, no monitor considers a master down. */
 const SETTLED_MS = 2000;
 
-/** So many losses of a master are a crash loop, unless it has served for `stableMs` between two of them. */
+/** A master is in a crash loop after this many losses, unless it served for `stableMs` between two of them. */
 const CRASH_LOOP = { losses: 3, stableMs: 30_000 };
 
-/** When clients have lost each server as their master, since it last served for a long time. */
+/** Tracks when clients lost each master, since its last stable period. */
 function createLosses(site: Site): { readonly update: () => void; readonly of: (id: ServerId) => readonly number[] } {
   const losses = new Map<ServerId, readonly number[]>();
   const servesSinceMs = new Map<ServerId, number>();
@@ -54,8 +54,8 @@ function createLosses(site: Site): { readonly update: () => void; readonly of: (
 }
 
 /**
- * Checks that a master which was well for all monitors is not replaced before `confirm_delay` has passed since. In a
- * crash loop the time counts from the first loss.
+ * A master that all monitors saw healthy may be replaced only after `confirm_delay`. In a crash loop the delay counts
+ * from the first loss.
  */
 export function watchConfirmDelay(site: Site): Observer {
   const downAfterMs = Math.max(...[...site.hosts.keys()].map((monitor) => site.configOf(monitor).downAfterMs));
@@ -99,7 +99,7 @@ function isLoss({ groupState, before }: Decision): boolean {
   return before?.phase === 'stable' && groupState.phase === 'promoting';
 }
 
-/** Checks that the preferred master, once it was replaced, is neither told to follow nor promoted until an operator acts. */
+/** Once the preferred master has been replaced, it is neither demoted nor promoted until an operator intervenes. */
 export function watchRejoin(site: Site): Observer {
   const failed = new Map<string, ServerId>();
   const failedIn = (groupState: GroupState | null): ServerId | undefined =>

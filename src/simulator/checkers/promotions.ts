@@ -5,10 +5,6 @@ import { Violation } from '../model/violation.js';
 import { electoratesOf, isMajorityOf } from '../model/voters.js';
 import { watchDecisions } from './decisions.js';
 
-/**
- * Checks that a server is promoted only after a majority has the plan on disk. The master of the group state may have its
- * role confirmed at any time.
- */
 export function watchPromotions(site: Site): Observer {
   const holders = new GroupStateHolders();
   const plans = new Map<MonitorId, GroupState>();
@@ -25,7 +21,7 @@ export function watchPromotions(site: Site): Observer {
       if (wanted.kind !== 'promote' || wanted.isReturn) return;
       const plan = plans.get(host.monitor);
       const disks = plan?.target === wanted.server ? holders.of(plan) : new Set<MonitorId>();
-      // The plan names its voters. The leader's own disk may be behind, and still name former ones.
+      // Use the voters named in the plan. The leader's own disk may lag and still name former ones.
       if (electoratesOf(site, { groupState: plan ?? null }).every((voters) => isMajorityOf(voters, disks))) return;
       const text = `${host.monitor} promotes ${wanted.server}, and ${disks.size} of ${site.hosts.size} disks have the plan`;
       throw new Violation('group-state-before-promotion', text);
@@ -33,7 +29,7 @@ export function watchPromotions(site: Site): Observer {
   };
 }
 
-/** The action that a leader wants, whether it acts itself or asks the local monitor of the server. */
+/** The action that a leader wants, whether it performs it or delegates it to the local monitor. */
 function wantedIn(effect: Effect): Effect {
   return effect.kind === 'send' && effect.message.kind === 'actionRequest' ? effect.message.action : effect;
 }

@@ -8,21 +8,14 @@ import { Violation } from '../model/violation.js';
 import { electoratesOf, isMajorityOf, isSeenByMajority, localMonitorOf } from '../model/voters.js';
 import { watchDecisions } from './decisions.js';
 
-/**
- * The leader certainly knows the position of a replica that was unchanged and reachable for this time, in virtual ms.
- */
+/** A leader must know the position of a replica that has been reachable and unchanged for this long. */
 const CALM_MS = 1500;
 
-/** After so many attempts in vain a server counts as one that cannot be opened. */
+/** After this many failed attempts to unfence a server, it may be passed over. */
 const FAILED_OPENINGS = 3;
 
-/** Interval at which servers are compared with their earlier state, in virtual ms. */
 const SAMPLE_MS = 50;
 
-/**
- * Checks the choice of a new master. It must have all writes that any other replica had which the leader could read. It
- * must not lack more than allowed of the high-water mark that the leader knew.
- */
 export function watchSuccessors(site: Site): Observer {
   const reigns = new Map<ServerId, Reign>();
   const highWaterMarks = new Map<string, Heard>();
@@ -30,12 +23,11 @@ export function watchSuccessors(site: Site): Observer {
   const heardAtMs = new Map<Host, Map<MonitorId, number>>([...site.hosts.values()].map((host) => [host, new Map()]));
   const openings = new Map<ServerId, number>();
   const decisions = watchDecisions(site, ({ host, groupState, before }) => {
-    // A successor that another leader has recorded is not a new choice. If a promotion fails, the next best server is
-    // chosen.
+    // A successor recorded by an earlier leader is not a new choice, nor is the fallback after a failed promotion.
     if (groupState.phase !== 'promoting' || before?.phase === 'promoting' || before?.target === groupState.target)
       return;
     calm.update();
-    // A slow disk may still have the high-water mark of a former master.
+    // A slow disk may still hold the high-water mark of a former master.
     const own = {
       voter: host.monitor,
       highWaterMark: host.disk?.groupState?.master === groupState.master ? host.disk.highWaterMark : null,
@@ -60,7 +52,7 @@ export function watchSuccessors(site: Site): Observer {
     onMoment: () => calm.updateOften(),
     onEffect: (host, effect) => {
       decisions.onEffect?.(host, effect);
-      // An open master gets the same action when it needs another number of replicas.
+      // An unfenced master gets the same action when its minimum number of replicas changes.
       if (effect.kind === 'unfence' && site.servers.get(effect.server)?.isFenced === true)
         openings.set(effect.server, (openings.get(effect.server) ?? 0) + 1);
       if (effect.kind === 'event' && effect.event.kind === 'serverUnfenced') openings.delete(effect.event.server);
@@ -72,7 +64,7 @@ export function watchSuccessors(site: Site): Observer {
       if (message.kind !== 'vote' || !message.isGranted) return;
       const key = `${message.epoch} ${to.monitor}`;
       const known = highWaterMarks.get(key) ?? { voters: new Set([to.monitor]), highWaterMarks: [] };
-      // An elected leader asks no more voters. What it hears later does not count for the choice.
+      // Votes that arrive after the election do not affect the choice.
       if (electoratesOf(site, to.disk).every((voters) => isMajorityOf(voters, known.voters))) return;
       const isSameReign = message.groupState?.master === to.disk?.groupState?.master;
       highWaterMarks.set(key, {
@@ -87,16 +79,16 @@ export function watchSuccessors(site: Site): Observer {
 }
 
 /**
- * Whether one of the two histories descends from the other, or they are the same. A leader that accepted the loss of a
- * lineage ignores what others know of it.
+ * Whether the lineages are the same, or one descends from the other. A leader that has accepted the loss of a lineage
+ * ignores what others know about it.
  */
 function isRelated(a: Position, b: Position | null): boolean {
   return b === null || a.lineage === b.lineage || descends(a, b) || descends(b, a);
 }
 
 /**
- * Whether the leader has its high-water mark from its own server, and all its voters take that server for one that has lost its data.
- * That happens when a host has lost the files of both.
+ * Whether the leader's high-water mark comes from its own server, which all of its voters believe has lost its data.
+ * This happens when a host loses the files of both the monitor and the server.
  */
 function isHighWaterMarkOfEmptyMaster(
   site: Site,
@@ -116,8 +108,7 @@ function descends(a: Position, b: Position): boolean {
 }
 
 /**
- * Whether only the local monitor of the master saw its last writes, because no majority reached the master. Such writes are
- * given up.
+ * Whether only the master's local monitor saw its last writes, because no majority reached it. Such writes may be lost.
  */
 function isLoneWitness(site: Site, voter: MonitorId, master: ServerId): boolean {
   const server = site.servers.get(master);
@@ -125,28 +116,28 @@ function isLoneWitness(site: Site, voter: MonitorId, master: ServerId): boolean 
   return localMonitorOf(site, server)?.monitor === voter && !isSeenByMajority(site, server);
 }
 
-/** The voters of a candidate, and what they knew of the old master. */
+/** A candidate's voters, and what they knew about the old master. */
 interface Heard {
   readonly voters: ReadonlySet<MonitorId>;
   readonly highWaterMarks: readonly { readonly voter: MonitorId; readonly highWaterMark: Position | null }[];
 }
 
-/** The stream of a server at its latest write. */
+/** A server's stream as of its latest write. */
 interface Reign {
   readonly lineages: Lineage;
   readonly offset: number;
 }
 
-/** A high-water mark that the leader knew, and why it may ignore that high-water mark; null when it may not. */
+/** A high-water mark that the leader knew, with the excuse for ignoring it, if any. */
 interface KnownHighWaterMark {
   readonly highWaterMark: Position;
   readonly excuse: Excuse | null;
 }
 
 interface Choice {
-  /** For how long the leader has had no message of that monitor. */
+  /** How long the leader has gone without a message from that monitor. */
   readonly silenceMs: (monitor: MonitorId) => number;
-  /** How often a monitor has tried to open each server since that last succeeded. */
+  /** The attempts to unfence each server since the last successful one. */
   readonly openings: ReadonlyMap<ServerId, number>;
   readonly site: Site;
   readonly host: Host;
@@ -164,7 +155,7 @@ function judge(choice: Choice): void {
   for (const { highWaterMark, excuse } of highWaterMarks) {
     const lost = lacking(target.lineages, target.position.offset, highWaterMark);
     if (lost <= allowed) continue;
-    // The rule `lost-commit` judges synchronous replication.
+    // `lost-commit` covers synchronous replication.
     if ((site.configOf(host.monitor).acknowledgements ?? 0) > 0) {
       site.excuse('high-water-mark/never-acknowledged');
       continue;
@@ -178,7 +169,8 @@ function judge(choice: Choice): void {
   }
   if (reign === undefined) return;
   const held = common(reign, { lineages: target.lineages, offset: target.position.offset });
-  // Without leases the target may have been a second master. Then either choice loses writes, and the larger part counts.
+  // Without leases the target may have been a second master. Either choice then loses writes, so the larger stream
+  // wins.
   const worth = site.configOf(host.monitor).lease === null && held > 0 ? target.position.offset : held;
   for (const other of site.servers.values()) {
     const isPossible = other !== target && belongs(groupState, other.id) && isEligible(other, groupState.master);
@@ -196,7 +188,7 @@ function judge(choice: Choice): void {
   }
 }
 
-/** A server on a drained host must not be chosen before one that is just as good. */
+/** A server on a drained host must not be preferred to an equally good one. */
 function checkDrain(choice: Choice, target: ModelServer, other: ModelServer): void {
   const { site, host } = choice;
   const localMonitor = localMonitorOf(site, target);
@@ -206,7 +198,7 @@ function checkDrain(choice: Choice, target: ModelServer, other: ModelServer): vo
   throw new Violation('drain', `${host.monitor} chose ${target.id} on a drained host, and ${other.id} is as good`);
 }
 
-/** Why the leader may pass over a replica that has more writes than the chosen one; null when it may not. */
+/** Why the leader may pass over a replica with more writes than the chosen one; null if it may not. */
 function whyPassedOver(choice: Choice, other: ModelServer): Excuse | null {
   const { site, host, groupState, calmSinceMs } = choice;
   if ((localMonitorOf(site, other)?.drainedSinceMs ?? null) !== null) return 'best-successor/drained';
@@ -216,18 +208,18 @@ function whyPassedOver(choice: Choice, other: ModelServer): Excuse | null {
   if (!isGuarded(choice, other)) return 'best-successor/local-monitor-absent';
   if (site.agenda.now - calmSinceMs(host.monitor, other.id) < CALM_MS || !isWellKnown(choice, other))
     return 'best-successor/not-known-yet';
-  // If a master was restarted, its replicas cannot be compared with what was seen before.
+  // After a master restarts, its replicas cannot be compared with earlier positions.
   return isRelated(other.position, host.disk?.highWaterMark ?? null) ? null : 'best-successor/other-history';
 }
 
-/** Whether the server is a member and stays one. Other servers are not chosen. */
+/** Whether the server is a member and is not being removed. */
 function belongs({ order, next }: GroupState, server: ServerId): boolean {
   return order.includes(server) && next?.order.includes(server) !== false;
 }
 
 /**
- * Whether a majority reaches the server, and the leader has had the time to hear that. Servers that clients may not
- * reach can be passed over. A monitor that is paused, or cut off from the server, does not count.
+ * Whether a majority reaches the server, and the leader has had time to learn that. Otherwise clients may not reach it
+ * either, and it can be passed over. Paused monitors do not count.
  */
 function isWellKnown(
   { site, host: leader, calmSinceMs }: Pick<Choice, 'site' | 'host' | 'calmSinceMs'>,
@@ -243,13 +235,13 @@ function isWellKnown(
   );
 }
 
-/** Whether the leader hears the local monitor of the server, and that local monitor a majority. Other servers can be passed over. */
+/** Whether the leader hears from the server's local monitor, and that monitor from a majority. */
 function isGuarded({ site, host: leader, silenceMs }: Choice, server: ModelServer): boolean {
   const { lease, actsFrom } = site.configOf(leader.monitor);
   if (lease === null && actsFrom !== 'own-host') return true;
   const localMonitor = localMonitorOf(site, server);
   if (localMonitor === null || !isAwake(localMonitor) || !site.network.carries(localMonitor.n, leader.n)) return false;
-  // A line that has just become slow carries every message, but none arrives for a while.
+  // A link that has just become slow loses no messages, but delivers none for a while.
   if (localMonitor !== leader && silenceMs(localMonitor.monitor) > Math.max(CALM_MS, lease?.lengthMs ?? 0))
     return false;
   const heard = [...site.hosts.values()].filter(
@@ -259,7 +251,7 @@ function isGuarded({ site, host: leader, silenceMs }: Choice, server: ModelServe
   return electoratesOf(site, leader.disk).every((voters) => isMajorityOf(voters, monitors));
 }
 
-/** Whether any server still has the high-water mark. The leader cannot wait for data that all servers have lost. */
+/** The leader cannot wait for writes that every server has lost. */
 function isHeldSomewhere(site: Site, highWaterMark: Position, allowed: number): boolean {
   return [...site.servers.values()].some(
     ({ lineages, position }) => lacking(lineages, position.offset, highWaterMark) <= allowed,
@@ -267,7 +259,7 @@ function isHeldSomewhere(site: Site, highWaterMark: Position, allowed: number): 
 }
 
 function isEligible(server: ModelServer, master: ServerId): boolean {
-  // A replica that is getting a complete copy is about to delete what it has.
+  // A replica in a full sync is about to discard its data.
   const report = server.report([]);
   if (report.kind === 'answered' && report.upstream?.isSyncing === true) return false;
   const isAnswering = server.isUp && !server.isHung && server.role === 'replica' && server.refusal === null;
@@ -280,7 +272,7 @@ interface Calm {
   readonly sinceMs: (monitor: MonitorId, server: ServerId) => number;
 }
 
-/** What a monitor can read of a server at one moment. */
+/** What one monitor could observe of a server. */
 interface Reading {
   readonly instance: string;
   readonly isAnswering: boolean;
@@ -292,7 +284,7 @@ interface Reading {
   readonly sinceMs: number;
 }
 
-/** Knows since when the readable state of each server is unchanged. */
+/** Tracks how long each server has looked the same to each monitor. */
 function createCalm(site: Site): Calm {
   const pairs = [...site.servers.values()].map((server) => ({ server, readings: new Map<MonitorId, Reading>() }));
   let nextMs = 0;
@@ -327,7 +319,7 @@ function readingOf(server: ModelServer, host: Host, isOpen: boolean, now: number
   return { instance, isAnswering, lineage, offset, master, isOpen, awakeSinceMs: host.awakeSinceMs, sinceMs: now };
 }
 
-/** A monitor that was started, or woke up, must read the server again. */
+/** A monitor that has started or resumed must probe the server again. */
 function isSame(before: Reading, server: ModelServer, host: Host, isOpen: boolean): boolean {
   const { position } = server;
   return (

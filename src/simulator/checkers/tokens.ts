@@ -1,7 +1,6 @@
 import type { Observer } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 
-/** Checks that each fencing token is above all that were given before, on any host. */
 export function watchTokens(): Observer {
   let highest = 0;
   return {

@@ -4,17 +4,14 @@ interface Entry {
   readonly run: () => void;
 }
 
-/**
- * The events of a virtual clock, in the order of their times. If two have the same time, the one that was planned first
- * comes first.
- */
+/** Runs callbacks in order of time. Those with the same time run in the order in which they were scheduled. */
 export class Agenda {
   now = 0;
   /** A binary heap: no entry is earlier than its parent. */
   readonly #heap: Entry[] = [];
   #planned = 0;
 
-  /** Plans `run` for `ms` virtual ms from now. */
+  /** Schedules `run` for `ms` from now. */
   later(ms: number, run: () => void): void {
     this.#planned += 1;
     this.#rise({ atMs: this.now + Math.max(0, ms), place: this.#planned, run });
@@ -48,7 +45,7 @@ export class Agenda {
     heap[at] = entry;
   }
 
-  /** Puts the entry at the free top of the heap, and moves it down to its place. */
+  /** Fills the vacant root of the heap with `entry`, and sifts it down. */
   #sink(entry: Entry): void {
     const heap = this.#heap;
     let at = 0;

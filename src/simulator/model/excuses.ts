@@ -1,7 +1,4 @@
-/**
- * The cases in which a checker sees its rule broken and accepts that, each named `rule/reason`.
- * docs/internals/simulator.md explains them.
- */
+/** Each is named `rule/reason`, and is explained in docs/internals/simulator.md. */
 export const EXCUSES = [
   'one-writer/leases-off',
   'one-writer/host-removed',
@@ -36,7 +33,7 @@ export const EXCUSES = [
 
 export type Excuse = (typeof EXCUSES)[number];
 
-/** How often an excuse was used, and how long its longest case lasted, in virtual ms. */
+/** How often an excuse was used, and how long its longest case lasted. */
 export interface ExcuseCount {
   readonly cases: number;
   readonly longestMs: number;
@@ -45,7 +42,7 @@ export interface ExcuseCount {
 /** Only the excuses that were used. */
 export type Excused = Readonly<Partial<Record<Excuse, ExcuseCount>>>;
 
-/** An excuse that is used again within this time is still the same case, in virtual ms. */
+/** An excuse that is used again within this time belongs to the same case. */
 const SAME_CASE_MS = 300;
 
 /** Counts the excused cases of one world. */
@@ -67,7 +64,7 @@ export class ExcuseBook {
   }
 }
 
-/** The cases of both, in the order of `EXCUSES`. */
+/** The result is in the order of `EXCUSES`. */
 export function addExcused(a: Excused, b: Excused): Excused {
   const sums = EXCUSES.filter((excuse) => excuse in a || excuse in b).map((excuse) => {
     const cases = (a[excuse]?.cases ?? 0) + (b[excuse]?.cases ?? 0);

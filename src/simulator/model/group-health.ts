@@ -4,7 +4,7 @@ import { statusText } from '../../texts/status-text.js';
 import type { Site } from './site.js';
 import { newestGroupState } from './voters.js';
 
-/** What each running monitor of the group knows. */
+/** A snapshot from each running member. */
 export function snapshotsOf(site: Site): readonly GroupSnapshot[] {
   const members = membersOf(site);
   return [...site.hosts.values()].flatMap((host) =>
@@ -12,13 +12,13 @@ export function snapshotsOf(site: Site): readonly GroupSnapshot[] {
   );
 }
 
-/** The voters by the newest group state on the disks; null when that group state does not decide who votes. */
+/** The current and planned voters of the newest stored group state; null if there is none. */
 function membersOf(site: Site): readonly MonitorId[] | null {
   const newest = newestGroupState(site);
   return newest === null ? null : [...newest.voters, ...(newest.next?.voters ?? [])];
 }
 
-/** The master that all running monitors show in the same stable group state; null when they differ. */
+/** The master, if all running monitors have the same stable group state; otherwise null. */
 export function agreedMaster(site: Site, snapshots = snapshotsOf(site)): ServerId | null {
   const [first, ...others] = snapshots;
   if (first === undefined || first.phase !== 'stable') return null;
@@ -26,29 +26,27 @@ export function agreedMaster(site: Site, snapshots = snapshotsOf(site)): ServerI
   return others.every(isSame) ? first.master : null;
 }
 
-/** Every server that takes writes at this moment. */
 export function writableServers(site: Site): readonly ServerId[] {
   return [...site.servers.values()].filter((server) => server.isWritable).map((server) => server.id);
 }
 
-/** Whether all monitors show one group state, and its master is the only server that takes writes. */
+/** Whether all monitors agree on the master, and it is the only writable server. */
 export function hasOneMaster(site: Site, snapshots = snapshotsOf(site)): boolean {
   const writable = writableServers(site);
   return writable.length === 1 && writable[0] === agreedMaster(site, snapshots);
 }
 
-/** Whether there is one master, no change is under way, and no monitor sees a problem with any server. */
+/** Whether there is one master, no change is in progress, and no monitor reports a problem with any server. */
 export function isWell(site: Site, snapshots = snapshotsOf(site)): boolean {
   const isFine = (each: GroupSnapshot): boolean => each.servers.every(({ status }) => status.kind === 'ok');
   return hasOneMaster(site, snapshots) && hasNoChangeUnderway(site, snapshots) && snapshots.every(isFine);
 }
 
-/** Whether no monitor works on a change. */
 export function hasNoChangeUnderway(site: Site, snapshots = snapshotsOf(site)): boolean {
   return snapshots.every(({ leadership }) => leadership === 'idle' || leadership === 'leading');
 }
 
-/** What each running monitor shows, one line each, with its notes below. */
+/** One line per running monitor, followed by its notes. */
 export function summaryOf(site: Site): string {
   return snapshotsOf(site).map(summaryLine).join('\n');
 }

@@ -1,6 +1,6 @@
 import type { MonitorId, GroupState } from '../../../sentinel/index.js';
 
-/** Remembers which monitors have had which version of the group state on disk. */
+/** Tracks which monitors have ever stored each version of the group state. */
 export class GroupStateHolders {
   readonly #holders = new Map<string, Set<MonitorId>>();
 

@@ -8,66 +8,62 @@ import {
   type GroupState,
 } from '../../../sentinel/index.js';
 
-/**
- * A monitor of the world, with its process, clock and disk. All times are virtual ms of the world, not of its own
- * clock.
- */
+/** All times are on the world's clock, not the host's own. */
 export interface Host {
   readonly monitor: MonitorId;
-  /** The last part of its address. */
+  /** The last octet of its address. */
   readonly n: number;
   readonly clock: Clock;
-  /** Null while it does not run. */
+  /** Null while the monitor is down. */
   state: State | null;
-  /** What the next start of the process reads. */
+  /** What the monitor reads when it next starts. */
   disk: DurableRecord | null;
-  /** An old copy of what was on the disk; null where none was made. */
+  /** An earlier copy of `disk`, if one was made. */
   backup: DurableRecord | null;
-  /** The group state that was on the disk when an old copy took its place; null where that never happened. */
+  /** The group state that was overwritten when the backup was restored, if it was. */
   forgotten: GroupState | null;
-  /** Records on their way to the disk, oldest first. After a crash none, some or all of them are there. */
+  /** Records being written, oldest first. Any prefix of them may survive a crash. */
   unsynced: DurableRecord[];
   isDiskFull: boolean;
-  /** What turns its own clock into the time of day. It stays when the monitor restarts. */
+  /** The offset from the host's clock to the time of day. Survives a restart. */
   unixOffsetMs: number;
-  /** Since when an operator is about to restart the host; null if not. It stays when the monitor restarts. */
+  /** When an operator drained the host; null if it is not drained. Survives a restart. */
   drainedSinceMs: number | null;
-  /** How long the disk needs for a record, and the most that is added at random because other programs write, too. */
+  /** The time to write a record, and the maximum random delay added to it. */
   diskMs: number;
   diskJitterMs: number;
-  /** How long the process is busy with other work at a time. Everything else waits until it has finished. */
+  /** The length of each burst of other work, during which the process handles nothing else. */
   busyMs: number;
-  /** When the process finishes the work that it had begun before `busyMs` changed. It does nothing else until then. */
+  /** The end of the burst that was running when `busyMs` last changed. */
   busyUntilMs: number;
-  /** What has arrived while the process is stopped (SIGSTOP); null while it runs. */
+  /** Work that has queued up while the process is paused (SIGSTOP); null while it runs. */
   inbox: (() => void)[] | null;
-  /** When the next tick is planned. Ticks that were planned for another time are ignored. */
+  /** When the next tick is due. Ticks scheduled for any other time are ignored. */
   tickAtMs: number;
-  /** The number of the process. Work that an earlier process began is ignored. */
+  /** Increases when the process starts or exits, so that work begun by an earlier process can be ignored. */
   life: number;
-  /** When the process started. */
   startedAtMs: number;
-  /** Since when it has run without a pause. */
+  /** When the process last started or resumed. */
   awakeSinceMs: number;
-  /** When it last ended or was stopped. */
+  /** When it last exited or was paused. */
   asleepSinceMs: number;
-  /** The process of each server in the latest report. */
+  /** The instance of each server in its latest report. */
   readonly met: Map<ServerId, string>;
-  /** How often the monitor wanted its server fenced or opened. Only the latest request counts. */
+  /** Counts requests to fence or unfence the local server. Only the latest one applies. */
   requests: number;
-  /** Until when the kernel of the host holds the virtual addresses; a time in the past when it does not. */
+  /** Until when the kernel holds the virtual addresses; in the past if it does not. */
   addressUntilMs: number;
-  /** How often the monitor wanted to release the addresses. */
+  /** Counts requests to release the addresses. */
   addressRequests: number;
   /** The effects that have not left the process yet. */
   pipeline: Pipeline;
-  /** The monitors to which it wants a link. */
+  /** The monitors that it wants a link to. */
   readonly wants: Set<MonitorId>;
-  /** The monitor crashes after this number of effects that others can notice; null: it does not. */
+  /** The monitor crashes after this many externally visible effects; null for never. */
   effectsToLive: number | null;
 }
 
-/** A clock with its own rate and its own start: `own = now * rate + offsetMs`. */
+/** `localTime = now * rate + offsetMs`. */
 export interface Clock {
   readonly rate: number;
   readonly offsetMs: number;
@@ -107,22 +103,21 @@ export function newHost({ monitor, n, clock }: Pick<Host, 'monitor' | 'n' | 'clo
   };
 }
 
-/** Whether the process runs and is not stopped. */
+/** Whether the process is running and not paused. */
 export function isAwake(host: Host): boolean {
   return host.state !== null && host.inbox === null;
 }
 
-/** The time on the host's own clock. */
 export function ownTime(host: Host, now: number): number {
   return now * host.clock.rate + host.clock.offsetMs;
 }
 
-/** How long it takes until the process handles something that arrives in `ms`. It first finishes its other work. */
+/** The delay until the process handles something that arrives in `ms`, given that it must finish its current burst. */
 export function untilTended(host: Host, now: number, ms: number): number {
   return Math.max(host.busyUntilMs, endOfWork(host, now + ms)) - now;
 }
 
-/** From now on the process is busy for `busyMs` at a time, after the work that it has begun. */
+/** Keeps the process busy in bursts of `busyMs`, starting after the current one. */
 export function keepBusy(host: Host, busyMs: number, now: number): void {
   Object.assign(host, { busyMs, busyUntilMs: endOfWork(host, now) });
 }
@@ -131,7 +126,7 @@ function endOfWork({ busyMs }: Host, atMs: number): number {
   return busyMs === 0 ? atMs : Math.ceil(atMs / busyMs) * busyMs;
 }
 
-/** The time in the world when the host's own clock shows `ownMs`. */
+/** The inverse of `localTime`. */
 export function worldTime(host: Host, ownMs: number): number {
   return (ownMs - host.clock.offsetMs) / host.clock.rate;
 }

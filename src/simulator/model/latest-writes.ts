@@ -1,7 +1,7 @@
-/** The longest delay of a replication stream, in virtual ms. */
+/** The maximum delay of a replication stream. */
 const LONGEST_MS = 100;
 
-/** The latest writes of a server, with the offset before each of them. A replica gets them after a delay. */
+/** A server's recent writes and the offset before each, for replicas that receive them late. */
 export class LatestWrites {
   readonly #writes: { readonly atMs: number; readonly beforeOffset: number }[] = [];
 
@@ -10,7 +10,7 @@ export class LatestWrites {
     this.#writes.push({ atMs: now, beforeOffset });
   }
 
-  /** The offset of the stream at `atMs`, if it is `offset` now. */
+  /** The offset of the stream at `atMs`, given that it is `offset` now. */
   offsetAt(atMs: number, offset: number): number {
     return this.#writes.find((write) => write.atMs > atMs)?.beforeOffset ?? offset;
   }

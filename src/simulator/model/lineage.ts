@@ -1,12 +1,12 @@
 import type { Position } from '../../../sentinel/index.js';
 
-/** A part of a stream of writes. It has this name from this offset on, until the next part begins. */
+/** A part of a stream, which belongs to `lineage` from `fromOffset` until the next segment begins. */
 export interface Stretch {
   readonly lineage: string;
   readonly fromOffset: number;
 }
 
-/** The whole past of a stream, oldest part first; never empty. */
+/** All segments of a stream, oldest first; never empty. */
 export type Lineage = readonly Stretch[];
 
 /** A write that was acknowledged to a client. */
@@ -24,7 +24,7 @@ export function holds(lineages: Lineage, offset: number, mark: Mark): boolean {
   return mark.offset <= end;
 }
 
-/** How many bytes before the mark this stream lacks; infinite when the two streams have nothing in common. */
+/** How many bytes before the mark the stream is missing; infinite if they share no lineage. */
 export function lacking(lineages: Lineage, offset: number, mark: Position): number {
   let forkOffset = mark.offset;
   for (const part of [{ lineage: mark.lineage, forkOffset }, ...mark.ancestors]) {
@@ -36,7 +36,7 @@ export function lacking(lineages: Lineage, offset: number, mark: Position): numb
   return Number.POSITIVE_INFINITY;
 }
 
-/** The position as the server reports it. Like Redis, it names only the nearest ancestor. */
+/** The position as a server reports it. As in Redis, it names only the nearest ancestor. */
 export function positionOf(lineages: Lineage, offset: number): Position {
   const own = lineages[lineages.length - 1];
   const before = lineages[lineages.length - 2];
@@ -45,7 +45,7 @@ export function positionOf(lineages: Lineage, offset: number): Position {
   return { lineage: own.lineage, offset, ancestors };
 }
 
-/** Whether the replica can continue with the stream of its master, without a new copy. */
+/** Whether the replica can continue from its master's stream without a full sync. */
 export function continues(master: Position, replica: Position): boolean {
   if (replica.offset > master.offset) return false;
   if (replica.lineage === master.lineage) return true;
@@ -54,7 +54,7 @@ export function continues(master: Position, replica: Position): boolean {
   return masters?.lineage === replica.lineage && replica.offset <= masters.forkOffset;
 }
 
-/** How far two streams are the same: the offset at which one of them ends or branches off. */
+/** The offset at which one of the streams ends or they diverge. */
 export function common(a: Stream, b: Stream): number {
   let end = 0;
   for (let place = 0; ; place++) {
@@ -65,7 +65,6 @@ export function common(a: Stream, b: Stream): number {
   }
 }
 
-/** A stream up to its present offset. */
 export interface Stream {
   readonly lineages: Lineage;
   readonly offset: number;

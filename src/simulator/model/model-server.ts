@@ -11,25 +11,21 @@ import { continues, positionOf, type Lineage, type Stream } from './lineage.js';
 import { LatestWrites } from './latest-writes.js';
 import { isMet, type ReplicaRule } from './replica-rule.js';
 
-/** How long a replica needs for a complete copy, in virtual ms. Until then it serves its old data. */
+/** The duration of a full sync, during which a replica serves its old data. */
 const COPY_MS = 300;
 
-/** How long a replica needs to connect again after a restart of its master, in virtual ms. */
+/** How long a replica takes to reconnect after its master restarts. */
 const RECONNECT_MS = 500;
 
-/**
- * A server obeys a command at most this much later, in virtual ms: callers that wait longer have closed their
- * connection.
- */
+/** The longest that a command waits in the queue. A caller would have closed its connection by then. */
 const LONGEST_QUEUE_MS = 1000;
 
-/** A server that exists only in memory: enough of Redis to be supervised. */
 export class ModelServer {
   readonly id: ServerId;
-  /** The last part of its host's address. */
+  /** The last octet of its host's address. */
   readonly n: number;
   isUp = true;
-  /** Its process is stopped. Requests of clients and monitors wait in its sockets. */
+  /** The process is paused. Requests from clients and monitors wait in the backlogs. */
   isHung = false;
   clientBacklog: (() => void)[] = [];
   backlog: (() => void)[] = [];
@@ -37,42 +33,42 @@ export class ModelServer {
   master: ServerId | null = null;
   hasSynced = true;
   priority = 100;
-  /** As a master it refuses writes if too few replicas have answered lately; null: it has no such rule. */
+  /** Applies while it is a master; null for no rule. */
   replicaRule: ReplicaRule | null = null;
-  /** Refuses writes because its local monitor fenced it. */
   isFenced = false;
   fault: ProbeResult | null = null;
-  /** Refuses writes by itself, because its disk or its memory is full. */
+  /** Why it refuses writes on its own, such as a full disk or full memory. */
   refusal: WriteRefusal | null = null;
   /** How many bytes this replica stays behind its master. */
   lagBytes = 0;
-  /** The delay of the writes that it receives, in virtual ms. */
+  /** The delay of its replication stream. */
   streamMs = 0;
-  /** Whether it still reports its ancestor after a restart: after a snapshot it does, after an append-only file not. */
+  /**
+   * Whether it reports its ancestor after a restart. Redis does from an RDB snapshot, but not from an append-only file.
+   */
   remembersOrigin = true;
-  /** Its configuration makes it refuse writes after a start, until its local monitor opens it. */
+  /** It is configured to refuse writes after starting, until it is unfenced. */
   startsFenced = false;
-  /** How long it needs to carry out a command, in virtual ms. */
+  /** How long each command takes. */
   slowMs = 0;
-  /** Fails to be promoted, and to pause writes. */
   failsToPromote = false;
   failsToHold = false;
-  /** The replicas whose acknowledgements count while it is a master; null: its commits wait for none. */
+  /** The replicas whose acknowledgements count while it is a master; null if replication is asynchronous. */
   acknowledgers: readonly ServerId[] | null = null;
-  /** Whether it is a master that has enough of them at present. */
+  /** Whether it is a master with enough of those replicas connected. */
   isSyncAssured = false;
-  /** It does not connect to its master until it is told to follow, not even after a restart. */
+  /** It stays disconnected from its master, even across restarts, until it is told to follow. */
   isDetached = false;
-  /** The epoch of the failover for which this process was detached; null if there is none. */
+  /** The epoch of the failover for which this process was detached, if any. */
   detachedInEpoch: number | null = null;
-  /** When the watchdog stops its traffic, except that with its own monitor; infinite while it is not armed. */
+  /** When the watchdog blocks all traffic except its local monitor's; infinite while the watchdog is disarmed. */
   passesUntilMs = Number.POSITIVE_INFINITY;
   now = 0;
   #lineages: Lineage = [{ lineage: 'h0', fromOffset: 0 }];
   #position: Position = positionOf(this.#lineages, 0);
   #heldUntilMs = 0;
   #linkLostAtMs: number | null = null;
-  /** Whether this process ever had a link to its master. If not, it cannot say for how long the link is down. */
+  /** Whether this process has ever been connected to its master. If not, it cannot report how long the link is down. */
   #hasLinked = true;
   #copyDoneAtMs: number | null = null;
   #upstreamInstance: string | null = null;
@@ -81,7 +77,7 @@ export class ModelServer {
   #starts = 1;
   #promotions = 0;
   #instance: string;
-  /** When each replica last answered. */
+  /** When each replica last responded. */
   readonly #heardAtMs = new Map<ServerId, number>();
   #latest = new LatestWrites();
 
@@ -114,35 +110,33 @@ export class ModelServer {
     return this.role === 'master' && isAnswering && !isRefusing && !this.isAlone;
   }
 
-  /** Too few replicas answer, so its own rule forbids writes. */
+  /** Whether its replica rule forbids writes. */
   get isAlone(): boolean {
     return this.replicaRule !== null && !isMet(this.replicaRule, this.#heardAtMs.values(), this.now);
   }
 
-  /** Whether it is a replica that receives its master's stream at this moment. */
+  /** Whether it is a replica that is receiving its master's stream. */
   get isLinked(): boolean {
     return this.#linkLostAtMs === null && this.#copyDoneAtMs === null;
   }
 
-  /** When it has carried out a command that arrives at `atMs`. It does one thing after another. */
+  /** Queues a command that arrives at `atMs`, and returns when it completes. Commands run one at a time. */
   turnMs(atMs: number): number {
     this.#busyUntilMs = Math.min(Math.max(atMs, this.#busyUntilMs), atMs + LONGEST_QUEUE_MS) + this.slowMs;
     return this.#busyUntilMs;
   }
 
-  /** All writes that it has at this moment. */
   get stream(): Stream {
     return { lineages: this.#lineages, offset: this.#position.offset };
   }
 
-  /** A client's write. */
   write(bytes: number): void {
     const { offset } = this.#position;
     this.#latest.note(this.now, offset);
     this.#position = { ...this.#position, offset: offset + bytes };
   }
 
-  /** A stopped process continues. It first does what it was told meanwhile, by clients and monitors. */
+  /** Resumes a hung process, which first works through the backlogs of clients and monitors. */
   wake(): void {
     this.isHung = false;
     for (const run of [...this.clientBacklog.splice(0), ...this.backlog.splice(0)]) run();
@@ -166,7 +160,6 @@ export class ModelServer {
     if (this.role === 'master' && !this.remembersOrigin) this.#position = { ...this.#position, ancestors: [] };
   }
 
-  /** From now on its writes belong to a new lineage. */
   #beginHistory(lineage: string): void {
     const { offset } = this.#position;
     this.#lineages = [...this.#lineages, { lineage, fromOffset: offset }];
@@ -174,13 +167,13 @@ export class ModelServer {
     this.#latest = new LatestWrites();
   }
 
-  /** Goes back to a snapshot that was saved at this offset, as a server does that has crashed. */
+  /** Reverts to an RDB snapshot taken at `offset`, as after a crash. */
   goBackTo(offset: number): void {
     this.#lineages = this.#lineages.filter(({ fromOffset }, place) => place === 0 || fromOffset < offset);
     this.#position = positionOf(this.#lineages, offset);
   }
 
-  /** Deletes all data. A master begins a new lineage. */
+  /** Deletes all data and starts a new lineage. */
   lose(): void {
     this.#lineages = [{ lineage: `${this.id}/empty${this.#starts}`, fromOffset: 0 }];
     this.#position = positionOf(this.#lineages, 0);
@@ -211,7 +204,7 @@ export class ModelServer {
     return this.#done();
   }
 
-  /** Gets the writes of a stream that continues its own. */
+  /** Copies a stream that extends its own. */
   catchUp({ lineages, offset }: Stream): void {
     this.#lineages = lineages;
     this.#position = positionOf(lineages, offset);
@@ -256,7 +249,7 @@ export class ModelServer {
     };
   }
 
-  /** Brings a replica up to date with its master; null when the master cannot be reached. */
+  /** Brings a replica up to date. `upstream` is null if its master is unreachable. */
   replicate(upstream: ModelServer | null): void {
     if (this.role === 'master' || !this.isUp || this.isHung) return;
     if (upstream === null || this.isDetached || !upstream.isUp || upstream.isHung || upstream.role !== 'master') {
@@ -275,7 +268,7 @@ export class ModelServer {
     this.#takeOver(upstream, isContinued);
   }
 
-  /** After a restart of its master, a replica needs a while to connect again. */
+  /** A replica takes a while to reconnect after its master restarts. */
   #isConnected(upstream: ModelServer): boolean {
     if (this.#upstreamInstance !== upstream.instance) {
       if (this.#upstreamInstance !== null) this.#reconnectAtMs = this.now + RECONNECT_MS;
@@ -284,13 +277,13 @@ export class ModelServer {
     return this.now >= this.#reconnectAtMs;
   }
 
-  /** A replica that cannot continue the stream first needs a complete copy. */
+  /** Starts a full sync if none is running. */
   #isCopied(): boolean {
     this.#copyDoneAtMs ??= this.now + COPY_MS;
     return this.now >= this.#copyDoneAtMs;
   }
 
-  /** The new copy is complete. The replica keeps what it already has of the stream, whatever its `lagBytes`. */
+  /** Applies the master's stream. The replica keeps what it already has of that stream, regardless of `lagBytes`. */
   #takeOver(upstream: ModelServer, isContinued: boolean): void {
     const sentOffset = upstream.#latest.offsetAt(this.now - this.streamMs, upstream.position.offset) - this.lagBytes;
     const offset = isContinued ? Math.max(this.#position.offset, sentOffset) : upstream.position.offset;

@@ -1,23 +1,23 @@
 import type { SeededRandom } from './seeded-random.js';
 
-/** The network between the hosts. A host is named by the last part of its address. */
+/** Hosts are identified by the last octet of their address. */
 export class Network {
   delayMs = 1;
-  /** The most that is added at random to the time of a message. */
+  /** The maximum random delay added to a message. */
   jitterMs = 0;
   lossPerMille = 0;
-  /** How many of a thousand messages arrive twice, one right after the other. */
+  /** How many messages per thousand arrive twice in a row. */
   doublePerMille = 0;
   readonly #cuts = new Set<number>();
-  /** Links that are down although messages could pass. */
+  /** Links between monitors that are down although their hosts are connected. */
   readonly #broken = new Set<number>();
-  /** Hosts with a server that can be reached only from the same host. */
+  /** Hosts whose server is reachable only locally. */
   readonly #closedPorts = new Set<number>();
-  /** Those of them whose replicas keep the connections that they have. */
+  /** The subset of those whose existing replication connections still work. */
   readonly #jammedPorts = new Set<number>();
-  /** Hosts whose watchdog has stopped the traffic of their server. A repair of the network does not end that. */
+  /** Hosts whose server is blocked by the watchdog. `heal` does not affect them. */
   readonly #stoppedPorts = new Set<number>();
-  /** Extra time for a message, by its direction. */
+  /** Additional delay, by direction. */
   readonly #extraMs = new Map<number, number>();
   readonly #arrivals = new Map<number, number>();
   readonly #random: SeededRandom;
@@ -28,10 +28,7 @@ export class Network {
     this.#random = random;
   }
 
-  /**
-   * Cuts a host off from the others, or from some of them, in both directions. The links are not closed: they are only
-   * silent.
-   */
+  /** Cuts a host off from the given hosts in both directions. Links go silent but are not closed. */
   cut(n: number, from: readonly number[] = this.#hosts): void {
     for (const other of from) {
       this.cutOneWay(n, other);
@@ -43,18 +40,18 @@ export class Network {
     if (from !== to) this.#cuts.add(wayOf(from, to));
   }
 
-  /** Divides the hosts into two parts: these, and the rest. */
+  /** Separates these hosts from the rest. */
   part(side: readonly number[]): void {
     const rest = this.#hosts.filter((host) => !side.includes(host));
     for (const n of side) this.cut(n, rest);
   }
 
-  /** Ends the link between two monitors. The messages on it are lost. */
+  /** Breaks the link between two monitors. Messages in flight are lost. */
   breakLink(a: number, b: number): void {
     this.#broken.add(wayOf(a, b)).add(wayOf(b, a));
   }
 
-  /** A firewall closes the port of a host's monitor. The server can still be reached. */
+  /** Firewalls a host's monitor. Its server stays reachable. */
   closeMonitorPort(n: number): void {
     for (const other of this.#hosts) if (other !== n) this.breakLink(n, other);
   }
@@ -64,7 +61,7 @@ export class Network {
     this.#broken.delete(wayOf(b, a));
   }
 
-  /** Every message from one monitor to the other takes `ms` longer. */
+  /** Delays every message in this direction by `ms`. */
   slowDown(from: number, to: number, ms: number): void {
     this.#extraMs.set(wayOf(from, to), ms);
   }
@@ -74,12 +71,12 @@ export class Network {
     return !this.isCut(from, to) && !this.#broken.has(wayOf(from, to));
   }
 
-  /** A firewall closes the port of a host's server for other hosts. The monitor can still be reached. */
+  /** Firewalls a host's server from other hosts. Its monitor stays reachable. */
   closePort(n: number): void {
     this.#closedPorts.add(n);
   }
 
-  /** A server accepts no new connection from other hosts. Its replicas stay connected. */
+  /** The server refuses new connections from other hosts, but its replicas stay connected. */
   jamPort(n: number): void {
     this.closePort(n);
     this.#jammedPorts.add(n);
@@ -90,7 +87,7 @@ export class Network {
     else this.#stoppedPorts.delete(n);
   }
 
-  /** Whether a replica receives the stream of a server. `isLinked`: it has a connection already. */
+  /** Whether a replica receives a server's stream. `isLinked` means that it is already connected. */
   streams(replica: number, server: number, isLinked: boolean): boolean {
     if (this.#stoppedPorts.has(server)) return false;
     return this.reaches(replica, server) || (isLinked && this.#jammedPorts.has(server) && this.isOpen(replica, server));
@@ -105,7 +102,7 @@ export class Network {
     Object.assign(this, { delayMs: 1, jitterMs: 0, lossPerMille: 0, doublePerMille: 0 });
   }
 
-  /** Whether no packet gets from one host to the other. */
+  /** Whether packets in this direction are dropped. */
   isCut(from: number, to: number): boolean {
     return this.#cuts.size > 0 && this.#cuts.has(wayOf(from, to));
   }
@@ -115,7 +112,7 @@ export class Network {
     return !this.isCut(a, b) && !this.isCut(b, a);
   }
 
-  /** Whether a request reaches the server of a host. */
+  /** Whether a request reaches the server. */
   admits(from: number, server: number): boolean {
     return (
       !this.isCut(from, server) &&
@@ -123,12 +120,12 @@ export class Network {
     );
   }
 
-  /** Whether a request reaches the server, and its answer comes back. */
+  /** Whether a request reaches the server and the response gets back. */
   reaches(from: number, server: number): boolean {
     return this.admits(from, server) && !this.isCut(server, from);
   }
 
-  /** When a message that is sent now arrives; null when it is lost. Messages on one link keep their order. */
+  /** When a message sent now arrives; null if it is lost. Each link delivers in order. */
   arrivalMs(from: number, to: number, now: number): number | null {
     if (this.lossPerMille > 0 && this.#random.chance(this.lossPerMille)) return null;
     const way = wayOf(from, to);
@@ -141,7 +138,7 @@ export class Network {
     return this.doublePerMille > 0 && this.#random.chance(this.doublePerMille);
   }
 
-  /** How long a message takes in one direction at this moment. */
+  /** Draws the one-way latency of a message. */
   passageMs(): number {
     return this.delayMs + (this.jitterMs > 0 ? this.#random.roll(this.jitterMs) : 0);
   }

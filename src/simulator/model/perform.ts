@@ -7,7 +7,6 @@ export type ModelAction = Extract<
   { kind: 'promote' | 'follow' | 'saveDivergedWrites' | 'hold' | 'resume' | 'fence' | 'unfence' }
 >;
 
-/** Carries out what a monitor wants of a server. */
 export function perform(server: ModelServer, action: ModelAction): ActionResult {
   switch (action.kind) {
     case 'promote':

@@ -1,10 +1,9 @@
-/** The rule of Redis: a master takes writes only if at least this many replicas have answered within this time. */
+/** As in Redis: a master accepts writes only if `minReplicas` replicas have responded within `withinMs`. */
 export interface ReplicaRule {
   readonly least: number;
   readonly withinMs: number;
 }
 
-/** Whether enough replicas have answered lately. */
 export function isMet({ least, withinMs }: ReplicaRule, heardAtMs: Iterable<number>, now: number): boolean {
   let healthy = 0;
   for (const atMs of heardAtMs) if (now - atMs <= withinMs) healthy += 1;

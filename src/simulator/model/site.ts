@@ -10,14 +10,11 @@ import type { Network } from './network.js';
 import type { Answer } from '../../texts/refusals.js';
 
 /**
- * A rule that can be switched off, to prove that a checker notices. Most are rules of the core; one belongs to its
- * pipeline.
+ * A safety rule that can be disabled to prove that a checker notices: a rule of the core, or the one of its pipeline.
  */
 export type BreakableRule = Rule | 'persist-before-send';
 
-/** Everything in a world, for the code that changes it and the checkers that watch it. */
 export interface Site {
-  /** Decides everything that is random. */
   readonly seed: number;
   readonly agenda: Agenda;
   readonly network: Network;
@@ -26,44 +23,41 @@ export interface Site {
   readonly servers: ReadonlyMap<ServerId, ModelServer>;
   readonly answers: Map<string, Answer>;
   readonly sabotage: ReadonlySet<BreakableRule>;
-  /** Whether the kernels have the watchdog. */
   readonly hasWatchdog: boolean;
   readonly observers: Observers;
   configOf(self: MonitorId): CoreConfig;
-  /** False when the monitor crashes before this effect. */
+  /** False if the monitor crashes before this effect. */
   survives(host: Host, effect: Effect): boolean;
-  /** A checker sees its rule broken at this moment, and accepts that. */
+  /** Records that a checker is tolerating a violation of its rule at this moment. */
   excuse(excuse: Excuse): void;
-  /** Adds a line to the trace. The text is made only if the trace is read. */
+  /** Adds a line to the trace. `text` is called only if tracing is on. */
   note(host: Host | null, text: () => string): void;
 }
 
-/** Watches what happens in the world. It cannot see the state inside a monitor. May throw a Violation. */
+/** Hooks for checkers and traces. Any of them may throw a Violation. */
 export interface Observer {
-  /** A monitor was started. */
   readonly onStart?: (host: Host) => void;
-  /** A monitor lost its disk, with all its promises. */
+  /** A monitor lost its state file, and with it all of its promises. */
   readonly onForgotten?: (host: Host) => void;
-  /** A record is safely on a monitor's disk. */
+  /** A record became durable on a monitor's disk. */
   readonly onStored?: (host: Host, record: DurableRecord) => void;
   /** An effect leaves a monitor. */
   readonly onEffect?: (host: Host, effect: Effect) => void;
   /** A message reached a running monitor. */
   readonly onDelivered?: (to: Host, from: MonitorId, message: Message) => void;
-  /** A server did what the monitor of a host told it. */
+  /** A server performed an action for the monitor of host `by`. */
   readonly onAction?: (server: ModelServer, action: ModelAction, by: Host) => void;
   /** A server acknowledged a client's write. */
   readonly onWrite?: (server: ModelServer, bytes: number) => void;
-  /** A synchronous master acknowledged its writes up to the mark, because enough replicas have them. */
+  /** A synchronous master acknowledged its writes up to the mark. */
   readonly onCommit?: (server: ModelServer, mark: Mark) => void;
   /** Called after every event. */
   readonly onMoment?: () => void;
 }
 
-/** The methods of an observer, all present. */
 export type Observers = Required<Observer>;
 
-/** Combines several observers into one. */
+/** Calls the observers in the given order. */
 export function tellAll(all: readonly Observer[]): Observers {
   const starts = all.flatMap(({ onStart }) => onStart ?? []);
   const forgotten = all.flatMap(({ onForgotten }) => onForgotten ?? []);

@@ -1,4 +1,3 @@
-/** A checker saw that a rule was broken. */
 export class Violation extends Error {
   /** The name of the rule in docs/internals/simulator.md. */
   readonly rule: string;

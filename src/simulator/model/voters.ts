@@ -4,8 +4,8 @@ import type { ModelServer } from './model-server.js';
 import type { Site } from './site.js';
 
 /**
- * The sets of voters that decide, by the record of a monitor: the configured ones before the first group state, two sets
- * while the voters change.
+ * The sets of voters that must each give a majority, according to a record: the configured voters before the first
+ * group state, and both the old and the new ones during a membership change.
  */
 export function electoratesOf(
   site: Site,
@@ -28,22 +28,19 @@ export function newestGroupState(site: Site): GroupState | null {
   return newest;
 }
 
-/** Whether `a` is a later version than `b`. */
 export function isNewer(a: GroupState, b: GroupState): boolean {
   return a.epoch > b.epoch || (a.epoch === b.epoch && a.version > b.version);
 }
 
-/** Whether both are the same voters, in any order. */
+/** Ignores the order. */
 export function isSameVoters(a: readonly MonitorId[], b: readonly MonitorId[]): boolean {
   return a.length === b.length && a.every((voter) => b.includes(voter));
 }
 
-/** Whether more than half of the voters are among these monitors. */
 export function isMajorityOf(voters: readonly MonitorId[], among: ReadonlySet<MonitorId>): boolean {
   return holdsForMajority(voters, (voter) => among.has(voter));
 }
 
-/** Whether something is true of more than half of the voters. */
 export function holdsForMajority(voters: readonly MonitorId[], holds: (voter: MonitorId) => boolean): boolean {
   let missing = Math.floor(voters.length / 2) + 1;
   for (const voter of voters) {
@@ -53,13 +50,14 @@ export function holdsForMajority(voters: readonly MonitorId[], holds: (voter: Mo
   return false;
 }
 
-/** The monitor on the server's host; null when there is none. */
 export function localMonitorOf(site: Site, server: ModelServer): Host | null {
   for (const host of site.hosts.values()) if (host.n === server.n) return host;
   return null;
 }
 
-/** Whether a majority of the voters runs and can reach the server. The local monitor of the server knows who votes. */
+/**
+ * Whether a majority of the voters is running and can reach the server. The local monitor's disk defines the voters.
+ */
 export function isSeenByMajority(site: Site, server: ModelServer): boolean {
   const sees = (voter: MonitorId): boolean => {
     const host = site.hosts.get(voter);
@@ -69,7 +67,7 @@ export function isSeenByMajority(site: Site, server: ModelServer): boolean {
   return electoratesOf(site, disk).every((voters) => holdsForMajority(voters, sees));
 }
 
-/** The longest lease in the configurations of this world; 0 without leases. */
+/** The longest configured lease; 0 without leases. */
 export function leaseMsOf(site: Site): number {
   return Math.max(0, ...[...site.hosts.keys()].map((monitor) => site.configOf(monitor).lease?.lengthMs ?? 0));
 }

@@ -3,12 +3,11 @@ import type { Drawn } from './drawn.js';
 import { calm, type GroupSize, type PlannedFault } from './fault-mix.js';
 import type { LastingTrouble } from './lasting-trouble.js';
 
-/** Gives these decisions random numbers of their own. */
 const HOME_SEED = 15_485_863;
 /** As for PostgreSQL. */
 const OWN_PROBES = 3;
 
-/** The same scenario, but only the monitor on a server's own host can change it. Leaders ask that monitor. */
+/** Only a server's local monitor can act on it, so leaders delegate their actions. */
 export function actedOnAtHome({ seed, monitors, servers, settings, faults, lastingTrouble }: Drawn): Changed {
   const random = createSeededRandom(seed + HOME_SEED);
   const size = { monitors, servers, lengthMs: settings.lease?.lengthMs ?? 1000, downAfterMs: 1000 };
@@ -19,10 +18,9 @@ export function actedOnAtHome({ seed, monitors, servers, settings, faults, lasti
   };
 }
 
-/** The part of a scenario that is changed. */
 type Changed = Pick<Drawn, 'settings' | 'faults' | 'lastingTrouble'>;
 
-/** A leader asks over a slow link, and crashes while its question is on the way. Another leader is elected. */
+/** A leader crashes while its request is in flight on a slow link, and another leader is elected. */
 function outliveLeader(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const [n, place] = [random.roll(size.monitors), 1 + random.roll(size.monitors - 1)];
   const slowLine = { n: 5 + n, m: 5 + ((n + place) % size.monitors), ms: random.pick([300, 1000, 2000]) };
@@ -35,8 +33,8 @@ function outliveLeader(random: SeededRandom, size: GroupSize): readonly PlannedF
 }
 
 /**
- * A server without its monitor cannot follow a new master. So it counts as lost, too. If the master is lost as well,
- * its successor must still have enough replicas.
+ * A server without a local monitor cannot follow a new master, so it is effectively lost too. The monitor stays down
+ * only if the successor would still have enough replicas.
  */
 function bearable(lastingTrouble: LastingTrouble, servers: number): LastingTrouble {
   const { conditions } = lastingTrouble;

@@ -2,7 +2,7 @@ import type { CoreConfig } from '../../../sentinel/index.js';
 import type { GroupSize, PlannedFault } from './fault-mix.js';
 import type { LastingTrouble } from './lasting-trouble.js';
 
-/** The part of a scenario on which further settings and faults are built. */
+/** The part of a scenario that the variants read and extend. */
 export interface Drawn {
   readonly seed: number;
   readonly monitors: number;
@@ -13,7 +13,6 @@ export interface Drawn {
   readonly lastingTrouble: LastingTrouble | null;
 }
 
-/** The size of its world. */
 export function sizeOf({ monitors, servers, settings: { lease, downAfterMs = 1000 } }: Drawn): GroupSize {
   return { monitors, servers, downAfterMs, lengthMs: lease?.lengthMs ?? 1000 };
 }

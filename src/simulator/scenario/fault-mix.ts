@@ -7,7 +7,7 @@ export interface PlannedFault {
   readonly thenMs: number;
 }
 
-/** The size of the world, and its important times. */
+/** The size of a group, its lease length and its `down_after`. */
 export interface GroupSize {
   readonly monitors: number;
   readonly servers: number;
@@ -15,7 +15,7 @@ export interface GroupSize {
   readonly downAfterMs: number;
 }
 
-/** Chooses the faults of a world: single faults, and dangerous chains of faults. Each seed prefers some kinds. */
+/** Each seed favors a different subset of the faults. */
 export function drawFaults(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const favoured = HOST_FAULTS.filter(() => random.chance(500));
   const isChained = random.chance(700);
@@ -34,12 +34,12 @@ function anyHost(random: SeededRandom, { monitors }: GroupSize): number {
   return 5 + random.roll(monitors);
 }
 
-/** Chooses a server. The first one is the master most often, so it is chosen more often. */
+/** Biased toward the first server, which is the most likely master. */
 export function anyServer(random: SeededRandom, { servers }: GroupSize): number {
   return random.chance(350) ? 5 : 5 + random.roll(servers);
 }
 
-/** Short, so that two faults meet in one change; or long enough for the change to end. */
+/** Either short, so that two faults hit the same change, or long enough for the change to complete. */
 function pauseMs(random: SeededRandom): number {
   return random.chance(500) ? random.between(1, 30) : random.between(30, 2500);
 }
@@ -99,7 +99,7 @@ const CHAINS: readonly ((random: SeededRandom, size: GroupSize) => readonly Plan
   dieWhileWriting,
 ];
 
-/** The master's host is cut off, and the other monitors restart without their promises. */
+/** The master's host is cut off, and the other monitors restart and forget their promises. */
 function cutAndRestart(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const n = anyServer(random, size);
   const others = hostsOf(size).filter((host) => host !== n);
@@ -114,7 +114,7 @@ function cutAndRestart(random: SeededRandom, size: GroupSize): readonly PlannedF
   ];
 }
 
-/** A server hangs, is replaced, and wakes up. */
+/** A server hangs or is cut off, is replaced, and comes back. */
 function stopAndCut(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const n = anyServer(random, size);
   const { downAfterMs, lengthMs } = size;
@@ -126,7 +126,7 @@ function stopAndCut(random: SeededRandom, size: GroupSize): readonly PlannedFaul
   ];
 }
 
-/** The master's host is cut off, and its server obeys the fence late. */
+/** The master's host is cut off, and its server is slow to fence. */
 function cutWhileSlow(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const n = anyServer(random, size);
   const { lengthMs } = size;
@@ -138,7 +138,7 @@ function cutWhileSlow(random: SeededRandom, size: GroupSize): readonly PlannedFa
   ];
 }
 
-/** A master and a replica are cut off from the majority, and the majority restarts without its promises. */
+/** The master and a replica are partitioned from the majority, which restarts and forgets its promises. */
 function partAndRestart(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const side = random.chance(700) ? [5, 6] : [anyServer(random, size), anyServer(random, size)];
   const others = hostsOf(size).filter((n) => !side.includes(n));
@@ -153,7 +153,7 @@ function partAndRestart(random: SeededRandom, size: GroupSize): readonly Planned
   ];
 }
 
-/** After a quiet time, one monitor cannot reach one server. */
+/** After a quiet period, one monitor loses contact with one server. */
 function blindOne(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const calmMs = size.downAfterMs + size.lengthMs + 2000;
   return [
@@ -162,7 +162,7 @@ function blindOne(random: SeededRandom, size: GroupSize): readonly PlannedFault[
   ];
 }
 
-/** One monitor cannot reach one server or its local monitor, and an operator asks it for another master. */
+/** An operator requests a failover from a monitor that cannot reach one of the hosts. */
 function moveWhileBlind(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const n = anyHost(random, size);
   return [
@@ -172,7 +172,7 @@ function moveWhileBlind(random: SeededRandom, size: GroupSize): readonly Planned
   ];
 }
 
-/** An operator asks for another master while one of the two servers is slow. */
+/** An operator requests a switchover while a server is slow. */
 function moveWhileSlow(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const n = anyServer(random, size);
   return [
@@ -186,7 +186,7 @@ function moveWhileSlow(random: SeededRandom, size: GroupSize): readonly PlannedF
   ];
 }
 
-/** A monitor with a slow disk crashes during a change. The record on its way to the disk is written or not. */
+/** A monitor with a slow disk crashes during a change. The record being written may or may not survive. */
 function dieWhileWriting(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const n = anyHost(random, size);
   return [
@@ -197,7 +197,7 @@ function dieWhileWriting(random: SeededRandom, size: GroupSize): readonly Planne
   ];
 }
 
-/** A monitor is paused while the hosts are partitioned, and wakes up when everything has changed. */
+/** A monitor is paused during a partition, and resumes after the group has moved on. */
 function sleepAndPart(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const n = anyHost(random, size);
   const wake: PlannedFault = { fault: { kind: 'wakeMonitor', n }, thenMs: random.roll(300) };
@@ -241,7 +241,7 @@ function lagAndLose(random: SeededRandom, size: GroupSize): readonly PlannedFaul
   ];
 }
 
-/** Starts and connects everything, and waits. So the next fault meets a healthy group. */
+/** Restarts and reconnects everything, then waits, so that the next fault hits a healthy group. */
 export function calm(size: GroupSize, ms: number): readonly PlannedFault[] {
   const kinds = ['wakeMonitor', 'emptyDisk', 'startMonitor', 'wakeServer', 'restartServer'] as const;
   const repaired = hostsOf(size).flatMap((n) => kinds.map((kind): PlannedFault => ({ fault: { kind, n }, thenMs: 0 })));

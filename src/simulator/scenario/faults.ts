@@ -5,7 +5,7 @@ import { keepBusy } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { World } from '../world/world.js';
 
-/** One event in a world; `n` is the last part of a host's address. */
+/** `n` and `m` identify hosts by the last octet of their address. */
 export type Fault =
   | { readonly kind: HostFault; readonly n: number }
   | { readonly kind: 'cutPair' | 'cutOneWay' | 'cutLink' | 'flap'; readonly n: number; readonly m: number }
@@ -25,18 +25,18 @@ export type Fault =
       readonly lossPerMille: number;
       readonly doublePerMille: number;
     }
-  /** Whichever server takes writes, or whichever monitor carries out a change, at that moment. */
+  /** Kills whichever server is writable, or whichever monitor is leading a change. */
   | { readonly kind: 'killMaster' | 'killLeader' }
-  /** The host of the server that takes writes is cut off, and the monitors of all other hosts restart. */
+  /** Cuts off the writable server's host, and restarts the monitors of all other hosts. */
   | { readonly kind: 'forsakeMaster' }
   | { readonly kind: 'backUpDisk' | 'restoreDisk'; readonly n: number }
-  /** The server accepts no new connection, and keeps those of its replicas and clients. */
+  /** The server refuses new connections, but keeps those of its replicas and clients. */
   | { readonly kind: 'jamPort'; readonly n: number }
   | OperatorAct
   | { readonly kind: 'heal' }
   | { readonly kind: 'write'; readonly bytes: number };
 
-/** Faults that need only the number of a host. */
+/** Faults whose only parameter is a host. */
 export const HOST_FAULTS = [
   'killMonitor',
   'startMonitor',
@@ -64,19 +64,19 @@ export const HOST_FAULTS = [
 
 export type HostFault = (typeof HOST_FAULTS)[number];
 
-/** How long an unstable link is down, in virtual ms. */
+/** How long a flapping link stays down. */
 const FLAP_MS = 50;
 
 /**
- * Each impossible epoch is far above the one before. A group of two may have taken that one over: there, the claim of
- * one voter is all that a monitor can ever hear.
+ * Each impossible epoch is far above the previous one, which a group of two may have adopted: there, a single voter's
+ * claim is all that a monitor can ever hear.
  */
 const EPOCH_STEP = 2_000_000_000;
 
-/** No world has so many elections. */
+/** More elections than any world has. */
 const FAR_EPOCHS = 1_000_000;
 
-/** Makes the fault happen. `place` makes the names of requests unique. */
+/** `index` makes request IDs unique. */
 export function happen(world: World, fault: Fault, place: number): void {
   world.note(null, () => describe(fault));
   switch (fault.kind) {
@@ -146,7 +146,7 @@ export function happen(world: World, fault: Fault, place: number): void {
   }
 }
 
-/** Repairs everything that faults have damaged. */
+/** Ends all faults. */
 export function repair(world: World): void {
   world.note(null, () => 'all faults end');
   revive(world);
@@ -163,7 +163,7 @@ export function repair(world: World): void {
   world.heal();
 }
 
-/** Starts every process that has ended, as a service manager does, except the one that is lost for good. */
+/** Restarts every server that has exited, as a service manager would, except for `lost`. */
 export function revive(world: World, lost: ModelServer | null = null): void {
   for (const server of world.servers.values()) if (server !== lost && !server.isUp) server.restart();
 }
@@ -246,12 +246,12 @@ function qualityOf({ delayMs, jitterMs, lossPerMille, doublePerMille }: Extract<
   return { delayMs, jitterMs, lossPerMille, doublePerMille };
 }
 
-/** Does nothing for the host of an arbiter: it has no server. */
+/** Does nothing on an arbiter's host. */
 function eachServer(world: World, n: number, run: (server: ReturnType<World['server']>) => void): void {
   for (const server of world.servers.values()) if (server.n === n) run(server);
 }
 
-/** Whether the monitor was elected and carries out a change. */
+/** Whether the monitor is leading a change. */
 function isChanging(state: State | null): boolean {
   return state !== null && !['idle', 'looking', 'campaigning', 'leading'].includes(state.leadership.state);
 }
@@ -283,11 +283,11 @@ function changeMembers(world: World, fault: Extract<Fault, { kind: 'add' | 'remo
   world.request(fault.n, `request ${place}`, change);
 }
 
-/** A faulty monitor asks for a vote, or writes the group state, in an impossible epoch. */
+/** A faulty monitor requests a vote, or writes the group state, in an impossible epoch. */
 function sendImpossibleEpoch(world: World, { n, m, epoch: value }: Extract<Fault, { kind: 'impossibleEpoch' }>): void {
   const { disk, state } = world.host(n);
   if (n === m || disk === null || disk.promised === 0) return;
-  // What several monitors claim at the same time is believed. Only one of them may be faulty.
+  // An epoch that several monitors claim is believed, so only one may be faulty at a time.
   if ([...(state?.peers.values() ?? [])].some(({ claimed }) => (claimed ?? 0) > disk.promised + FAR_EPOCHS)) return;
   const epoch = epochOf(value);
   const { groupState } = disk;

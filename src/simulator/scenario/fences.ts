@@ -1,4 +1,3 @@
-// Worlds in which something stops a master whose monitor is dead.
 import { createSeededRandom } from '../model/seeded-random.js';
 import { sizeOf, type Drawn } from './drawn.js';
 import { calm, serversOf, type PlannedFault } from './fault-mix.js';
@@ -6,10 +5,9 @@ import { calm, serversOf, type PlannedFault } from './fault-mix.js';
 export const FENCES = ['none', 'watchdog', 'power'] as const;
 export type Fence = (typeof FENCES)[number];
 
-/** Gives these decisions random numbers of their own. */
 const FENCE_DICE = 49_979_693;
 
-/** The same scenario with this fence. It begins with the fault that needs one: a master loses its monitor and its network. */
+/** Adds a fence, and starts with the fault that needs one: the master loses both its monitor and its network. */
 export function withFence<T extends Drawn>(scenario: T, fence: Fence): T & { readonly hasWatchdog?: boolean } {
   if (fence === 'none' || scenario.settings.lease === null) return scenario;
   const random = createSeededRandom(scenario.seed + FENCE_DICE);
@@ -23,6 +21,6 @@ export function withFence<T extends Drawn>(scenario: T, fence: Fence): T & { rea
     ...scenario.faults,
   ];
   if (fence === 'watchdog') return { ...scenario, faults, hasWatchdog: true };
-  // The timeouts of lasting trouble have no room for a power switch.
+  // The timeouts under persistent faults leave no time for power fencing.
   return { ...scenario, faults, settings: { ...scenario.settings, hasPowerFence: true }, lastingTrouble: null };
 }

@@ -1,10 +1,9 @@
 import { createSeededRandom, type SeededRandom } from '../model/seeded-random.js';
 import { anyServer, calm, serversOf, type GroupSize, type PlannedFault } from './fault-mix.js';
 
-/** Gives these decisions random numbers of their own, so that everything else of a seed stays the same. */
+/** A separate random sequence, so that these draws do not affect the rest of the scenario. */
 const LAST_SEED = 104_729;
 
-/** Some worlds end with a chain of faults that needs a healthy group, and that chance alone hardly ever makes. */
 export function drawLastFaults(seed: number, size: GroupSize): readonly PlannedFault[] {
   const random = createSeededRandom(seed + LAST_SEED);
   if (size.servers > 1 && random.chance(100)) return moveWhileUnheard(random, size);
@@ -13,7 +12,7 @@ export function drawLastFaults(seed: number, size: GroupSize): readonly PlannedF
   return random.chance(500) ? strikeKnownRoles(random, size) : [];
 }
 
-/** The hosts with a server, by their role. Two hosts have no third one: it is the successor then. */
+/** Hosts by the role of their server. With two servers, `third` is the successor. */
 interface Roles {
   readonly master: number;
   readonly successor: number;
@@ -21,7 +20,7 @@ interface Roles {
   readonly replicas: readonly number[];
 }
 
-/** An operator first sets the order of the servers, so that each fault hits the role for which it is meant. */
+/** Sets the order of the servers first, so that each fault hits the intended role. */
 function strikeKnownRoles(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const order = random.shuffle(serversOf(size));
   const [master = 5, successor = master, third = successor] = order;
@@ -34,8 +33,8 @@ function strikeKnownRoles(random: SeededRandom, size: GroupSize): readonly Plann
 }
 
 /**
- * Two monitors cannot reach each other, but reach all others. One of them leads, the other is the local monitor of the master,
- * and the leader must move the master. No single fault causes that.
+ * The leader must change the master, but cannot reach the master's local monitor, although both reach all others. No
+ * single fault causes this.
  */
 function moveWhileUnheard(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const [n = 5, m = 5, ...rest] = random.shuffle(serversOf(size));
@@ -48,7 +47,7 @@ function moveWhileUnheard(random: SeededRandom, size: GroupSize): readonly Plann
   ];
 }
 
-/** A monitor loses its state file and restarts while its host is cut off, or while only its links are. */
+/** A monitor loses its state file and restarts while its host, or just its port, is cut off. */
 function forgetWhileCut(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const n = anyServer(random, size);
   const { downAfterMs, lengthMs } = size;
@@ -60,7 +59,7 @@ function forgetWhileCut(random: SeededRandom, size: GroupSize): readonly Planned
   ];
 }
 
-/** The master's host is cut off, and all other monitors forget at once that they promised it a lease. */
+/** The master's host is cut off, and all other monitors forget their lease promises at the same time. */
 function forsakeMaster(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   return [
     ...calm(size, random.between(1000, 3000)),
@@ -68,7 +67,7 @@ function forsakeMaster(random: SeededRandom, size: GroupSize): readonly PlannedF
   ];
 }
 
-/** The local monitor of the master ends. When the others know that, its host is cut off. */
+/** The master's local monitor dies. Once the others have noticed, its host is cut off. */
 function cutUnfenceable(random: SeededRandom, size: GroupSize, { master: n }: Roles): readonly PlannedFault[] {
   return [
     { fault: { kind: 'killMonitor', n }, thenMs: size.lengthMs + random.between(1500, 2500) },
@@ -76,7 +75,7 @@ function cutUnfenceable(random: SeededRandom, size: GroupSize, { master: n }: Ro
   ];
 }
 
-/** Slow links make the lease long. While it becomes short again, the group state changes and the master stays. */
+/** Slow links lengthen the lease. While it shrinks again, the group state changes without a change of master. */
 function reorderAfterSlowLinks(random: SeededRandom, size: GroupSize, roles: Roles): readonly PlannedFault[] {
   const { master: n, replicas } = roles;
   const slow = { delayMs: random.pick([100, 200]), jitterMs: 0, lossPerMille: 0, doublePerMille: 0 };
@@ -88,7 +87,7 @@ function reorderAfterSlowLinks(random: SeededRandom, size: GroupSize, roles: Rol
   ];
 }
 
-/** In the middle of a failover the messages of the leader become slow. They arrive when another monitor leads. */
+/** The leader's messages are delayed in mid-failover, and arrive after another leader has been elected. */
 function delayLeader(random: SeededRandom, size: GroupSize, { master, successor }: Roles): readonly PlannedFault[] {
   const ms = random.between(500, 2000);
   return [
@@ -98,7 +97,7 @@ function delayLeader(random: SeededRandom, size: GroupSize, { master, successor 
   ];
 }
 
-/** A voter loses its disk after a failover. Then it hears only the local monitor of the old master, and may restart again. */
+/** A voter loses its disk after a failover, then hears only the old master's local monitor, and restarts again. */
 function forgetFailover(random: SeededRandom, size: GroupSize, { master, third }: Roles): readonly PlannedFault[] {
   return [
     { fault: { kind: 'cut', n: master }, thenMs: Math.max(size.downAfterMs, size.lengthMs) * 1.3 + 500 },
@@ -111,7 +110,9 @@ function forgetFailover(random: SeededRandom, size: GroupSize, { master, third }
   ];
 }
 
-/** The local monitor votes to replace its master. Then the master returns, and so does a voter that missed the election. */
+/**
+ * The local monitor votes to replace its master. Then the master returns, along with a voter that missed the election.
+ */
 function returnAfterVote(random: SeededRandom, size: GroupSize, roles: Roles): readonly PlannedFault[] {
   const { master, successor, third } = roles;
   return [
@@ -124,7 +125,7 @@ function returnAfterVote(random: SeededRandom, size: GroupSize, roles: Roles): r
   ];
 }
 
-/** Only its local monitor reaches the master, and the master obeys the fence late. */
+/** Only the local monitor reaches the master, which is slow to fence. */
 function closeSlowMaster(random: SeededRandom, size: GroupSize, { master: n }: Roles): readonly PlannedFault[] {
   return [
     { fault: { kind: 'slowServer', n, ms: random.roll(size.lengthMs / 5) }, thenMs: 0 },

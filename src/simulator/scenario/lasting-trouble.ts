@@ -7,18 +7,14 @@ import { isAwake } from '../model/host.js';
 import { isSeenByMajority, localMonitorOf } from '../model/voters.js';
 import type { World } from '../world/world.js';
 
-/** Trouble that does not end. The master is lost during it, and must still be replaced. */
 export interface LastingTrouble {
   readonly conditions: Conditions;
   readonly loss: Loss;
-  /**
-   * How long the trouble has lasted when the master is lost, in virtual ms; null: so long that the monitors have
-   * measured it.
-   */
+  /** How long after the fault begins the master is lost; null for long enough that the monitors have measured it. */
   readonly onsetMs: number | null;
 }
 
-/** What all hosts suffer from, in virtual ms, and whether another monitor than the master's local monitor is lost, too. */
+/** The disk and network conditions of all hosts, and what one host other than the master's has lost. */
 export interface Conditions {
   readonly diskMs: number;
   readonly diskJitterMs: number;
@@ -42,7 +38,7 @@ const LOSSES = [
 
 type Loss = (typeof LOSSES)[number];
 
-/** Losses in which the master's local monitor is lost, too, or still finds the master healthy. */
+/** Losses in which the master's local monitor is lost too, or still considers the master healthy. */
 const WITHOUT_LOCAL_MONITOR: ReadonlySet<Loss> = new Set<Loss>([
   'closePort',
   'closeMonitorPort',
@@ -51,14 +47,14 @@ const WITHOUT_LOCAL_MONITOR: ReadonlySet<Loss> = new Set<Loss>([
   'pauseHost',
 ]);
 
-/** Whether the master's local monitor is out of reach in the end, and the monitor of a replica can store no plan either. */
+/** Whether the master's local monitor becomes unreachable while a replica's monitor cannot store a plan either. */
 export function losesTwoMonitors({ conditions, loss }: LastingTrouble): boolean {
   return conditions.misses !== 'nobody' && WITHOUT_LOCAL_MONITOR.has(loss) && loss !== 'closePort';
 }
 
 const NORMAL: Conditions = { diskMs: 1, diskJitterMs: 0, delayMs: 1, jitterMs: 0, lossPerMille: 0, misses: 'nobody' };
 
-/** Chooses one kind of trouble, and a loss that leaves a majority of the monitors. */
+/** Draws one kind of fault, and a loss that leaves a majority of the monitors. */
 export function drawLastingTrouble(random: SeededRandom, monitors: number): LastingTrouble {
   const dispensable = Math.floor((monitors - 1) / 2);
   const loss = random.pick(LOSSES.filter((each) => dispensable > 0 || !WITHOUT_LOCAL_MONITOR.has(each)));
@@ -74,17 +70,17 @@ export function drawLastingTrouble(random: SeededRandom, monitors: number): Last
   return { conditions, loss, onsetMs: random.chance(500) ? random.roll(4000) : null };
 }
 
-/** Loses the master during the trouble. Returns the time until clients could write again. */
+/** Starts the fault and takes the master down. Returns how long clients could not write. */
 export function endure(world: World, { conditions, loss, onsetMs }: LastingTrouble): number {
   const timeoutMs = boundMs(world, conditions);
-  // Long enough for restarted monitors: no lease that they may have promised still runs.
+  // Long enough for any lease that a restarted monitor may have promised to expire.
   const restMs = SETTLE_MS + longestLeaseMs(world);
   if (onsetMs !== null) world.run(restMs);
   for (const fault of faultsOf(world, conditions, masterIn(world)?.n)) happen(world, fault, 0);
   world.run(onsetMs ?? restMs + 4 * (conditions.diskMs + conditions.delayMs));
   const master = settled(world, conditions, timeoutMs);
   const isProven = loss === 'killServer' && isAgreed(world) && isSteady(conditions);
-  // Just after the onset the monitors have not measured the links yet, and can lose an election to that.
+  // Just after the onset the monitors have not yet measured the links, which can cost them an election.
   const maxMs = isProven && onsetMs === null ? provenMs(conditions) : timeoutMs;
   const isCounted = isProven && conditions.diskMs > NORMAL.diskMs && areDisksIdle(world);
   happen(world, { kind: loss, n: master.n }, 0);
@@ -103,23 +99,23 @@ export function endure(world: World, { conditions, loss, onsetMs }: LastingTroub
 const SETTLE_MS = 2000;
 
 /**
- * The limit for the replacement of a server that has ended, as its local monitor can prove, while disks or links are only slow:
- * four records, and fifteen messages or 0.9 s. That is at most 3 s if a message takes 200 ms or a record 250 ms, and at
- * most 15 s if either takes 1 s. Two records are enough if no disk is at work when the server ends.
+ * The timeout for replacing a server whose local monitor saw it exit, when disks or links are merely slow: four disk
+ * writes, plus fifteen messages or 0.9 s. That is at most 3 s with 200 ms messages or 250 ms writes, and at most 15 s
+ * if either takes 1 s. Two writes suffice if all disks are idle when the server exits.
  */
 function provenMs({ diskMs, delayMs }: Conditions): number {
   return 4 * diskMs + Math.max(900, 15 * delayMs);
 }
 
-/** Whether no record is on its way to a disk. Votes would have to wait for it. */
+/** Votes would have to wait for any write in progress. */
 function areDisksIdle(world: World): boolean {
   return [...world.hosts.values()].every(({ unsynced }) => unsynced.length === 0);
 }
 
-/** How many records may be written one after the other before the successor is opened: the votes, and the plan. */
+/** The sequential disk writes allowed before the successor is unfenced: the votes, and the plan. */
 const MAX_RECORDS = 2;
 
-/** `records`: for how many there was time. Everything but the disks is fast, so the successor has waited for them. */
+/** `records` is how many writes fit into the elapsed time. Only the disks are slow, so they account for any wait. */
 function checkRecords(world: World, lost: ModelServer, records: number): void {
   if (records <= MAX_RECORDS) return;
   const isOpen = [...world.servers.values()].some((each) => each !== lost && each.role === 'master' && !each.isFenced);
@@ -130,7 +126,7 @@ function longestLeaseMs(world: World): number {
   return Math.max(0, ...[...world.hosts.values()].map(({ disk, clock }) => (disk?.longestLeaseMs ?? 0) / clock.rate));
 }
 
-/** Whether all configurations have the same times, and no election has failed since the last successful one. */
+/** Whether all monitors have the same timeouts, and no election has failed since the last successful one. */
 function isAgreed(world: World): boolean {
   const times = [...world.hosts.keys()].map((monitor) => {
     const { downAfterMs, lease } = world.configOf(monitor);
@@ -140,13 +136,13 @@ function isAgreed(world: World): boolean {
   return isLed && new Set(times).size === 1;
 }
 
-/** Whether disks and links are only slow, and constantly so. */
+/** Whether the only fault is a constant delay of disks or links. */
 function isSteady(conditions: Conditions): boolean {
   const { diskMs, delayMs } = NORMAL;
   return JSON.stringify({ ...conditions, diskMs, delayMs }) === JSON.stringify(NORMAL);
 }
 
-/** The master, as soon as all others follow it. The trouble itself may have caused a move. */
+/** Waits until all replicas follow one master, and returns it. The fault itself may have caused a failover. */
 function settled(world: World, conditions: Conditions, timeoutMs: number): ModelServer {
   const untilMs = world.now + 10 * timeoutMs;
   while (world.now < untilMs) {
@@ -163,8 +159,7 @@ function masterIn(world: World): ModelServer | undefined {
 }
 
 /**
- * The time in ms within which another server must take writes after any loss. The loss must be noticed, the lease must
- * end, and some answers and records take their time.
+ * The general failover timeout: enough to detect the loss, wait out the lease, and complete some messages and writes.
  */
 function boundMs(world: World, { diskMs, diskJitterMs, delayMs, jitterMs, lossPerMille }: Conditions): number {
   const configs = [...world.hosts.keys()].map((monitor) => world.configOf(monitor));
@@ -184,26 +179,26 @@ function faultsOf(world: World, conditions: Conditions, master: number | undefin
   return faults;
 }
 
-/** The service manager restarts everything that has ended, except the lost master. */
+/** Advances time. The service manager restarts every server except the lost master. */
 function wait(world: World, lost: ModelServer | null): void {
   world.run(10);
   revive(world, lost);
 }
 
-/** Whether all replicas receive the stream. Restarted replicas need a while for that. */
+/** Whether all replicas are streaming. Restarted ones take a while. */
 function hasSuccessors(world: World, master: ModelServer): boolean {
   return [...world.servers.values()]
     .filter((each) => each !== master && canBeRedirected(world, each))
     .every((each) => each.isUp && each.role === 'replica' && each.isLinked && each.hasSynced);
 }
 
-/** Where only its own monitor acts on a server, a server without one keeps the master that it had before a move. */
+/** If only local monitors can act, a server without one keeps following its old master. */
 function canBeRedirected(world: World, server: ModelServer): boolean {
   const localMonitor = localMonitorOf(world, server);
   return localMonitor === null || isAwake(localMonitor) || world.configOf(localMonitor.monitor).actsFrom !== 'own-host';
 }
 
-/** Whether a server takes writes that a majority of the monitors can reach, and so most clients. */
+/** Whether a majority of the monitors, and hence most clients, can reach a writable server. */
 function isServed(world: World): boolean {
   return writableServers(world).some((id) => {
     const server = world.servers.get(id);

@@ -1,17 +1,15 @@
 import { createSeededRandom, type SeededRandom } from '../model/seeded-random.js';
 import type { PlannedFault } from './fault-mix.js';
 
-/** Gives the changes of members random numbers of their own. */
 const MEMBERS_SEED = 7_919;
 
-/** The group begins with some of the hosts. Between the faults, hosts are added and removed. */
+/** The group starts with a subset of the hosts. Hosts are added and removed between the faults. */
 export function memberChanges({ seed, monitors, faults }: Unchanging): Changing {
   const random = createSeededRandom(seed + MEMBERS_SEED);
   const members = random.between(2, monitors);
   return { members, faults: interleave(random, { seed, monitors, faults }) };
 }
 
-/** The part of a scenario to which the changes of members are added. */
 interface Unchanging {
   readonly seed: number;
   readonly monitors: number;
@@ -19,15 +17,12 @@ interface Unchanging {
 }
 
 interface Changing {
-  /** How many of the hosts are members at first. */
+  /** How many hosts are members initially. */
   readonly members: number;
   readonly faults: readonly PlannedFault[];
 }
 
-/**
- * Often several changes follow each other, so that one is requested while another is under way. Then a pause lets them
- * end.
- */
+/** Changes often come in bursts, so that one is requested while another is in progress. */
 function interleave(random: SeededRandom, given: Unchanging): readonly PlannedFault[] {
   const all: PlannedFault[] = [];
   for (const fault of given.faults) {

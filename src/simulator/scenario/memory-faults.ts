@@ -1,16 +1,13 @@
 import type { World } from '../world/world.js';
 
-/**
- * Deletes a state file. Nothing is promised if two monitors have no memory at the same time (ADR 0002), so that is
- * avoided.
- */
+/** Deletes a state file, unless another monitor has none: there is no guarantee if two lose their state (ADR 0002). */
 export function loseDisk(world: World, n: number): void {
   const others = [...world.hosts.values()].filter((host) => host.n !== n);
   const isSafe = others.every(({ disk }) => disk !== null && disk.promised > 0);
   if (isSafe) world.processes.loseDisk(world.host(n));
 }
 
-/** Ends a monitor, and puts an old copy in the place of its state file. */
+/** Kills a monitor and replaces its state file with the backup. */
 export function restoreDisk(world: World, n: number): void {
   const host = world.host(n);
   if (host.backup === null) return;
@@ -18,7 +15,7 @@ export function restoreDisk(world: World, n: number): void {
   world.processes.loseDisk(host, host.backup);
 }
 
-/** Cuts off the host of the server that takes writes. All other monitors forget that they promised it a lease. */
+/** Cuts off the writable server's host. All other monitors restart and forget their lease promises. */
 export function forsake(world: World): void {
   const master = [...world.servers.values()].find(({ isWritable }) => isWritable);
   if (master === undefined) return;

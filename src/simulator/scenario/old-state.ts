@@ -3,30 +3,28 @@ import { createSeededRandom, type SeededRandom } from '../model/seeded-random.js
 import { calm, type GroupSize, type PlannedFault } from './fault-mix.js';
 import type { Fault } from './faults.js';
 
-/** Gives these decisions random numbers of their own. */
 const OLD_STATE_DICE = 49_979_687;
 
 /**
- * How long it takes to put a file back, in leases. By then every lease that the monitor promised has ended, also a
- * longer lease of a host with its own settings.
+ * How long a restore takes, in leases. By then every lease that the monitor promised has expired, even the longer one
+ * of a host with different settings.
  */
 const RESTORE_LEASES = 3;
 
 /**
- * In some worlds the state file of a monitor is replaced by an old copy, which was made before the other faults. This
- * monitor has forgotten votes and group states. The monitors that remember them run all the time, and it can reach them.
+ * In some worlds a monitor's state file is restored from a backup taken before the other faults, so it forgets votes
+ * and group states. The monitors that remember them stay up and reachable.
  */
 export function withOldState({ seed, monitors, servers, settings, faults }: Drawn): readonly PlannedFault[] {
   const random = createSeededRandom(seed + OLD_STATE_DICE);
   const { downAfterMs = 1000, lease } = settings;
-  // Without leases nobody waits after a restart: a monitor may act before it hears that its file is old.
+  // Without leases there is no wait after a restart, so a monitor may act before it learns that its file is stale.
   if (servers < 2 || lease === null || !random.chance(100)) return faults;
   const size = { monitors, servers, downAfterMs, lengthMs: lease?.lengthMs ?? 1000 };
   const n = 5 + random.roll(monitors);
   return [{ fault: { kind: 'backUpDisk', n }, thenMs: 0 }, ...faults, ...returnWithOldState(random, size, n)];
 }
 
-/** The part of a scenario that these faults depend on. */
 interface Drawn extends Pick<GroupSize, 'monitors' | 'servers'> {
   readonly seed: number;
   readonly settings: Partial<CoreConfig>;
@@ -34,8 +32,8 @@ interface Drawn extends Pick<GroupSize, 'monitors' | 'servers'> {
 }
 
 /**
- * A minority misses the latest changes. Together with the monitor that has forgotten them it is a majority, which could
- * decide differently. More faults begin while all of them return.
+ * A minority misses the latest changes. With the monitor that has forgotten them it forms a majority, which could
+ * decide differently. More faults occur while they all return.
  */
 function returnWithOldState(random: SeededRandom, size: GroupSize, n: number): readonly PlannedFault[] {
   const { monitors, servers, downAfterMs, lengthMs } = size;

@@ -2,15 +2,15 @@ import { ownTime } from '../model/host.js';
 import { newestGroupState } from '../model/voters.js';
 import type { World } from '../world/world.js';
 
-/** What an operator does on host `n`, besides changes of the order and of the members. */
+/** What an operator does on host `n`, other than changing the order or the members. */
 export type OperatorAct =
-  /** Pauses automatic failovers for `ms`, or ends the pause (0). */
+  /** Pauses automatic failovers for `ms`; 0 resumes them. */
   | { readonly kind: 'pauseFailovers'; readonly n: number; readonly ms: number }
-  /** Sets the time of day, to `ms` ahead of the host's own clock. */
+  /** Sets the time of day to `ms` ahead of the host's monotonic clock. */
   | { readonly kind: 'setClock'; readonly n: number; readonly ms: number }
   | { readonly kind: 'drain' | 'undrain'; readonly n: number };
 
-/** `id` names the request, if the act makes one. */
+/** `id` identifies the request, if the action makes one. */
 export function operate(world: World, act: OperatorAct, id: string): void {
   const host = world.host(act.n);
   if (act.kind === 'pauseFailovers') {
@@ -26,7 +26,7 @@ export function operate(world: World, act: OperatorAct, id: string): void {
   world.feed(act.n, { kind: 'drained', isDrained: act.kind === 'drain' });
 }
 
-/** The operator brings a failed master back: it goes to the end of the order. */
+/** The operator rejoins a failed master by moving it to the end of the order. */
 export function rejoinFailed(world: World): void {
   const groupState = newestGroupState(world);
   const master = groupState?.phase === 'stable' ? world.servers.get(groupState.master) : undefined;

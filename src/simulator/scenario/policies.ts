@@ -3,14 +3,15 @@ import { sizeOf, type Drawn } from './drawn.js';
 import { calm, serversOf, type GroupSize, type PlannedFault } from './fault-mix.js';
 import type { OperatorAct } from './operator-acts.js';
 
-/** Gives these decisions random numbers of their own. */
 const POLICY_DICE = 86_028_121;
 const TOKEN_DICE = 67_867_967;
 
 const HOUR_MS = 3_600_000;
 const LONGEST_PAUSE_MS = 5000;
 
-/** The same scenario with `confirm_delay` and manual rejoin. Between the faults operators pause, drain and set clocks. */
+/**
+ * Adds `confirm_delay` and manual rejoin. Between the faults, operators pause failovers, drain hosts and set clocks.
+ */
 export function withPolicies<T extends Drawn>(scenario: T): T {
   const random = createSeededRandom(scenario.seed + POLICY_DICE);
   const size = sizeOf(scenario);
@@ -36,14 +37,14 @@ export function withPolicies<T extends Drawn>(scenario: T): T {
       { fault: { kind: 'restartServer', n }, thenMs: random.roll(2000) },
       ...scenario.faults.flatMap((fault) => [...acts(), fault]),
       ...undrains,
-      // The last pause must end by itself.
+      // The last pause must expire on its own.
       ...calm(size, LONGEST_PAUSE_MS),
     ],
     lastingTrouble: null,
   };
 }
 
-/** The same scenario with fencing tokens. At its end the master is opened again and again, also by a new monitor. */
+/** Adds fencing tokens. At the end the master is unfenced repeatedly, sometimes by a restarted monitor. */
 export function withTokens<T extends Drawn>(scenario: T): T {
   const random = createSeededRandom(scenario.seed + TOKEN_DICE);
   const size = sizeOf(scenario);
@@ -78,7 +79,7 @@ function anyAct(random: SeededRandom, { monitors }: GroupSize): OperatorAct {
   ]);
 }
 
-/** A pause begins, and then the clock of some host jumps ahead. */
+/** Pauses failovers, and then moves one host's clock forward. */
 function pauseAndSetClock(random: SeededRandom, { monitors }: GroupSize, n: number): readonly PlannedFault[] {
   return [
     { fault: { kind: 'pauseFailovers', n, ms: LONGEST_PAUSE_MS }, thenMs: random.roll(500) },

@@ -12,7 +12,7 @@ import { withPolicies, withTokens } from './policies.js';
 import type { ReplicaRule } from '../model/replica-rule.js';
 import { drawLastingTrouble, type LastingTrouble } from './lasting-trouble.js';
 
-/** The options that an operator of the simulator sets. The seed decides the rest. */
+/** The seed determines everything that these options leave open. */
 export interface ScenarioOptions {
   readonly monitors: number | null;
   readonly servers: number | null;
@@ -21,58 +21,59 @@ export interface ScenarioOptions {
   readonly hasLeases: boolean;
   /** Hosts are added and removed. */
   readonly hasMemberChanges?: boolean;
-  /** A server can be changed only by the monitor on its own host. */
+  /** Only a server's local monitor can act on it. */
   readonly isActedOnAtHome?: boolean;
-  /** Commits wait for replicas. Such servers are changed only on their own hosts. */
+  /** Commits wait for replicas. Implies `hasLocalActions`. */
   readonly isSynchronous?: boolean;
   /** Groups have `confirm_delay` and manual rejoin; operators pause failovers, drain hosts and set clocks. */
   readonly hasPolicies?: boolean;
-  /** Each opening of a master has a fencing token. Such servers are changed only on their own hosts. */
+  /** Each unfence carries a fencing token. Implies `hasLocalActions`. */
   readonly hasTokens?: boolean;
-  /** What stops a master whose monitor is dead. Default: nothing but its own limit. It needs leases. */
+  /** What stops a master whose monitor is dead; requires leases. Default: only its replica rule. */
   readonly fence?: Fence;
   /** Clock rates may differ by more than the margin covers. */
   readonly hasWildClocks: boolean;
-  /** The seed chooses among the kinds of worlds: arbiters, changes of members, leases, who acts. */
+  /** The seed also chooses the kind of world, overriding the options above. */
   readonly isMixed?: boolean;
 }
 
-/** A world and its faults. The seed decides everything in it. */
 export interface Scenario {
   readonly seed: number;
   readonly monitors: number;
   readonly servers: number;
-  /** How many of the hosts are members at first. Default: all. */
+  /** How many hosts are members initially. Default: all. */
   readonly members?: number;
   readonly settings: Partial<CoreConfig>;
   readonly hasWatchdog?: boolean;
-  /** The own settings of each monitor, in the order of the hosts. */
+  /** Per-host overrides of `settings`, in host order. */
   readonly ownSettings: readonly Partial<CoreConfig>[];
-  /** The own limit of the servers, below which they refuse writes; null without leases. */
+  /** Null without leases. */
   readonly replicaRule: ReplicaRule | null;
-  /** The delay of each server's replication stream, in virtual ms, in the order of the hosts. */
+  /** The delay of each server's replication stream, in host order. */
   readonly streamMs: readonly number[];
   /** Whether restarted servers still report their ancestor. */
   readonly remembersOrigin: boolean;
   readonly clocks: readonly Clock[];
-  /** Servers with priority 0, by their place. */
+  /** The indexes of the servers with priority 0. */
   readonly exempt: readonly number[];
   readonly writeEveryMs: number;
   readonly faults: readonly PlannedFault[];
-  /** The lasting trouble after all other faults; null for none. */
+  /** Begins after all other faults have ended; null for none. */
   readonly lastingTrouble: LastingTrouble | null;
 }
 
-/** The largest error of a clock. Two clocks that differ by twice this are within the margin, a tenth of the lease. */
+/**
+ * The maximum drift of a clock. Two clocks can differ by twice this, which the margin of a tenth of the lease covers.
+ */
 const RATE_SPREAD = 0.05;
 
-/** The number of monitors of a world. A number that is more frequent here is chosen more often. */
+/** The number of monitors, weighted by repetition. */
 const SIZES = [2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 5, 5, 6, 7];
 
-/** Differences up to six times as large as the margin covers. */
+/** Up to six times the drift that the margin covers. */
 const WILD_SPREAD = 0.3;
 
-/** The kinds of worlds of a mixed run. Seeds in a row take them in turn. */
+/** In a mixed run, consecutive seeds cycle through these. */
 const KINDS: readonly Partial<ScenarioOptions>[] = [
   {},
   { hasMemberChanges: true },
@@ -91,10 +92,9 @@ const KINDS: readonly Partial<ScenarioOptions>[] = [
   { hasTokens: true },
 ];
 
-/** Each kind of world gets these in turn. The watchdog is the default of real hosts. */
+/** Each kind of world cycles through these. The watchdog is the default on real hosts. */
 const MIXED_FENCES: readonly Fence[] = ['watchdog', 'none', 'watchdog', 'power'];
 
-/** Chooses a scenario by its seed. */
 export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
   const options = given.isMixed === true ? { ...given, ...mixedOptions(seed) } : given;
   const { isSynchronous = false, hasPolicies = false, hasTokens = false, isActedOnAtHome = false } = options;
@@ -111,7 +111,7 @@ function mixedOptions(seed: number): Partial<ScenarioOptions> {
 
 function drawPlain(seed: number, options: ScenarioOptions): Scenario {
   const world = drawWorld(seed, options);
-  // New voters do not remember what an old state file lacks.
+  // New voters would not remember what a stale state file is missing.
   const isKnown = options.hasMemberChanges !== true;
   const drawn = isKnown ? { ...world, faults: withOldState(world) } : world;
   const scenario = options.isActedOnAtHome === true ? { ...drawn, ...actedOnAtHome(drawn) } : drawn;
@@ -159,20 +159,19 @@ function drawWorld(seed: number, options: ScenarioOptions): Scenario {
   };
 }
 
-/** The periods of a group, in virtual ms. */
 interface Times {
   readonly downAfterMs: number;
   readonly rebootAfterMs: number;
-  /** How long a lease is. */
+  /** The length of a lease. */
   readonly lengthMs: number;
-  /** How long a master without replicas takes writes. */
+  /** How long a master accepts writes without replicas. */
   readonly replicaTimeoutMs: number;
 }
 
-/** The default times, which most groups have. */
+/** The product's defaults. */
 const DEFAULT_TIMES: Times = { downAfterMs: 5000, rebootAfterMs: 50_000, lengthMs: 5000, replicaTimeoutMs: 10_000 };
 
-/** Short times in most worlds, because more happens in them. One world of seven has the default times. */
+/** Most worlds have short timeouts, so that more happens in them. One in seven has the defaults. */
 function drawTimes(random: SeededRandom, seed: number): Times {
   const short = {
     downAfterMs: random.pick([500, 1000, 1000, 2000]),
@@ -183,10 +182,10 @@ function drawTimes(random: SeededRandom, seed: number): Times {
   return createSeededRandom(seed + TIMES_DICE).chance(150) ? DEFAULT_TIMES : short;
 }
 
-/** Gives the times random numbers of their own. */
+/** A separate random sequence for choosing the defaults. */
 const TIMES_DICE = 32_452_843;
 
-/** The configurations of the hosts often differ a little, as they do while somebody edits them one by one. */
+/** Configurations can differ between hosts, as they do while an operator edits them one at a time. */
 function drawOwnSettings(
   random: SeededRandom,
   { monitors, downAfterMs, lease }: Pick<CoreConfig, 'downAfterMs' | 'lease'> & { monitors: number },
@@ -206,7 +205,7 @@ function drawServers(random: SeededRandom, monitors: number, hasArbiters: boolea
   return random.chance(150) ? random.between(2, monitors) : monitors;
 }
 
-/** Extreme clocks show most faults. So often one clock is as slow as allowed, and all others are as fast as allowed. */
+/** Extreme drift finds the most bugs, so one clock is often as slow as allowed and all others as fast as allowed. */
 function drawClocks(random: SeededRandom, monitors: number, isWild: boolean): readonly Clock[] {
   const spread = isWild ? WILD_SPREAD : RATE_SPREAD;
   const slowest = random.chance(500) ? random.roll(random.pick([1, monitors])) : null;

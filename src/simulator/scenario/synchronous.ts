@@ -3,18 +3,17 @@ import { sizeOf, type Drawn } from './drawn.js';
 import { calm, serversOf, type GroupSize, type PlannedFault } from './fault-mix.js';
 import { losesTwoMonitors } from './lasting-trouble.js';
 
-/** Gives these decisions random numbers of their own. */
 const SYNC_DICE = 32_452_843;
 
-/** As for PostgreSQL. A promotion asks the witnesses within this time, in ms. */
+/** As for PostgreSQL. A promotion must query the witnesses within this time. */
 const ACTION_TIMEOUT_MS = 5000;
 
-/** The same scenario with synchronous commits, and with the faults that are dangerous for them. */
+/** Adds synchronous commits, and the faults that endanger them. */
 export function synchronous<T extends Drawn>(scenario: T): T {
   const { seed, servers, members, settings, lastingTrouble } = scenario;
   const random = createSeededRandom(seed + SYNC_DICE);
   const drawn = Math.min(servers, members ?? servers) > 3 ? random.between(1, 2) : 1;
-  // With one acknowledgement, two servers that nobody can stop may go on committing. So no failover would be safe.
+  // With one acknowledgement, two unfenceable servers could keep committing, so no failover would be safe.
   const acknowledgements = lastingTrouble !== null && losesTwoMonitors(lastingTrouble) ? 2 : drawn;
   const size = sizeOf(scenario);
   const plot = {
@@ -32,7 +31,7 @@ export function synchronous<T extends Drawn>(scenario: T): T {
   };
 }
 
-/** A PostgreSQL server comes back in its old role. Without its data it does not start, but is cloned. */
+/** A PostgreSQL server restarts in its old role. Without its data it does not start, and is cloned instead. */
 function asPostgres(planned: PlannedFault): PlannedFault {
   const { fault } = planned;
   const isChanged = fault.kind === 'returnEmpty' || fault.kind === 'returnAsMaster';
@@ -42,12 +41,12 @@ function asPostgres(planned: PlannedFault): PlannedFault {
 interface Plot {
   readonly size: GroupSize;
   readonly acknowledgements: number;
-  /** The hosts with a server; the first one is made the master. */
+  /** The hosts that have a server. The first one becomes the master. */
   readonly order: readonly number[];
   readonly unfenceableMs: number;
 }
 
-/** The local monitor of the master ends, and no probe reaches the master. Its replicas go on acknowledging its commits. */
+/** The master's local monitor dies and no probe reaches the master, but its replicas keep acknowledging commits. */
 function commitUnseen(random: SeededRandom, { size, order, unfenceableMs }: Plot): readonly PlannedFault[] {
   const [n = 5] = order;
   return [
@@ -59,7 +58,7 @@ function commitUnseen(random: SeededRandom, { size, order, unfenceableMs }: Plot
   ];
 }
 
-/** Only as many replicas keep up as must acknowledge a commit. One of them is removed, and then the master is lost. */
+/** Only the replicas needed for a commit keep up. One of them is removed, and then the master is lost. */
 function removeAcknowledger(random: SeededRandom, { size, order, acknowledgements }: Plot): readonly PlannedFault[] {
   const [n = 5, m = 6] = order;
   const lag = (each: number): PlannedFault => ({ fault: { kind: 'lag', n: each, bytes: 100_000 }, thenMs: 0 });
@@ -67,7 +66,7 @@ function removeAcknowledger(random: SeededRandom, { size, order, acknowledgement
   const lags = order.slice(1 + acknowledgements).map(lag);
   return [
     ...calm(size, size.lengthMs + 1000),
-    // Any member may be asked, and only a member answers.
+    // Only members respond, and any host may be one, so ask them all.
     ...order.flatMap((each) =>
       order.map((asked): PlannedFault => ({ fault: { kind: 'add', n: asked, m: each }, thenMs: 100 })),
     ),

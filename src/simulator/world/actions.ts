@@ -14,18 +14,18 @@ import { perform, type ModelAction } from '../model/perform.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Site } from '../model/site.js';
 
-/** What an action needs besides the world itself. */
+/** What an effect needs from the process that runs it. */
 export interface ActionContext {
   readonly site: Site;
   readonly feed: (host: Host, input: Input) => void;
-  /** Runs later, if the same process of the monitor still exists. */
+  /** Schedules `run`, which is dropped if the monitor's process exits first. */
   readonly later: (host: Host, ms: number, run: () => void) => void;
   readonly killServer: (server: ModelServer) => void;
 }
 
 type ProbeEffect = Extract<Effect, { kind: 'probe' }>;
 
-/** A monitor probes a server. The report is made when the question arrives; the answer takes as long again. */
+/** The server builds its report when the probe arrives, and the response takes as long again to get back. */
 export function probe(host: Host, { server: id, depth, timeoutMs }: ProbeEffect, context: ActionContext): void {
   const { site } = context;
   const server = serverOf(site, id);
@@ -52,7 +52,7 @@ export function probe(host: Host, { server: id, depth, timeoutMs }: ProbeEffect,
   });
 }
 
-/** The answer to a ping is `alive` if the monitor already has a report of this process. */
+/** A ping is answered with `alive` if the monitor already has a report from this instance. */
 function answerOf(
   host: Host,
   { id }: ModelServer,
@@ -65,10 +65,7 @@ function answerOf(
   return depth === 'ping' && isKnown ? { kind: 'alive' } : whole;
 }
 
-/**
- * A monitor tells a server to do something, perhaps for `requester`. The server may do it although the monitor gets no
- * answer.
- */
+/** Sends an action to a server, optionally for a leader. The server may perform it even if the response is lost. */
 export function act(host: Host, action: ModelAction, context: ActionContext, requester: Requester | null = null): void {
   const { site } = context;
   const server = serverOf(site, action.server);
@@ -85,8 +82,8 @@ export function act(host: Host, action: ModelAction, context: ActionContext, req
   const { instance } = server;
   context.later(host, timeoutMs, () => {
     if (isOver) return;
-    // The last fencing method of the escalation: a server that cannot be fenced is killed, unless it is a replica or was restarted
-    // meanwhile.
+    // The last step of the escalation: a server that cannot be fenced is killed, unless it is a replica or has
+    // restarted.
     const isStopped = action.kind === 'fence' && !action.keepsClients && server.instance === instance;
     if (isStopped) {
       site.note(host, () => `stops server ${server.n}`);
@@ -124,12 +121,11 @@ interface Goal {
   readonly onEnd: (isSure: boolean) => void;
 }
 
-/** Time between two questions to the witnesses, in virtual ms. */
 const LOOK_MS = 5;
 
 const UNCONFIRMED: ActionResult = { isDone: false, reason: 'may lack acknowledged writes' };
 
-/** Asks the witnesses until the successor has the writes of enough of them. Their answers take time. */
+/** Polls the witnesses until the successor has the writes of enough of them. */
 function gather(gathering: Gathering, context: ActionContext, goal: Goal): void {
   const { site, host, covered } = gathering;
   gatherWrites(gathering);
@@ -142,7 +138,7 @@ function gather(gathering: Gathering, context: ActionContext, goal: Goal): void 
 
 const always = (): boolean => true;
 
-/** As in src/host/fence/, a server is not opened if its local monitor has asked for a fence meanwhile. */
+/** As in src/host/fence/, an unfence is dropped if the local monitor has requested a fence since. */
 function newWish(host: Host, { kind }: ModelAction): () => boolean {
   if (kind !== 'fence' && kind !== 'unfence') return always;
   const { life } = host;
@@ -161,14 +157,14 @@ function carried(host: Host, server: ModelServer, action: ModelAction, site: Sit
   return result;
 }
 
-/** The files and processes of a host cannot be reached from another host. */
+/** A host's files and processes are out of reach of other hosts. */
 const TOO_FAR: ActionResult = { isDone: false, reason: 'only its own host can do that' };
 
 const OVERTAKEN: ActionResult = { isDone: false, reason: 'overtaken by a fence' };
 
 /**
- * The results if the process has ended. The next process does not get its commands. A fence succeeds, because an ended
- * process takes no writes.
+ * The results if the server has exited; its next process never sees these commands. A fence succeeds, because a dead
+ * process accepts no writes.
  */
 const GONE: Readonly<Record<ModelAction['kind'], ActionResult>> = {
   promote: { isDone: false, reason: 'nobody listens' },
@@ -180,7 +176,7 @@ const GONE: Readonly<Record<ModelAction['kind'], ActionResult>> = {
   fence: { isDone: true, position: null },
 };
 
-/** The monitor measures its limits with its own clock. */
+/** A monitor measures timeouts on its own clock. */
 function limitOf(host: Host, action: ModelAction): number {
   const usualMs = host.state === null ? 0 : actionTimeoutMs(host.state, action.server);
   const ownMs = action.kind === 'fence' ? action.timeoutMs : usualMs;

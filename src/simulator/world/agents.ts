@@ -5,12 +5,11 @@ import type { ModelServer } from '../model/model-server.js';
 import type { Site } from '../model/site.js';
 import { localMonitorOf } from '../model/voters.js';
 
-/** Time between two rounds of the agents, in virtual ms. */
 const ROUND_MS = 15;
 
 /**
- * Synchronous replication, as with PostgreSQL. An agent beside each server sets what the local monitor tells it: which replicas
- * may acknowledge writes, and whether the server is detached. Without a local monitor the settings stay, and commits go on.
+ * The agent of each server applies its local monitor's settings: which replicas may acknowledge writes, and whether the
+ * server is detached. While the monitor is down the settings stay in force and commits continue.
  */
 export function startAgents(site: Site, acknowledgements: number): void {
   const round = (): void => {
@@ -24,7 +23,7 @@ export function startAgents(site: Site, acknowledgements: number): void {
   round();
 }
 
-/** A fence has ended the sessions that waited for their commits. */
+/** A fenced master acknowledges nothing, because the fence has terminated the waiting sessions. */
 function commit(site: Site, master: ModelServer, acknowledgements: number): void {
   const offsets = [...site.servers.values()]
     .filter((each) => each.master === master.id && each.isUp && !each.isHung && each.isLinked)

@@ -1,12 +1,8 @@
 import type { World } from './world.js';
 
-/** Largest write, in bytes of the stream. */
+/** The largest write, in bytes of the replication stream. */
 const MAX_BYTES = 120;
 
-/**
- * Clients on every host write all the time, to every server that takes writes. What they send to a stopped server
- * waits.
- */
 export function startClients(world: World, periodMs: number): void {
   const { agenda, random, servers } = world;
   const write = (): void => {

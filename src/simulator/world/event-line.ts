@@ -1,7 +1,6 @@
 import { hostOf, type GroupEvent } from '../../../sentinel/index.js';
 import { eventDetail, eventName } from '../../texts/events.js';
 
-/** One event in one line: its name, and what it is about. */
 export function eventLine(event: GroupEvent): string {
   const text = eventDetail(event);
   const parts = [eventName(event)];

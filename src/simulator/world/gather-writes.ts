@@ -9,16 +9,16 @@ export interface Gathering {
   readonly site: Site;
   readonly host: Host;
   readonly successor: ModelServer;
-  /** The epoch of the failover, and the master that it replaces. */
+  /** The epoch of the failover, and the master being replaced. */
   readonly epoch: Epoch;
   readonly lost: ModelServer;
-  /** The witnesses whose writes it has. */
+  /** The witnesses whose writes the successor has. */
   readonly covered: Set<ModelServer>;
 }
 
 /**
- * One round of what src/monitor/gather-writes.ts does: the successor gets the writes of each witness whose position
- * is final. The histories themselves are compared here, not the positions that the servers report.
+ * Models one round of src/monitor/gather-writes.ts: the successor fetches the writes of each witness whose position is
+ * final. The model compares the actual streams rather than the reported positions.
  */
 export function gatherWrites(gathering: Gathering): void {
   const {
@@ -33,7 +33,7 @@ export function gatherWrites(gathering: Gathering): void {
     if (other === successor || covered.has(other) || !serversOf(state).includes(other.id)) continue;
     if (!other.isUp || other.isHung || !site.network.reaches(n, other.n) || !isFinal(gathering, state, other)) continue;
     const shared = common(successor.stream, other.stream);
-    // What a witness wrote after it left the line of the lost master was never acknowledged by that master.
+    // The lost master never acknowledged anything that a witness wrote after diverging from it.
     if (shared < common(other.stream, lost.stream)) {
       if (shared < successor.position.offset) continue;
       successor.follow(other.id);

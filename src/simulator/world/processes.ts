@@ -27,15 +27,14 @@ import { sendMessage } from './send-message.js';
 import type { Site } from '../model/site.js';
 import { answerOf } from '../../texts/refusals.js';
 
-/** After this time a process notices that a connection was opened or closed, in virtual ms. */
+/** How long a process takes to notice that a connection has opened or closed. */
 const NOTICE_MS = 1;
 
-/** The longest time that a power switch needs, and the time until the monitor of that host runs again, in virtual ms. */
+/** The maximum time to power a host off, and the time until its monitor is running again. */
 const POWER_OFF_MS = 600;
 const BOOT_MS = 2000;
 const POWER_FAILURES_PER_MILLE = 100;
 
-/** Runs the real core on each host of the world. Ends, stops and wakes its processes. */
 export class Processes {
   readonly #site: Site;
   readonly #context: ActionContext;
@@ -63,9 +62,7 @@ export class Processes {
     if (host.drainedSinceMs !== null) this.feed(host, { kind: 'drained', isDrained: true });
   }
 
-  /**
-   * Ends the process. Records on their way to the disk may get there or not. Peers notice that their links are closed.
-   */
+  /** Records being written may or may not survive. Peers see their links close. */
   kill(host: Host): void {
     if (host.state === null) return;
     const ended = { state: null, life: host.life + 1, inbox: null, effectsToLive: null };
@@ -76,20 +73,20 @@ export class Processes {
     }
   }
 
-  /** Ends the process and deletes its state file, or puts an old copy in its place. */
+  /** Kills the process and deletes its state file, or replaces it with `copy`. */
   loseDisk(host: Host, copy: DurableRecord | null = null): void {
     this.kill(host);
     host.disk = copy;
     this.#site.observers.onForgotten(host);
   }
 
-  /** Stops the process without ending it, as SIGSTOP does. */
+  /** Like SIGSTOP. */
   pause(host: Host): void {
     if (host.state === null || host.inbox !== null) return;
     Object.assign(host, { inbox: [], asleepSinceMs: this.#site.agenda.now });
   }
 
-  /** A stopped process continues, and handles everything that has arrived meanwhile. */
+  /** Like SIGCONT. The process first handles everything that arrived while it was paused. */
   wake(host: Host): void {
     const missed = host.inbox;
     if (host.state === null || missed === null) return;
@@ -107,7 +104,7 @@ export class Processes {
     }
   }
 
-  /** Opens a link between two monitors, if both want it and the network lets them. */
+  /** Opens a link between two monitors, if both want one and the network allows it. */
   link(a: Host, b: Host): void {
     if (a === b || a.state === null || b.state === null || !this.#site.network.isOpen(a.n, b.n)) return;
     if (!a.wants.has(b.monitor) || !b.wants.has(a.monitor)) return;
@@ -130,7 +127,7 @@ export class Processes {
     this.#later(other, NOTICE_MS, () => this.feed(other, { kind: 'contacted', peer: host.monitor }));
   }
 
-  /** Ends a link between two monitors. `isClosed`: because the process at the other end has ended. */
+  /** Reports a lost link to `host`. `isClosed` means that the peer closed it, as when its process exits. */
   unlink(host: Host, peer: Host, isClosed: boolean): void {
     this.#later(host, NOTICE_MS, () => this.feed(host, { kind: 'unlinked', peer: peer.monitor, isClosed }));
   }
@@ -155,10 +152,7 @@ export class Processes {
     server.passesUntilMs = order.kind === 'renew' ? worldTime(host, order.untilMs) : Number.POSITIVE_INFINITY;
   }
 
-  /**
-   * Switches the host of a server off, which takes a while and may fail. The command goes on if the monitor that started
-   * it ends.
-   */
+  /** Powers off a server's host, which takes time and may fail. It continues even if the requesting monitor exits. */
   #powerOff(by: Host, id: ServerId): void {
     const { agenda, random, servers, hosts } = this.#site;
     const { life } = by;
@@ -180,7 +174,7 @@ export class Processes {
     this.#site.agenda.later(BOOT_MS, () => this.start(host));
   }
 
-  /** The remaining effects of a process that has ended are dropped: the next process does not carry them out. */
+  /** Effects left over when a process exits are dropped; the next process does not perform them. */
   #performerOf(host: Host): Performer {
     const { life } = host;
     return {
@@ -193,7 +187,7 @@ export class Processes {
     };
   }
 
-  /** The disk also works while the process is stopped. The process hears of the result when it wakes. */
+  /** The disk keeps working while the process is paused. The process learns the result when it resumes. */
   #write(host: Host, record: DurableRecord): void {
     const { agenda, observers, sabotage } = this.#site;
     const { life } = host;
@@ -237,7 +231,7 @@ export class Processes {
     this.#turn(host);
   }
 
-  /** Runs later, if the same process still exists. If it is stopped then, runs when it wakes. */
+  /** Schedules `run`. It is dropped if the process exits first, and deferred while the process is paused. */
   #later(host: Host, ms: number, run: () => void): void {
     const { life } = host;
     const { agenda } = this.#site;
@@ -286,7 +280,7 @@ export class Processes {
   }
 }
 
-/** After a crash a random number of the unwritten records is on disk, the oldest first. */
+/** A random prefix of the unsynced records survives a crash. */
 function loseUnsynced(host: Host, site: Site): void {
   const kept = host.isDiskFull ? 0 : site.random.roll(host.unsynced.length + 1);
   const last = host.unsynced[kept - 1];

@@ -3,15 +3,12 @@ import type { ActionContext } from './actions.js';
 import type { Host } from '../model/host.js';
 import type { Site } from '../model/site.js';
 
-/** A message and its receiver. */
 export interface Envelope {
   readonly to: MonitorId;
   readonly message: Message;
 }
 
-/**
- * A monitor sends a message. It may be lost or arrive twice. If the network is cut while it is on its way, it is lost.
- */
+/** The message may be lost or duplicated. It is also lost if the network is cut while it is in flight. */
 export function sendMessage(host: Host, { to, message }: Envelope, context: ActionContext): void {
   const { network, agenda } = context.site;
   const receiver = hostOfMonitor(context.site, to);
@@ -25,7 +22,7 @@ export function sendMessage(host: Host, { to, message }: Envelope, context: Acti
   if (network.isDoubled()) agenda.later(atMs - agenda.now, arrive);
 }
 
-/** A message to a stopped process waits in its socket. */
+/** A message to a paused process waits in its socket. */
 function deliver(to: Host, from: Host, message: Message, context: ActionContext): void {
   context.later(to, 0, () => {
     context.site.observers.onDelivered(to, from.monitor, message);

@@ -2,15 +2,13 @@ import type { Effect } from '../../../sentinel/index.js';
 import type { ActionContext } from './actions.js';
 import { worldTime, type Host } from '../model/host.js';
 
-/** How long a host needs to change its addresses, in virtual ms. */
+/** How long a host takes to add or remove its virtual addresses. */
 const CHANGE_MS = 2;
 
-/** A monitor's change of the virtual addresses on its host. */
 export type VirtualAddressAction = Extract<Effect, { kind: 'claimVirtualAddress' | 'releaseVirtualAddress' }>;
 
 /**
- * The host's kernel keeps the addresses until the time in the claim, even if the monitor dies. A claim has no effect
- * after a later release.
+ * The kernel holds the addresses until the claim expires, even if the monitor dies. A later release cancels a claim.
  */
 export function moveVirtualAddress(
   host: Host,

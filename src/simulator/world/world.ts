@@ -20,21 +20,20 @@ import { Processes } from './processes.js';
 import { tellAll, type BreakableRule, type Observer, type Observers, type Site } from '../model/site.js';
 import type { Answer } from '../../texts/refusals.js';
 
-/** The start of a world. */
 export interface WorldOptions {
   readonly monitors?: number;
   readonly servers?: number;
-  /** How many of the hosts belong to the group at first. The others can be added later. Default: all. */
+  /** How many hosts are members initially; the others can be added later. Default: all. */
   readonly members?: number;
   readonly settings?: Partial<CoreConfig>;
-  /** Settings in which the monitor of a host differs from the others. */
+  /** Per-host overrides of `settings`. */
   readonly settingsOf?: (n: number) => Partial<CoreConfig>;
   readonly seed?: number;
-  /** The clock of each monitor. Default: all show the time of the world. */
+  /** Default: every clock shows the world's time. */
   readonly clockOf?: (n: number) => Clock;
   readonly sabotage?: ReadonlySet<BreakableRule>;
   readonly hasWatchdog?: boolean;
-  /** Observers that watch from the start. */
+  /** Creates the observers, before the first monitor starts. */
   readonly watch?: readonly ((site: Site) => Observer)[];
   /** Whether lines are written to `log`. */
   readonly isLogged?: boolean;
@@ -42,14 +41,13 @@ export interface WorldOptions {
   readonly prepare?: (world: World) => void;
   /** Called after every event. */
   readonly onMoment?: (world: World) => void;
-  /** Called before each effect of a monitor. If it returns `false`, the monitor crashes instead. */
+  /** Called before each effect. Returning `false` crashes the monitor instead. */
   readonly onEffect?: (monitor: MonitorId, effect: Effect) => boolean;
 }
 
-/** The hosts are 10.0.0.5, 10.0.0.6 and so on. Each is named by the last part of its address. */
+/** The hosts are 10.0.0.5, 10.0.0.6 and so on, and are identified by the last octet. */
 const FIRST_HOST = 5;
 
-/** Monitors running the real core, model servers, a network and disks, on one virtual clock. */
 export class World implements Site {
   readonly seed: number;
   readonly agenda = new Agenda();
@@ -64,7 +62,7 @@ export class World implements Site {
   readonly excused = new ExcuseBook();
   readonly observers: Observers;
   readonly processes: Processes;
-  /** A line for every effect of every monitor; null when switched off. */
+  /** One line per effect of every monitor; null if disabled. */
   trace: string[] | null = null;
   readonly #options: WorldOptions;
   readonly #configs = new Map<MonitorId, CoreConfig>();
@@ -148,7 +146,7 @@ export class World implements Site {
     this.processes.killServer(this.server(n));
   }
 
-  /** Repairs the network, and opens all links again. */
+  /** Repairs the network and reopens all links. */
   heal(): void {
     this.network.heal();
     const hosts = [...this.hosts.values()];
@@ -177,7 +175,7 @@ export class World implements Site {
     this.#replicate();
   }
 
-  /** Runs until the condition holds, and returns how long that took. Throws after the limit. */
+  /** Runs until the condition holds, and returns the elapsed time. Throws on timeout. */
   runUntil(what: string, condition: () => boolean, timeoutMs = 20_000): number {
     const begin = this.now;
     while (!condition()) {
@@ -201,7 +199,7 @@ export class World implements Site {
     return config;
   }
 
-  /** A monitor that is not a member yet has all members in its configuration, and itself. */
+  /** A monitor that is not yet a member is configured with all members plus itself. */
   #membersFor(self: MonitorId): { self: MonitorId; servers: readonly ServerId[]; voters: readonly MonitorId[] } {
     const [servers, voters] = [[...this.servers.keys()], [...this.hosts.keys()]];
     const { members = voters.length } = this.#options;
@@ -254,12 +252,12 @@ function numbers(count: number): readonly number[] {
   return Array.from({ length: count }, (_, place) => FIRST_HOST + place);
 }
 
-/** The rules of the core. It does not know the one that belongs to the pipeline. */
+/** The core does not know the rule that belongs to the pipeline. */
 function coreRules(all: ReadonlySet<BreakableRule>): NonNullable<CoreConfig['sabotage']> {
   return new Set([...all].filter((rule) => rule !== 'persist-before-send'));
 }
 
-/** Effects that only change the monitor's own sockets. A monitor does not crash before these. */
+/** Effects that touch only the monitor's own sockets. Crashes are never injected before these. */
 const ABOUT_LINKS: ReadonlySet<string> = new Set(['link', 'unlink', 'contact', 'detach']);
 
 function isNoticed(effect: Effect): boolean {

@@ -1,6 +1,6 @@
 import type { ScenarioOptions } from '../../../src/simulator/scenario/scenario.js';
 
-/** Worlds of every size, with leases. The seed decides all else. */
+/** Worlds of any size, with leases. */
 export const ANY_WORLD: ScenarioOptions = {
   monitors: null,
   servers: null,

@@ -17,12 +17,12 @@ export const M = (n: number): MonitorId => monitorId(`10.0.0.${n}:26379`);
 export const S = (n: number): ServerId => serverId(`10.0.0.${n}:6379`);
 export const E = (value: number): Epoch => epoch(value);
 
-/** A position in a lineage. `ancestors` are the older histories, the nearest first. */
+/** `ancestors` are the earlier lineages, nearest first. */
 export function at(offset: number, lineage = 'h0', ...ancestors: Position['ancestors']): Position {
   return { lineage, offset, ancestors };
 }
 
-/** A stable group state of epoch 1: server 5 is the master of 5, 6, 7. */
+/** A stable group state in epoch 1, with servers 5, 6 and 7, and 5 as the master. */
 export function groupStateOf(change: Partial<GroupState> = {}): GroupState {
   const order = [S(5), S(6), S(7)];
   const voters = [M(5), M(6), M(7)];
@@ -63,7 +63,7 @@ export function viewOf(server: ServerId, change: Partial<View> = {}): View {
   return { server, ...fine, ...rest, ...change };
 }
 
-/** The fields of a heartbeat without a lease and without notes about addresses. */
+/** The heartbeat fields of a monitor with no lease and no notes about virtual addresses. */
 export const NO_LEASE = {
   lease: null,
   longestLeaseMs: 0,
@@ -98,7 +98,6 @@ export interface LabOptions {
   readonly settings?: Partial<CoreConfig>;
 }
 
-/** The core of one monitor. A test gives it inputs and checks its effects. */
 export class Lab {
   readonly state: State;
   readonly #taken: Effect[] = [];
@@ -109,7 +108,7 @@ export class Lab {
     this.state = create(config, { seed: 1, now: 0, record });
   }
 
-  /** A monitor that is linked with all others. Every server is healthy and has answered a probe. */
+  /** A monitor that is linked to all peers and has probed every server as healthy. */
   static well(options: LabOptions = {}): Lab {
     const lab = new Lab(options);
     lab.meet();
@@ -131,7 +130,7 @@ export class Lab {
     return this.#storeRecords();
   }
 
-  /** Lets time pass in small steps, so that the core does not take it for a pause. */
+  /** Advances time in small steps, so that the core does not enter tilt. */
   pass(ms: number): this {
     for (let left = ms; left > 0; left -= 50) {
       tick(this.state, this.now + Math.min(50, left));
@@ -140,7 +139,7 @@ export class Lab {
     return this;
   }
 
-  /** Lets time pass while the peers stay present and the servers answer as before. */
+  /** Advances time while the peers keep sending heartbeats and the servers keep responding. */
   passWell(ms: number): this {
     for (let left = ms; left > 0; left -= 50) {
       tick(this.state, this.now + Math.min(50, left));
@@ -149,7 +148,7 @@ export class Lab {
     return this;
   }
 
-  /** Lets the servers answer their open probes as before. */
+  /** Answers the pending probes with each server's previous report. */
   answerLooks(): this {
     for (const [server, { report, askedAtMs, isDown }] of this.state.serverHealth) {
       if (report === null || askedAtMs === null || isDown) continue;
@@ -190,7 +189,7 @@ export class Lab {
     return this.answerLooks();
   }
 
-  /** Returns the effects since the last call, and forgets them. */
+  /** Returns and clears the effects since the last call. */
   take(): readonly Effect[] {
     const taken = this.#all();
     return taken.splice(0);
@@ -209,18 +208,16 @@ export class Lab {
     return this.wanted('event').map((effect) => effect.event.kind);
   }
 
-  /** The answer to a request, as people read it. */
+  /** The response to a request, as text. */
   answer(id = 'r'): Answer | undefined {
     const found = this.wanted('answer').find((effect) => effect.id === id);
     return found === undefined ? undefined : answerOf(found.outcome);
   }
 
-  /** The notes, as people read them. */
   notes(): readonly string[] {
     return inspect(this.state).notes.map((note) => noteText(note));
   }
 
-  /** The status of a server, as people read it. */
   status(n: number): string | undefined {
     const found = inspect(this.state).servers.find(({ server }) => server === S(n));
     return found === undefined ? undefined : statusText(found.status);
@@ -230,7 +227,7 @@ export class Lab {
     return this.feed({ kind: 'probed', server, result });
   }
 
-  /** Stores every record at once, unless the disk has failed. */
+  /** Persists every record immediately, unless the monitor is muted. */
   #storeRecords(): this {
     const wanted = takeEffects(this.state);
     this.#taken.push(...wanted);

@@ -2,7 +2,7 @@ import type { LeadershipState } from '../../../sentinel/state/leadership.js';
 import { E, Lab, M, S, at, beatOf, recordOf, reportOf, groupStateOf, viewOf, type LabOptions } from './lab.js';
 import type { Action } from '../../../sentinel/model/action.js';
 
-/** The steps of a switchover from server 5 to 6, each with the function that ends it. */
+/** The steps of a switchover from server 5 to 6, each with a function that completes it. */
 const MOVE: readonly (readonly [LeadershipState, (lab: Lab) => void])[] = [
   ['idle', (lab) => lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] })],
   ['campaigning', (lab) => vote(lab, true)],
@@ -16,7 +16,7 @@ const MOVE: readonly (readonly [LeadershipState, (lab: Lab) => void])[] = [
   ['leading', () => undefined],
 ];
 
-/** The local monitor of the master. It leads a switchover, which is in this state. */
+/** The master's local monitor, leading a switchover that has reached `state`. */
 export function inMove(state: LeadershipState, settings: LabOptions['settings'] = {}): Lab {
   const lab = Lab.well({ self: 5, settings });
   for (const [step, act] of MOVE) {
@@ -27,7 +27,7 @@ export function inMove(state: LeadershipState, settings: LabOptions['settings'] 
   throw new Error(`a switchover is never ${state}`);
 }
 
-/** The group state names the new master, but the local monitor of that server has not said yet that it takes writes. */
+/** The group state names the new master, but its local monitor has not yet reported it writable. */
 export function inOpening(): Lab {
   const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 2000 };
   const lab = Lab.well({ self: 5, settings: { lease } }).passWell(1100);
@@ -38,20 +38,20 @@ export function inOpening(): Lab {
   return lab;
 }
 
-/** The local monitor of the new master ended before it could open the server, so this monitor opens it. */
+/** The new master's local monitor died before unfencing it, so this monitor does. */
 export function inUnfencing(): Lab {
   const lab = inOpening().feed({ kind: 'unlinked', peer: M(6), isClosed: true });
   return lab.see(6, reportOf('master', { isFenced: true }));
 }
 
-/** The switchover is being undone. */
+/** The switchover is being rolled back. */
 export function inReturn(): Lab {
   const lab = inMove('holding');
   failed(lab, 'hold', 5);
   return lab;
 }
 
-/** Waits for its turn to write a first group state, because server 5 is the only one that claims to be master. */
+/** Waits for its turn to write the first group state. Only server 5 claims to be a master. */
 export function inSearch(): Lab {
   const lab = new Lab({ self: 6, record: recordOf({ groupState: null, promised: E(0), votedFor: null }) });
   lab.meet({ version: null }, { version: null }).seeAll();
@@ -71,21 +71,21 @@ export function inFailover(settings: LabOptions['settings'] = {}): Lab {
   return lab;
 }
 
-/** With power fencing: the plan of a failover is stored, and the local monitor of the lost master has not confirmed its fence. */
+/** With power fencing: the failover plan is stored, and the lost master's local monitor has not confirmed a fence. */
 export function inConfirming(): Lab {
   const lab = inFailover({ hasPowerFence: true });
   stored(lab);
   return lab;
 }
 
-/** That local monitor has ended, so its host is being switched off. */
+/** That local monitor has died, so its host is being powered off. */
 export function inFencing(): Lab {
   const lab = inConfirming().feed({ kind: 'unlinked', peer: M(5), isClosed: true });
   for (let n = 0; n < 20 && lab.leadership === 'confirming'; n++) lab.pass(50).hear(7, beatUnderPlan(lab));
   return lab;
 }
 
-/** The heartbeat of a monitor that has the group state of this one, and finds server 5 down. */
+/** The heartbeat of a peer that has this monitor's group state and considers server 5 down. */
 export function beatUnderPlan({ state }: Lab, more: Parameters<typeof beatOf>[0] = {}): ReturnType<typeof beatOf> {
   const { epoch, version } = state.record.groupState ?? groupStateOf();
   const views = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
@@ -126,7 +126,7 @@ export function depose(lab: Lab): void {
   lab.hear(7, { kind: 'write', epoch: E(9), groupState: groupStateOf({ epoch: E(9), version: 9 }) });
 }
 
-/** All monitors, this one included, find server 5 down. */
+/** All monitors, including this one, consider server 5 down. */
 export function mourn(lab: Lab): void {
   const views = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
   for (const n of [5, 6, 7]) if (lab.state.config.self !== `10.0.0.${n}:26379`) lab.hear(n, beatOf({ views }));

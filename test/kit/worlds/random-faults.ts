@@ -11,16 +11,16 @@ export interface FaultPlan {
   readonly events: readonly { readonly fault: Fault; readonly thenMs: number }[];
 }
 
-/** The checkers that watch each world in the tests of the core. */
+/** The checkers that the core's tests run in every world. */
 export const WATCH: NonNullable<WorldOptions['watch']> = [watchBallots, watchClaims, watchPromotions, watchMembers];
 
-/** Plays this part of 60 plans, the same ones each time. `CORE_RUNS=1000` searches in that many new ones. */
+/** Options for fast-check: this fraction of 60 fixed plans, or of `CORE_RUNS` random ones if that is set. */
 export function runs(part: number): { readonly numRuns: number; readonly seed?: number } {
   const asked = process.env['CORE_RUNS'];
   return { numRuns: Math.ceil(part * Number(asked ?? 60)), ...(asked === undefined ? { seed: 1 } : {}) };
 }
 
-/** Random faults on this number of hosts, with random times between them. */
+/** Up to `length` random faults, at random intervals. */
 export function plans(hosts: number, length: number): fc.Arbitrary<FaultPlan> {
   const n = fc.integer({ min: 5, max: 4 + hosts });
   const all = Array.from({ length: hosts }, (_, place) => place + 5);
@@ -51,7 +51,7 @@ export function plans(hosts: number, length: number): fc.Arbitrary<FaultPlan> {
   return fc.record({ seed: fc.nat(1_000_000), events });
 }
 
-/** Plays the plan in a new world, and then ends all faults. */
+/** Runs the plan in a new world, and then ends all faults. */
 export function live(plan: FaultPlan, options: WorldOptions, isTraced = false): World {
   const world = new World({ watch: WATCH, ...options, seed: plan.seed });
   if (isTraced) world.trace = [];

@@ -12,15 +12,15 @@ export interface Stage {
   perform(lines: readonly string[]): string;
 }
 
-/** What the lines may use. */
+/** The state that commands work on. */
 export interface Play {
   readonly world: World;
   readonly say: (text: string) => void;
-  /** The next monitor that is about to perform such an effect dies instead. */
+  /** The next monitor that is about to perform a matching effect crashes instead. */
   doom: Doom | null;
   /** How many requests were made. */
   asked: number;
-  /** The servers whose data were sent to lost and found. */
+  /** The servers whose diverged writes were saved to lost and found. */
   readonly kept: string[];
   /** Where in the log this block begins. */
   readonly logStart: number;
@@ -56,7 +56,7 @@ interface Setup {
   prepare: ((world: World) => void)[];
 }
 
-/** Handles a line that sets up the world, or returns false. Such lines come before all others. */
+/** Applies a setup line, or returns false if it is not one. Setup lines precede all others. */
 function prepareLine(setup: Setup, line: string): boolean {
   const [word = '', first = '', ...rest] = line.split(/[ :]+/);
   const numbers = rest.map(Number);
@@ -77,7 +77,7 @@ function prepareLine(setup: Setup, line: string): boolean {
   return true;
 }
 
-/** Makes each of them a master with a history of its own. The others follow the first one, or an unknown server. */
+/** Makes each of them a master with its own lineage. The others follow the first one, or an unknown server. */
 function beMasters(world: World, masters: readonly number[]): void {
   for (const [id, server] of world.servers) {
     const isMaster = masters.some((n) => world.server(n).id === id);

@@ -16,7 +16,7 @@ import type { Doom, Play } from './scenario-stage.js';
 
 type Verb = readonly [RegExp, (play: Play, words: readonly string[]) => void];
 
-/** Every line that a scenario may have, except those that set up the world. */
+/** Every command that a scenario may use, apart from the setup lines. */
 export const VERBS: readonly Verb[] = [
   [/^start$/, () => undefined],
   [/^settle$/, (play) => waitFor(play, 'everything is well', () => isWell(play.world))],
@@ -136,7 +136,7 @@ function eventsOf(play: Play, words: readonly string[]): void {
   for (const line of logOf(play)) if (words.some((word) => line.includes(word))) play.say(line);
 }
 
-/** Clients write to every server that takes writes. */
+/** Clients write to every writable server. */
 function write({ world, say }: Play, bytes: number): void {
   const writable = writableServers(world);
   for (const id of writable) world.servers.get(id)?.write(bytes);
@@ -179,7 +179,7 @@ function power({ world }: Play, n: number, isOn: boolean): void {
   }
 }
 
-/** Every server that takes writes at some moment of that time. */
+/** Prints every server that is writable at any point in the next `ms`. */
 function watchWriters({ world, say }: Play, ms: number): void {
   const writers = new Set<string>();
   for (let left = ms; left > 0; left--) {
@@ -189,7 +189,7 @@ function watchWriters({ world, say }: Play, ms: number): void {
   say(`writers: ${[...writers].join(', ') || 'none'}`);
 }
 
-/** As Redis with an append-only file: it has data, in a history that no other server knows. */
+/** Like Redis with an append-only file: the server has data, but in a lineage that no other server knows. */
 function restartFromLog(server: ModelServer): void {
   server.restart('empty');
   server.write(1);
@@ -232,7 +232,7 @@ function answersOf(answers: ReadonlyMap<string, Answer>, say: Play['say']): void
   for (const [id, answer] of answers) say(`${id}: ${answer.isDone ? 'done' : answer.code}: ${answer.text}`);
 }
 
-/** Dies before an effect of this kind. `writestable`: before it sends a group state in the phase `stable`, and so on. */
+/** Matches effects of this kind. `writestable` matches sending a group state in the phase `stable`, and so on. */
 function doomBefore(word: string): Doom {
   return (effect: Effect) => {
     if (effect.kind !== 'send' || effect.message.kind !== 'write') return effect.kind === word;

@@ -2,7 +2,6 @@ import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createStage } from './scenario-stage.js';
 
-/** A file with blocks of commands. Below `----` each block has the output that its commands must give. */
 export interface Scenario {
   readonly path: string;
   readonly blocks: readonly Block[];
@@ -28,7 +27,7 @@ export function play(scenario: Scenario): readonly (Block & { readonly actual: s
   return scenario.blocks.map((block) => ({ ...block, actual: stage.perform(block.lines) }));
 }
 
-/** Writes the actual output into the file. */
+/** Replaces the expected output in the file with the actual output. */
 export function rewrite(scenario: Scenario): void {
   const blocks = play(scenario).map(({ comment, lines, actual }) =>
     [...comment, ...lines, SEPARATOR, actual, ''].join('\n'),

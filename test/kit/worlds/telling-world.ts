@@ -2,7 +2,6 @@ import type { Effect, MonitorId } from '../../../sentinel/index.js';
 import { createEventIds, type ReportedEvent } from '../../../src/api/event-id.js';
 import { World, type WorldOptions } from '../../../src/simulator/world/world.js';
 
-/** A world, and the events that each of its monitors has reported. */
 export function createTellingWorld(
   group: string,
   options: WorldOptions = {},

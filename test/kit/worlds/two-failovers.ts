@@ -2,7 +2,7 @@ import type { MonitorId } from '../../../sentinel/index.js';
 import type { ReportedEvent } from '../../../src/api/event-id.js';
 import { createTellingWorld } from './telling-world.js';
 
-/** The events of three monitors, while their master is lost twice. */
+/** The events that three monitors report while they lose their master twice. */
 export function eventsOfTwoFailovers(): ReadonlyMap<MonitorId, readonly ReportedEvent[]> {
   const { world, told } = createTellingWorld('g');
   world.run(2000);

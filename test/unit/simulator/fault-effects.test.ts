@@ -5,7 +5,7 @@ import { drawScenario } from '../../../src/simulator/scenario/scenario.js';
 import type { Observer } from '../../../src/simulator/model/site.js';
 import { ANY_WORLD } from '../../kit/worlds/any-world.js';
 
-/** Longer than a message takes in a fast network without faults. */
+/** Longer than any message takes on a healthy network. */
 const LATE_MS = 10;
 
 describe('the faults of eighty seeds', () => {

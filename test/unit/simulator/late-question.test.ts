@@ -17,7 +17,7 @@ describe('a leader that ends while its question is in transit on a slow link', (
 });
 
 /**
- * Monitor 5 asks monitor 7 to make its server follow the master. Then monitor 5 and the master end, and server 7 is
+ * Monitor 5 asks monitor 7 to point its server at the master. Then monitor 5 and the master die, and server 7 is
  * promoted.
  */
 function roleAfterQuestion(sabotage: readonly BreakableRule[]): string {

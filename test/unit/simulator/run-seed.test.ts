@@ -4,7 +4,7 @@ import { drawScenario, type ScenarioOptions } from '../../../src/simulator/scena
 import { ANY_WORLD } from '../../kit/worlds/any-world.js';
 
 describe('a simulated world', () => {
-  // Few seeds of each kind: the worlds further down have shown defects, and find more.
+  // A few seeds of each kind are enough: the regression seeds below find more.
   for (const [name, worlds, seeds] of [
     ['leases', {}, 8],
     ['no leases', { hasLeases: false }, 6],

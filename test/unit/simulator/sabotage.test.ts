@@ -4,13 +4,13 @@ import { runSeed } from '../../../src/simulator/run-seed.js';
 import { drawScenario, type ScenarioOptions } from '../../../src/simulator/scenario/scenario.js';
 import type { BreakableRule } from '../../../src/simulator/model/site.js';
 
-/** The checker that must find a violation without the rule, within how many seeds, and in which worlds. */
+/** The checker that must report a violation when the rule is disabled, within how many seeds, and in which worlds. */
 interface Proof {
   readonly shows: string;
   readonly within: number;
   /**
-   * The first seed; 1 by default. A seed that has the violation saves the time for those before it. If a change of the
-   * core moves the violation to another seed, the test still passes, but takes longer.
+   * The first seed; default 1. Starting at a seed that is known to fail saves time. If a change to the core moves the
+   * violation to a later seed, the test still passes, but takes longer.
    */
   readonly from?: number;
   readonly worlds?: Partial<ScenarioOptions>;
@@ -27,7 +27,7 @@ const WORLDS: ScenarioOptions = {
 const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'one-vote-an-epoch': { shows: 'votes', within: 150, from: 9 },
   'lease-promise': { shows: 'writes-under-lease', within: 100, from: 29 },
-  // A lease protects a living master even without this rule, so the rule is tested without leases.
+  // A lease protects a live master even without this rule, so it is tested without leases.
   'finds-master-down': { shows: 'needless-failover', within: 100, from: 75, worlds: { hasLeases: false } },
   'impossible-epoch': { shows: 'epochs', within: 100 },
   'wait-after-restart': { shows: 'one-holder', within: 400, from: 138 },
@@ -38,7 +38,7 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'power-fence': { shows: 'one-writer', within: 60, worlds: { fence: 'power' } },
   'release-address': { shows: 'one-holder', within: 20 },
   'group-state-on-majority': { shows: 'group-state-before-promotion', within: 20 },
-  // With leases the next leader is seldom elected while a question is still on its way.
+  // With leases, the next leader is rarely elected while a request is still in flight.
   'latest-leader-acts': { shows: 'late-action', within: 150, worlds: { isActedOnAtHome: true, hasLeases: false } },
   'high-water-mark': { shows: 'high-water-mark', within: 150, from: 131 },
   'save-before-follow': { shows: 'kept-history', within: 60 },
@@ -81,8 +81,8 @@ describe('a world in which a rule is switched off', () => {
 });
 
 /**
- * The checkers that found a violation, up to the first violation that the expected checker found. With all rules
- * switched on they find none: run-seed.test.ts and the command show that.
+ * The rules violated, up to the first violation of the expected one. run-seed.test.ts shows that there are none when
+ * all rules are enabled.
  */
 function breaches(sabotage: ReadonlySet<BreakableRule>, { shows, within, from = 1, worlds }: Proof): readonly string[] {
   const seen: string[] = [];

@@ -5,23 +5,22 @@ import type { InitialWorld } from './initial-world.js';
 import { movesOf } from './moves.js';
 import { fingerprint, type SmallWorld } from './small-world.js';
 
-/** The result of a search through all interleavings. */
 export interface Exploration {
-  /** Different states that were seen. */
+  /** Distinct states seen. */
   readonly states: number;
   /** How often a known state was reached again. */
   readonly repeats: number;
   readonly deepest: number;
-  /** Whether all states were searched, and none was left out because of the budget or the time. */
+  /** False if the search stopped early, because of the budget, the timeout or a violation. */
   readonly isComplete: boolean;
   readonly violation: { readonly rule: string; readonly text: string; readonly way: readonly string[] } | null;
 }
 
 export interface ExploreOptions {
   readonly initial: InitialWorld;
-  /** The most states that are searched. */
+  /** The maximum number of states. */
   readonly budget: number;
-  /** Asked from time to time whether to continue. `states`: the number of states so far. */
+  /** Called periodically with the number of states so far. Returning false stops the search. */
   readonly goesOn: (states: number) => boolean;
 }
 
@@ -31,7 +30,7 @@ interface Step {
   readonly depth: number;
 }
 
-/** The number of states after which `goesOn` is asked again. */
+/** In states. */
 const ASK_EVERY = 64;
 
 /** Searches the states depth first, and stops at the first violation. */

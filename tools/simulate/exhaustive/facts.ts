@@ -1,10 +1,10 @@
 import type { DurableRecord, Effect, MonitorId } from '../../../sentinel/index.js';
 import { Violation } from '../../../src/simulator/model/violation.js';
 
-/** What was written and sent so far, as far as the rules need it. Each key has one content. */
+/** Each key must keep its value forever. */
 export type Facts = ReadonlyMap<string, string>;
 
-/** A record is on the disk of a monitor. */
+/** Adds the facts implied by a stored record. */
 export function withRecord(facts: Facts, monitor: MonitorId, { promised, votedFor, groupState }: DurableRecord): Facts {
   const told = new Map(facts);
   if (votedFor !== null) state(told, `vote of ${monitor} in ${promised}`, votedFor);
@@ -16,7 +16,7 @@ export function withRecord(facts: Facts, monitor: MonitorId, { promised, votedFo
   return told;
 }
 
-/** An effect left a monitor. */
+/** Adds the facts implied by an effect. */
 export function withEffect(facts: Facts, monitor: MonitorId, effect: Effect): Facts {
   const told = new Map(facts);
   if (effect.kind === 'send' && effect.message.kind === 'vote' && effect.message.isGranted) {
@@ -35,7 +35,7 @@ export function copiesOf(facts: Facts, version: string, target: string): number 
   return count;
 }
 
-/** The same statement must always have the same content. */
+/** Throws if the key already has a different value. */
 function state(facts: Map<string, string>, what: string, content: string): void {
   const before = facts.get(what) ?? content;
   if (before !== content) throw new Violation('contradiction', `${what}: ${before}, and ${content}`);

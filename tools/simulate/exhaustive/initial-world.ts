@@ -19,7 +19,6 @@ import type { FaultBudget, SmallMonitor, SmallWorld } from './small-world.js';
 /** How the master of a small world is lost. */
 export type Loss = 'kill' | 'cut';
 
-/** The start of an exhaustive run. */
 export interface InitialWorld {
   readonly world: SmallWorld;
   readonly configs: ReadonlyMap<MonitorId, CoreConfig>;
@@ -29,10 +28,10 @@ const HOSTS = [5, 6, 7] as const;
 
 const LEASE = { lengthMs: 500, marginMs: 100, unfenceableMs: 600 } as const;
 
-/** How long the group is healthy before it loses its master, in virtual ms. */
+/** How long the group is healthy before it loses its master. */
 const CALM_MS = 1000;
 
-/** How long the world is watched after that, in virtual ms. */
+/** How long the world is explored after that. */
 const AFTER_MS = 2500;
 
 /** Three monitors and three servers that are healthy for a while, and then lose their master. */

@@ -3,17 +3,16 @@ import { withRecord } from './facts.js';
 import { endAction, endWriting, feed, isOpen, passTime, start } from './run-monitors.js';
 import { copyWorld, type Envelope, type FaultBudget, type SmallMonitor, type SmallWorld } from './small-world.js';
 
-/** The longest time that passes in one move, in virtual ms. */
+/** The most time that passes in one transition. */
 const QUIET_MS = 50;
 
-/** One possible next event in a world. */
 export interface Move {
   readonly label: string;
-  /** The world after that event. The given world is not changed. May throw a Violation. */
+  /** Returns the resulting world without modifying the original. May throw a Violation. */
   readonly make: () => SmallWorld;
 }
 
-/** Everything that can happen next. If nothing is on its way, time passes until something is. */
+/** Everything that can happen next. If nothing is in flight, time passes until something is. */
 export function movesOf(world: SmallWorld, configs: ReadonlyMap<MonitorId, CoreConfig>): readonly Move[] {
   const moves: Move[] = [];
   const add = (label: string, change: (copy: SmallWorld) => void): void => {
@@ -35,7 +34,7 @@ export function movesOf(world: SmallWorld, configs: ReadonlyMap<MonitorId, CoreC
   return moves;
 }
 
-/** Time without any message on its way is one move. It is limited, because a crash is possible only between moves. */
+/** An idle period is one transition. Its length is limited, because crashes happen only between transitions. */
 function passQuietTime(world: SmallWorld): void {
   const endMs = Math.min(world.left.untilMs, world.now + QUIET_MS);
   do passTime(world);
@@ -92,10 +91,7 @@ function takeFirst(world: SmallWorld, way: string): Envelope | undefined {
   return world.links.get(way)?.shift();
 }
 
-/**
- * The messages that it has sent stay on their way. Messages to it are lost, and the others notice that their links are
- * closed.
- */
+/** Messages from the monitor stay in flight. Messages to it are lost, and its peers see their links close. */
 function crash(world: SmallWorld, id: MonitorId, isWritten: boolean): void {
   const monitor = same(world, id);
   const { writing } = monitor.pipeline;

@@ -10,7 +10,7 @@ interface Plan {
   readonly faultBudget: Partial<FaultBudget>;
 }
 
-/** From the smallest to the largest: the last one gets the rest of the budget. */
+/** Smallest first, so that the later plans inherit the unused budget. */
 const PLANS: readonly Plan[] = [
   { name: 'host cut off, one delay', loss: 'cut', faultBudget: { crashes: 0, delays: 1 } },
   { name: 'host cut off, one loss', loss: 'cut', faultBudget: { crashes: 0, delays: 0, losses: 1 } },
@@ -20,23 +20,22 @@ const PLANS: readonly Plan[] = [
   { name: 'master killed, one crash', loss: 'kill', faultBudget: { crashes: 1, delays: 0 } },
 ];
 
-/** The result of one plan. */
 export interface PlanResult extends Exploration {
   readonly name: string;
   readonly ms: number;
 }
 
 export interface ExhaustiveOptions {
-  /** The most states of all plans together. */
+  /** The maximum number of states, for all plans together. */
   readonly budget: number;
   readonly timeoutMs: number;
   readonly rules: ReadonlySet<BreakableRule>;
   readonly nowMs: () => number;
-  /** Called from time to time with the number of states of this plan. */
+  /** Called periodically with the number of states in the current plan. */
   readonly onProgress: (name: string, states: number) => void;
 }
 
-/** Searches the plans in order, until one has a violation, or the budget or the time is used up. */
+/** Explores the plans in order, and stops at the first violation. */
 export function runExhaustively(options: ExhaustiveOptions): readonly PlanResult[] {
   const { rules, nowMs } = options;
   const beganMs = nowMs();

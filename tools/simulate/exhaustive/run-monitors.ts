@@ -21,13 +21,12 @@ import { copiesOf, withEffect, withRecord } from './facts.js';
 import { carryOut, isWritable, reportOf, type SmallAction } from './small-server.js';
 import type { SmallMonitor, SmallWorld } from './small-world.js';
 
-/** Messages that are tried in every order. All others arrive at once. */
+/** Messages that are delivered in every possible order. All others arrive immediately. */
 const QUEUED: ReadonlySet<string> = new Set(['voteRequest', 'vote', 'write', 'written', 'release']);
 
-/** How long a probe takes, in virtual ms. */
 const PROBE_MS = 2;
 
-/** Gives an input to a monitor, and carries out its effects. */
+/** Gives an input to a monitor and performs its effects. */
 export function feed(world: SmallWorld, monitor: SmallMonitor, input: Input): void {
   if (monitor.state === null) return;
   step(monitor.state, input, world.now);
@@ -45,7 +44,7 @@ export function start(world: SmallWorld, monitor: SmallMonitor, config: CoreConf
   }
 }
 
-/** Moves the clock to the next deadline of a monitor, or to the next answer to a probe. */
+/** Advances the clock to the next deadline or probe response. */
 export function passTime(world: SmallWorld): void {
   const next = [...world.monitors.values()].map((monitor) => nextMs(world, monitor));
   world.now = Math.max(world.now, Math.min(world.left.untilMs, ...next));
@@ -57,13 +56,12 @@ export function passTime(world: SmallWorld): void {
   }
 }
 
-/** The time of the monitor's next deadline, or of the answers to its probes. */
 function nextMs(world: SmallWorld, { state, probes }: SmallMonitor): number {
   if (state === null) return Number.POSITIVE_INFINITY;
   return probes.length > 0 ? world.now + PROBE_MS : deadline(state);
 }
 
-/** The record that was being written is on disk. */
+/** Completes the pending disk write. */
 export function endWriting(world: SmallWorld, monitor: SmallMonitor): void {
   const { writing } = monitor.pipeline;
   if (writing === null) return;
@@ -73,7 +71,7 @@ export function endWriting(world: SmallWorld, monitor: SmallMonitor): void {
   feed(world, monitor, { kind: 'persisted', record: writing });
 }
 
-/** Carries out the action that the monitor has started, and gives it the result. */
+/** Completes the monitor's pending action and gives it the result. */
 export function endAction(world: SmallWorld, monitor: SmallMonitor): void {
   const { action } = monitor;
   if (action === null) return;
@@ -81,12 +79,11 @@ export function endAction(world: SmallWorld, monitor: SmallMonitor): void {
   act(world, monitor, action);
 }
 
-/** Whether packets pass between the two. */
 export function isOpen({ cutOff }: SmallWorld, a: MonitorId | ServerId, b: MonitorId | ServerId): boolean {
   return hostOf(a) === hostOf(b) || (!cutOff.has(hostOf(a)) && !cutOff.has(hostOf(b)));
 }
 
-/** Carries out the effects of the latest step. */
+/** Performs the effects of the latest step. */
 function flow(world: SmallWorld, monitor: SmallMonitor): void {
   if (monitor.state === null) return;
   pushEffects(monitor.pipeline, takeEffects(monitor.state), performerOf(world, monitor));
@@ -98,8 +95,8 @@ function performerOf(world: SmallWorld, monitor: SmallMonitor): Performer {
 }
 
 /**
- * A record without a new promise is on disk at once, because its time makes no difference. If `persist-before-send` is
- * switched off, promises do not wait for the disk.
+ * A record without a new promise is stored immediately, because its timing makes no difference. With
+ * `persist-before-send` disabled, promises do not wait for the disk.
  */
 function settleNotes(world: SmallWorld, monitor: SmallMonitor): void {
   const { disk, pipeline } = monitor;
@@ -191,7 +188,7 @@ function checkWriters({ servers, unfenceable }: SmallWorld): void {
   if (guilty.length > 1) throw new Violation('one-writer', `${writers.join(' and ')} take writes at the same time`);
 }
 
-/** Checks that more than half of the disks have the same plan. The leader's disk need not be one of them. */
+/** A majority of the disks must have the same plan. The leader's need not be among them. */
 function checkPromotion(world: SmallWorld, { id }: SmallMonitor, { server }: SmallAction): void {
   const groupStates = [...world.monitors.values()].map(({ disk }) => disk?.groupState ?? null);
   const plans = groupStates.filter((groupState) => groupState?.target === server);

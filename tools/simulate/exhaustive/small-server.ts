@@ -7,7 +7,6 @@ import {
   type ServerId,
 } from '../../../sentinel/index.js';
 
-/** A server as plain data. It carries out actions at once, and its replicas get every write at once. */
 export interface SmallServer {
   readonly id: ServerId;
   readonly isUp: boolean;
@@ -17,7 +16,6 @@ export interface SmallServer {
   readonly position: Position;
 }
 
-/** An action of a monitor on a server. */
 export type SmallAction = Extract<
   Effect,
   { kind: 'promote' | 'follow' | 'saveDivergedWrites' | 'hold' | 'resume' | 'fence' | 'unfence' }
@@ -37,7 +35,7 @@ export function reportOf(server: SmallServer, hasMaster: boolean): ProbeResult {
   return { ...healthyReport(id, upstream.master), position, upstream, hasData: true };
 }
 
-/** The server after the action, and the result for the monitor. */
+/** Returns the server after the action, and the result for the monitor. */
 export function carryOut(server: SmallServer, action: SmallAction): { server: SmallServer; result: ActionResult } {
   if (!server.isUp) {
     const isWanted = action.kind === 'fence';

@@ -4,49 +4,45 @@ import { copyState } from './copy.js';
 import type { Facts } from './facts.js';
 import type { SmallAction, SmallServer } from './small-server.js';
 
-/** A world of plain data, so that every possible course of events can be tried. */
 export interface SmallWorld {
   now: number;
   readonly monitors: Map<MonitorId, SmallMonitor>;
   readonly servers: Map<ServerId, SmallServer>;
-  /** The messages on their way between two monitors, oldest first. */
+  /** The messages in flight in each direction, oldest first. */
   readonly links: Map<string, Envelope[]>;
-  /** Hosts that are cut off. */
   readonly cutOff: ReadonlySet<string>;
-  /** Servers whose local monitor died, so that nobody can fence them in time. */
+  /** Hosts whose monitor has crashed, so that their server cannot be fenced in time. */
   unfenceable: ReadonlySet<string>;
   facts: Facts;
   left: FaultBudget;
   readonly sabotage: ReadonlySet<BreakableRule>;
 }
 
-/** How many more faults of each kind are possible from here on. */
+/** How many more faults of each kind may occur. */
 export interface FaultBudget {
   readonly crashes: number;
   readonly losses: number;
-  /** How often time may pass although a message is on its way. */
+  /** How often time may pass while a message is in flight. */
   readonly delays: number;
   readonly untilMs: number;
 }
 
-/** A message on its way. */
 export interface Envelope {
   readonly from: MonitorId;
   readonly to: MonitorId;
   readonly message: Extract<Effect, { kind: 'send' }>['message'];
 }
 
-/** A monitor with its process, its disk and its unfinished work. */
 export interface SmallMonitor {
   readonly id: MonitorId;
-  /** Null while it does not run. */
+  /** Null while the monitor is down. */
   state: State | null;
   disk: DurableRecord | null;
   /** The effects that have not left it yet. */
   pipeline: Pipeline;
-  /** The servers that it probes; the answers come when time passes. */
+  /** The servers being probed. They respond when time passes. */
   probes: ServerId[];
-  /** A promotion, or the opening of another host's server, that has not ended yet. */
+  /** A pending promotion, or a pending unfence of another host's server. */
   action: SmallAction | null;
 }
 
@@ -65,16 +61,13 @@ function copyPipeline(pipeline: Pipeline): Pipeline {
   return { ...pipeline, afterWriting: pipeline.afterWriting.slice(), afterNext: pipeline.afterNext.slice() };
 }
 
-/** Two worlds with the same fingerprint continue in the same way. */
+/** Two worlds with the same fingerprint behave identically from here on. */
 export function fingerprint(world: SmallWorld): string {
   const { now, monitors, servers, links, facts, left } = world;
   return JSON.stringify({ now, monitors, servers, links, facts, left }, flat);
 }
 
-/**
- * Fields that never differ, that follow from other fields, or that only measure speed: nothing takes time in this
- * world.
- */
+/** Fields that are constant, derived, or only measure latency, which this world does not have. */
 const LEFT_OUT: ReadonlySet<string> = new Set([
   'config',
   'periods',
@@ -85,7 +78,7 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   'echoes',
 ]);
 
-/** Leaves out these fields, and sorts maps and sets. */
+/** Omits the ignored fields, and sorts maps and sets. */
 function flat(key: string, value: unknown): unknown {
   if (LEFT_OUT.has(key)) return undefined;
   if (!(value instanceof Map) && !(value instanceof Set)) return value;

@@ -4,34 +4,33 @@ import type { Observer, Site } from '../../model/site.js';
 import { Violation } from '../../model/violation.js';
 import { electoratesOf, isSameVoters } from '../../model/voters.js';
 
-/** A lease that a voter has promised. */
 interface Promised {
   readonly localMonitor: MonitorId;
   readonly untilMs: number;
-  /** The process of the voter that has promised. */
+  /** The incarnation of the voter that made the promise. */
   readonly life: number;
-  /** The voters of the group state at that time. */
+  /** The voters at that time. */
   readonly electorates: readonly (readonly MonitorId[])[];
 }
 
-/** Heartbeats have whole milliseconds. */
+/** Heartbeats carry whole milliseconds. */
 const ROUNDING_MS = 1;
 
 /**
- * Checks that a voter keeps each promise of a lease to its end, unless the local monitor releases it. The voter never tells an
- * earlier end, and agrees to no second change of the voters meanwhile.
+ * A voter keeps a lease promise until it expires or the local monitor releases it. Until then it never reports an
+ * earlier expiry, and accepts at most one membership change.
  */
 export function watchPromises(site: Site): Observer {
   const promises = new Map<MonitorId, readonly Promised[]>();
   const askedMs = new Map<MonitorId, number>();
-  /** The group states that reached a voter while no promise forbade them. */
+  /** The group states that reached a voter while no promise ruled them out. */
   const allowed = new Set<string>();
   const running = (voter: MonitorId): readonly Promised[] =>
     (promises.get(voter) ?? []).filter(({ untilMs }) => site.agenda.now + ROUNDING_MS < untilMs);
   const note = ({ monitor, clock, life, state }: Host, localMonitor: MonitorId): void => {
     const untilMs = site.agenda.now + (askedMs.get(monitor) ?? 0) / clock.rate;
     const electorates = electoratesOf(site, state?.record ?? null);
-    // A local monitor drops the promises that it has got when another server becomes master.
+    // A local monitor drops the promises that it holds when another server becomes master.
     const earlier = running(monitor).filter((each) => each.localMonitor === localMonitor);
     promises.set(monitor, [...earlier, { localMonitor, untilMs, life, electorates }]);
   };
@@ -57,7 +56,9 @@ export function watchPromises(site: Site): Observer {
   };
 }
 
-/** Whether the voter knows of another master. `one-writer` checks that the old local monitor does not rely on it any more. */
+/**
+ * Whether the voter knows of a new master. `one-writer` checks that the old local monitor has stopped relying on it.
+ */
 function hasMoved({ state }: Host, localMonitor: MonitorId): boolean {
   const master = state?.record.groupState?.master;
   return master !== undefined && hostOf(master) !== hostOf(localMonitor);
@@ -67,7 +68,7 @@ function allows({ electorates }: Promised, { voters, next }: GroupState): boolea
   return next === null || electorates.some((each) => isSameVoters(each, voters));
 }
 
-/** A restarted voter does not know its promises. It waits instead, which `writes-under-lease` checks. */
+/** A restarted voter does not remember its promises. It waits them out instead, which `writes-under-lease` checks. */
 function checkToldEnd(site: Site, host: Host, { promise }: Heartbeat, promises: readonly Promised[]): void {
   const toldMs = site.agenda.now + (promise?.leftMs ?? 0) / host.clock.rate;
   const broken = promises.find(({ life, untilMs }) => life === host.life && toldMs + ROUNDING_MS < untilMs);

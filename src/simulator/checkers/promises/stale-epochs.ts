@@ -3,12 +3,12 @@ import type { Observer } from '../../model/site.js';
 import { Violation } from '../../model/violation.js';
 
 /**
- * Checks that a voter helps nobody in an epoch below the one that it has promised: it gives no vote, confirms no group state
- * and promises no lease. An answer may wait for the disk, so the promise at the arrival of the request counts.
+ * A voter grants no vote, confirms no group state and promises no lease in an epoch below its promised one. A response
+ * may wait for the disk, so what counts is the promised epoch when the request arrived.
  */
 export function watchStaleEpochs(): Observer {
   const timely = new Set<string>();
-  /** The epoch of the latest request for a lease that each voter got. A voter answers it at once, or never. */
+  /** The epoch of the latest lease request to each voter. Voters answer these immediately or not at all. */
   const leaseEpochs = new Map<MonitorId, number>();
   return {
     onDelivered: ({ monitor, disk }, _from, message) => {
@@ -36,7 +36,7 @@ function isConsent(message: Message): message is Answer {
   return (message.kind === 'vote' && message.isGranted) || (message.kind === 'written' && message.isStored);
 }
 
-/** The same name for a request and for its answer. */
+/** A key that a request and its response share. */
 function requestName(message: Answer | Extract<Message, { kind: 'voteRequest' | 'write' }>): string {
   if (message.kind === 'write') return `group state ${message.epoch}/${message.groupState.version}`;
   return message.kind === 'written' ? `group state ${message.epoch}/${message.version}` : `vote ${message.epoch}`;

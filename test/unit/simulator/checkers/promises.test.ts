@@ -53,7 +53,7 @@ describe('the checker of promised leases', () => {
   });
 });
 
-/** Monitor 6 talks with monitor 5, and a checker watches. */
+/** Monitor 6 exchanges messages with monitor 5, under a checker. */
 function voter(watch: (site: Site) => Observer, promised: number) {
   const world = new World();
   const checker = watch(world);

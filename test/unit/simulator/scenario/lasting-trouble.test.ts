@@ -6,7 +6,6 @@ import { drawScenario } from '../../../../src/simulator/scenario/scenario.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { ANY_WORLD } from '../../../kit/worlds/any-world.js';
 
-/** How long a slow disk needs for a record, in virtual ms. */
 const DISK_MS = 250;
 const conditions = {
   diskMs: DISK_MS,

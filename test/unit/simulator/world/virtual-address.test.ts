@@ -6,7 +6,7 @@ const settings = { hasVirtualAddress: true, lease: { lengthMs: 1000, marginMs: 1
 
 function worldWith(): World {
   const world = new World({ settings, watch: [watchHolders] });
-  // Before that, a monitor may be bound by promises from before its start.
+  // Until then, a monitor may be bound by promises from before it started.
   world.run(2000);
   expect(holders(world)).to.equal('5');
   return world;
