@@ -12,7 +12,7 @@ import type { World } from '../src/simulator/world/world.js';
 import { startHttpBed } from '../test/kit/monitor/http-bed.js';
 import { NOW_UNIX_MS } from '../test/kit/monitor/sample-snapshot.js';
 import { ROOT } from '../test/kit/source/source-tree.js';
-import { createTellingWorld } from '../test/kit/worlds/telling-world.js';
+import { createRecordingWorld } from '../test/kit/worlds/recording-world.js';
 import { startBrowser } from '../test/kit/browser.js';
 
 const FOLDER = join(ROOT, 'docs/guides/page');
@@ -29,7 +29,7 @@ interface Scene {
 /** `happen` injects faults on hosts 5, 6 and 7. The scene is the view of the monitor on host 5. */
 function play(group: string, happen: (world: World) => void = () => undefined): Scene {
   const unixOffsetMs = NOW_UNIX_MS - HEALTHY_MS - SINCE_MS;
-  const { world, told } = createTellingWorld(group, {
+  const { world, events: told } = createRecordingWorld(group, {
     settings: { group, unixOffsetMs, lease: { lengthMs: 5000, marginMs: 500, unfenceableMs: 5000 } },
   });
   world.run(HEALTHY_MS);

@@ -1,32 +1,31 @@
+// Runs one scenario under all checkers: injects its faults, repairs everything, and waits for the group to recover.
+
 import { InvariantError } from '../../sentinel/index.js';
-import { keepLedger, type Ledger } from './checkers/acknowledged.js';
-import { watchBallots } from './checkers/ballots.js';
-import { watchClaims } from './checkers/claims.js';
-import { watchCommits } from './checkers/commits.js';
-import { boundMs, noteExcuses, recoveredMaster } from './checkers/convergence.js';
+import { Ledger, watchCommits } from './checkers/acknowledged-writes.js';
+import { watchElections } from './checkers/elections.js';
+import { watchDurability } from './checkers/durability.js';
+import { recoveryTimeoutMs, excuseSlowRecovery, recoveredMaster } from './checkers/recovery.js';
 import { watchLateActions } from './checkers/late-actions.js';
-import { watchLeases } from './checkers/lease-cover.js';
-import { watchHistories } from './checkers/diverged-writes.js';
+import { watchLeases } from './checkers/leases.js';
+import { watchDivergedWrites } from './checkers/diverged-writes.js';
 import { watchMembers } from './checkers/members.js';
-import { watchHolders } from './checkers/one-holder.js';
-import { watchNeedless } from './checkers/needless.js';
+import { watchVirtualAddress } from './checkers/virtual-address.js';
+import { watchNeedlessFailovers } from './checkers/needless-failover.js';
 import { countWriters, watchWriters } from './checkers/one-writer.js';
 import { watchConfirmDelay, watchPauses, watchRejoin } from './checkers/policies.js';
 import { watchTokens } from './checkers/tokens.js';
-import { watchPromises } from './checkers/promises/kept-promises.js';
-import { watchStaleEpochs } from './checkers/promises/stale-epochs.js';
+import { watchPromises, watchStaleEpochs } from './checkers/promises.js';
 import { watchPromotions } from './checkers/promotions.js';
 import { watchSuccessors } from './checkers/successor.js';
-import { startAgents } from './world/agents.js';
+import { startAgents } from './world/synchronous-replication.js';
 import { startClients } from './world/clients.js';
-import { happen, repair, revive } from './scenario/faults.js';
-import { rejoinFailed } from './scenario/operator-acts.js';
-import { endure, type LastingTrouble } from './scenario/lasting-trouble.js';
+import { injectFault, repair, restartServers, rejoinFailed } from './scenario/faults.js';
+import { runPersistentFault, type PersistentFault } from './scenario/persistent-faults.js';
 import { summaryOf } from './model/group-health.js';
 import type { Excused } from './model/excuses.js';
 import type { ModelServer } from './model/model-server.js';
 import type { Scenario } from './scenario/scenario.js';
-import type { BreakableRule, Observer, Site } from './model/site.js';
+import type { BreakableRule, Observer, Cluster } from './model/cluster.js';
 import { Violation } from './model/violation.js';
 import { World } from './world/world.js';
 
@@ -40,9 +39,9 @@ export interface SeedResult {
   readonly excused: Excused;
   readonly virtualMs: number;
   /** How long no server was writable after the master was lost under a persistent fault; 0 without one. */
-  readonly enduredMs: number;
+  readonly outageMs: number;
   /** The time from the end of the transient faults until the end of the run, when the group had recovered. */
-  readonly settledMs: number;
+  readonly recoveryMs: number;
   /** The trace; empty unless `isLogged` was set. */
   readonly log: readonly string[];
 }
@@ -51,40 +50,40 @@ export interface SeedOptions {
   readonly sabotage?: ReadonlySet<BreakableRule>;
   readonly isLogged?: boolean;
   /** Additional observers. */
-  readonly watch?: readonly ((site: Site) => Observer)[];
+  readonly watch?: readonly ((cluster: Cluster) => Observer)[];
 }
 
-const REST_MS = 100;
+const POLL_MS = 100;
 
 export function runSeed(scenario: Scenario, options: SeedOptions = {}): SeedResult {
   const run = newRun(scenario, options);
   let violation: SeedResult['violation'] = null;
   let master: ModelServer | null = null;
   try {
-    playFaults(run, scenario);
-    master = settle(run);
-    if (scenario.lastingTrouble !== null && canReplace(run.world)) {
-      run.counts.enduredMs = endure(run.world, scenario.lastingTrouble);
+    runFaults(run, scenario);
+    master = awaitRecovery(run);
+    if (scenario.persistentFault !== null && canReplace(run.world)) {
+      run.counts.outageMs = runPersistentFault(run.world, scenario.persistentFault);
       repair(run.world);
-      master = settle(run, slowProbeMs(scenario.lastingTrouble));
+      master = awaitRecovery(run, slowProbeMs(scenario.persistentFault));
     }
   } catch (error) {
     violation = violationOf(error);
   }
   const { world, ledger, counts } = run;
   const writes = master !== null ? ledger.count(master) : { acknowledged: 0, lost: 0 };
-  const settledMs = Math.max(0, world.now - counts.faultsEndMs);
-  const { failovers, enduredMs } = counts;
+  const recoveryMs = Math.max(0, world.now - counts.faultsEndMs);
+  const { failovers, outageMs } = counts;
   const { seed } = scenario;
   return {
     seed,
     violation,
     failovers,
-    enduredMs,
+    outageMs,
     ...writes,
     excused: world.excused.counts,
     virtualMs: world.now,
-    settledMs,
+    recoveryMs,
     log: world.log,
   };
 }
@@ -92,26 +91,26 @@ export function runSeed(scenario: Scenario, options: SeedOptions = {}): SeedResu
 interface Run {
   readonly world: World;
   readonly ledger: Ledger;
-  readonly counts: { failovers: number; faultsEndMs: number; enduredMs: number };
+  readonly counts: { failovers: number; faultsEndMs: number; outageMs: number };
 }
 
 function newRun(scenario: Scenario, options: SeedOptions): Run {
-  const counts = { failovers: 0, faultsEndMs: 0, enduredMs: 0 };
+  const counts = { failovers: 0, faultsEndMs: 0, outageMs: 0 };
   let ledger: Ledger | null = null;
-  const keep = (site: Site): Observer => {
-    ledger = keepLedger(site);
+  const createLedger = (cluster: Cluster): Observer => {
+    ledger = new Ledger(cluster);
     return ledger.observer;
   };
-  const guards =
-    scenario.settings.lease === null ? [countWriters] : [watchWriters, watchLeases, watchPromises, watchHistories];
-  const judges = [
-    watchHolders,
-    watchBallots,
+  const leaseChecks =
+    scenario.settings.lease === null ? [countWriters] : [watchWriters, watchLeases, watchPromises, watchDivergedWrites];
+  const checkers = [
+    watchVirtualAddress,
+    watchElections,
     watchStaleEpochs,
-    watchClaims,
+    watchDurability,
     watchPromotions,
     watchSuccessors,
-    watchNeedless,
+    watchNeedlessFailovers,
     watchMembers,
     watchLateActions,
     watchCommits,
@@ -124,33 +123,34 @@ function newRun(scenario: Scenario, options: SeedOptions): Run {
     ...scenario,
     ...options,
     isLogged: options.isLogged ?? false,
-    settingsOf: (n) => scenario.ownSettings[n - 5] ?? {},
+    settingsOf: (n) => scenario.hostSettings[n - 5] ?? {},
     clockOf: (n) => scenario.clocks[n - 5] ?? { rate: 1, offsetMs: 0 },
-    watch: [...judges, ...guards, keep, () => countFailovers(counts), ...(options.watch ?? [])],
-    prepare: (made) => prepareServers(made, scenario),
+    watch: [...checkers, ...leaseChecks, createLedger, () => countFailovers(counts), ...(options.watch ?? [])],
+    prepare: (created) => prepareServers(created, scenario),
   });
   if (ledger === null) throw new TypeError('the world has no ledger');
   return { world, ledger, counts };
 }
 
-function prepareServers(world: World, { replicaRule, streamMs, remembersOrigin, exempt }: Scenario): void {
+function prepareServers(world: World, { replicaRule, streamMs, reportsAncestor, neverPromoted }: Scenario): void {
   for (const server of world.servers.values()) {
     const startsFenced = replicaRule !== null;
-    Object.assign(server, { startsFenced, replicaRule, remembersOrigin, streamMs: streamMs[server.n - 5] ?? 0 });
-    if (exempt.includes(server.n - 5)) server.priority = 0;
+    Object.assign(server, { startsFenced, replicaRule, reportsAncestor, streamMs: streamMs[server.n - 5] ?? 0 });
+    if (neverPromoted.includes(server.n - 5)) server.priority = 0;
   }
 }
 
-function playFaults(
+function runFaults(
   { world, ledger, counts }: Run,
   { faults, writeEveryMs, settings: { acknowledgements = 0 } }: Scenario,
 ): void {
   if (acknowledgements > 0) startAgents(world, acknowledgements);
   startClients(world, writeEveryMs);
   world.run(world.random.between(200, 2500));
-  for (const [place, { fault, thenMs }] of faults.entries()) {
-    happen(world, fault, place);
-    if (fault.kind === 'returnEmpty') for (const server of emptyServers(world, fault.n)) ledger.forgive(server);
+  for (const [index, { fault, thenMs }] of faults.entries()) {
+    injectFault(world, fault, index);
+    if (fault.kind === 'restartEmpty')
+      for (const server of emptyServers(world, fault.n)) ledger.noteEmptyRestart(server);
     world.run(thenMs);
   }
   repair(world);
@@ -168,26 +168,26 @@ function canReplace(world: World): boolean {
 }
 
 /** A probe of a lost host that began on slow links has a long timeout, which may expire after they have recovered. */
-function slowProbeMs({ conditions: { delayMs, jitterMs } }: LastingTrouble): number {
+function slowProbeMs({ conditions: { delayMs, jitterMs } }: PersistentFault): number {
   return 8 * (delayMs + jitterMs);
 }
 
 /** Waits for the group to recover, and returns its master. `lateAnswerMs` extends the timeout. */
-function settle({ world, ledger }: Run, lateAnswerMs = 0): ModelServer {
+function awaitRecovery({ world, ledger }: Run, lateAnswerMs = 0): ModelServer {
   const beganMs = world.now;
   let timeoutMs = 0;
   let master = recoveredMaster(world);
   while (master === null) {
-    timeoutMs = Math.max(timeoutMs, boundMs(world, ledger.isForgiven()) + lateAnswerMs);
+    timeoutMs = Math.max(timeoutMs, recoveryTimeoutMs(world, ledger.hasEmptyRestart) + lateAnswerMs);
     if (world.now - beganMs >= timeoutMs) break;
-    world.run(REST_MS);
-    revive(world);
+    world.run(POLL_MS);
+    restartServers(world);
     rejoinFailed(world);
     master = recoveredMaster(world);
   }
-  if (master === null) throw new Violation('recovery', `not well ${timeoutMs} ms after\n${summaryOf(world)}`);
-  noteExcuses(world, world.now - beganMs - REST_MS);
-  ledger.settle(master);
+  if (master === null) throw new Violation('recovery', `not recovered within ${timeoutMs} ms\n${summaryOf(world)}`);
+  excuseSlowRecovery(world, world.now - beganMs - POLL_MS);
+  ledger.check(master);
   return master;
 }
 

@@ -1,4 +1,6 @@
-import { parentPort } from 'node:worker_threads';
-import { playBatch, type SeedBatch } from './seed-batch.js';
+// The entry point of a worker thread for `ts simulate --jobs`.
 
-parentPort?.on('message', (batch: SeedBatch) => parentPort?.postMessage(playBatch(batch)));
+import { parentPort } from 'node:worker_threads';
+import { runBatch, type SeedBatch } from './runners.js';
+
+parentPort?.on('message', (batch: SeedBatch) => parentPort?.postMessage(runBatch(batch)));

@@ -1,9 +1,11 @@
-import type { Runner } from './workers.js';
+// Distributes a range of seeds over runners and adds up the results.
+
+import type { Runner } from './runners.js';
 import { runSeed, type SeedResult } from './run-seed.js';
 import { drawScenario, type ScenarioOptions } from './scenario/scenario.js';
-import type { BreakableRule } from './model/site.js';
+import type { BreakableRule } from './model/cluster.js';
 import { addExcused, type Excused } from './model/excuses.js';
-import { traceMessages } from './message-trace.js';
+import { traceMessages } from './world/trace.js';
 
 export interface SimulateOptions {
   readonly from: number;
@@ -12,7 +14,7 @@ export interface SimulateOptions {
   /** The disabled rules. */
   readonly rules: ReadonlySet<BreakableRule>;
   /** Whether to stop at the first violation. */
-  readonly isStopping: boolean;
+  readonly stopsAtViolation: boolean;
   readonly nowMs: () => number;
   /** At least one. */
   readonly runners: readonly Runner[];
@@ -24,32 +26,32 @@ export interface Totals {
   readonly seeds: number;
   readonly failovers: number;
   /** The first `MAX_LISTED_SEEDS` seeds with a violation. */
-  readonly broken: readonly { readonly seed: number; readonly rule: string }[];
+  readonly failedSeeds: readonly { readonly seed: number; readonly rule: string }[];
   readonly violations: number;
   readonly acknowledged: number;
   readonly lost: number;
   readonly excused: Excused;
   readonly virtualMs: number;
   /** The maximum `recoveryMs` of the seeds without a violation. */
-  readonly recoveredMs: number;
+  readonly recoveryMs: number;
   /** The maximum `outageMs` of any seed. */
-  readonly enduredMs: number;
+  readonly outageMs: number;
   readonly tookMs: number;
   /** The first run with a violation, if any. */
   readonly first: SeedResult | null;
 }
 
-const NOTHING: Totals = {
+const EMPTY_TOTALS: Totals = {
   seeds: 0,
   failovers: 0,
-  broken: [],
+  failedSeeds: [],
   violations: 0,
   acknowledged: 0,
   lost: 0,
   excused: {},
   virtualMs: 0,
-  recoveredMs: 0,
-  enduredMs: 0,
+  recoveryMs: 0,
+  outageMs: 0,
   tookMs: 0,
   first: null,
 };
@@ -61,11 +63,11 @@ export const BATCH_SEEDS = 16;
 export async function simulate(options: SimulateOptions): Promise<Totals> {
   const { from, seeds, runners, nowMs } = options;
   const beganMs = nowMs();
-  const played = new Map<number, readonly SeedResult[]>();
-  let [given, counted, totals] = [0, 0, NOTHING];
+  const finished = new Map<number, readonly SeedResult[]>();
+  let [given, counted, totals] = [0, 0, EMPTY_TOTALS];
   const count = (): void => {
-    for (let results = played.get(counted); results !== undefined; results = played.get(counted)) {
-      played.delete(counted);
+    for (let results = finished.get(counted); results !== undefined; results = finished.get(counted)) {
+      finished.delete(counted);
       counted += 1;
       for (const result of results) {
         totals = { ...add(totals, result), tookMs: nowMs() - beganMs };
@@ -74,17 +76,17 @@ export async function simulate(options: SimulateOptions): Promise<Totals> {
     }
   };
   const work = async (runner: Runner): Promise<void> => {
-    while (given * BATCH_SEEDS < seeds && !(options.isStopping && totals.first !== null)) {
-      const place = given;
+    while (given * BATCH_SEEDS < seeds && !(options.stopsAtViolation && totals.first !== null)) {
+      const index = given;
       given += 1;
-      const done = place * BATCH_SEEDS;
+      const done = index * BATCH_SEEDS;
       const batch = {
         scenario: options.scenario,
         rules: options.rules,
         from: from + done,
         seeds: Math.min(BATCH_SEEDS, seeds - done),
       };
-      played.set(place, await runner.play(batch));
+      finished.set(index, await runner.run(batch));
       count();
     }
   };
@@ -97,26 +99,27 @@ export function replay(seed: number, scenario: ScenarioOptions, rules: ReadonlyS
   return runSeed(drawScenario(seed, scenario), { sabotage: rules, isLogged: true, watch: [traceMessages] });
 }
 
-const MAX_NAMED = 50;
+const MAX_LISTED_SEEDS = 50;
 
-function withBroken({ broken }: Totals, seed: number, rule: string): Totals['broken'] {
-  return broken.length < MAX_NAMED ? [...broken, { seed, rule }] : broken;
+function withFailedSeed({ failedSeeds }: Totals, seed: number, rule: string): Totals['failedSeeds'] {
+  return failedSeeds.length < MAX_LISTED_SEEDS ? [...failedSeeds, { seed, rule }] : failedSeeds;
 }
 
 function add(totals: Totals, result: SeedResult): Totals {
-  const isBroken = result.violation !== null;
+  const hasFailed = result.violation !== null;
   return {
     ...totals,
     seeds: totals.seeds + 1,
     failovers: totals.failovers + result.failovers,
-    violations: totals.violations + Number(isBroken),
-    broken: result.violation === null ? totals.broken : withBroken(totals, result.seed, result.violation.rule),
+    violations: totals.violations + Number(hasFailed),
+    failedSeeds:
+      result.violation === null ? totals.failedSeeds : withFailedSeed(totals, result.seed, result.violation.rule),
     acknowledged: totals.acknowledged + result.acknowledged,
     lost: totals.lost + result.lost,
     excused: addExcused(totals.excused, result.excused),
     virtualMs: totals.virtualMs + result.virtualMs,
-    recoveredMs: Math.max(totals.recoveredMs, isBroken ? 0 : result.settledMs),
-    enduredMs: Math.max(totals.enduredMs, result.enduredMs),
-    first: totals.first ?? (isBroken ? result : null),
+    recoveryMs: Math.max(totals.recoveryMs, hasFailed ? 0 : result.recoveryMs),
+    outageMs: Math.max(totals.outageMs, result.outageMs),
+    first: totals.first ?? (hasFailed ? result : null),
   };
 }

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { replay, simulate } from '../../src/simulator/simulate.js';
 import type { ScenarioOptions } from '../../src/simulator/scenario/scenario.js';
-import { startRunner } from '../../src/simulator/workers.js';
+import { startRunner } from '../../src/simulator/runners.js';
 import { ANY_WORLD } from '../../test/kit/worlds/any-world.js';
 
 /** The worlds of `ts simulate --mixed`. */
@@ -20,14 +20,14 @@ interface Seeds {
 }
 
 /** Which checker of the simulator detects the mutant, and after how many seeds; null if none does. */
-export async function brokenSeed({ tree, from, seeds, jobs }: Seeds): Promise<string | null> {
+export async function failedSeed({ tree, from, seeds, jobs }: Seeds): Promise<string | null> {
   const program = await buildSimulator(tree);
   const runners = Array.from({ length: jobs }, () => startRunner(program));
   const silent = { nowMs: () => 0, onSeed: () => undefined };
   const worlds = { from, seeds, scenario: MIXED, rules: new Set<never>() };
-  const { broken } = await simulate({ ...worlds, ...silent, isStopping: true, runners });
+  const { failedSeeds } = await simulate({ ...worlds, ...silent, stopsAtViolation: true, runners });
   await Promise.all(runners.map((runner) => runner.close()));
-  const [first] = broken;
+  const [first] = failedSeeds;
   if (first === undefined) return null;
   if (replay(first.seed, MIXED, worlds.rules).violation !== null) {
     throw new Error(`the unmodified core fails: ts simulate --mixed --seed ${first.seed}`);

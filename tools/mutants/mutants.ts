@@ -15,7 +15,7 @@ const mutant = (rule: string, file: string, from: string, to: string): Mutant =>
 
 export const MUTANTS: readonly Mutant[] = [
   mutant(
-    'a voter votes once an epoch',
+    'a voter votes once per epoch',
     'consensus/election.ts',
     'request.epoch < promised || (request.epoch === promised && votedFor !== from)',
     'request.epoch < promised',
@@ -33,19 +33,19 @@ export const MUTANTS: readonly Mutant[] = [
     'groupState !== null && false',
   ),
   mutant(
-    'the vote of a candidate for itself counts only when it is on disk',
+    'the vote of a candidate for itself counts only once it is on disk',
     'consensus/election.ts',
     'return durable.promised === epoch && durable.votedFor === voter;',
     'return durable !== null && epoch > 0;',
   ),
   mutant(
-    'a voter considers the master down itself',
+    'a voter must itself consider the master down',
     'consensus/election.ts',
     "healthOf(state, groupState.master).isDown || !isRuleOn(state.config, 'finds-master-down')",
     'true',
   ),
   mutant(
-    'no vote while a promise to another local monitor runs',
+    'no vote while a promise to another local monitor is in force',
     'lease/lease.ts',
     'given !== null && given.localMonitor !== candidate && state.now < given.untilMs',
     'given !== null && false',
@@ -75,25 +75,25 @@ export const MUTANTS: readonly Mutant[] = [
     ') return;',
   ),
   mutant(
-    'the lease counts from the sending of the request',
+    'a lease starts when the request is sent',
     'lease/lease.ts',
     'const untilMs = asked.atMs + asked.lengthMs',
     'const untilMs = state.now + asked.lengthMs',
   ),
   mutant(
-    'a margin is taken off for clocks that run at different rates',
+    'a margin is subtracted for clock drift',
     'lease/lease.ts',
     'Math.max(config.lease?.marginMs ?? 0, lengthMs / 10) : 0',
     '0 * lengthMs : 0',
   ),
   mutant(
-    'only a length that is on disk is promised',
+    'only a persisted lease length is promised',
     'lease/lease.ts',
     'if (request.lengthMs > state.durable.longestLeaseMs) return;',
     '',
   ),
   mutant(
-    'a length that shrinks on disk is not relied on any more',
+    'a lease length is no longer relied on once a shorter one is being written',
     'lease/lease-length.ts',
     '  state.durable = { ...state.durable, longestLeaseMs: neededMs };\n',
     '',
@@ -116,7 +116,7 @@ export const MUTANTS: readonly Mutant[] = [
     ' || state.isRecovering) return;',
     ') return;',
   ),
-  mutant('a lease takes a majority', 'lease/lease.ts', 'sorted[neededOf(state, voters) - 1]', 'sorted[0]'),
+  mutant('a lease requires a majority', 'lease/lease.ts', 'sorted[neededOf(state, voters) - 1]', 'sorted[0]'),
   mutant(
     'the fence starts before the lease expires',
     'lease/lease.ts',
@@ -167,7 +167,7 @@ export const MUTANTS: readonly Mutant[] = [
     'if (owedUntilMs < 0) return true;',
   ),
   mutant(
-    'while voters change it takes both majorities',
+    'a membership change requires both majorities',
     'members/members.ts',
     '[currentVoters(state), next.voters] : [next.voters]',
     '[next.voters] : [next.voters]',
@@ -179,7 +179,7 @@ export const MUTANTS: readonly Mutant[] = [
     'true',
   ),
   mutant(
-    'a monitor without persistent state hears enough others before it votes',
+    'a monitor without persistent state hears from enough peers before it votes',
     'consensus/persistence.ts',
     'peersNeededToRecover(voters.length))) return;',
     'Math.min(1, peersNeededToRecover(voters.length)))) return;',
@@ -197,7 +197,7 @@ export const MUTANTS: readonly Mutant[] = [
     'if (reported < 0 && !state.isRecovering)',
   ),
   mutant(
-    'no group state of a leader below the promised epoch is stored',
+    'a group state from a leader below the promised epoch is rejected',
     'consensus/group-state-write.ts',
     'const isStored = epoch >= promised && ',
     'const isStored = promised >= 0 && ',
@@ -209,7 +209,7 @@ export const MUTANTS: readonly Mutant[] = [
     '',
   ),
   mutant(
-    'a later group state raises the promise',
+    'a later group state raises the promised epoch',
     'consensus/group-state-write.ts',
     'const isLater = groupState.epoch > state.record.promised;',
     'const isLater = groupState.epoch < 0;',
@@ -221,9 +221,14 @@ export const MUTANTS: readonly Mutant[] = [
     "isEnough(state, isStored) || !isRuleOn(state.config, 'group-state-on-majority')",
     'write.stored.size >= 0 || isEnough(state, isStored)',
   ),
-  mutant('a vote leaves when it is on disk', 'pipeline.ts', "(message.kind === 'vote' && message.isGranted) || ", ''),
   mutant(
-    'the confirmation that a group state is stored leaves when the group state is on disk',
+    'a vote is sent only once it is on disk',
+    'pipeline.ts',
+    "(message.kind === 'vote' && message.isGranted) || ",
+    '',
+  ),
+  mutant(
+    'a group state is confirmed only once it is on disk',
     'pipeline.ts',
     "|| (message.kind === 'written' && message.isStored)",
     '',
@@ -235,7 +240,7 @@ export const MUTANTS: readonly Mutant[] = [
     'for (const promise',
   ),
   mutant(
-    'a switchover waits until the successor has everything',
+    'a switchover waits until the successor has caught up',
     'failover/switchover.ts',
     "task.kind === 'switchover' && hasReached(state, leadership, task.held)",
     "task.kind === 'switchover'",
@@ -277,7 +282,7 @@ export const MUTANTS: readonly Mutant[] = [
     '0 * (reachOf(b, latest) - reachOf(a, latest)) ||',
   ),
   mutant(
-    'a master that the others cannot reach gets no promise any more',
+    'a master that the others cannot reach gets no further promises',
     'consensus/heartbeat.ts',
     'groupState !== null && !isAbandoned(state, groupState.master)',
     'groupState !== null',

@@ -6,7 +6,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Command, Option } from 'commander';
-import { brokenSeed } from './by-seeds.js';
+import { failedSeed } from './by-seeds.js';
 import { failedTest } from './by-tests.js';
 import { MUTANTS, type Mutant } from './mutants.js';
 
@@ -31,7 +31,7 @@ const detectors = [
     name: 'seeds',
     min: Math.min(MIN_DETECTED_BY_SEEDS, wanted.length),
     detected: 0,
-    find: () => brokenSeed({ tree, ...seeds }),
+    find: () => failedSeed({ tree, ...seeds }),
   },
 ].filter(({ name }) => by === undefined || name === by);
 

@@ -15,9 +15,9 @@ import {
 import type { Io } from '../../src/cli/terminal/io.js';
 import { renderJson } from '../../src/cli/terminal/json-output.js';
 import { AppError, EXIT } from '../../src/platform/errors.js';
-import type { BreakableRule } from '../../src/simulator/model/site.js';
-import { FENCES } from '../../src/simulator/scenario/fences.js';
-import { shorten } from '../../src/simulator/trace-text.js';
+import type { BreakableRule } from '../../src/simulator/model/cluster.js';
+import { FENCES } from '../../src/simulator/scenario/variants.js';
+import { shorten } from '../../src/simulator/world/trace.js';
 import { runExhaustively, type PlanResult } from './exhaustive/plans.js';
 import { RULES, isRule } from './rules.js';
 
@@ -57,7 +57,7 @@ function parseFlags(args: readonly string[], io: Io) {
     .option('--tokens', 'issue fencing tokens')
     .addOption(new Option('--leases <enabled>', 'use leases and fencing').choices(['yes', 'no']))
     .addOption(new Option('--clocks <drift>', 'drift relative to the lease margin').choices(['within', 'beyond']))
-    .addOption(new Option('--acts <where>', 'where a server can be changed from').choices(['anywhere', 'own-host']))
+    .addOption(new Option('--actions <scope>', 'which monitors can act on a server').choices(['any', 'local']))
     .addOption(new Option('--fence <method>', 'what stops a master whose monitor is dead').choices(FENCES))
     .option('--without <rule...>', 'disable safety rules, to test the checkers')
     .option('--stop', 'stop at the first violation')
@@ -72,9 +72,9 @@ function parseFlags(args: readonly string[], io: Io) {
 }
 
 function toSimulation(flags: Flags): Simulation {
-  const { arbiters, members, sync, policies, tokens, leases, acts, fence, clocks, without } = flags;
+  const { arbiters, members, sync, policies, tokens, leases, actions, fence, clocks, without } = flags;
   const base = parseSimulation(flags);
-  const kind = toArgs({ arbiters, members, sync, policies, tokens, leases, acts, fence });
+  const kind = toArgs({ arbiters, members, sync, policies, tokens, leases, actions, fence });
   if (flags.mixed === true) rejectWithMixed(kind);
   const conflict = findConflict(flags);
   if (conflict !== null) throw new AppError('E_USAGE', conflict);
@@ -88,12 +88,12 @@ function toSimulation(flags: Flags): Simulation {
       hasPolicies: policies === true,
       hasTokens: tokens === true,
       hasLeases: leases !== 'no',
-      isActedOnAtHome: acts === 'own-host',
+      hasLocalActions: actions === 'local',
       fence: fence ?? 'none',
-      hasWildClocks: clocks === 'beyond',
+      hasExcessiveDrift: clocks === 'beyond',
     },
     rules: new Set(without?.map(parseRule)),
-    isStopping: flags.stop === true,
+    stopsAtViolation: flags.stop === true,
     worker: new URL('../../dist/src/simulator/seed-worker.js', import.meta.url),
     program: PROGRAM,
     worldArgs: [...base.worldArgs, ...kind, ...toArgs({ clocks, without })],
@@ -106,7 +106,7 @@ function findConflict(flags: Flags): string | null {
   const [leased] = toArgs({ members, sync, tokens, fence: fence === 'none' ? undefined : fence });
   if (leased !== undefined && flags.leases === 'no') return `${leased} needs leases`;
   const [local] = toArgs({ sync, tokens });
-  return local !== undefined && flags.acts === 'anywhere' ? `${local} needs --acts own-host` : null;
+  return local !== undefined && flags.actions === 'any' ? `${local} needs --actions local` : null;
 }
 
 function parseRule(name: string): BreakableRule {
@@ -124,11 +124,11 @@ function search(io: Io, { rules, isJson }: Simulation, budget: number): number {
 }
 
 function renderPlan(result: PlanResult): string {
-  const { name, states, isComplete, deepest, ms, violation } = result;
-  const extent = isComplete ? 'complete' : 'not complete';
+  const { name, states, isComplete, maxDepth, ms, violation } = result;
+  const extent = isComplete ? 'complete' : 'incomplete';
   const speed = `${rate(states, ms).toFixed(0)} states/s`;
-  const line = `${name}: ${states} states, ${extent}, ${deepest} moves deep, ${speed}`;
+  const line = `${name}: ${states} states, ${extent}, ${maxDepth} steps deep, ${speed}`;
   if (violation === null) return line;
-  const way = violation.way.map((label) => `  ${shorten(label)}`).join('\n');
-  return `${line}\nbreaks ${violation.rule}: ${shorten(violation.text)}, in this way:\n${way}`;
+  const path = violation.path.map((label) => `  ${shorten(label)}`).join('\n');
+  return `${line}\nviolates ${violation.rule}: ${shorten(violation.text)}, after these steps:\n${path}`;
 }

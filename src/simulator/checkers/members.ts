@@ -1,14 +1,16 @@
+// Checks `members`: the voters change one step at a time, and only after a majority of both the old and the new voters
+// has the plan on disk.
+
 import type { GroupState } from '../../../sentinel/index.js';
 import type { Host } from '../model/host.js';
-import type { Observer, Site } from '../model/site.js';
-import { GroupStateHolders } from '../model/group-state-holders.js';
+import type { Observer, Cluster } from '../model/cluster.js';
+import { GroupStateHolders, watchDecisions } from './decisions.js';
 import { Violation } from '../model/violation.js';
-import { watchDecisions } from './decisions.js';
 import { isMajorityOf, isSameVoters } from '../model/voters.js';
 
-export function watchMembers(site: Site): Observer {
+export function watchMembers(cluster: Cluster): Observer {
   const holders = new GroupStateHolders();
-  const decisions = watchDecisions(site, ({ host, groupState, before }) => {
+  const decisions = watchDecisions(cluster, ({ host, groupState, before }) => {
     if (before !== null && isStepOf(before, groupState)) checkStep(host, { before, groupState, holders });
   });
   return {
@@ -34,12 +36,15 @@ function isStepOf(before: GroupState, { epoch, version, voters }: GroupState): b
 function checkStep({ monitor }: Host, { before, groupState, holders }: Step): void {
   const { next } = before;
   if (next === null || !isSameVoters(next.voters, groupState.voters)) {
-    throw new Violation('members', `${monitor} writes other voters than were agreed: ${groupState.voters.join(', ')}`);
+    throw new Violation(
+      'members',
+      `${monitor} writes voters that differ from the plan: ${groupState.voters.join(', ')}`,
+    );
   }
   const disks = holders.of(before);
   for (const voters of [before.voters, next.voters]) {
     if (isMajorityOf(voters, disks)) continue;
-    const text = `${monitor} changes the voters, and ${disks.size} disks have the plan, no majority of ${voters.join(', ')}`;
+    const text = `${monitor} changes the voters, but the ${disks.size} disks with the plan are not a majority of ${voters.join(', ')}`;
     throw new Violation('members', text);
   }
 }

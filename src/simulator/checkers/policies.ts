@@ -1,30 +1,32 @@
+// Checks that leaders respect the operator's policies: `pause`, `confirm-delay` and `manual-rejoin`.
+
 import type { ServerId, GroupState } from '../../../sentinel/index.js';
 import { isAwake } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
-import type { Observer, Site } from '../model/site.js';
+import type { Observer, Cluster } from '../model/cluster.js';
 import { Violation } from '../model/violation.js';
 import { isSeenByMajority } from '../model/voters.js';
-import { isWanted, watchDecisions, type Decision } from './decisions.js';
+import { isRequested, watchDecisions, type Decision } from './decisions.js';
 
 /** No leader may change the master automatically, or drop a pause, before that pause expires. */
-export function watchPauses(site: Site): Observer {
+export function watchPauses(cluster: Cluster): Observer {
   const beganMs = new Map<string, number>();
-  return watchDecisions(site, ({ host, groupState, before }) => {
-    const { now } = site.agenda;
+  return watchDecisions(cluster, ({ host, groupState, before }) => {
+    const { now } = cluster.scheduler;
     if (groupState.pause !== null && !beganMs.has(groupState.pause.reason)) beganMs.set(groupState.pause.reason, now);
-    if (before?.phase !== 'stable' || before.pause === null || isWanted(host)) return;
-    const leftMs = (beganMs.get(before.pause.reason) ?? 0) + shortestMs(site, before.pause.forMs) - now;
+    if (before?.phase !== 'stable' || before.pause === null || isRequested(host)) return;
+    const leftMs = (beganMs.get(before.pause.reason) ?? 0) + shortestMs(cluster, before.pause.forMs) - now;
     if (leftMs <= 0 || (groupState.phase === 'stable' && groupState.pause !== null)) return;
     throw new Violation(
       'pause',
-      `${host.monitor} writes a group state "${groupState.phase}" ${Math.round(leftMs)} ms before a pause ends`,
+      `${host.monitor} writes a group state in phase "${groupState.phase}" ${Math.round(leftMs)} ms before a pause ends`,
     );
   });
 }
 
 /** The real length of `ms` on the fastest clock, less the rounding of heartbeats to whole milliseconds. */
-function shortestMs(site: Site, ms: number): number {
-  return ms / Math.max(...[...site.hosts.values()].map(({ clock }) => clock.rate)) - 1;
+function shortestMs(cluster: Cluster, ms: number): number {
+  return ms / Math.max(...[...cluster.hosts.values()].map(({ clock }) => clock.rate)) - 1;
 }
 
 /** After this long without a fault, on top of `downAfterMs`, no monitor considers a master down. */
@@ -34,15 +36,18 @@ const SETTLED_MS = 2000;
 const CRASH_LOOP = { losses: 3, stableMs: 30_000 };
 
 /** Tracks when clients lost each master, since its last stable period. */
-function createLosses(site: Site): { readonly update: () => void; readonly of: (id: ServerId) => readonly number[] } {
+function createLosses(cluster: Cluster): {
+  readonly update: () => void;
+  readonly of: (id: ServerId) => readonly number[];
+} {
   const losses = new Map<ServerId, readonly number[]>();
   const servesSinceMs = new Map<ServerId, number>();
   const update = (): void => {
-    const { now } = site.agenda;
-    for (const server of site.servers.values()) {
+    const { now } = cluster.scheduler;
+    for (const server of cluster.servers.values()) {
       const sinceMs = servesSinceMs.get(server.id);
       if (server.isUp && server.role === 'replica') losses.delete(server.id);
-      if (server.isWritable && isSeenByMajority(site, server)) servesSinceMs.set(server.id, sinceMs ?? now);
+      if (server.isWritable && isSeenByMajority(cluster, server)) servesSinceMs.set(server.id, sinceMs ?? now);
       else if (sinceMs !== undefined) {
         const earlier = now - sinceMs < CRASH_LOOP.stableMs ? (losses.get(server.id) ?? []) : [];
         losses.set(server.id, [...earlier, now]);
@@ -57,39 +62,40 @@ function createLosses(site: Site): { readonly update: () => void; readonly of: (
  * A master that all monitors saw healthy may be replaced only after `confirm_delay`. In a crash loop the delay counts
  * from the first loss.
  */
-export function watchConfirmDelay(site: Site): Observer {
-  const downAfterMs = Math.max(...[...site.hosts.keys()].map((monitor) => site.configOf(monitor).downAfterMs));
-  const troubledMs = new Map<ServerId, number>();
-  const lastWell = new Map<ServerId, { readonly atMs: number; readonly instance: string }>();
-  const losses = createLosses(site);
-  const isWell = (server: ModelServer): boolean =>
+export function watchConfirmDelay(cluster: Cluster): Observer {
+  const downAfterMs = Math.max(...[...cluster.hosts.keys()].map((monitor) => cluster.configOf(monitor).downAfterMs));
+  const unhealthyAtMs = new Map<ServerId, number>();
+  const lastHealthy = new Map<ServerId, { readonly atMs: number; readonly instance: string }>();
+  const losses = createLosses(cluster);
+  const isHealthy = (server: ModelServer): boolean =>
     server.isWritable &&
-    [...site.hosts.values()].every((host) => isAwake(host) && site.network.reaches(host.n, server.n));
-  const judge = (decision: Decision): void => {
+    [...cluster.hosts.values()].every((host) => isAwake(host) && cluster.network.reaches(host.n, server.n));
+  const check = (decision: Decision): void => {
     const { host, groupState } = decision;
-    const well = lastWell.get(groupState.master);
-    if (!isLoss(decision) || isWanted(host) || well === undefined) return;
-    const lastedMs = site.agenda.now - well.atMs;
-    const delayMs = shortestMs(site, site.configOf(host.monitor).confirmDelayMs ?? 0);
+    const healthy = lastHealthy.get(groupState.master);
+    if (!isLoss(decision) || isRequested(host) || healthy === undefined) return;
+    const lastedMs = cluster.scheduler.now - healthy.atMs;
+    const delayMs = shortestMs(cluster, cluster.configOf(host.monitor).confirmDelayMs ?? 0);
     if (lastedMs >= delayMs) return;
-    if (site.servers.get(groupState.master)?.instance !== well.instance) return site.excuse('confirm-delay/restarted');
+    if (cluster.servers.get(groupState.master)?.instance !== healthy.instance)
+      return cluster.excuse('confirm-delay/restarted');
     const lostAtMs = losses.of(groupState.master);
-    if (lostAtMs.length >= CRASH_LOOP.losses && site.agenda.now - Math.min(...lostAtMs) >= delayMs)
-      return site.excuse('confirm-delay/crash-loop');
+    if (lostAtMs.length >= CRASH_LOOP.losses && cluster.scheduler.now - Math.min(...lostAtMs) >= delayMs)
+      return cluster.excuse('confirm-delay/crash-loop');
     throw new Violation(
       'confirm-delay',
-      `${host.monitor} replaces ${groupState.master}, which was well ${Math.round(lastedMs)} ms ago`,
+      `${host.monitor} replaces ${groupState.master}, which was healthy ${Math.round(lastedMs)} ms ago`,
     );
   };
   return {
-    ...watchDecisions(site, judge),
-    onMoment: () => {
-      const { now } = site.agenda;
+    ...watchDecisions(cluster, check),
+    afterEvent: () => {
+      const { now } = cluster.scheduler;
       losses.update();
-      for (const server of site.servers.values()) {
-        if (!isWell(server)) troubledMs.set(server.id, now);
-        else if (now - (troubledMs.get(server.id) ?? 0) > downAfterMs + SETTLED_MS)
-          lastWell.set(server.id, { atMs: now, instance: server.instance });
+      for (const server of cluster.servers.values()) {
+        if (!isHealthy(server)) unhealthyAtMs.set(server.id, now);
+        else if (now - (unhealthyAtMs.get(server.id) ?? 0) > downAfterMs + SETTLED_MS)
+          lastHealthy.set(server.id, { atMs: now, instance: server.instance });
       }
     },
   };
@@ -100,13 +106,13 @@ function isLoss({ groupState, before }: Decision): boolean {
 }
 
 /** Once the preferred master has been replaced, it is neither demoted nor promoted until an operator intervenes. */
-export function watchRejoin(site: Site): Observer {
+export function watchRejoin(cluster: Cluster): Observer {
   const failed = new Map<string, ServerId>();
   const failedIn = (groupState: GroupState | null): ServerId | undefined =>
     failed.get(`${groupState?.epoch}/${groupState?.version}`);
-  const decisions = watchDecisions(site, (decision) => {
+  const decisions = watchDecisions(cluster, (decision) => {
     const { host, groupState, before } = decision;
-    const earlier = isWanted(host) ? undefined : failedIn(before);
+    const earlier = isRequested(host) ? undefined : failedIn(before);
     const server = isLoss(decision) && groupState.master === groupState.order[0] ? groupState.master : earlier;
     if (server === undefined || (groupState.phase === 'stable' && groupState.master === server)) return;
     if (groupState.target === server && groupState.master !== server)

@@ -1,34 +1,36 @@
+// The cases in which a checker tolerates a violation of its rule, and how they are counted.
+
 /** Each is named `rule/reason`, and is explained in docs/internals/simulator.md. */
 export const EXCUSES = [
   'one-writer/leases-off',
   'one-writer/host-removed',
   'one-writer/cut-off-without-local-monitor',
   'one-writer/just-returned',
-  'one-writer/kept-its-replicas',
+  'one-writer/has-enough-replicas',
   'writes-under-lease/local-monitor-absent',
   'writes-under-lease/local-monitor-just-started',
   'writes-under-lease/local-monitor-without-group-state',
-  'writes-under-lease/opened-by-leader',
+  'writes-under-lease/unfenced-by-leader',
   'epochs/state-lost',
   'votes/state-lost',
   'group-state/state-lost',
-  'high-water-mark/held-nowhere',
+  'high-water-mark/on-no-server',
   'high-water-mark/never-acknowledged',
   'high-water-mark/seen-only-by-local-monitor',
-  'high-water-mark/other-history',
+  'high-water-mark/other-lineage',
   'best-successor/local-monitor-absent',
   'best-successor/not-known-yet',
-  'best-successor/other-history',
+  'best-successor/other-lineage',
   'best-successor/second-master',
   'best-successor/drained',
   'best-successor/failed-before',
   'best-successor/unfence-failed',
   'needless-failover/after-switchover',
   'needless-failover/looks-empty',
-  'acknowledged-writes/came-back-empty',
+  'acknowledged-writes/restarted-empty',
   'confirm-delay/restarted',
   'confirm-delay/crash-loop',
-  'recovery/longer-limit',
+  'recovery/extended-timeout',
 ] as const;
 
 export type Excuse = (typeof EXCUSES)[number];
@@ -46,7 +48,7 @@ export type Excused = Readonly<Partial<Record<Excuse, ExcuseCount>>>;
 const SAME_CASE_MS = 300;
 
 /** Counts the excused cases of one world. */
-export class ExcuseBook {
+export class ExcuseCounter {
   readonly #counts = new Map<Excuse, { cases: number; longestMs: number; beganMs: number; lastMs: number }>();
 
   note(excuse: Excuse, now: number): void {

@@ -1,3 +1,5 @@
+// The state of a simulated host: its monitor's process, its clock and its disk.
+
 import {
   newPipeline,
   type DurableRecord,
@@ -41,14 +43,14 @@ export interface Host {
   /** When the next tick is due. Ticks scheduled for any other time are ignored. */
   tickAtMs: number;
   /** Increases when the process starts or exits, so that work begun by an earlier process can be ignored. */
-  life: number;
+  incarnation: number;
   startedAtMs: number;
   /** When the process last started or resumed. */
   awakeSinceMs: number;
   /** When it last exited or was paused. */
-  asleepSinceMs: number;
+  stoppedAtMs: number;
   /** The instance of each server in its latest report. */
-  readonly met: Map<ServerId, string>;
+  readonly instances: Map<ServerId, string>;
   /** Counts requests to fence or unfence the local server. Only the latest one applies. */
   requests: number;
   /** Until when the kernel holds the virtual addresses; in the past if it does not. */
@@ -58,9 +60,9 @@ export interface Host {
   /** The effects that have not left the process yet. */
   pipeline: Pipeline;
   /** The monitors that it wants a link to. */
-  readonly wants: Set<MonitorId>;
+  readonly wantedLinks: Set<MonitorId>;
   /** The monitor crashes after this many externally visible effects; null for never. */
-  effectsToLive: number | null;
+  effectsUntilCrash: number | null;
 }
 
 /** `localTime = now * rate + offsetMs`. */
@@ -89,17 +91,17 @@ export function newHost({ monitor, n, clock }: Pick<Host, 'monitor' | 'n' | 'clo
     busyUntilMs: 0,
     inbox: null,
     tickAtMs: 0,
-    life: 0,
+    incarnation: 0,
     startedAtMs: 0,
     awakeSinceMs: 0,
-    asleepSinceMs: 0,
-    met: new Map(),
+    stoppedAtMs: 0,
+    instances: new Map(),
     requests: 0,
     addressUntilMs: Number.NEGATIVE_INFINITY,
     addressRequests: 0,
     pipeline: newPipeline(),
-    wants: new Set(),
-    effectsToLive: null,
+    wantedLinks: new Set(),
+    effectsUntilCrash: null,
   };
 }
 
@@ -108,12 +110,12 @@ export function isAwake(host: Host): boolean {
   return host.state !== null && host.inbox === null;
 }
 
-export function ownTime(host: Host, now: number): number {
+export function localTime(host: Host, now: number): number {
   return now * host.clock.rate + host.clock.offsetMs;
 }
 
 /** The delay until the process handles something that arrives in `ms`, given that it must finish its current burst. */
-export function untilTended(host: Host, now: number, ms: number): number {
+export function delayUntilHandled(host: Host, now: number, ms: number): number {
   return Math.max(host.busyUntilMs, endOfWork(host, now + ms)) - now;
 }
 

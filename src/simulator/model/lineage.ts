@@ -1,13 +1,15 @@
+// Compares replication streams. Unlike a reported position, a simulated stream knows all of its ancestors.
+
 import type { Position } from '../../../sentinel/index.js';
 
 /** A part of a stream, which belongs to `lineage` from `fromOffset` until the next segment begins. */
-export interface Stretch {
+interface Segment {
   readonly lineage: string;
   readonly fromOffset: number;
 }
 
 /** All segments of a stream, oldest first; never empty. */
-export type Lineage = readonly Stretch[];
+export type Segments = readonly Segment[];
 
 /** A write that was acknowledged to a client. */
 export interface Mark {
@@ -17,30 +19,30 @@ export interface Mark {
 }
 
 /** Whether a stream with this offset contains everything up to the mark. */
-export function holds(lineages: Lineage, offset: number, mark: Mark): boolean {
-  const place = lineages.findLastIndex(({ lineage }) => lineage === mark.lineage);
-  if (place < 0) return false;
-  const end = lineages[place + 1]?.fromOffset ?? offset;
+export function holds(lineages: Segments, offset: number, mark: Mark): boolean {
+  const index = lineages.findLastIndex(({ lineage }) => lineage === mark.lineage);
+  if (index < 0) return false;
+  const end = lineages[index + 1]?.fromOffset ?? offset;
   return mark.offset <= end;
 }
 
 /** How many bytes before the mark the stream is missing; infinite if they share no lineage. */
-export function lacking(lineages: Lineage, offset: number, mark: Position): number {
+export function missingBytes(lineages: Segments, offset: number, mark: Position): number {
   let forkOffset = mark.offset;
   for (const part of [{ lineage: mark.lineage, forkOffset }, ...mark.ancestors]) {
     forkOffset = Math.min(forkOffset, part.forkOffset);
-    const place = lineages.findLastIndex(({ lineage }) => lineage === part.lineage);
-    if (place < 0) continue;
-    return mark.offset - Math.min(lineages[place + 1]?.fromOffset ?? offset, forkOffset);
+    const index = lineages.findLastIndex(({ lineage }) => lineage === part.lineage);
+    if (index < 0) continue;
+    return mark.offset - Math.min(lineages[index + 1]?.fromOffset ?? offset, forkOffset);
   }
   return Number.POSITIVE_INFINITY;
 }
 
 /** The position as a server reports it. As in Redis, it names only the nearest ancestor. */
-export function positionOf(lineages: Lineage, offset: number): Position {
+export function positionOf(lineages: Segments, offset: number): Position {
   const own = lineages[lineages.length - 1];
   const before = lineages[lineages.length - 2];
-  if (own === undefined) throw new RangeError('a stream without a history');
+  if (own === undefined) throw new RangeError('a stream without a lineage');
   const ancestors = before === undefined ? [] : [{ lineage: before.lineage, forkOffset: own.fromOffset }];
   return { lineage: own.lineage, offset, ancestors };
 }
@@ -55,21 +57,21 @@ export function continues(master: Position, replica: Position): boolean {
 }
 
 /** The offset at which one of the streams ends or they diverge. */
-export function common(a: Stream, b: Stream): number {
+export function commonOffset(a: Stream, b: Stream): number {
   let end = 0;
-  for (let place = 0; ; place++) {
-    const [one, other] = [a.lineages[place], b.lineages[place]];
+  for (let index = 0; ; index++) {
+    const [one, other] = [a.lineages[index], b.lineages[index]];
     if (one === undefined || one.lineage !== other?.lineage || one.fromOffset !== other.fromOffset) return end;
-    end = Math.min(endOf(a, place), endOf(b, place));
-    if (endOf(a, place) !== endOf(b, place)) return end;
+    end = Math.min(endOf(a, index), endOf(b, index));
+    if (endOf(a, index) !== endOf(b, index)) return end;
   }
 }
 
 export interface Stream {
-  readonly lineages: Lineage;
+  readonly lineages: Segments;
   readonly offset: number;
 }
 
-function endOf({ lineages, offset }: Stream, place: number): number {
-  return lineages[place + 1]?.fromOffset ?? offset;
+function endOf({ lineages, offset }: Stream, index: number): number {
+  return lineages[index + 1]?.fromOffset ?? offset;
 }

@@ -1,3 +1,5 @@
+// An in-memory server that models enough of Redis to be supervised: roles, replication, fencing and failures.
+
 import {
   serverId,
   type ActionResult,
@@ -7,18 +9,16 @@ import {
   type ServerId,
   type WriteRefusal,
 } from '../../../sentinel/index.js';
-import { continues, positionOf, type Lineage, type Stream } from './lineage.js';
-import { LatestWrites } from './latest-writes.js';
-import { isMet, type ReplicaRule } from './replica-rule.js';
+import { continues, positionOf, type Segments, type Stream } from './lineage.js';
 
 /** The duration of a full sync, during which a replica serves its old data. */
-const COPY_MS = 300;
+const FULL_SYNC_MS = 300;
 
 /** How long a replica takes to reconnect after its master restarts. */
 const RECONNECT_MS = 500;
 
 /** The longest that a command waits in the queue. A caller would have closed its connection by then. */
-const LONGEST_QUEUE_MS = 1000;
+const MAX_QUEUE_MS = 1000;
 
 export class ModelServer {
   readonly id: ServerId;
@@ -46,7 +46,7 @@ export class ModelServer {
   /**
    * Whether it reports its ancestor after a restart. Redis does from an RDB snapshot, but not from an append-only file.
    */
-  remembersOrigin = true;
+  reportsAncestor = true;
   /** It is configured to refuse writes after starting, until it is unfenced. */
   startsFenced = false;
   /** How long each command takes. */
@@ -64,7 +64,7 @@ export class ModelServer {
   /** When the watchdog blocks all traffic except its local monitor's; infinite while the watchdog is disarmed. */
   passesUntilMs = Number.POSITIVE_INFINITY;
   now = 0;
-  #lineages: Lineage = [{ lineage: 'h0', fromOffset: 0 }];
+  #lineages: Segments = [{ lineage: 'h0', fromOffset: 0 }];
   #position: Position = positionOf(this.#lineages, 0);
   #heldUntilMs = 0;
   #linkLostAtMs: number | null = null;
@@ -79,7 +79,7 @@ export class ModelServer {
   #instance: string;
   /** When each replica last responded. */
   readonly #heardAtMs = new Map<ServerId, number>();
-  #latest = new LatestWrites();
+  #latest = new RecentWrites();
 
   constructor(n: number) {
     this.n = n;
@@ -95,7 +95,7 @@ export class ModelServer {
     return this.#position;
   }
 
-  get lineages(): Lineage {
+  get lineages(): Segments {
     return this.#lineages;
   }
 
@@ -107,12 +107,12 @@ export class ModelServer {
   get isWritable(): boolean {
     const isAnswering = this.isUp && !this.isHung && this.fault === null && this.now < this.passesUntilMs;
     const isRefusing = this.isFenced || this.isHeld || this.refusal !== null;
-    return this.role === 'master' && isAnswering && !isRefusing && !this.isAlone;
+    return this.role === 'master' && isAnswering && !isRefusing && !this.hasTooFewReplicas;
   }
 
   /** Whether its replica rule forbids writes. */
-  get isAlone(): boolean {
-    return this.replicaRule !== null && !isMet(this.replicaRule, this.#heardAtMs.values(), this.now);
+  get hasTooFewReplicas(): boolean {
+    return this.replicaRule !== null && !hasEnoughReplicas(this.replicaRule, this.#heardAtMs.values(), this.now);
   }
 
   /** Whether it is a replica that is receiving its master's stream. */
@@ -121,8 +121,8 @@ export class ModelServer {
   }
 
   /** Queues a command that arrives at `atMs`, and returns when it completes. Commands run one at a time. */
-  turnMs(atMs: number): number {
-    this.#busyUntilMs = Math.min(Math.max(atMs, this.#busyUntilMs), atMs + LONGEST_QUEUE_MS) + this.slowMs;
+  enqueue(atMs: number): number {
+    this.#busyUntilMs = Math.min(Math.max(atMs, this.#busyUntilMs), atMs + MAX_QUEUE_MS) + this.slowMs;
     return this.#busyUntilMs;
   }
 
@@ -156,20 +156,20 @@ export class ModelServer {
     this.detachedInEpoch = null;
     if (as === 'master') this.#becomeMaster();
     if (as === 'empty') this.lose();
-    else if (this.role === 'master') this.#beginHistory(`${this.id}/start${this.#starts}`);
-    if (this.role === 'master' && !this.remembersOrigin) this.#position = { ...this.#position, ancestors: [] };
+    else if (this.role === 'master') this.#beginLineage(`${this.id}/start${this.#starts}`);
+    if (this.role === 'master' && !this.reportsAncestor) this.#position = { ...this.#position, ancestors: [] };
   }
 
-  #beginHistory(lineage: string): void {
+  #beginLineage(lineage: string): void {
     const { offset } = this.#position;
     this.#lineages = [...this.#lineages, { lineage, fromOffset: offset }];
     this.#position = positionOf(this.#lineages, offset);
-    this.#latest = new LatestWrites();
+    this.#latest = new RecentWrites();
   }
 
   /** Reverts to an RDB snapshot taken at `offset`, as after a crash. */
-  goBackTo(offset: number): void {
-    this.#lineages = this.#lineages.filter(({ fromOffset }, place) => place === 0 || fromOffset < offset);
+  revertTo(offset: number): void {
+    this.#lineages = this.#lineages.filter(({ fromOffset }, index) => index === 0 || fromOffset < offset);
     this.#position = positionOf(this.#lineages, offset);
   }
 
@@ -177,7 +177,7 @@ export class ModelServer {
   lose(): void {
     this.#lineages = [{ lineage: `${this.id}/empty${this.#starts}`, fromOffset: 0 }];
     this.#position = positionOf(this.#lineages, 0);
-    this.#latest = new LatestWrites();
+    this.#latest = new RecentWrites();
     this.hasSynced = this.role === 'master';
   }
 
@@ -186,7 +186,7 @@ export class ModelServer {
     if (this.role === 'replica') {
       this.isFenced = !unfences;
       this.#promotions += 1;
-      this.#beginHistory(`${this.id}/${this.#promotions}`);
+      this.#beginLineage(`${this.id}/${this.#promotions}`);
       this.#becomeMaster();
     } else if (!isReturn) this.isFenced = !unfences;
     return this.#done();
@@ -237,7 +237,7 @@ export class ModelServer {
       instance,
       position,
       isFenced: isMaster ? this.isFenced : null,
-      refusal: this.refusal ?? (isMaster && !this.isFenced && this.isAlone ? 'few-replicas' : null),
+      refusal: this.refusal ?? (isMaster && !this.isFenced && this.hasTooFewReplicas ? 'few-replicas' : null),
       shortage: null,
       hasData: this.#position.offset > 0,
       priority,
@@ -265,7 +265,7 @@ export class ModelServer {
     this.#copyDoneAtMs = null;
     this.hasSynced = true;
     upstream.#heardAtMs.set(this.id, this.now);
-    this.#takeOver(upstream, isContinued);
+    this.#applyStream(upstream, isContinued);
   }
 
   /** A replica takes a while to reconnect after its master restarts. */
@@ -279,12 +279,12 @@ export class ModelServer {
 
   /** Starts a full sync if none is running. */
   #isCopied(): boolean {
-    this.#copyDoneAtMs ??= this.now + COPY_MS;
+    this.#copyDoneAtMs ??= this.now + FULL_SYNC_MS;
     return this.now >= this.#copyDoneAtMs;
   }
 
   /** Applies the master's stream. The replica keeps what it already has of that stream, regardless of `lagBytes`. */
-  #takeOver(upstream: ModelServer, isContinued: boolean): void {
+  #applyStream(upstream: ModelServer, isContinued: boolean): void {
     const sentOffset = upstream.#latest.offsetAt(this.now - this.streamMs, upstream.position.offset) - this.lagBytes;
     const offset = isContinued ? Math.max(this.#position.offset, sentOffset) : upstream.position.offset;
     if (offset === upstream.position.offset) {
@@ -324,4 +324,59 @@ export class ModelServer {
     this.#linkLostAtMs = null;
     this.#copyDoneAtMs = null;
   }
+}
+
+/** An effect that changes a server. */
+export type ModelAction = Extract<
+  Effect,
+  { kind: 'promote' | 'follow' | 'saveDivergedWrites' | 'hold' | 'resume' | 'fence' | 'unfence' }
+>;
+
+export function perform(server: ModelServer, action: ModelAction): ActionResult {
+  switch (action.kind) {
+    case 'promote':
+      return server.promote(action);
+    case 'follow':
+      return server.follow(action.master);
+    case 'saveDivergedWrites':
+      return server.fence(true);
+    case 'hold':
+      return server.hold(action.timeoutMs);
+    case 'resume':
+      return server.resume();
+    case 'fence':
+      return server.fence(true);
+    case 'unfence':
+      return server.fence(false);
+  }
+}
+
+/** As in Redis: a master accepts writes only if `minReplicas` replicas have responded within `withinMs`. */
+export interface ReplicaRule {
+  readonly minReplicas: number;
+  readonly withinMs: number;
+}
+
+/** The maximum delay of a replication stream. */
+const MAX_STREAM_DELAY_MS = 100;
+
+/** A server's recent writes and the offset before each, for replicas that receive them late. */
+class RecentWrites {
+  readonly #writes: { readonly atMs: number; readonly beforeOffset: number }[] = [];
+
+  note(now: number, beforeOffset: number): void {
+    while ((this.#writes[0]?.atMs ?? now) < now - MAX_STREAM_DELAY_MS) this.#writes.shift();
+    this.#writes.push({ atMs: now, beforeOffset });
+  }
+
+  /** The offset of the stream at `atMs`, given that it is `offset` now. */
+  offsetAt(atMs: number, offset: number): number {
+    return this.#writes.find((write) => write.atMs > atMs)?.beforeOffset ?? offset;
+  }
+}
+
+function hasEnoughReplicas({ minReplicas, withinMs }: ReplicaRule, heardAtMs: Iterable<number>, now: number): boolean {
+  let healthy = 0;
+  for (const atMs of heardAtMs) if (now - atMs <= withinMs) healthy += 1;
+  return healthy >= minReplicas;
 }

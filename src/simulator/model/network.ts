@@ -1,3 +1,5 @@
+// The simulated network: latency, loss, duplicates, partitions and firewalls.
+
 import type { SeededRandom } from './seeded-random.js';
 
 /** Hosts are identified by the last octet of their address. */
@@ -7,16 +9,16 @@ export class Network {
   jitterMs = 0;
   lossPerMille = 0;
   /** How many messages per thousand arrive twice in a row. */
-  doublePerMille = 0;
+  duplicatePerMille = 0;
   readonly #cuts = new Set<number>();
   /** Links between monitors that are down although their hosts are connected. */
   readonly #broken = new Set<number>();
   /** Hosts whose server is reachable only locally. */
   readonly #closedPorts = new Set<number>();
   /** The subset of those whose existing replication connections still work. */
-  readonly #jammedPorts = new Set<number>();
+  readonly #refusingPorts = new Set<number>();
   /** Hosts whose server is blocked by the watchdog. `heal` does not affect them. */
-  readonly #stoppedPorts = new Set<number>();
+  readonly #blockedPorts = new Set<number>();
   /** Additional delay, by direction. */
   readonly #extraMs = new Map<number, number>();
   readonly #arrivals = new Map<number, number>();
@@ -37,18 +39,18 @@ export class Network {
   }
 
   cutOneWay(from: number, to: number): void {
-    if (from !== to) this.#cuts.add(wayOf(from, to));
+    if (from !== to) this.#cuts.add(linkKey(from, to));
   }
 
   /** Separates these hosts from the rest. */
-  part(side: readonly number[]): void {
+  partition(side: readonly number[]): void {
     const rest = this.#hosts.filter((host) => !side.includes(host));
     for (const n of side) this.cut(n, rest);
   }
 
   /** Breaks the link between two monitors. Messages in flight are lost. */
   breakLink(a: number, b: number): void {
-    this.#broken.add(wayOf(a, b)).add(wayOf(b, a));
+    this.#broken.add(linkKey(a, b)).add(linkKey(b, a));
   }
 
   /** Firewalls a host's monitor. Its server stays reachable. */
@@ -57,18 +59,18 @@ export class Network {
   }
 
   repairLink(a: number, b: number): void {
-    this.#broken.delete(wayOf(a, b));
-    this.#broken.delete(wayOf(b, a));
+    this.#broken.delete(linkKey(a, b));
+    this.#broken.delete(linkKey(b, a));
   }
 
   /** Delays every message in this direction by `ms`. */
   slowDown(from: number, to: number, ms: number): void {
-    this.#extraMs.set(wayOf(from, to), ms);
+    this.#extraMs.set(linkKey(from, to), ms);
   }
 
   /** Whether a message from one monitor reaches the other. */
   carries(from: number, to: number): boolean {
-    return !this.isCut(from, to) && !this.#broken.has(wayOf(from, to));
+    return !this.isCut(from, to) && !this.#broken.has(linkKey(from, to));
   }
 
   /** Firewalls a host's server from other hosts. Its monitor stays reachable. */
@@ -77,34 +79,36 @@ export class Network {
   }
 
   /** The server refuses new connections from other hosts, but its replicas stay connected. */
-  jamPort(n: number): void {
+  refuseConnections(n: number): void {
     this.closePort(n);
-    this.#jammedPorts.add(n);
+    this.#refusingPorts.add(n);
   }
 
-  stopPort(n: number, isStopped: boolean): void {
-    if (isStopped) this.#stoppedPorts.add(n);
-    else this.#stoppedPorts.delete(n);
+  blockPort(n: number, isBlocked: boolean): void {
+    if (isBlocked) this.#blockedPorts.add(n);
+    else this.#blockedPorts.delete(n);
   }
 
   /** Whether a replica receives a server's stream. `isLinked` means that it is already connected. */
   streams(replica: number, server: number, isLinked: boolean): boolean {
-    if (this.#stoppedPorts.has(server)) return false;
-    return this.reaches(replica, server) || (isLinked && this.#jammedPorts.has(server) && this.isOpen(replica, server));
+    if (this.#blockedPorts.has(server)) return false;
+    return (
+      this.reaches(replica, server) || (isLinked && this.#refusingPorts.has(server) && this.isOpen(replica, server))
+    );
   }
 
   heal(): void {
-    this.#jammedPorts.clear();
+    this.#refusingPorts.clear();
     this.#cuts.clear();
     this.#closedPorts.clear();
     this.#broken.clear();
     this.#extraMs.clear();
-    Object.assign(this, { delayMs: 1, jitterMs: 0, lossPerMille: 0, doublePerMille: 0 });
+    Object.assign(this, { delayMs: 1, jitterMs: 0, lossPerMille: 0, duplicatePerMille: 0 });
   }
 
   /** Whether packets in this direction are dropped. */
   isCut(from: number, to: number): boolean {
-    return this.#cuts.size > 0 && this.#cuts.has(wayOf(from, to));
+    return this.#cuts.size > 0 && this.#cuts.has(linkKey(from, to));
   }
 
   /** Whether packets pass in both directions. */
@@ -116,7 +120,7 @@ export class Network {
   admits(from: number, server: number): boolean {
     return (
       !this.isCut(from, server) &&
-      (from === server || !(this.#closedPorts.has(server) || this.#stoppedPorts.has(server)))
+      (from === server || !(this.#closedPorts.has(server) || this.#blockedPorts.has(server)))
     );
   }
 
@@ -128,22 +132,22 @@ export class Network {
   /** When a message sent now arrives; null if it is lost. Each link delivers in order. */
   arrivalMs(from: number, to: number, now: number): number | null {
     if (this.lossPerMille > 0 && this.#random.chance(this.lossPerMille)) return null;
-    const way = wayOf(from, to);
-    const atMs = Math.max(this.#arrivals.get(way) ?? 0, now + this.passageMs() + (this.#extraMs.get(way) ?? 0));
-    this.#arrivals.set(way, atMs);
+    const link = linkKey(from, to);
+    const atMs = Math.max(this.#arrivals.get(link) ?? 0, now + this.latencyMs() + (this.#extraMs.get(link) ?? 0));
+    this.#arrivals.set(link, atMs);
     return atMs;
   }
 
-  isDoubled(): boolean {
-    return this.doublePerMille > 0 && this.#random.chance(this.doublePerMille);
+  isDuplicated(): boolean {
+    return this.duplicatePerMille > 0 && this.#random.chance(this.duplicatePerMille);
   }
 
   /** Draws the one-way latency of a message. */
-  passageMs(): number {
+  latencyMs(): number {
     return this.delayMs + (this.jitterMs > 0 ? this.#random.roll(this.jitterMs) : 0);
   }
 }
 
-function wayOf(from: number, to: number): number {
+function linkKey(from: number, to: number): number {
   return from * 64 + to;
 }

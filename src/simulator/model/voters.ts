@@ -1,27 +1,29 @@
+// Voters and majorities, computed independently of the core so that the checkers do not share its bugs.
+
 import type { DurableRecord, MonitorId, GroupState } from '../../../sentinel/index.js';
 import { isAwake, type Host } from './host.js';
 import type { ModelServer } from './model-server.js';
-import type { Site } from './site.js';
+import type { Cluster } from './cluster.js';
 
 /**
  * The sets of voters that must each give a majority, according to a record: the configured voters before the first
  * group state, and both the old and the new ones during a membership change.
  */
 export function electoratesOf(
-  site: Site,
+  cluster: Cluster,
   record: Pick<DurableRecord, 'groupState'> | null,
 ): readonly (readonly MonitorId[])[] {
   const groupState = record?.groupState ?? null;
-  const host = site.hosts.keys().next().value;
+  const host = cluster.hosts.keys().next().value;
   if (host === undefined) return [[]];
-  if (groupState === null) return [site.configOf(host).voters];
+  if (groupState === null) return [cluster.configOf(host).voters];
   return groupState.next === null ? [groupState.voters] : [groupState.voters, groupState.next.voters];
 }
 
 /** The newest group state on any disk. */
-export function newestGroupState(site: Site): GroupState | null {
+export function newestGroupState(cluster: Cluster): GroupState | null {
   let newest: GroupState | null = null;
-  for (const { disk } of site.hosts.values()) {
+  for (const { disk } of cluster.hosts.values()) {
     const groupState = disk?.groupState ?? null;
     if (groupState !== null && (newest === null || isNewer(groupState, newest))) newest = groupState;
   }
@@ -50,24 +52,24 @@ export function holdsForMajority(voters: readonly MonitorId[], holds: (voter: Mo
   return false;
 }
 
-export function localMonitorOf(site: Site, server: ModelServer): Host | null {
-  for (const host of site.hosts.values()) if (host.n === server.n) return host;
+export function localMonitorOf(cluster: Cluster, server: ModelServer): Host | null {
+  for (const host of cluster.hosts.values()) if (host.n === server.n) return host;
   return null;
 }
 
 /**
  * Whether a majority of the voters is running and can reach the server. The local monitor's disk defines the voters.
  */
-export function isSeenByMajority(site: Site, server: ModelServer): boolean {
+export function isSeenByMajority(cluster: Cluster, server: ModelServer): boolean {
   const sees = (voter: MonitorId): boolean => {
-    const host = site.hosts.get(voter);
-    return host !== undefined && isAwake(host) && site.network.reaches(host.n, server.n);
+    const host = cluster.hosts.get(voter);
+    return host !== undefined && isAwake(host) && cluster.network.reaches(host.n, server.n);
   };
-  const disk = localMonitorOf(site, server)?.disk ?? null;
-  return electoratesOf(site, disk).every((voters) => holdsForMajority(voters, sees));
+  const disk = localMonitorOf(cluster, server)?.disk ?? null;
+  return electoratesOf(cluster, disk).every((voters) => holdsForMajority(voters, sees));
 }
 
 /** The longest configured lease; 0 without leases. */
-export function leaseMsOf(site: Site): number {
-  return Math.max(0, ...[...site.hosts.keys()].map((monitor) => site.configOf(monitor).lease?.lengthMs ?? 0));
+export function leaseMsOf(cluster: Cluster): number {
+  return Math.max(0, ...[...cluster.hosts.keys()].map((monitor) => cluster.configOf(monitor).lease?.lengthMs ?? 0));
 }

@@ -1,16 +1,17 @@
+// The faults and operator actions that a scenario can contain, and how each is injected into a world.
+
 import { epoch as epochOf, type Change, type Message, type ServerId, type State } from '../../../sentinel/index.js';
-import { forsake, loseDisk, restoreDisk } from './memory-faults.js';
-import { operate, type OperatorAct } from './operator-acts.js';
-import { keepBusy } from '../model/host.js';
+import { keepBusy, localTime } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { World } from '../world/world.js';
+import { newestGroupState } from '../model/voters.js';
 
 /** `n` and `m` identify hosts by the last octet of their address. */
 export type Fault =
   | { readonly kind: HostFault; readonly n: number }
   | { readonly kind: 'cutPair' | 'cutOneWay' | 'cutLink' | 'flap'; readonly n: number; readonly m: number }
-  | { readonly kind: 'slowLine'; readonly n: number; readonly m: number; readonly ms: number }
-  | { readonly kind: 'part'; readonly side: readonly number[] }
+  | { readonly kind: 'slowLink'; readonly n: number; readonly m: number; readonly ms: number }
+  | { readonly kind: 'partition'; readonly side: readonly number[] }
   | { readonly kind: 'crashAt'; readonly n: number; readonly effects: number }
   | { readonly kind: 'slowDisk' | 'slowServer' | 'busyMonitor'; readonly n: number; readonly ms: number }
   | { readonly kind: 'slowDisks'; readonly ms: number; readonly jitterMs: number }
@@ -23,16 +24,16 @@ export type Fault =
       readonly delayMs: number;
       readonly jitterMs: number;
       readonly lossPerMille: number;
-      readonly doublePerMille: number;
+      readonly duplicatePerMille: number;
     }
   /** Kills whichever server is writable, or whichever monitor is leading a change. */
   | { readonly kind: 'killMaster' | 'killLeader' }
   /** Cuts off the writable server's host, and restarts the monitors of all other hosts. */
-  | { readonly kind: 'forsakeMaster' }
+  | { readonly kind: 'isolateMaster' }
   | { readonly kind: 'backUpDisk' | 'restoreDisk'; readonly n: number }
   /** The server refuses new connections, but keeps those of its replicas and clients. */
-  | { readonly kind: 'jamPort'; readonly n: number }
-  | OperatorAct
+  | { readonly kind: 'refuseConnections'; readonly n: number }
+  | OperatorAction
   | { readonly kind: 'heal' }
   | { readonly kind: 'write'; readonly bytes: number };
 
@@ -43,16 +44,16 @@ export const HOST_FAULTS = [
   'pauseMonitor',
   'wakeMonitor',
   'fillDisk',
-  'emptyDisk',
+  'freeDisk',
   'loseDisk',
   'killServer',
   'restartServer',
-  'returnAsMaster',
-  'returnEmpty',
+  'restartAsMaster',
+  'restartEmpty',
   'hangServer',
   'wakeServer',
   'refuseWrites',
-  'takeWrites',
+  'acceptWrites',
   'closePort',
   'closeMonitorPort',
   'pauseHost',
@@ -77,7 +78,7 @@ const EPOCH_STEP = 2_000_000_000;
 const FAR_EPOCHS = 1_000_000;
 
 /** `index` makes request IDs unique. */
-export function happen(world: World, fault: Fault, place: number): void {
+export function injectFault(world: World, fault: Fault, index: number): void {
   world.note(null, () => describe(fault));
   switch (fault.kind) {
     case 'cutPair':
@@ -86,16 +87,16 @@ export function happen(world: World, fault: Fault, place: number): void {
       return world.network.cutOneWay(fault.n, fault.m);
     case 'cutLink':
       return world.network.breakLink(fault.n, fault.m);
-    case 'jamPort':
-      return world.network.jamPort(fault.n);
+    case 'refuseConnections':
+      return world.network.refuseConnections(fault.n);
     case 'flap':
       return flap(world, fault.n, fault.m);
-    case 'slowLine':
+    case 'slowLink':
       return world.network.slowDown(fault.n, fault.m, fault.ms);
-    case 'part':
-      return world.network.part(fault.side);
+    case 'partition':
+      return world.network.partition(fault.side);
     case 'crashAt':
-      world.host(fault.n).effectsToLive = fault.effects;
+      world.host(fault.n).effectsUntilCrash = fault.effects;
       return;
     case 'slowDisk':
       world.host(fault.n).diskMs = fault.ms;
@@ -113,21 +114,21 @@ export function happen(world: World, fault: Fault, place: number): void {
     case 'slowServer':
       return eachServer(world, fault.n, (server) => Object.assign(server, { slowMs: fault.ms }));
     case 'order':
-      return ask(world, fault, place);
+      return requestOrder(world, fault, index);
     case 'add':
     case 'remove':
-      return changeMembers(world, fault, place);
+      return changeMembers(world, fault, index);
     case 'lag':
       return eachServer(world, fault.n, (server) => Object.assign(server, { lagBytes: fault.bytes }));
     case 'impossibleEpoch':
-      return sendImpossibleEpoch(world, { ...fault, epoch: fault.epoch + place * EPOCH_STEP });
+      return sendImpossibleEpoch(world, { ...fault, epoch: fault.epoch + index * EPOCH_STEP });
     case 'network':
       return void Object.assign(world.network, qualityOf(fault));
     case 'killMaster':
       for (const { n, isWritable } of world.servers.values()) if (isWritable) world.killServer(n);
       return;
-    case 'forsakeMaster':
-      return forsake(world);
+    case 'isolateMaster':
+      return isolateMaster(world);
     case 'killLeader':
       for (const { n, state } of world.hosts.values()) if (isChanging(state)) world.kill(n);
       return;
@@ -135,27 +136,27 @@ export function happen(world: World, fault: Fault, place: number): void {
     case 'setClock':
     case 'drain':
     case 'undrain':
-      return operate(world, fault, `request ${place}`);
+      return operate(world, fault, `request ${index}`);
     case 'heal':
       return world.heal();
     case 'write':
       for (const server of world.servers.values()) if (server.isWritable) world.write(server, fault.bytes);
       return;
     default:
-      return happenAt(world, fault.kind, { n: fault.n, place });
+      return injectHostFault(world, fault.kind, { n: fault.n, index });
   }
 }
 
 /** Ends all faults. */
 export function repair(world: World): void {
   world.note(null, () => 'all faults end');
-  revive(world);
+  restartServers(world);
   for (const server of world.servers.values()) {
     server.wake();
     Object.assign(server, { lagBytes: 0, slowMs: 0, refusal: null });
   }
   for (const host of world.hosts.values()) {
-    Object.assign(host, { isDiskFull: false, diskMs: 1, diskJitterMs: 0, effectsToLive: null });
+    Object.assign(host, { isDiskFull: false, diskMs: 1, diskJitterMs: 0, effectsUntilCrash: null });
     keepBusy(host, 0, world.now);
     world.processes.wake(host);
     world.processes.start(host);
@@ -164,11 +165,41 @@ export function repair(world: World): void {
 }
 
 /** Restarts every server that has exited, as a service manager would, except for `lost`. */
-export function revive(world: World, lost: ModelServer | null = null): void {
+export function restartServers(world: World, lost: ModelServer | null = null): void {
   for (const server of world.servers.values()) if (server !== lost && !server.isUp) server.restart();
 }
 
-function happenAt(world: World, kind: HostFault, { n, place }: { n: number; place: number }): void {
+type ServerFault = Extract<
+  HostFault,
+  | 'killServer'
+  | 'restartServer'
+  | 'restartAsMaster'
+  | 'restartEmpty'
+  | 'hangServer'
+  | 'wakeServer'
+  | 'refuseWrites'
+  | 'acceptWrites'
+>;
+
+/** What an operator does on host `n`, other than changing the order or the members. */
+export type OperatorAction =
+  /** Pauses automatic failovers for `ms`; 0 resumes them. */
+  | { readonly kind: 'pauseFailovers'; readonly n: number; readonly ms: number }
+  /** Sets the time of day to `ms` ahead of the host's monotonic clock. */
+  | { readonly kind: 'setClock'; readonly n: number; readonly ms: number }
+  | { readonly kind: 'drain' | 'undrain'; readonly n: number };
+
+/** The operator rejoins a failed master by moving it to the end of the order. */
+export function rejoinFailed(world: World): void {
+  const groupState = newestGroupState(world);
+  const master = groupState?.phase === 'stable' ? world.servers.get(groupState.master) : undefined;
+  if (groupState?.failed === undefined || master === undefined || world.host(master.n).state?.requests.size !== 0)
+    return;
+  const rest = groupState.order.filter((server) => server !== master.id).toReversed();
+  world.request(master.n, `rejoin ${Math.round(world.now)}`, { kind: 'order', order: [master.id, ...rest] });
+}
+
+function injectHostFault(world: World, kind: HostFault, { n, index }: { n: number; index: number }): void {
   switch (kind) {
     case 'killMonitor':
       return world.kill(n);
@@ -179,7 +210,7 @@ function happenAt(world: World, kind: HostFault, { n, place }: { n: number; plac
     case 'wakeMonitor':
       return world.wake(n);
     case 'fillDisk':
-    case 'emptyDisk':
+    case 'freeDisk':
       world.host(n).isDiskFull = kind === 'fillDisk';
       return;
     case 'loseDisk':
@@ -199,27 +230,15 @@ function happenAt(world: World, kind: HostFault, { n, place }: { n: number; plac
       world.kill(n);
       return eachServer(world, n, () => world.killServer(n));
     case 'failover':
-      return world.request(n, `request ${place}`, { kind: 'failover', acceptLossBytes: 0 });
+      return world.request(n, `request ${index}`, { kind: 'failover', acceptLossBytes: 0 });
     case 'cut':
       return world.network.cut(n);
     default:
-      return happenToServer(world, kind, n);
+      return injectServerFault(world, kind, n);
   }
 }
 
-type ServerFault = Extract<
-  HostFault,
-  | 'killServer'
-  | 'restartServer'
-  | 'returnAsMaster'
-  | 'returnEmpty'
-  | 'hangServer'
-  | 'wakeServer'
-  | 'refuseWrites'
-  | 'takeWrites'
->;
-
-function happenToServer(world: World, kind: ServerFault, n: number): void {
+function injectServerFault(world: World, kind: ServerFault, n: number): void {
   eachServer(world, n, (server) => {
     switch (kind) {
       case 'killServer':
@@ -230,20 +249,20 @@ function happenToServer(world: World, kind: ServerFault, n: number): void {
       case 'wakeServer':
         return server.wake();
       case 'refuseWrites':
-      case 'takeWrites':
+      case 'acceptWrites':
         server.refusal = kind === 'refuseWrites' ? 'cannot-save' : null;
         return;
-      case 'returnEmpty':
+      case 'restartEmpty':
         return server.isUp ? undefined : server.restart('empty');
       case 'restartServer':
-      case 'returnAsMaster':
-        return server.isUp ? undefined : server.restart(kind === 'returnAsMaster' ? 'master' : 'before');
+      case 'restartAsMaster':
+        return server.isUp ? undefined : server.restart(kind === 'restartAsMaster' ? 'master' : 'before');
     }
   });
 }
 
-function qualityOf({ delayMs, jitterMs, lossPerMille, doublePerMille }: Extract<Fault, { kind: 'network' }>) {
-  return { delayMs, jitterMs, lossPerMille, doublePerMille };
+function qualityOf({ delayMs, jitterMs, lossPerMille, duplicatePerMille }: Extract<Fault, { kind: 'network' }>) {
+  return { delayMs, jitterMs, lossPerMille, duplicatePerMille };
 }
 
 /** Does nothing on an arbiter's host. */
@@ -262,25 +281,25 @@ function flap(world: World, n: number, m: number): void {
   world.processes.unlink(a, b, false);
   world.processes.unlink(b, a, false);
   world.network.breakLink(n, m);
-  world.agenda.later(FLAP_MS, () => {
+  world.scheduler.later(FLAP_MS, () => {
     world.network.repairLink(n, m);
     world.processes.link(a, b);
   });
 }
 
-function ask(world: World, fault: Extract<Fault, { kind: 'order' }>, place: number): void {
+function requestOrder(world: World, fault: Extract<Fault, { kind: 'order' }>, index: number): void {
   if (world.host(fault.n).state === null) return;
   const order: readonly ServerId[] = fault.order.map((n) => world.server(n).id);
-  world.request(fault.n, `request ${place}`, { kind: 'order', order });
+  world.request(fault.n, `request ${index}`, { kind: 'order', order });
 }
 
 /** An operator asks the monitor of host `n` to add or remove host `m`. */
-function changeMembers(world: World, fault: Extract<Fault, { kind: 'add' | 'remove' }>, place: number): void {
+function changeMembers(world: World, fault: Extract<Fault, { kind: 'add' | 'remove' }>, index: number): void {
   if (world.host(fault.n).state === null) return;
   const server = [...world.servers.values()].find(({ n }) => n === fault.m)?.id ?? null;
   const host = { monitor: world.monitor(fault.m), server };
   const change: Change = fault.kind === 'add' ? { kind: 'add', ...host, before: null } : { kind: 'remove', ...host };
-  world.request(fault.n, `request ${place}`, change);
+  world.request(fault.n, `request ${index}`, change);
 }
 
 /** A faulty monitor requests a vote, or writes the group state, in an impossible epoch. */
@@ -302,4 +321,47 @@ function describe(fault: Fault): string {
   const { kind, ...rest } = fault;
   const values = Object.entries(rest).map(([name, value]) => `${name} ${String(value)}`);
   return [`* ${kind}`, ...values].join(' ');
+}
+
+/** `id` identifies the request, if the action makes one. */
+function operate(world: World, action: OperatorAction, id: string): void {
+  const host = world.host(action.n);
+  if (action.kind === 'pauseFailovers') {
+    const untilUnixMs = Math.round(localTime(host, world.now) + host.unixOffsetMs + action.ms);
+    const pause = action.ms === 0 ? null : { forMs: action.ms, untilUnixMs, reason: id };
+    return world.request(action.n, id, { kind: 'pause', pause });
+  }
+  if (action.kind === 'setClock') {
+    host.unixOffsetMs = action.ms;
+    return world.feed(action.n, { kind: 'clockSet', unixOffsetMs: action.ms });
+  }
+  host.drainedSinceMs = action.kind === 'drain' ? (host.drainedSinceMs ?? world.now) : null;
+  world.feed(action.n, { kind: 'drained', isDrained: action.kind === 'drain' });
+}
+
+/** Deletes a state file, unless another monitor has none: there is no guarantee if two lose their state (ADR 0002). */
+function loseDisk(world: World, n: number): void {
+  const others = [...world.hosts.values()].filter((host) => host.n !== n);
+  const isSafe = others.every(({ disk }) => disk !== null && disk.promised > 0);
+  if (isSafe) world.processes.loseDisk(world.host(n));
+}
+
+/** Kills a monitor and replaces its state file with the backup. */
+function restoreDisk(world: World, n: number): void {
+  const host = world.host(n);
+  if (host.backup === null) return;
+  host.forgotten = host.disk?.groupState ?? null;
+  world.processes.loseDisk(host, host.backup);
+}
+
+/** Cuts off the writable server's host. All other monitors restart and forget their lease promises. */
+function isolateMaster(world: World): void {
+  const master = [...world.servers.values()].find(({ isWritable }) => isWritable);
+  if (master === undefined) return;
+  world.network.cut(master.n);
+  for (const { n } of world.hosts.values()) {
+    if (n === master.n) continue;
+    world.kill(n);
+    world.start(n);
+  }
 }

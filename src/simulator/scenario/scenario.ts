@@ -1,16 +1,22 @@
+// Derives a scenario from a seed: the topology, the settings, the clocks and the faults.
+
 import type { CoreConfig } from '../../../sentinel/index.js';
-import { createSeededRandom, type SeededRandom } from '../model/seeded-random.js';
-import { drawFaults, type PlannedFault } from './fault-mix.js';
+import { SeededRandom } from '../model/seeded-random.js';
+import { drawFaults, type PlannedFault } from './random-faults.js';
 import type { Clock } from '../model/host.js';
-import { actedOnAtHome } from './acted-on-at-home.js';
-import { drawLastFaults } from './last-faults.js';
-import { memberChanges } from './member-changes.js';
-import { withOldState } from './old-state.js';
-import { withFence, type Fence } from './fences.js';
-import { synchronous } from './synchronous.js';
-import { withPolicies, withTokens } from './policies.js';
-import type { ReplicaRule } from '../model/replica-rule.js';
-import { drawLastingTrouble, type LastingTrouble } from './lasting-trouble.js';
+import {
+  withLocalActions,
+  withMemberChanges,
+  withOldState,
+  withFence,
+  withSynchronousCommits,
+  withPolicies,
+  withTokens,
+  type Fence,
+} from './variants.js';
+import { drawTargetedFaults } from './targeted-faults.js';
+import type { ReplicaRule } from '../model/model-server.js';
+import { drawPersistentFault, type PersistentFault } from './persistent-faults.js';
 
 /** The seed determines everything that these options leave open. */
 export interface ScenarioOptions {
@@ -22,7 +28,7 @@ export interface ScenarioOptions {
   /** Hosts are added and removed. */
   readonly hasMemberChanges?: boolean;
   /** Only a server's local monitor can act on it. */
-  readonly isActedOnAtHome?: boolean;
+  readonly hasLocalActions?: boolean;
   /** Commits wait for replicas. Implies `hasLocalActions`. */
   readonly isSynchronous?: boolean;
   /** Groups have `confirm_delay` and manual rejoin; operators pause failovers, drain hosts and set clocks. */
@@ -31,9 +37,9 @@ export interface ScenarioOptions {
   readonly hasTokens?: boolean;
   /** What stops a master whose monitor is dead; requires leases. Default: only its replica rule. */
   readonly fence?: Fence;
-  /** Clock rates may differ by more than the margin covers. */
-  readonly hasWildClocks: boolean;
-  /** The seed also chooses the kind of world, overriding the options above. */
+  /** Clock drift may exceed the lease margin. */
+  readonly hasExcessiveDrift: boolean;
+  /** The seed also chooses the kind of world, such as arbiters or synchronous commits. */
   readonly isMixed?: boolean;
 }
 
@@ -46,32 +52,32 @@ export interface Scenario {
   readonly settings: Partial<CoreConfig>;
   readonly hasWatchdog?: boolean;
   /** Per-host overrides of `settings`, in host order. */
-  readonly ownSettings: readonly Partial<CoreConfig>[];
+  readonly hostSettings: readonly Partial<CoreConfig>[];
   /** Null without leases. */
   readonly replicaRule: ReplicaRule | null;
   /** The delay of each server's replication stream, in host order. */
   readonly streamMs: readonly number[];
   /** Whether restarted servers still report their ancestor. */
-  readonly remembersOrigin: boolean;
+  readonly reportsAncestor: boolean;
   readonly clocks: readonly Clock[];
   /** The indexes of the servers with priority 0. */
-  readonly exempt: readonly number[];
+  readonly neverPromoted: readonly number[];
   readonly writeEveryMs: number;
   readonly faults: readonly PlannedFault[];
   /** Begins after all other faults have ended; null for none. */
-  readonly lastingTrouble: LastingTrouble | null;
+  readonly persistentFault: PersistentFault | null;
 }
 
 /**
  * The maximum drift of a clock. Two clocks can differ by twice this, which the margin of a tenth of the lease covers.
  */
-const RATE_SPREAD = 0.05;
+const MAX_DRIFT = 0.05;
 
 /** The number of monitors, weighted by repetition. */
 const SIZES = [2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 5, 5, 6, 7];
 
 /** Up to six times the drift that the margin covers. */
-const WILD_SPREAD = 0.3;
+const EXCESSIVE_DRIFT = 0.3;
 
 /** In a mixed run, consecutive seeds cycle through these. */
 const KINDS: readonly Partial<ScenarioOptions>[] = [
@@ -79,14 +85,14 @@ const KINDS: readonly Partial<ScenarioOptions>[] = [
   { hasMemberChanges: true },
   { hasLeases: false },
   {},
-  { isActedOnAtHome: true },
+  { hasLocalActions: true },
   { hasMemberChanges: true },
   {},
   { hasArbiters: true },
   {},
   {},
   { isSynchronous: true },
-  { hasMemberChanges: true, isActedOnAtHome: true },
+  { hasMemberChanges: true, hasLocalActions: true },
   { isSynchronous: true, hasMemberChanges: true },
   { hasPolicies: true },
   { hasTokens: true },
@@ -97,9 +103,9 @@ const MIXED_FENCES: readonly Fence[] = ['watchdog', 'none', 'watchdog', 'power']
 
 export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
   const options = given.isMixed === true ? { ...given, ...mixedOptions(seed) } : given;
-  const { isSynchronous = false, hasPolicies = false, hasTokens = false, isActedOnAtHome = false } = options;
-  let scenario = drawPlain(seed, { ...options, isActedOnAtHome: isActedOnAtHome || isSynchronous || hasTokens });
-  if (isSynchronous) scenario = synchronous(scenario);
+  const { isSynchronous = false, hasPolicies = false, hasTokens = false, hasLocalActions = false } = options;
+  let scenario = drawPlain(seed, { ...options, hasLocalActions: hasLocalActions || isSynchronous || hasTokens });
+  if (isSynchronous) scenario = withSynchronousCommits(scenario);
   if (hasTokens) scenario = withTokens(scenario);
   return withFence(hasPolicies ? withPolicies(scenario) : scenario, options.fence ?? 'none');
 }
@@ -114,21 +120,21 @@ function drawPlain(seed: number, options: ScenarioOptions): Scenario {
   // New voters would not remember what a stale state file is missing.
   const isKnown = options.hasMemberChanges !== true;
   const drawn = isKnown ? { ...world, faults: withOldState(world) } : world;
-  const scenario = options.isActedOnAtHome === true ? { ...drawn, ...actedOnAtHome(drawn) } : drawn;
+  const scenario = options.hasLocalActions === true ? { ...drawn, ...withLocalActions(drawn) } : drawn;
   if (options.hasMemberChanges !== true) return scenario;
   return {
     ...scenario,
-    ...memberChanges(scenario),
+    ...withMemberChanges(scenario),
     settings: { ...scenario.settings, quorum: null },
-    lastingTrouble: null,
+    persistentFault: null,
   };
 }
 
 function drawWorld(seed: number, options: ScenarioOptions): Scenario {
-  const random = createSeededRandom(seed);
+  const random = new SeededRandom(seed);
   const monitors = options.monitors ?? random.pick(options.hasArbiters ? SIZES.filter((size) => size > 2) : SIZES);
   const servers = Math.min(monitors, options.servers ?? drawServers(random, monitors, options.hasArbiters));
-  const { downAfterMs, rebootAfterMs, lengthMs, replicaTimeoutMs } = drawTimes(random, seed);
+  const { downAfterMs, rebootAfterMs, lengthMs, replicaTimeoutMs } = drawTimeouts(random, seed);
   const marginMs = Math.max(100, lengthMs / 10);
   const lease = options.hasLeases ? { lengthMs, marginMs, unfenceableMs: replicaTimeoutMs + 500 } : null;
   const majority = Math.floor(monitors / 2) + 1;
@@ -147,19 +153,19 @@ function drawWorld(seed: number, options: ScenarioOptions): Scenario {
       maxLagBytes: random.pick([0, 500, 2000]),
       minHealthyReplicas: lease === null ? 0 : null,
     },
-    ownSettings: drawOwnSettings(random, { monitors, downAfterMs, lease }),
-    replicaRule: lease === null ? null : { least: minHealthyReplicas, withinMs: replicaTimeoutMs },
+    hostSettings: drawHostSettings(random, { monitors, downAfterMs, lease }),
+    replicaRule: lease === null ? null : { minReplicas: minHealthyReplicas, withinMs: replicaTimeoutMs },
     streamMs: Array.from({ length: servers }, () => random.pick([0, 0, 2, 20])),
-    remembersOrigin: random.chance(300),
-    clocks: drawClocks(random, monitors, options.hasWildClocks),
-    exempt: servers > 2 && random.chance(100) ? [random.between(1, servers - 1)] : [],
+    reportsAncestor: random.chance(300),
+    clocks: drawClocks(random, monitors, options.hasExcessiveDrift),
+    neverPromoted: servers > 2 && random.chance(100) ? [random.between(1, servers - 1)] : [],
     writeEveryMs: random.between(20, 60),
-    faults: [...drawFaults(random, size), ...drawLastFaults(seed, size)],
-    lastingTrouble: random.chance(400) ? drawLastingTrouble(random, monitors) : null,
+    faults: [...drawFaults(random, size), ...drawTargetedFaults(seed, size)],
+    persistentFault: random.chance(400) ? drawPersistentFault(random, monitors) : null,
   };
 }
 
-interface Times {
+interface Timeouts {
   readonly downAfterMs: number;
   readonly rebootAfterMs: number;
   /** The length of a lease. */
@@ -169,24 +175,29 @@ interface Times {
 }
 
 /** The product's defaults. */
-const DEFAULT_TIMES: Times = { downAfterMs: 5000, rebootAfterMs: 50_000, lengthMs: 5000, replicaTimeoutMs: 10_000 };
+const DEFAULT_TIMEOUTS: Timeouts = {
+  downAfterMs: 5000,
+  rebootAfterMs: 50_000,
+  lengthMs: 5000,
+  replicaTimeoutMs: 10_000,
+};
 
 /** Most worlds have short timeouts, so that more happens in them. One in seven has the defaults. */
-function drawTimes(random: SeededRandom, seed: number): Times {
+function drawTimeouts(random: SeededRandom, seed: number): Timeouts {
   const short = {
     downAfterMs: random.pick([500, 1000, 1000, 2000]),
     rebootAfterMs: 10_000,
     lengthMs: random.pick([500, 1000, 1000, 2000, 3000]),
     replicaTimeoutMs: random.pick([1000, 2000]),
   };
-  return createSeededRandom(seed + TIMES_DICE).chance(150) ? DEFAULT_TIMES : short;
+  return new SeededRandom(seed + TIMEOUTS_SALT).chance(150) ? DEFAULT_TIMEOUTS : short;
 }
 
 /** A separate random sequence for choosing the defaults. */
-const TIMES_DICE = 32_452_843;
+const TIMEOUTS_SALT = 32_452_843;
 
 /** Configurations can differ between hosts, as they do while an operator edits them one at a time. */
-function drawOwnSettings(
+function drawHostSettings(
   random: SeededRandom,
   { monitors, downAfterMs, lease }: Pick<CoreConfig, 'downAfterMs' | 'lease'> & { monitors: number },
 ): readonly Partial<CoreConfig>[] {
@@ -206,11 +217,11 @@ function drawServers(random: SeededRandom, monitors: number, hasArbiters: boolea
 }
 
 /** Extreme drift finds the most bugs, so one clock is often as slow as allowed and all others as fast as allowed. */
-function drawClocks(random: SeededRandom, monitors: number, isWild: boolean): readonly Clock[] {
-  const spread = isWild ? WILD_SPREAD : RATE_SPREAD;
+function drawClocks(random: SeededRandom, monitors: number, isExcessive: boolean): readonly Clock[] {
+  const spread = isExcessive ? EXCESSIVE_DRIFT : MAX_DRIFT;
   const slowest = random.chance(500) ? random.roll(random.pick([1, monitors])) : null;
-  return Array.from({ length: monitors }, (_, place) => {
-    const opposed = place === slowest ? -spread : spread;
+  return Array.from({ length: monitors }, (_, index) => {
+    const opposed = index === slowest ? -spread : spread;
     const drift = slowest === null ? (random.roll(2001) / 1000 - 1) * spread : opposed;
     return { rate: 1 + drift, offsetMs: random.roll(1_000_000) };
   });

@@ -1,10 +1,12 @@
+// The write load. Clients write continuously to every writable server; writes to a hung server wait in its backlog.
+
 import type { World } from './world.js';
 
 /** The largest write, in bytes of the replication stream. */
 const MAX_BYTES = 120;
 
 export function startClients(world: World, periodMs: number): void {
-  const { agenda, random, servers } = world;
+  const { scheduler, random, servers } = world;
   const write = (): void => {
     for (const server of servers.values()) {
       const bytes = random.between(20, MAX_BYTES);
@@ -14,7 +16,7 @@ export function startClients(world: World, periodMs: number): void {
       if (server.isHung && server.isUp) server.clientBacklog.push(deliver);
       else deliver();
     }
-    agenda.later(periodMs, write);
+    scheduler.later(periodMs, write);
   };
-  agenda.later(periodMs, write);
+  scheduler.later(periodMs, write);
 }

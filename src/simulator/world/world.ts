@@ -1,3 +1,5 @@
+// A simulated cluster: monitors running the real core, model servers, a network and disks, all on one virtual clock.
+
 import {
   hostOf,
   monitorId,
@@ -10,14 +12,14 @@ import {
   type ServerId,
   type State,
 } from '../../../sentinel/index.js';
-import { Agenda } from '../model/agenda.js';
-import { createSeededRandom, type SeededRandom } from '../model/seeded-random.js';
-import { ExcuseBook, type Excuse } from '../model/excuses.js';
+import { Scheduler } from '../model/scheduler.js';
+import { SeededRandom } from '../model/seeded-random.js';
+import { ExcuseCounter, type Excuse } from '../model/excuses.js';
 import { newHost, type Clock, type Host } from '../model/host.js';
 import { ModelServer } from '../model/model-server.js';
 import { Network } from '../model/network.js';
 import { Processes } from './processes.js';
-import { tellAll, type BreakableRule, type Observer, type Observers, type Site } from '../model/site.js';
+import { combineObservers, type BreakableRule, type Observer, type Observers, type Cluster } from '../model/cluster.js';
 import type { Answer } from '../../texts/refusals.js';
 
 export interface WorldOptions {
@@ -34,13 +36,13 @@ export interface WorldOptions {
   readonly sabotage?: ReadonlySet<BreakableRule>;
   readonly hasWatchdog?: boolean;
   /** Creates the observers, before the first monitor starts. */
-  readonly watch?: readonly ((site: Site) => Observer)[];
+  readonly watch?: readonly ((cluster: Cluster) => Observer)[];
   /** Whether lines are written to `log`. */
   readonly isLogged?: boolean;
   /** Changes the servers before the first monitor starts. */
   readonly prepare?: (world: World) => void;
   /** Called after every event. */
-  readonly onMoment?: (world: World) => void;
+  readonly afterEvent?: (world: World) => void;
   /** Called before each effect. Returning `false` crashes the monitor instead. */
   readonly onEffect?: (monitor: MonitorId, effect: Effect) => boolean;
 }
@@ -48,9 +50,9 @@ export interface WorldOptions {
 /** The hosts are 10.0.0.5, 10.0.0.6 and so on, and are identified by the last octet. */
 const FIRST_HOST = 5;
 
-export class World implements Site {
+export class World implements Cluster {
   readonly seed: number;
-  readonly agenda = new Agenda();
+  readonly scheduler = new Scheduler();
   readonly network: Network;
   readonly random: SeededRandom;
   readonly servers: ReadonlyMap<ServerId, ModelServer>;
@@ -59,7 +61,7 @@ export class World implements Site {
   readonly hasWatchdog: boolean;
   readonly answers = new Map<string, Answer>();
   readonly log: string[] = [];
-  readonly excused = new ExcuseBook();
+  readonly excused = new ExcuseCounter();
   readonly observers: Observers;
   readonly processes: Processes;
   /** One line per effect of every monitor; null if disabled. */
@@ -73,8 +75,8 @@ export class World implements Site {
     this.seed = seed;
     this.sabotage = options.sabotage ?? new Set();
     this.hasWatchdog = options.hasWatchdog ?? false;
-    this.random = createSeededRandom(seed);
-    this.network = new Network(numbers(Math.max(monitors, servers)), createSeededRandom(seed + 1));
+    this.random = new SeededRandom(seed);
+    this.network = new Network(numbers(Math.max(monitors, servers)), new SeededRandom(seed + 1));
     this.servers = new Map(
       numbers(servers)
         .map((n) => new ModelServer(n))
@@ -90,7 +92,7 @@ export class World implements Site {
         return [host.monitor, host];
       }),
     );
-    this.observers = tellAll((options.watch ?? []).map((watch) => watch(this)));
+    this.observers = combineObservers((options.watch ?? []).map((watch) => watch(this)));
     this.processes = new Processes(this);
     for (const server of this.servers.values()) if (server !== this.server(5)) server.follow(this.server(5).id);
     this.server(5).restart('master');
@@ -100,7 +102,7 @@ export class World implements Site {
   }
 
   get now(): number {
-    return this.agenda.now;
+    return this.scheduler.now;
   }
 
   monitor(n: number): MonitorId {
@@ -150,8 +152,8 @@ export class World implements Site {
   heal(): void {
     this.network.heal();
     const hosts = [...this.hosts.values()];
-    for (const [place, host] of hosts.entries())
-      for (const other of hosts.slice(place + 1)) this.processes.link(host, other);
+    for (const [index, host] of hosts.entries())
+      for (const other of hosts.slice(index + 1)) this.processes.link(host, other);
   }
 
   request(n: number, id: string, change: Change): void {
@@ -170,8 +172,8 @@ export class World implements Site {
 
   run(ms: number): void {
     const untilMs = this.now + ms;
-    do this.#afterwards();
-    while (this.agenda.runNext(untilMs));
+    do this.#afterEvent();
+    while (this.scheduler.runNext(untilMs));
     this.#replicate();
   }
 
@@ -203,17 +205,17 @@ export class World implements Site {
   #membersFor(self: MonitorId): { self: MonitorId; servers: readonly ServerId[]; voters: readonly MonitorId[] } {
     const [servers, voters] = [[...this.servers.keys()], [...this.hosts.keys()]];
     const { members = voters.length } = this.#options;
-    const place = voters.indexOf(self);
-    const isIn = (n: number): boolean => n < members || n === place;
+    const index = voters.indexOf(self);
+    const isIn = (n: number): boolean => n < members || n === index;
     return { self, servers: servers.filter((_, n) => isIn(n)), voters: voters.filter((_, n) => isIn(n)) };
   }
 
   survives(host: Host, effect: Effect): boolean {
-    if (ABOUT_LINKS.has(effect.kind)) return true;
+    if (LINK_EFFECTS.has(effect.kind)) return true;
     this.trace?.push(`${this.now} ${host.monitor} ${JSON.stringify(effect)}`);
-    if (host.effectsToLive !== null && isNoticed(effect)) host.effectsToLive -= 1;
-    const isSpared = this.#options.onEffect?.(host.monitor, effect) !== false;
-    if (isSpared && (host.effectsToLive === null || host.effectsToLive >= 0)) return true;
+    if (host.effectsUntilCrash !== null && isVisible(effect)) host.effectsUntilCrash -= 1;
+    const isAllowed = this.#options.onEffect?.(host.monitor, effect) !== false;
+    if (isAllowed && (host.effectsUntilCrash === null || host.effectsUntilCrash >= 0)) return true;
     this.note(host, () => `dies before ${effect.kind === 'send' ? `send ${effect.message.kind}` : effect.kind}`);
     this.processes.kill(host);
     return false;
@@ -228,16 +230,16 @@ export class World implements Site {
     this.log.push(`${Math.round(this.now)} ${host === null ? '-' : hostOf(host.monitor)} ${text()}`);
   }
 
-  #afterwards(): void {
+  #afterEvent(): void {
     this.#replicate();
-    this.observers.onMoment();
-    this.#options.onMoment?.(this);
+    this.observers.afterEvent();
+    this.#options.afterEvent?.(this);
   }
 
   #replicate(): void {
     for (const server of this.servers.values()) {
       server.now = this.now;
-      if (this.hasWatchdog) this.network.stopPort(server.n, this.now >= server.passesUntilMs);
+      if (this.hasWatchdog) this.network.blockPort(server.n, this.now >= server.passesUntilMs);
     }
     for (const server of this.servers.values()) {
       if (server.role === 'master') continue;
@@ -249,7 +251,7 @@ export class World implements Site {
 }
 
 function numbers(count: number): readonly number[] {
-  return Array.from({ length: count }, (_, place) => FIRST_HOST + place);
+  return Array.from({ length: count }, (_, index) => FIRST_HOST + index);
 }
 
 /** The core does not know the rule that belongs to the pipeline. */
@@ -258,9 +260,9 @@ function coreRules(all: ReadonlySet<BreakableRule>): NonNullable<CoreConfig['sab
 }
 
 /** Effects that touch only the monitor's own sockets. Crashes are never injected before these. */
-const ABOUT_LINKS: ReadonlySet<string> = new Set(['link', 'unlink', 'contact', 'detach']);
+const LINK_EFFECTS: ReadonlySet<string> = new Set(['link', 'unlink', 'contact', 'detach']);
 
-function isNoticed(effect: Effect): boolean {
+function isVisible(effect: Effect): boolean {
   if (effect.kind === 'probe' || effect.kind === 'event') return false;
   return effect.kind !== 'send' || effect.message.kind !== 'heartbeat';
 }

@@ -1,3 +1,5 @@
+// The default scenario options for tests.
+
 import type { ScenarioOptions } from '../../../src/simulator/scenario/scenario.js';
 
 /** Worlds of any size, with leases. */
@@ -6,5 +8,5 @@ export const ANY_WORLD: ScenarioOptions = {
   servers: null,
   hasArbiters: false,
   hasLeases: true,
-  hasWildClocks: false,
+  hasExcessiveDrift: false,
 };

@@ -1,3 +1,6 @@
+// A harness for the core of a single monitor: a test feeds it inputs and inspects its effects. Also has builders for
+// records, reports and heartbeats.
+
 import { create, inspect, step, takeEffects, tick } from '../../../sentinel/core.js';
 import { smallGroup, type CoreConfig } from '../../../sentinel/model/config.js';
 import type { Effect } from '../../../sentinel/model/effect.js';
@@ -75,7 +78,7 @@ export const NO_LEASE = {
   virtualAddressNotes: [],
 } as const;
 
-export function beatOf(change: Partial<Heartbeat> = {}): Heartbeat {
+export function heartbeatOf(change: Partial<Heartbeat> = {}): Heartbeat {
   const views = [viewOf(S(5), { role: 'master', follows: null }), viewOf(S(6)), viewOf(S(7))];
   const version = { epoch: E(1), version: 1 };
   const quick = { kind: 'heartbeat', seq: 7, everyMs: 0, echoes: [], diskMs: 0, lateMs: 0, master: S(5) } as const;
@@ -109,7 +112,7 @@ export class Lab {
   }
 
   /** A monitor that is linked to all peers and has probed every server as healthy. */
-  static well(options: LabOptions = {}): Lab {
+  static healthy(options: LabOptions = {}): Lab {
     const lab = new Lab(options);
     lab.meet();
     lab.seeAll();
@@ -140,16 +143,16 @@ export class Lab {
   }
 
   /** Advances time while the peers keep sending heartbeats and the servers keep responding. */
-  passWell(ms: number): this {
+  passHealthy(ms: number): this {
     for (let left = ms; left > 0; left -= 50) {
       tick(this.state, this.now + Math.min(50, left));
-      this.meet().answerLooks();
+      this.meet().answerProbes();
     }
     return this;
   }
 
   /** Answers the pending probes with each server's previous report. */
-  answerLooks(): this {
+  answerProbes(): this {
     for (const [server, { report, askedAtMs, isDown }] of this.state.serverHealth) {
       if (report === null || askedAtMs === null || isDown) continue;
       const depth = this.wanted('probe').findLast((effect) => effect.server === server)?.depth;
@@ -160,9 +163,9 @@ export class Lab {
 
   meet(...beats: readonly Partial<Heartbeat>[]): this {
     const peers = [5, 6, 7].filter((n) => M(n) !== this.state.config.self);
-    for (const [place, n] of peers.entries()) {
+    for (const [index, n] of peers.entries()) {
       if (this.state.peers.get(M(n))?.isLinked !== true) this.feed({ kind: 'linked', peer: M(n) });
-      this.hear(n, beatOf(beats[place]));
+      this.hear(n, heartbeatOf(beats[index]));
     }
     return this;
   }
@@ -186,7 +189,7 @@ export class Lab {
 
   ask(change: Change, id = 'r'): this {
     this.feed({ kind: 'requested', id, change });
-    return this.answerLooks();
+    return this.answerProbes();
   }
 
   /** Returns and clears the effects since the last call. */

@@ -1,9 +1,11 @@
+// Drives a `Lab` into each state of leadership.
+
 import type { LeadershipState } from '../../../sentinel/state/leadership.js';
-import { E, Lab, M, S, at, beatOf, recordOf, reportOf, groupStateOf, viewOf, type LabOptions } from './lab.js';
+import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf, type LabOptions } from './lab.js';
 import type { Action } from '../../../sentinel/model/action.js';
 
 /** The steps of a switchover from server 5 to 6, each with a function that completes it. */
-const MOVE: readonly (readonly [LeadershipState, (lab: Lab) => void])[] = [
+const SWITCHOVER: readonly (readonly [LeadershipState, (lab: Lab) => void])[] = [
   ['idle', (lab) => lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] })],
   ['campaigning', (lab) => vote(lab, true)],
   ['recording', (lab) => stored(lab.pass(5))],
@@ -17,9 +19,9 @@ const MOVE: readonly (readonly [LeadershipState, (lab: Lab) => void])[] = [
 ];
 
 /** The master's local monitor, leading a switchover that has reached `state`. */
-export function inMove(state: LeadershipState, settings: LabOptions['settings'] = {}): Lab {
-  const lab = Lab.well({ self: 5, settings });
-  for (const [step, act] of MOVE) {
+export function inSwitchover(state: LeadershipState, settings: LabOptions['settings'] = {}): Lab {
+  const lab = Lab.healthy({ self: 5, settings });
+  for (const [step, act] of SWITCHOVER) {
     if (lab.leadership !== step) throw new Error(`${lab.leadership} instead of ${step}`);
     if (step === state) return lab;
     act(lab);
@@ -28,10 +30,10 @@ export function inMove(state: LeadershipState, settings: LabOptions['settings'] 
 }
 
 /** The group state names the new master, but its local monitor has not yet reported it writable. */
-export function inOpening(): Lab {
+export function inActivating(): Lab {
   const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 2000 };
-  const lab = Lab.well({ self: 5, settings: { lease } }).passWell(1100);
-  for (const [step, act] of MOVE.slice(0, -1)) {
+  const lab = Lab.healthy({ self: 5, settings: { lease } }).passHealthy(1100);
+  for (const [step, act] of SWITCHOVER.slice(0, -1)) {
     if (lab.leadership !== step) throw new Error(`${lab.leadership} instead of ${step}`);
     act(lab);
   }
@@ -40,19 +42,19 @@ export function inOpening(): Lab {
 
 /** The new master's local monitor died before unfencing it, so this monitor does. */
 export function inUnfencing(): Lab {
-  const lab = inOpening().feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+  const lab = inActivating().feed({ kind: 'unlinked', peer: M(6), isClosed: true });
   return lab.see(6, reportOf('master', { isFenced: true }));
 }
 
 /** The switchover is being rolled back. */
-export function inReturn(): Lab {
-  const lab = inMove('holding');
+export function inRollback(): Lab {
+  const lab = inSwitchover('holding');
   failed(lab, 'hold', 5);
   return lab;
 }
 
 /** Waits for its turn to write the first group state. Only server 5 claims to be a master. */
-export function inSearch(): Lab {
+export function inBootstrap(): Lab {
   const lab = new Lab({ self: 6, record: recordOf({ groupState: null, promised: E(0), votedFor: null }) });
   lab.meet({ version: null }, { version: null }).seeAll();
   for (let n = 0; n < 3; n++) lab.pass(10).seeAll();
@@ -61,10 +63,10 @@ export function inSearch(): Lab {
 
 /** A monitor that was elected because the master is down. */
 export function inFailover(settings: LabOptions['settings'] = {}): Lab {
-  const lab = Lab.well({ self: 6, settings });
+  const lab = Lab.healthy({ self: 6, settings });
   for (let n = 0; n < 20 && lab.leadership !== 'campaigning'; n++) {
     lab.see(5, { kind: 'refused' });
-    mourn(lab);
+    reportMasterDown(lab);
     lab.seeReplicas().pass(50);
   }
   vote(lab, true);
@@ -81,15 +83,18 @@ export function inConfirming(): Lab {
 /** That local monitor has died, so its host is being powered off. */
 export function inFencing(): Lab {
   const lab = inConfirming().feed({ kind: 'unlinked', peer: M(5), isClosed: true });
-  for (let n = 0; n < 20 && lab.leadership === 'confirming'; n++) lab.pass(50).hear(7, beatUnderPlan(lab));
+  for (let n = 0; n < 20 && lab.leadership === 'confirming'; n++) lab.pass(50).hear(7, heartbeatUnderPlan(lab));
   return lab;
 }
 
 /** The heartbeat of a peer that has this monitor's group state and considers server 5 down. */
-export function beatUnderPlan({ state }: Lab, more: Parameters<typeof beatOf>[0] = {}): ReturnType<typeof beatOf> {
+export function heartbeatUnderPlan(
+  { state }: Lab,
+  more: Parameters<typeof heartbeatOf>[0] = {},
+): ReturnType<typeof heartbeatOf> {
   const { epoch, version } = state.record.groupState ?? groupStateOf();
   const views = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
-  return beatOf({ views, version: { epoch, version }, promised: epoch, durableEpoch: epoch, ...more });
+  return heartbeatOf({ views, version: { epoch, version }, promised: epoch, durableEpoch: epoch, ...more });
 }
 
 export function vote(lab: Lab, isGranted: boolean): void {
@@ -127,8 +132,8 @@ export function depose(lab: Lab): void {
 }
 
 /** All monitors, including this one, consider server 5 down. */
-export function mourn(lab: Lab): void {
+export function reportMasterDown(lab: Lab): void {
   const views = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
-  for (const n of [5, 6, 7]) if (lab.state.config.self !== `10.0.0.${n}:26379`) lab.hear(n, beatOf({ views }));
+  for (const n of [5, 6, 7]) if (lab.state.config.self !== `10.0.0.${n}:26379`) lab.hear(n, heartbeatOf({ views }));
   lab.see(5, { kind: 'refused' });
 }

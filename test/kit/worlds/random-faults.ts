@@ -1,9 +1,11 @@
+// Generates sequences of faults with fast-check and runs them in a simulated world.
+
 import * as fc from 'fast-check';
-import { watchBallots } from '../../../src/simulator/checkers/ballots.js';
-import { watchClaims } from '../../../src/simulator/checkers/claims.js';
+import { watchElections } from '../../../src/simulator/checkers/elections.js';
+import { watchDurability } from '../../../src/simulator/checkers/durability.js';
 import { watchMembers } from '../../../src/simulator/checkers/members.js';
 import { watchPromotions } from '../../../src/simulator/checkers/promotions.js';
-import { HOST_FAULTS, happen, repair, type Fault } from '../../../src/simulator/scenario/faults.js';
+import { HOST_FAULTS, injectFault, repair, type Fault } from '../../../src/simulator/scenario/faults.js';
 import { World, type WorldOptions } from '../../../src/simulator/world/world.js';
 
 export interface FaultPlan {
@@ -12,7 +14,12 @@ export interface FaultPlan {
 }
 
 /** The checkers that the core's tests run in every world. */
-export const WATCH: NonNullable<WorldOptions['watch']> = [watchBallots, watchClaims, watchPromotions, watchMembers];
+export const CORE_CHECKERS: NonNullable<WorldOptions['watch']> = [
+  watchElections,
+  watchDurability,
+  watchPromotions,
+  watchMembers,
+];
 
 /** Options for fast-check: this fraction of 60 fixed plans, or of `CORE_RUNS` random ones if that is set. */
 export function runs(part: number): { readonly numRuns: number; readonly seed?: number } {
@@ -23,12 +30,12 @@ export function runs(part: number): { readonly numRuns: number; readonly seed?: 
 /** Up to `length` random faults, at random intervals. */
 export function plans(hosts: number, length: number): fc.Arbitrary<FaultPlan> {
   const n = fc.integer({ min: 5, max: 4 + hosts });
-  const all = Array.from({ length: hosts }, (_, place) => place + 5);
+  const all = Array.from({ length: hosts }, (_, index) => index + 5);
   const order = fc.shuffledSubarray(all, { minLength: hosts, maxLength: hosts });
   const faults: readonly [number, fc.Arbitrary<Fault>][] = [
-    [10, fc.record({ kind: fc.constantFrom(...HOST_FAULTS.filter((kind) => kind !== 'returnEmpty')), n })],
+    [10, fc.record({ kind: fc.constantFrom(...HOST_FAULTS.filter((kind) => kind !== 'restartEmpty')), n })],
     [2, fc.record({ kind: fc.constantFrom('cutPair', 'cutOneWay', 'flap'), n, m: n })],
-    [1, fc.record({ kind: fc.constant('part'), side: fc.subarray(all) })],
+    [1, fc.record({ kind: fc.constant('partition'), side: fc.subarray(all) })],
     [1, fc.record({ kind: fc.constant('crashAt'), n, effects: fc.nat(12) })],
     [3, fc.record({ kind: fc.constant('order'), n, order })],
     [1, fc.record({ kind: fc.constant('lag'), n, bytes: fc.nat(3000) })],
@@ -39,7 +46,7 @@ export function plans(hosts: number, length: number): fc.Arbitrary<FaultPlan> {
         delayMs: fc.integer({ min: 1, max: 100 }),
         jitterMs: fc.nat(80),
         lossPerMille: fc.nat(150),
-        doublePerMille: fc.nat(100),
+        duplicatePerMille: fc.nat(100),
       }),
     ],
     [2, fc.constant({ kind: 'heal' })],
@@ -52,12 +59,12 @@ export function plans(hosts: number, length: number): fc.Arbitrary<FaultPlan> {
 }
 
 /** Runs the plan in a new world, and then ends all faults. */
-export function live(plan: FaultPlan, options: WorldOptions, isTraced = false): World {
-  const world = new World({ watch: WATCH, ...options, seed: plan.seed });
+export function runPlan(plan: FaultPlan, options: WorldOptions, isTraced = false): World {
+  const world = new World({ watch: CORE_CHECKERS, ...options, seed: plan.seed });
   if (isTraced) world.trace = [];
   world.run(500);
-  for (const [place, { fault, thenMs }] of plan.events.entries()) {
-    happen(world, fault, place);
+  for (const [index, { fault, thenMs }] of plan.events.entries()) {
+    injectFault(world, fault, index);
     world.run(thenMs);
   }
   repair(world);

@@ -1,6 +1,9 @@
+// Reads, runs and rewrites scenario files. A file consists of blocks of commands, each followed by `----` and its
+// expected output.
+
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createStage } from './scenario-stage.js';
+import { Interpreter } from './scenario-interpreter.js';
 
 export interface Scenario {
   readonly path: string;
@@ -23,8 +26,8 @@ export function readScenarios(folder: string): readonly Scenario[] {
 
 /** Plays all blocks in one world. Returns each block with its actual output. */
 export function play(scenario: Scenario): readonly (Block & { readonly actual: string })[] {
-  const stage = createStage();
-  return scenario.blocks.map((block) => ({ ...block, actual: stage.perform(block.lines) }));
+  const interpreter = new Interpreter();
+  return scenario.blocks.map((block) => ({ ...block, actual: interpreter.run(block.lines) }));
 }
 
 /** Replaces the expected output in the file with the actual output. */

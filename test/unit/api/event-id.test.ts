@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { EventData } from '../../../sentinel/index.js';
 import { createEventIds } from '../../../src/api/event-id.js';
-import { eventsOfTwoFailovers } from '../../kit/worlds/two-failovers.js';
+import { eventsOfTwoFailovers } from '../../kit/worlds/recording-world.js';
 import { E, M, S } from '../../kit/worlds/lab.js';
 
 const AT = { atUnixMs: 1000, version: { epoch: E(3), version: 7 }, master: S(5) };

@@ -15,7 +15,7 @@ describe('ts switchover and ts failover', () => {
 
   beforeEach(async () => {
     bed = await startHttpBed();
-    const { state } = Lab.well({ self: 5 });
+    const { state } = Lab.healthy({ self: 5 });
     bed.supervisor.preview = (_group, change) => previewOf(state, change);
     asked = ['--monitor', `127.0.0.1:${bed.server.port}`];
   });
@@ -112,7 +112,7 @@ describe('ts switchover and ts failover', () => {
   it('--at does not wait if the user may not make changes', async () => {
     await bed.server.close();
     bed = await startHttpBed({ secret: 'a secret that this user cannot read' });
-    bed.supervisor.preview = (_group, change) => previewOf(Lab.well({ self: 5 }).state, change);
+    bed.supervisor.preview = (_group, change) => previewOf(Lab.healthy({ self: 5 }).state, change);
     const { stderr } = await ts(['switchover', '--at', '03:00', '--monitor', `127.0.0.1:${bed.server.port}`]);
     expect(stderr).to.include('[E_UNAUTHORIZED]').and.not.include('Waiting until');
   });

@@ -34,13 +34,13 @@ describe('ts simulate', () => {
 });
 
 describe('npm run simulate', () => {
-  it('reports a broken rule with the seed, the command that repeats it and the end of the trace, and exits with 1', async () => {
+  it('reports a violation with its seed, a replay command and the end of the trace, and exits with 1', async () => {
     const words = ['--without', 'persist-before-send', '--monitors', '3', '--from', '7'];
     const { code, stderr } = await tool('--seeds', '2', ...words);
     expect(code).to.equal(1);
     const [head = '', repeat = '', ...trace] = stderr.trim().split('\n');
-    expect(trace.pop()).to.equal('broken: 7 (disk-before-word), 8 (disk-before-word)');
-    expect(head).to.match(/^seed 7 breaks disk-before-word: m\d: /);
+    expect(trace.pop()).to.equal('failed seeds: 7 (persist-before-send), 8 (persist-before-send)');
+    expect(head).to.match(/^seed 7 violates persist-before-send: m\d: /);
     expect(repeat).to.equal(
       'reproduce with: npm run simulate -- --seed 7 --monitors 3 --without persist-before-send --trace',
     );
@@ -67,14 +67,14 @@ describe('npm run simulate', () => {
   it('explores a small world state by state', async () => {
     const { code, stdout } = await tool('--exhaustive', '--budget', '3000');
     expect(code).to.equal(0);
-    expect(stdout).to.match(/^host cut off, one delay: \d+ states, complete, \d+ moves deep, \d+ states\/s$/m);
+    expect(stdout).to.match(/^host cut off, one delay: \d+ states, complete, \d+ steps deep, \d+ states\/s$/m);
   });
 
   it('finds a violation that the test has planted in the small world, and shows the steps that lead to it', async () => {
     const { code, stdout } = await tool('--exhaustive', '--budget', '1200', '--without', 'group-state-on-majority');
     expect(code).to.equal(1);
     expect(stdout)
-      .to.include('breaks group-state-before-promotion: m6 promotes s6')
+      .to.include('violates group-state-before-promotion: m6 promotes s6')
       .and.to.include('\n  m6>m7 voteRequest\n');
   });
 

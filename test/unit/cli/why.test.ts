@@ -11,7 +11,7 @@ describe('ts why', () => {
 
   beforeEach(async () => {
     bed = await startHttpBed();
-    bed.supervisor.forecast = () => forecast(Lab.well().state);
+    bed.supervisor.forecast = () => forecast(Lab.healthy().state);
     asked = ['why', '--monitor', `127.0.0.1:${bed.server.port}`];
   });
 
@@ -47,7 +47,7 @@ total       2.7 s      -
   });
 
   it('reports by how much a replica is too far behind', async () => {
-    const { state } = Lab.well({ record: recordOf({ highWaterMark: at(9000) }) });
+    const { state } = Lab.healthy({ record: recordOf({ highWaterMark: at(9000) }) });
     bed.supervisor.forecast = () => forecast(state);
     const { stdout } = await ts(asked);
     expect(stdout).to.include('cannot take over: it is missing 8 KB of writes, and max_lag allows 1 KB\n');

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { hasOneMaster, isWell } from '../../../src/simulator/model/group-health.js';
+import { hasOneMaster, isHealthy } from '../../../src/simulator/model/group-health.js';
 import { World } from '../../../src/simulator/world/world.js';
 import { E, Lab, M, S, at, reportOf } from '../../kit/worlds/lab.js';
 
@@ -9,7 +9,7 @@ describe('a master that lost its lease because of an election that nobody won', 
   it('is confirmed by its local monitor, in a higher epoch than the voters have promised', () => {
     const lab = fenced();
     lab.meet({ promised: E(3) }, { promised: E(3) });
-    for (let n = 0; n < 4; n++) lab.pass(30).answerLooks();
+    for (let n = 0; n < 4; n++) lab.pass(30).answerProbes();
     expect(lab.sent('voteRequest')[0]).to.include({ epoch: 4, purpose: 'change' });
     for (const n of [6, 7]) lab.hear(n, { ...VOTE, promised: E(4) });
     const [write] = lab.sent('write');
@@ -18,14 +18,14 @@ describe('a master that lost its lease because of an election that nobody won', 
 
   it('is not confirmed while no voter has promised a later epoch', () => {
     const lab = fenced();
-    for (let n = 0; n < 8; n++) lab.meet().pass(30).answerLooks();
+    for (let n = 0; n < 8; n++) lab.meet().pass(30).answerProbes();
     expect(lab.sent('voteRequest')).to.deep.equal([]);
   });
 
   it('is confirmed although voters find it down, because it has been fenced for a long time', () => {
-    const lab = Lab.well({ self: 6, settings: { lease, quorum: 1 } }).passWell(1600);
+    const lab = Lab.healthy({ self: 6, settings: { lease, quorum: 1 } }).passHealthy(1600);
     lab.see(5, reportOf('master', { isFenced: true }));
-    for (let n = 0; n < 40 && !lab.state.isOdown; n++) lab.pass(50).meet().answerLooks();
+    for (let n = 0; n < 40 && !lab.state.isOdown; n++) lab.pass(50).meet().answerProbes();
     expect(lab.state.isOdown).to.equal(true);
     lab.take();
     lab.hear(5, { kind: 'voteRequest', epoch: E(9), purpose: 'change', groupState: null });
@@ -39,10 +39,10 @@ describe('a master that lost its lease because of an election that nobody won', 
       settings: { lease, quorum: 2 },
       prepare: (made) => {
         for (const server of made.servers.values())
-          Object.assign(server, { startsFenced: true, replicaRule: { least: 1, withinMs: 1000 } });
+          Object.assign(server, { startsFenced: true, replicaRule: { minReplicas: 1, withinMs: 1000 } });
       },
     });
-    world.runUntil('everything is well', () => isWell(world));
+    world.runUntil('everything is well', () => isHealthy(world));
     world.run(1000);
     for (const n of [6, 7]) {
       const message = { kind: 'voteRequest', epoch: E(3), purpose: 'change', groupState: null } as const;
@@ -50,14 +50,14 @@ describe('a master that lost its lease because of an election that nobody won', 
       world.feed(n, { kind: 'received', from: M(8), message });
     }
     world.runUntil('the lease is lost', () => !hasOneMaster(world), 3000);
-    world.runUntil('everything is well again', () => isWell(world), 3000);
+    world.runUntil('everything is well again', () => isHealthy(world), 3000);
     expect(world.server(5).isWritable).to.equal(true);
   });
 });
 
 describe('a master that was fenced after its local monitor had unfenced it', () => {
   it('is unfenced again', () => {
-    const lab = Lab.well({ self: 5, settings: { lease } }).passWell(300);
+    const lab = Lab.healthy({ self: 5, settings: { lease } }).passHealthy(300);
     lab.meet().hear(6, { kind: 'leased', seq: lab.state.pace.seq });
     ended(lab, 'unfence');
     lab.take();
@@ -81,8 +81,8 @@ const VOTE = {
 
 /** The master's local monitor after its lease has expired. The server is fenced, and everything else is healthy. */
 function fenced(): Lab {
-  const lab = Lab.well({ self: 5, settings: { lease } }).passWell(700);
-  for (let n = 0; n < 4; n++) lab.pass(30).answerLooks();
+  const lab = Lab.healthy({ self: 5, settings: { lease } }).passHealthy(700);
+  for (let n = 0; n < 4; n++) lab.pass(30).answerProbes();
   ended(lab, 'fence');
   const report = reportOf('master', { isFenced: true, position: at(1000) });
   lab.see(5, report);

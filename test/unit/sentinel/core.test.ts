@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { deadline, inspect, takeEffects, tick } from '../../../sentinel/core.js';
 import { E, Lab, M, S, recordOf, reportOf, groupStateOf } from '../../kit/worlds/lab.js';
 import { World } from '../../../src/simulator/world/world.js';
-import { agreedMaster, isWell } from '../../../src/simulator/model/group-health.js';
+import { agreedMaster, isHealthy } from '../../../src/simulator/model/group-health.js';
 
 describe('the core', () => {
   it('hands out its effects once', () => {
@@ -13,7 +13,7 @@ describe('the core', () => {
   });
 
   it('asks for its next tick in 2 to 250 ms', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     for (let n = 0; n < 50; n++) {
       const at = deadline(lab.state);
       expect(at).to.be.within(lab.now + 2, lab.now + 250);
@@ -27,31 +27,31 @@ describe('the core', () => {
       let ticks = 0;
       for (const untilMs = lab.now + 10_000; lab.now < untilMs; ticks++) {
         tick(lab.state, deadline(lab.state));
-        lab.meet().answerLooks().answerLooks();
+        lab.meet().answerProbes().answerProbes();
       }
       return ticks;
     }
     const settings = { downAfterMs: 5000, localProbeFactor: 3 };
 
     it('wakes up only for the probes of that server, and does everything else then', () => {
-      const lab = Lab.well({ settings }).passWell(2000);
+      const lab = Lab.healthy({ settings }).passHealthy(2000);
       // This probe puts the third server out of step.
       lab.pass(150).feed({ kind: 'connectionLost', server: S(7) });
-      lab.answerLooks().take();
+      lab.answerProbes().take();
       expect(countTicks(lab)).to.be.within(24, 26);
       expect(lab.wanted('probe').filter(({ server }) => server === S(7)).length).to.be.within(8, 9);
       expect(lab.sent('heartbeat').length / 2).to.be.within(8, 9);
     });
 
     it('still ticks four times a second while a server is not as the group state says', () => {
-      const lab = Lab.well({ settings }).passWell(2000);
+      const lab = Lab.healthy({ settings }).passHealthy(2000);
       lab.see(7, reportOf('replica', { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: true } }));
       expect(countTicks(lab)).to.be.at.least(40);
     });
   });
 
   it('returns a snapshot that later steps do not change', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     const snapshot = inspect(lab.state);
     lab.see(6, { kind: 'refused' });
     expect(snapshot.servers[1]).to.deep.include({ server: S(6), status: { kind: 'ok' }, isSdown: false });
@@ -60,12 +60,12 @@ describe('the core', () => {
   });
 
   it('shows the lag of each replica, and none for the master', () => {
-    const lab = Lab.well().see(6, reportOf('replica', { position: { lineage: 'h0', offset: 400, ancestors: [] } }));
+    const lab = Lab.healthy().see(6, reportOf('replica', { position: { lineage: 'h0', offset: 400, ancestors: [] } }));
     expect(inspect(lab.state).servers.map(({ lagBytes }) => lagBytes)).to.deep.equal([null, 600, 0]);
   });
 
   it('shows the leader, and the epoch that each monitor has promised', () => {
-    const lab = Lab.well().meet({ leads: E(1) }, { promised: E(3) });
+    const lab = Lab.healthy().meet({ leads: E(1) }, { promised: E(3) });
     const { leader, monitors } = inspect(lab.state);
     expect(leader).to.equal(M(5));
     expect(monitors.map(({ monitor, isLive, promised }) => [monitor, isLive, promised])).to.deep.equal([
@@ -76,7 +76,7 @@ describe('the core', () => {
   });
 
   it('reports that a peer is lost, and may campaign immediately if that peer led', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     lab.state.standDownUntilMs = lab.now + 400;
     lab.feed({ kind: 'unlinked', peer: M(5), isClosed: true });
     expect(lab.emitted()).to.include('monitorDisconnected');
@@ -94,7 +94,7 @@ describe('the core', () => {
 
 describe('a replica that only the master reports', () => {
   it('does not become a member', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     lab.see(5, reportOf('master', { replicas: [S(9)] }));
     expect(inspect(lab.state).monitors).to.have.length(3);
     expect(inspect(lab.state).servers).to.have.length(3);
@@ -114,7 +114,7 @@ describe('a switchover', () => {
         return true;
       },
     });
-    world.runUntil('first group state', () => isWell(world));
+    world.runUntil('first group state', () => isHealthy(world));
     for (const order of [
       [6, 5, 7],
       [7, 6, 5],
@@ -123,7 +123,7 @@ describe('a switchover', () => {
       world.request(6, `${order[0]}`, { kind: 'order', order: order.map((n) => world.server(n).id) });
       world.runUntil(
         `master ${order[0]}`,
-        () => isWell(world) && agreedMaster(world) === world.server(order[0] ?? 5).id,
+        () => isHealthy(world) && agreedMaster(world) === world.server(order[0] ?? 5).id,
       );
       world.run(500);
     }

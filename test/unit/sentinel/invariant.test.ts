@@ -44,7 +44,7 @@ describe('invariants', () => {
   }
 
   it('a healthy state passes', () => {
-    const { state } = Lab.well();
+    const { state } = Lab.healthy();
     expect(() => checkInvariants(state, state.record)).not.to.throw();
   });
 

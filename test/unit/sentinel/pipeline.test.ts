@@ -3,7 +3,7 @@ import { endWrite, isPromise, newPipeline, pushEffects } from '../../../sentinel
 import type { Effect } from '../../../sentinel/model/effect.js';
 import type { Message } from '../../../sentinel/model/message.js';
 import type { DurableRecord } from '../../../sentinel/model/record.js';
-import { E, M, S, beatOf, recordOf, groupStateOf } from '../../kit/worlds/lab.js';
+import { E, M, S, heartbeatOf, recordOf, groupStateOf } from '../../kit/worlds/lab.js';
 
 const persist = (promised: number): Effect => ({ kind: 'persist', record: recordOf({ promised: E(promised) }) });
 const send = (message: Message): Effect => ({ kind: 'send', to: M(7), message });
@@ -45,7 +45,7 @@ function nameOf(effect: Effect): string {
 describe('the pipeline of effects', () => {
   it('delays a promise until its record is on disk, and delays no other effect', () => {
     const { done, push, end } = start();
-    push(persist(2), vote(2), send(beatOf()), { kind: 'unfence', server: S(5) });
+    push(persist(2), vote(2), send(heartbeatOf()), { kind: 'unfence', server: S(5) });
     expect(done).to.deep.equal(['heartbeat', 'unfence']);
     end();
     expect(done.at(-1)).to.equal('vote in 2');

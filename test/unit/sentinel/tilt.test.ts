@@ -3,7 +3,7 @@ import { deadline, step, tick } from '../../../sentinel/core.js';
 import { diskMs } from '../../../sentinel/members/pace.js';
 import { persistRecord } from '../../../sentinel/state/state.js';
 import { Lab, S, at, reportOf } from '../../kit/worlds/lab.js';
-import { inFailover, inMove } from '../../kit/worlds/leadership-lab.js';
+import { inFailover, inSwitchover } from '../../kit/worlds/leadership-lab.js';
 
 describe('a pause of the monitor', () => {
   it('is not detected when an idle monitor only waits for its next tick', () => {
@@ -17,13 +17,13 @@ describe('a pause of the monitor', () => {
   });
 
   it('is not detected when it is shorter than the limit', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     tick(lab.state, lab.now + 499);
     expect(lab.emitted()).not.to.include('monitorPaused');
   });
 
   it('makes no peer count as absent, and no server as down', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     lab.pass(200);
     tick(lab.state, lab.now + 5000);
     expect(lab.emitted()).to.include.members(['monitorPaused', 'monitorResumed']);
@@ -32,7 +32,7 @@ describe('a pause of the monitor', () => {
   });
 
   it('ends a candidacy', () => {
-    const lab = Lab.well({ self: 5 });
+    const lab = Lab.healthy({ self: 5 });
     lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
     tick(lab.state, lab.now + 5000);
     expect(lab.leadership).to.equal('idle');
@@ -55,7 +55,7 @@ describe('a pause of the monitor', () => {
   });
 
   it('ends a switchover, although a response from before the pause reports that the successor has everything', () => {
-    const lab = inMove('synchronizing');
+    const lab = inSwitchover('synchronizing');
     lab.take();
     step(lab.state, { kind: 'probed', server: S(6), result: reportOf('replica') }, lab.now + 5000);
     expect(lab.leadership).to.equal('idle');
@@ -63,14 +63,14 @@ describe('a pause of the monitor', () => {
   });
 
   it('keeps a monitor from leading for at most a second, even if its disk was stalled for long', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     Object.assign(lab.state.pace, { diskMs: 60_000, writtenAtMs: lab.now });
     tick(lab.state, lab.now + 5000);
     expect(lab.state.standDownUntilMs - lab.now).to.be.within(1, 1000);
   });
 
   it('is not counted as time that the disk needed', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     persistRecord(lab.state);
     tick(lab.state, lab.now + 20);
     tick(lab.state, lab.now + 60_000);
@@ -78,14 +78,14 @@ describe('a pause of the monitor', () => {
   });
 
   it('does not change how a server is evaluated when it does not respond to later probes', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     tick(lab.state, lab.now + 5000);
     lab.pass(1050);
     expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(true);
   });
 
   it('a clock that goes back does not set the time of the core back', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     const { now } = lab;
     step(lab.state, { kind: 'connectionLost', server: S(5) }, now - 1000);
     expect(lab.now).to.equal(now);

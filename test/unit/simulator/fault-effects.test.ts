@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Message } from '../../../sentinel/index.js';
 import { runSeed } from '../../../src/simulator/run-seed.js';
 import { drawScenario } from '../../../src/simulator/scenario/scenario.js';
-import type { Observer } from '../../../src/simulator/model/site.js';
+import type { Observer } from '../../../src/simulator/model/cluster.js';
 import { ANY_WORLD } from '../../kit/worlds/any-world.js';
 
 /** Longer than any message takes on a healthy network. */
@@ -37,7 +37,10 @@ function play(seeds: number) {
   const counts = { lost: 0, late: 0, doubled: 0, overtaken: 0 };
   const log: string[] = [];
   for (let seed = 1; seed <= seeds; seed++) {
-    const result = runSeed(drawScenario(seed, ANY_WORLD), { isLogged: true, watch: [(site) => follow(counts, site)] });
+    const result = runSeed(drawScenario(seed, ANY_WORLD), {
+      isLogged: true,
+      watch: [(cluster) => follow(counts, cluster)],
+    });
     log.push(...result.log);
   }
   return { counts, log };
@@ -48,7 +51,7 @@ function play(seeds: number) {
  */
 function follow(
   counts: ReturnType<typeof play>['counts'],
-  site: { readonly agenda: { readonly now: number } },
+  cluster: { readonly scheduler: { readonly now: number } },
 ): Observer {
   const sentAtMs = new Map<string, Map<Message, number>>();
   const latestMs = new Map<string, number>();
@@ -56,7 +59,7 @@ function follow(
     onEffect: (host, effect) => {
       if (effect.kind !== 'send') return;
       const way = `${host.monitor} ${effect.to}`;
-      sentAtMs.set(way, (sentAtMs.get(way) ?? new Map<Message, number>()).set(effect.message, site.agenda.now));
+      sentAtMs.set(way, (sentAtMs.get(way) ?? new Map<Message, number>()).set(effect.message, cluster.scheduler.now));
       counts.lost += 1;
     },
     onDelivered: (to, from, message) => {
@@ -65,7 +68,7 @@ function follow(
       else {
         sentAtMs.get(`${from} ${to.monitor}`)?.delete(message);
         counts.lost -= 1;
-        if (site.agenda.now - sent > LATE_MS) counts.late += 1;
+        if (cluster.scheduler.now - sent > LATE_MS) counts.late += 1;
         if (sent < (latestMs.get(to.monitor) ?? 0)) counts.overtaken += 1;
         latestMs.set(to.monitor, Math.max(sent, latestMs.get(to.monitor) ?? 0));
       }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isWell } from '../../../src/simulator/model/group-health.js';
+import { isHealthy } from '../../../src/simulator/model/group-health.js';
 import { World } from '../../../src/simulator/world/world.js';
 
 describe('a monitor that dies in the middle of its effects', () => {
@@ -13,7 +13,7 @@ describe('a monitor that dies in the middle of its effects', () => {
         return kind !== 'probe';
       },
     });
-    world.runUntil('rest', () => isWell(world));
+    world.runUntil('rest', () => isHealthy(world));
     isDying = true;
     world.runUntil('its end', () => {
       const { state } = world.host(5);

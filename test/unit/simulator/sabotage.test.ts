@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { RULES } from '../../../tools/simulate/rules.js';
 import { runSeed } from '../../../src/simulator/run-seed.js';
 import { drawScenario, type ScenarioOptions } from '../../../src/simulator/scenario/scenario.js';
-import type { BreakableRule } from '../../../src/simulator/model/site.js';
+import type { BreakableRule } from '../../../src/simulator/model/cluster.js';
 
 /** The checker that must report a violation when the rule is disabled, within how many seeds, and in which worlds. */
 interface Proof {
@@ -21,7 +21,7 @@ const WORLDS: ScenarioOptions = {
   servers: null,
   hasArbiters: false,
   hasLeases: true,
-  hasWildClocks: false,
+  hasExcessiveDrift: false,
 };
 
 const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
@@ -30,25 +30,25 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   // A lease protects a live master even without this rule, so it is tested without leases.
   'finds-master-down': { shows: 'needless-failover', within: 100, from: 75, worlds: { hasLeases: false } },
   'impossible-epoch': { shows: 'epochs', within: 100 },
-  'wait-after-restart': { shows: 'one-holder', within: 400, from: 138 },
+  'wait-after-restart': { shows: 'one-address-holder', within: 400, from: 138 },
   margin: { shows: 'writes-under-lease', within: 100, from: 44 },
   'fence-before-lease-ends': { shows: 'writes-under-lease', within: 20 },
   'fence-before-promote': { shows: 'writes-under-lease', within: 20, from: 9 },
   watchdog: { shows: 'writes-under-lease', within: 30, worlds: { fence: 'watchdog' } },
   'power-fence': { shows: 'one-writer', within: 60, worlds: { fence: 'power' } },
-  'release-address': { shows: 'one-holder', within: 20 },
+  'release-address': { shows: 'one-address-holder', within: 20 },
   'group-state-on-majority': { shows: 'group-state-before-promotion', within: 20 },
   // With leases, the next leader is rarely elected while a request is still in flight.
-  'latest-leader-acts': { shows: 'late-action', within: 150, worlds: { isActedOnAtHome: true, hasLeases: false } },
+  'latest-leader-acts': { shows: 'late-action', within: 150, worlds: { hasLocalActions: true, hasLeases: false } },
   'high-water-mark': { shows: 'high-water-mark', within: 150, from: 131 },
-  'save-before-follow': { shows: 'kept-history', within: 60 },
+  'save-before-follow': { shows: 'diverged-writes', within: 60 },
   'detach-witnesses': { shows: 'lost-commit', within: 60, worlds: { isSynchronous: true } },
   'data-quorum': { shows: 'lost-commit', within: 30, worlds: { isSynchronous: true, hasMemberChanges: true } },
   'counted-pause': { shows: 'pause', within: 30, from: 2, worlds: { hasPolicies: true } },
   'confirm-delay': { shows: 'confirm-delay', within: 30, from: 2, worlds: { hasPolicies: true } },
   'failed-stays-out': { shows: 'manual-rejoin', within: 30, from: 6, worlds: { hasPolicies: true } },
   'drained-last': { shows: 'drain', within: 60, from: 6, worlds: { hasPolicies: true } },
-  'new-group-state-for-tokens': { shows: 'rising-tokens', within: 30, worlds: { hasTokens: true } },
+  'new-group-state-for-tokens': { shows: 'monotonic-tokens', within: 30, worlds: { hasTokens: true } },
   // If the number of old voters is odd, every majority of the new voters contains one of the old voters' majorities.
   // So it takes more seeds until a violation appears.
   'both-majorities': {
@@ -56,26 +56,26 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
     within: 60,
     worlds: { monitors: 4, servers: 4, hasMemberChanges: true },
   },
-  'persist-before-send': { shows: 'disk-before-word', within: 5 },
+  'persist-before-send': { shows: 'persist-before-send', within: 5 },
 };
 
 /** With `FRESH_SEED=123456`, each violation must be found in the 500 seeds from that one. */
 const FRESH = process.env['FRESH_SEED'] === undefined ? {} : { from: Number(process.env['FRESH_SEED']), within: 500 };
 
-describe('a world in which a rule is switched off', () => {
+describe('a world in which a rule is disabled', () => {
   for (const [rule, known] of Object.entries(PROOFS)) {
     const proof = { ...known, ...FRESH };
     it(`has a violation within ${proof.within} seeds: ${rule}`, () => {
-      expect(breaches(new Set([rule as BreakableRule]), proof)).to.include(proof.shows);
+      expect(violations(new Set([rule as BreakableRule]), proof)).to.include(proof.shows);
     });
   }
 
-  it('has a violation within 60 seeds when the rates of clocks differ more than the margin allows', () => {
-    const proof = { shows: 'writes-under-lease', within: 60, from: 13, worlds: { hasWildClocks: true } };
-    expect(breaches(new Set(), proof)).to.include(proof.shows);
+  it('has a violation within 60 seeds when clock drift exceeds the margin', () => {
+    const proof = { shows: 'writes-under-lease', within: 60, from: 13, worlds: { hasExcessiveDrift: true } };
+    expect(violations(new Set(), proof)).to.include(proof.shows);
   });
 
-  it('is tested for every rule that can be switched off', () => {
+  it('is tested for every rule that can be disabled', () => {
     expect(Object.keys(PROOFS)).to.have.members(Object.keys(RULES));
   });
 });
@@ -84,7 +84,10 @@ describe('a world in which a rule is switched off', () => {
  * The rules violated, up to the first violation of the expected one. run-seed.test.ts shows that there are none when
  * all rules are enabled.
  */
-function breaches(sabotage: ReadonlySet<BreakableRule>, { shows, within, from = 1, worlds }: Proof): readonly string[] {
+function violations(
+  sabotage: ReadonlySet<BreakableRule>,
+  { shows, within, from = 1, worlds }: Proof,
+): readonly string[] {
   const seen: string[] = [];
   for (let seed = from; seed < from + within && seen.at(-1) !== shows; seed++) {
     const { violation } = runSeed(drawScenario(seed, { ...WORLDS, ...worlds }), { sabotage });

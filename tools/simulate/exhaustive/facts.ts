@@ -1,3 +1,5 @@
+// What has been stored and sent in a small world, as far as the safety rules need it.
+
 import type { DurableRecord, Effect, MonitorId } from '../../../sentinel/index.js';
 import { Violation } from '../../../src/simulator/model/violation.js';
 
@@ -6,26 +8,26 @@ export type Facts = ReadonlyMap<string, string>;
 
 /** Adds the facts implied by a stored record. */
 export function withRecord(facts: Facts, monitor: MonitorId, { promised, votedFor, groupState }: DurableRecord): Facts {
-  const told = new Map(facts);
-  if (votedFor !== null) state(told, `vote of ${monitor} in ${promised}`, votedFor);
-  if (groupState === null) return told;
+  const next = new Map(facts);
+  if (votedFor !== null) assertFact(next, `vote of ${monitor} in ${promised}`, votedFor);
+  if (groupState === null) return next;
   const version = `${groupState.epoch}/${groupState.version}`;
   const text = `${groupState.phase} ${groupState.master} ${groupState.target ?? ''} ${groupState.order.join(' ')}`;
-  state(told, `group state ${version}`, text);
-  state(told, `copy of ${version} ${groupState.target ?? ''} at ${monitor}`, '');
-  return told;
+  assertFact(next, `group state ${version}`, text);
+  assertFact(next, `copy of ${version} ${groupState.target ?? ''} at ${monitor}`, '');
+  return next;
 }
 
 /** Adds the facts implied by an effect. */
 export function withEffect(facts: Facts, monitor: MonitorId, effect: Effect): Facts {
-  const told = new Map(facts);
+  const next = new Map(facts);
   if (effect.kind === 'send' && effect.message.kind === 'vote' && effect.message.isGranted) {
-    state(told, `vote of ${monitor} in ${effect.message.epoch}`, effect.to);
+    assertFact(next, `vote of ${monitor} in ${effect.message.epoch}`, effect.to);
   }
   if (effect.kind === 'event' && effect.event.kind === 'leaderElected') {
-    state(told, `leader in ${effect.event.epoch ?? 0}`, monitor);
+    assertFact(next, `leader in ${effect.event.epoch ?? 0}`, monitor);
   }
-  return told;
+  return next;
 }
 
 /** How many disks have stored this version of the group state. */
@@ -36,8 +38,8 @@ export function copiesOf(facts: Facts, version: string, target: string): number 
 }
 
 /** Throws if the key already has a different value. */
-function state(facts: Map<string, string>, what: string, content: string): void {
-  const before = facts.get(what) ?? content;
-  if (before !== content) throw new Violation('contradiction', `${what}: ${before}, and ${content}`);
-  facts.set(what, content);
+function assertFact(facts: Map<string, string>, key: string, value: string): void {
+  const before = facts.get(key) ?? value;
+  if (before !== value) throw new Violation('contradiction', `${key}: ${before}, and ${value}`);
+  facts.set(key, value);
 }

@@ -1,3 +1,5 @@
+// Builds the state from which an exhaustive search starts.
+
 import {
   epoch,
   hostOf,
@@ -11,7 +13,7 @@ import {
   type ServerId,
   type GroupState,
 } from '../../../sentinel/index.js';
-import type { BreakableRule } from '../../../src/simulator/model/site.js';
+import type { BreakableRule } from '../../../src/simulator/model/cluster.js';
 import { passTime, start } from './run-monitors.js';
 import type { SmallServer } from './small-server.js';
 import type { FaultBudget, SmallMonitor, SmallWorld } from './small-world.js';
@@ -29,7 +31,7 @@ const HOSTS = [5, 6, 7] as const;
 const LEASE = { lengthMs: 500, marginMs: 100, unfenceableMs: 600 } as const;
 
 /** How long the group is healthy before it loses its master. */
-const CALM_MS = 1000;
+const HEALTHY_MS = 1000;
 
 /** How long the world is explored after that. */
 const AFTER_MS = 2500;
@@ -49,15 +51,15 @@ export function beginSmallWorld(
     cutOff: new Set(),
     unfenceable: new Set(),
     facts: new Map(),
-    left: { crashes: 0, losses: 0, delays: 0, untilMs: CALM_MS },
+    left: { crashes: 0, losses: 0, delays: 0, untilMs: HEALTHY_MS },
     sabotage: rules,
   };
   for (const [id, config] of configs) {
     const monitor = world.monitors.get(id);
     if (monitor !== undefined) start(world, monitor, config);
   }
-  while (world.now < CALM_MS) passTime(world);
-  const left = { crashes: 1, losses: 0, delays: 1, untilMs: CALM_MS + AFTER_MS, ...faultBudget };
+  while (world.now < HEALTHY_MS) passTime(world);
+  const left = { crashes: 1, losses: 0, delays: 1, untilMs: HEALTHY_MS + AFTER_MS, ...faultBudget };
   return { world: { ...lose(world, loss), left }, configs };
 }
 

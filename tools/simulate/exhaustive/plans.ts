@@ -1,4 +1,6 @@
-import type { BreakableRule } from '../../../src/simulator/model/site.js';
+// The small worlds that `--exhaustive` explores, and how they share the budget.
+
+import type { BreakableRule } from '../../../src/simulator/model/cluster.js';
 import { beginSmallWorld, type Loss } from './initial-world.js';
 import { explore, type Exploration } from './explore.js';
 import type { FaultBudget } from './small-world.js';
@@ -13,9 +15,9 @@ interface Plan {
 /** Smallest first, so that the later plans inherit the unused budget. */
 const PLANS: readonly Plan[] = [
   { name: 'host cut off, one delay', loss: 'cut', faultBudget: { crashes: 0, delays: 1 } },
-  { name: 'host cut off, one loss', loss: 'cut', faultBudget: { crashes: 0, delays: 0, losses: 1 } },
+  { name: 'host cut off, one lost message', loss: 'cut', faultBudget: { crashes: 0, delays: 0, losses: 1 } },
   { name: 'master killed', loss: 'kill', faultBudget: { crashes: 0, delays: 0 } },
-  { name: 'master killed, one loss', loss: 'kill', faultBudget: { crashes: 0, delays: 0, losses: 1 } },
+  { name: 'master killed, one lost message', loss: 'kill', faultBudget: { crashes: 0, delays: 0, losses: 1 } },
   { name: 'host cut off, one crash, one delay', loss: 'cut', faultBudget: { crashes: 1, delays: 1 } },
   { name: 'master killed, one crash', loss: 'kill', faultBudget: { crashes: 1, delays: 0 } },
 ];
@@ -41,13 +43,13 @@ export function runExhaustively(options: ExhaustiveOptions): readonly PlanResult
   const beganMs = nowMs();
   const results: PlanResult[] = [];
   let left = options.budget;
-  for (const [place, { name, loss, faultBudget }] of PLANS.entries()) {
+  for (const [index, { name, loss, faultBudget }] of PLANS.entries()) {
     const planBeganMs = nowMs();
-    const untilMs = beganMs + (options.timeoutMs * (place + 1)) / PLANS.length;
+    const untilMs = beganMs + (options.timeoutMs * (index + 1)) / PLANS.length;
     const found = explore({
       initial: beginSmallWorld(loss, rules, faultBudget),
-      budget: Math.ceil(left / Math.max(1, PLANS.length - place)),
-      goesOn: (states) => {
+      budget: Math.ceil(left / Math.max(1, PLANS.length - index)),
+      shouldContinue: (states) => {
         options.onProgress(name, states);
         return nowMs() < untilMs;
       },

@@ -1,3 +1,5 @@
+// Runs the real core in a small world, and checks the safety rules as its effects are performed.
+
 import {
   create,
   deadline,
@@ -15,10 +17,10 @@ import {
   type Performer,
   type ServerId,
 } from '../../../sentinel/index.js';
-import { unbacked } from '../../../src/simulator/checkers/claims.js';
+import { unpersistedPromise } from '../../../src/simulator/checkers/durability.js';
 import { Violation } from '../../../src/simulator/model/violation.js';
 import { copiesOf, withEffect, withRecord } from './facts.js';
-import { carryOut, isWritable, reportOf, type SmallAction } from './small-server.js';
+import { execute, isWritable, reportOf, type SmallAction } from './small-server.js';
 import type { SmallMonitor, SmallWorld } from './small-world.js';
 
 /** Messages that are delivered in every possible order. All others arrive immediately. */
@@ -30,13 +32,13 @@ const PROBE_MS = 2;
 export function feed(world: SmallWorld, monitor: SmallMonitor, input: Input): void {
   if (monitor.state === null) return;
   step(monitor.state, input, world.now);
-  flow(world, monitor);
+  flush(world, monitor);
 }
 
 /** Starts a monitor with the record on its disk. */
 export function start(world: SmallWorld, monitor: SmallMonitor, config: CoreConfig): void {
   monitor.state = create(config, { seed: 1, now: world.now, record: monitor.disk });
-  flow(world, monitor);
+  flush(world, monitor);
   for (const other of world.monitors.values()) {
     if (other === monitor || other.state === null || !isOpen(world, monitor.id, other.id)) continue;
     feed(world, monitor, { kind: 'linked', peer: other.id });
@@ -52,7 +54,7 @@ export function passTime(world: SmallWorld): void {
     for (const server of monitor.probes.splice(0)) probe(world, monitor, server);
     if (monitor.state === null || deadline(monitor.state) > world.now) continue;
     tick(monitor.state, world.now);
-    flow(world, monitor);
+    flush(world, monitor);
   }
 }
 
@@ -84,10 +86,10 @@ export function isOpen({ cutOff }: SmallWorld, a: MonitorId | ServerId, b: Monit
 }
 
 /** Performs the effects of the latest step. */
-function flow(world: SmallWorld, monitor: SmallMonitor): void {
+function flush(world: SmallWorld, monitor: SmallMonitor): void {
   if (monitor.state === null) return;
   pushEffects(monitor.pipeline, takeEffects(monitor.state), performerOf(world, monitor));
-  settleNotes(world, monitor);
+  storeWithoutPromise(world, monitor);
 }
 
 function performerOf(world: SmallWorld, monitor: SmallMonitor): Performer {
@@ -98,7 +100,7 @@ function performerOf(world: SmallWorld, monitor: SmallMonitor): Performer {
  * A record without a new promise is stored immediately, because its timing makes no difference. With
  * `persist-before-send` disabled, promises do not wait for the disk.
  */
-function settleNotes(world: SmallWorld, monitor: SmallMonitor): void {
+function storeWithoutPromise(world: SmallWorld, monitor: SmallMonitor): void {
   const { disk, pipeline } = monitor;
   const record = pipeline.writing;
   if (record === null) return;
@@ -150,15 +152,15 @@ function perform(world: SmallWorld, monitor: SmallMonitor, effect: OutgoingEffec
 
 function send(world: SmallWorld, monitor: SmallMonitor, { to, message }: Extract<Effect, { kind: 'send' }>): void {
   const lengthMs = monitor.state?.config.lease?.lengthMs ?? 0;
-  const wrong = unbacked(message, { to, disk: monitor.disk, lengthMs });
-  if (wrong !== null) throw new Violation('disk-before-word', `${monitor.id}: ${message.kind} ${wrong}`);
+  const promise = unpersistedPromise(message, { to, disk: monitor.disk, lengthMs });
+  if (promise !== null) throw new Violation('persist-before-send', `${monitor.id}: ${message.kind} ${promise}`);
   const receiver = world.monitors.get(to);
   if (receiver === undefined || receiver.state === null || !isOpen(world, monitor.id, to)) return;
-  const way = `${monitor.id}>${to}`;
+  const link = `${monitor.id}>${to}`;
   if (!QUEUED.has(message.kind)) return feed(world, receiver, { kind: 'received', from: monitor.id, message });
-  const envelopes = world.links.get(way) ?? [];
+  const envelopes = world.links.get(link) ?? [];
   envelopes.push({ from: monitor.id, to, message });
-  world.links.set(way, envelopes);
+  world.links.set(link, envelopes);
 }
 
 function probe(world: SmallWorld, monitor: SmallMonitor, id: ServerId): void {
@@ -174,7 +176,7 @@ function probe(world: SmallWorld, monitor: SmallMonitor, id: ServerId): void {
 function act(world: SmallWorld, monitor: SmallMonitor, action: SmallAction): void {
   const before = world.servers.get(action.server);
   const isReached = before !== undefined && isOpen(world, monitor.id, action.server);
-  const { server, result } = isReached ? carryOut(before, action) : UNREACHED;
+  const { server, result } = isReached ? execute(before, action) : UNREACHED;
   if (server !== null) world.servers.set(action.server, server);
   checkWriters(world);
   feed(world, monitor, { kind: 'performed', action: action.kind, server: action.server, result });
@@ -184,8 +186,9 @@ const UNREACHED = { server: null, result: { isDone: false, reason: 'no answer' }
 
 function checkWriters({ servers, unfenceable }: SmallWorld): void {
   const writers = [...servers.values()].filter(isWritable).map(({ id }) => id);
-  const guilty = writers.filter((id) => !unfenceable.has(hostOf(id)));
-  if (guilty.length > 1) throw new Violation('one-writer', `${writers.join(' and ')} take writes at the same time`);
+  const fenceable = writers.filter((id) => !unfenceable.has(hostOf(id)));
+  if (fenceable.length > 1)
+    throw new Violation('one-writer', `${writers.join(' and ')} accept writes at the same time`);
 }
 
 /** A majority of the disks must have the same plan. The leader's need not be among them. */
@@ -198,6 +201,6 @@ function checkPromotion(world: SmallWorld, { id }: SmallMonitor, { server }: Sma
   if (Math.max(0, ...copies) * 2 > world.monitors.size) return;
   throw new Violation(
     'group-state-before-promotion',
-    `${id} promotes ${server}, and ${Math.max(0, ...copies)} disks have the plan`,
+    `${id} promotes ${server}, but only ${Math.max(0, ...copies)} disks have the plan`,
   );
 }

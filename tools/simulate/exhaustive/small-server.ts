@@ -1,3 +1,5 @@
+// A server as plain data. Actions and replication take no time.
+
 import {
   healthyReport,
   type ActionResult,
@@ -36,7 +38,7 @@ export function reportOf(server: SmallServer, hasMaster: boolean): ProbeResult {
 }
 
 /** Returns the server after the action, and the result for the monitor. */
-export function carryOut(server: SmallServer, action: SmallAction): { server: SmallServer; result: ActionResult } {
+export function execute(server: SmallServer, action: SmallAction): { server: SmallServer; result: ActionResult } {
   if (!server.isUp) {
     const isWanted = action.kind === 'fence';
     return { server, result: isWanted ? { isDone: true, position: null } : { isDone: false, reason: 'gone' } };

@@ -1,6 +1,7 @@
+// A world of plain data, which can be copied and compared so that every interleaving can be explored.
+
 import type { DurableRecord, Effect, MonitorId, Pipeline, ServerId, State } from '../../../sentinel/index.js';
-import type { BreakableRule } from '../../../src/simulator/model/site.js';
-import { copyState } from './copy.js';
+import type { BreakableRule } from '../../../src/simulator/model/cluster.js';
 import type { Facts } from './facts.js';
 import type { SmallAction, SmallServer } from './small-server.js';
 
@@ -46,14 +47,13 @@ export interface SmallMonitor {
   action: SmallAction | null;
 }
 
-/** An independent copy of a world. */
 export function copyWorld(world: SmallWorld): SmallWorld {
   const monitors = new Map<MonitorId, SmallMonitor>();
   for (const [id, monitor] of world.monitors) {
     const state = monitor.state === null ? null : copyState(monitor.state);
     monitors.set(id, { ...monitor, state, pipeline: copyPipeline(monitor.pipeline), probes: monitor.probes.slice() });
   }
-  const links = new Map([...world.links].map(([way, envelopes]) => [way, envelopes.slice()]));
+  const links = new Map([...world.links].map(([link, envelopes]) => [link, envelopes.slice()]));
   return { ...world, monitors, links, servers: new Map(world.servers) };
 }
 
@@ -68,7 +68,7 @@ export function fingerprint(world: SmallWorld): string {
 }
 
 /** Fields that are constant, derived, or only measure latency, which this world does not have. */
-const LEFT_OUT: ReadonlySet<string> = new Set([
+const IGNORED_FIELDS: ReadonlySet<string> = new Set([
   'config',
   'periods',
   'localMonitors',
@@ -80,7 +80,7 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
 
 /** Omits the ignored fields, and sorts maps and sets. */
 function flat(key: string, value: unknown): unknown {
-  if (LEFT_OUT.has(key)) return undefined;
+  if (IGNORED_FIELDS.has(key)) return undefined;
   if (!(value instanceof Map) && !(value instanceof Set)) return value;
   return [...value].map((each: unknown) => (isList(each) ? each : [each])).toSorted(byText);
 }
@@ -92,4 +92,41 @@ function isList(value: unknown): value is readonly unknown[] {
 function byText(a: readonly unknown[], b: readonly unknown[]): number {
   const [one, other] = [String(a[0]), String(b[0])];
   return one < other ? -1 : Number(one > other);
+}
+
+/** Fields whose values the core replaces but never modifies, so that copies can share them. */
+const SHARED: ReadonlySet<string> = new Set([
+  'config',
+  'periods',
+  'record',
+  'durable',
+  'report',
+  'heartbeat',
+  'groupState',
+  'given',
+  'earlier',
+]);
+
+export function copyState(state: State): State {
+  return copyFields(state);
+}
+
+function copyFields<T extends object>(value: T): T {
+  const made = { ...value };
+  for (const key in made) {
+    const field = made[key];
+    if (typeof field === 'object' && field !== null && !SHARED.has(key)) Object.assign(made, { [key]: copy(field) });
+  }
+  return made;
+}
+
+function copy(value: object): object {
+  if (Array.isArray(value)) return [...(value as readonly unknown[])];
+  if (value instanceof Map) return new Map([...value].map(([key, each]: [unknown, unknown]) => [key, copyAny(each)]));
+  if (value instanceof Set) return new Set(value);
+  return copyFields(value);
+}
+
+function copyAny(value: unknown): unknown {
+  return typeof value === 'object' && value !== null ? copy(value) : value;
 }

@@ -2,11 +2,11 @@
 
 import type { SeedResult } from '../../../simulator/run-seed.js';
 import type { Totals } from '../../../simulator/simulate.js';
-import { renderTrace, shorten } from '../../../simulator/trace-text.js';
+import { renderTrace, shorten } from '../../../simulator/world/trace.js';
 
 /** A summary line, followed by one line per excuse that a checker applied. */
 export function renderTotals(totals: Totals): string {
-  const { seeds, failovers, violations, acknowledged, lost, recoveredMs, enduredMs } = totals;
+  const { seeds, failovers, violations, acknowledged, lost, recoveryMs, outageMs } = totals;
   const { seedsPerSecond, failoversPerSecond } = ratesOf(totals);
   const excused = Object.entries(totals.excused);
   const summary = [
@@ -14,9 +14,9 @@ export function renderTotals(totals: Totals): string {
     `${failovers} failovers`,
     `${violations} violations`,
     `${excused.reduce((sum, [, { cases }]) => sum + cases, 0)} cases excused`,
-    `${acknowledged} writes acknowledged, ${lost} lost within the lag`,
-    `recovered within ${Math.round(recoveredMs)} ms`,
-    ...(enduredMs > 0 ? [`a master within ${Math.round(enduredMs)} ms while faults last`] : []),
+    `${acknowledged} writes acknowledged, ${lost} lost to replication lag`,
+    `recovered within ${Math.round(recoveryMs)} ms`,
+    ...(outageMs > 0 ? [`failed over within ${Math.round(outageMs)} ms under persistent faults`] : []),
     `${seedsPerSecond.toFixed(1)} seeds/s`,
     `${failoversPerSecond.toFixed(1)} failovers/s`,
   ].join('; ');
@@ -28,10 +28,10 @@ export function renderTotals(totals: Totals): string {
 }
 
 /** Lists the failing seeds if there are several, since only the first is shown in detail. */
-export function renderBroken({ broken, violations }: Totals): string | null {
+export function renderFailedSeeds({ failedSeeds, violations }: Totals): string | null {
   if (violations < 2) return null;
-  const more = violations > broken.length ? `, and ${violations - broken.length} more` : '';
-  return `broken: ${broken.map(({ seed, rule }) => `${seed} (${rule})`).join(', ')}${more}`;
+  const more = violations > failedSeeds.length ? `, and ${violations - failedSeeds.length} more` : '';
+  return `failed seeds: ${failedSeeds.map(({ seed, rule }) => `${seed} (${rule})`).join(', ')}${more}`;
 }
 
 /** Omits the trace. */
@@ -47,8 +47,8 @@ export function renderViolation(
   { seed, violation, log }: SeedResult,
   options: { command: string; lines: number },
 ): string {
-  const { rule, text } = violation ?? { rule: 'none', text: 'no rule was broken' };
-  const head = `seed ${seed} breaks ${rule}: ${shorten(text)}\nreproduce with: ${options.command}`;
+  const { rule, text } = violation ?? { rule: 'none', text: 'no rule was violated' };
+  const head = `seed ${seed} violates ${rule}: ${shorten(text)}\nreproduce with: ${options.command}`;
   return `${head}\n${renderTrace(log, options.lines)}`;
 }
 

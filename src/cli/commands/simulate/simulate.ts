@@ -5,11 +5,11 @@ import { availableParallelism } from 'node:os';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
 import { BATCH_SEEDS, replay, simulate, type SimulateOptions, type Totals } from '../../../simulator/simulate.js';
-import { renderTrace } from '../../../simulator/trace-text.js';
-import { ownRunner, startRunner } from '../../../simulator/workers.js';
+import { renderTrace } from '../../../simulator/world/trace.js';
+import { inlineRunner, startRunner } from '../../../simulator/runners.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
-import { renderBroken, renderTotals, renderViolation, totalsDocument } from './simulate-report.js';
+import { renderFailedSeeds, renderTotals, renderViolation, totalsDocument } from './simulate-report.js';
 
 /** The options as given on the command line. */
 export interface SimulateFlags {
@@ -62,10 +62,10 @@ export function parseSimulation(flags: SimulateFlags): Simulation {
       isMixed,
       hasArbiters: false,
       hasLeases: true,
-      hasWildClocks: false,
+      hasExcessiveDrift: false,
     },
     rules: new Set(),
-    isStopping: false,
+    stopsAtViolation: false,
     isTraced: flags.trace === true,
     isJson: flags.json === true,
     program: 'ts simulate',
@@ -107,15 +107,15 @@ export async function runSeeds(io: Io, simulation: Simulation): Promise<number> 
   const command = [simulation.program, '--seed', seed, ...simulation.worldArgs, '--trace'].join(' ');
   const lines = isTraced ? UNLIMITED : TRACE_LINES;
   io.stderr.write(`${renderViolation(replay(seed, scenario, rules), { command, lines })}\n`);
-  const broken = isJson ? null : renderBroken(totals);
-  if (broken !== null) io.stderr.write(`${broken}\n`);
+  const failedSeeds = isJson ? null : renderFailedSeeds(totals);
+  if (failedSeeds !== null) io.stderr.write(`${failedSeeds}\n`);
   return EXIT.failed;
 }
 
 async function runInThreads(io: Io, simulation: Simulation): Promise<Totals> {
   // Threads are slow to start, so start no more than there are batches.
   const count = Math.min(simulation.jobs, Math.ceil(simulation.seeds / BATCH_SEEDS));
-  const runners = count > 1 ? Array.from({ length: count }, () => startRunner(simulation.worker)) : [ownRunner()];
+  const runners = count > 1 ? Array.from({ length: count }, () => startRunner(simulation.worker)) : [inlineRunner()];
   const { nowMs, report } = createProgress(io);
   const onSeed = ({ seeds, violations }: Totals): void =>
     report(`${seeds} of ${simulation.seeds} seeds; ${violations} violations`);

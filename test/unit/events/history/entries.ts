@@ -1,7 +1,7 @@
 import { eventDocument, type EventDocument } from '../../../../src/api/event.js';
 import { createEventList, type Entry } from '../../../../src/events/history/event-list.js';
 import { M } from '../../../kit/worlds/lab.js';
-import { eventsOfTwoFailovers } from '../../../kit/worlds/two-failovers.js';
+import { eventsOfTwoFailovers } from '../../../kit/worlds/recording-world.js';
 
 /** An event that the monitor on host `n` reports. */
 export function entry(n: number, number: number, changes: Partial<EventDocument> = {}): Entry {

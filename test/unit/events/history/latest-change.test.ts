@@ -3,7 +3,7 @@ import { eventDocument, type EventDocument } from '../../../../src/api/event.js'
 import { createEventList } from '../../../../src/events/history/event-list.js';
 import { latestChange } from '../../../../src/events/history/latest-change.js';
 import { entry } from './entries.js';
-import { eventsOfTwoFailovers } from '../../../kit/worlds/two-failovers.js';
+import { eventsOfTwoFailovers } from '../../../kit/worlds/recording-world.js';
 
 /** What happened in two failovers, as all monitors report it. */
 function eventsOfAll() {

@@ -17,7 +17,7 @@ describe('the forecasts over HTTP', () => {
   afterEach(() => bed.server.close());
 
   it('explain why the master changed, who would take over, and how long that may take', async () => {
-    const { state } = Lab.well();
+    const { state } = Lab.healthy();
     bed.supervisor.forecast = () => forecast(state);
     bed.supervisor.events = twoFailovers;
     const { json } = await ask(bed, WHY);
@@ -37,7 +37,7 @@ describe('the forecasts over HTTP', () => {
   });
 
   it('preview a change without side effects', async () => {
-    const { state } = Lab.well({ self: 5 });
+    const { state } = Lab.healthy({ self: 5 });
     bed.supervisor.preview = (_group, change) => previewOf(state, change);
     const best = await ask(bed, PREVIEW);
     expect(best.json).to.deep.include({ kind: 'switchover', former: S(5), master: S(6) });

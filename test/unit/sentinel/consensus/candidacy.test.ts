@@ -4,7 +4,7 @@ import { writableServers } from '../../../../src/simulator/model/group-health.js
 import { startClients } from '../../../../src/simulator/world/clients.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import type { Heartbeat } from '../../../../sentinel/model/message.js';
-import { Lab, M, S, at, beatOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, M, S, at, heartbeatOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 };
 
@@ -30,10 +30,10 @@ describe('the candidates for a failover', () => {
 describe('the turn of a candidate', () => {
   it('does not come while only its own side reaches the best server, until the others have had time to probe it', () => {
     const views = [6, 7].map((n) => viewOf(S(n), { isDown: true, evidence: 'silent' }));
-    const lab = Lab.well({ self: 6 })
-      .passWell(1100)
+    const lab = Lab.healthy({ self: 6 })
+      .passHealthy(1100)
       .feed({ kind: 'unlinked', peer: M(5), isClosed: false });
-    const { state } = lab.hear(7, beatOf({ views }));
+    const { state } = lab.hear(7, heartbeatOf({ views }));
     const isTurnAfter = (ms: number): boolean => {
       const sinceMs = state.now - ms;
       return isCampaignDue(state, {
@@ -53,12 +53,12 @@ describe('an election that cannot succeed', () => {
   /** Monitor 6 and one other voter remain after the loss of host 5. */
   const withVoter = (lab: Lab, said: Partial<Heartbeat>): Lab => {
     for (let n = 0; n < 20; n++) {
-      lab.hear(7, beatOf({ views: down, ...said }));
+      lab.hear(7, heartbeatOf({ views: down, ...said }));
       lab.see(5, { kind: 'refused' }).seeReplicas().pass(50);
     }
     return lab;
   };
-  const alone = (): Lab => Lab.well({ self: 6 }).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+  const alone = (): Lab => Lab.healthy({ self: 6 }).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
 
   for (const [why, said] of [
     ['abstains after its restart', { abstainsMs: 5000 }],
@@ -76,7 +76,7 @@ describe('an election that cannot succeed', () => {
   });
 
   it('is not started for an operator either: the request waits for the voters', () => {
-    const lab = Lab.well({ self: 5 }).meet({ abstainsMs: 5000 }, { abstainsMs: 5000 });
+    const lab = Lab.healthy({ self: 5 }).meet({ abstainsMs: 5000 }, { abstainsMs: 5000 });
     lab.ask({ kind: 'order', order: [S(5), S(7), S(6)] });
     expect(lab.sent('voteRequest')).to.have.length(0);
     expect(lab.meet().sent('voteRequest')).not.to.have.length(0);

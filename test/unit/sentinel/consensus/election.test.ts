@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import type { VoteRequest } from '../../../../sentinel/model/message.js';
 import type { ProbeResult } from '../../../../sentinel/model/report.js';
-import { E, Lab, M, S, beatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 import { voteRefusalText } from '../../../../src/texts/voting-text.js';
 
 const REFUSED: ProbeResult = { kind: 'refused' };
 
 /** A voter that considers the master down. */
 function mourning(): Lab {
-  const lab = Lab.well();
+  const lab = Lab.healthy();
   lab.see(5, REFUSED);
   lab.pass(100);
   lab.see(5, REFUSED).pass(10);
@@ -25,7 +25,7 @@ function muted(): Lab {
 }
 
 function busy(): Lab {
-  const lab = Lab.well({ self: 5 });
+  const lab = Lab.healthy({ self: 5 });
   lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
   lab.take();
   return lab;
@@ -51,8 +51,8 @@ describe('a vote', () => {
       request({ epoch: E(1) }),
       'promised epoch 1 to 10.0.0.5:26379',
     ],
-    ['the master is not down', () => Lab.well(), 7, request(), 'does not consider 10.0.0.5:6379 down'],
-    ['a change while the master is not down', () => Lab.well(), 7, request({ purpose: 'change' }), null],
+    ['the master is not down', () => Lab.healthy(), 7, request(), 'does not consider 10.0.0.5:6379 down'],
+    ['a change while the master is not down', () => Lab.healthy(), 7, request({ purpose: 'change' }), null],
     ['a change while only this monitor finds the master down', mourning, 7, request({ purpose: 'change' }), null],
     ['the disk of the voter fails', muted, 7, request(), 'cannot vote: ENOSPC'],
     [
@@ -115,7 +115,7 @@ describe('a vote', () => {
   });
 
   it('contains the newer group state that the voter has learned from the candidate', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     const newer = groupStateOf({ epoch: E(3), version: 7, master: S(6) });
     lab.hear(7, request({ epoch: E(4), purpose: 'change', groupState: newer }));
     expect(lab.state.record.groupState).to.deep.equal(newer);
@@ -187,7 +187,7 @@ describe('an election', () => {
   });
 
   it('does not start when too few monitors consider the master down to win it', () => {
-    const lab = Lab.well({ settings: { quorum: 1 } });
+    const lab = Lab.healthy({ settings: { quorum: 1 } });
     for (let n = 0; n < 40; n++)
       lab.meet().see(5, REFUSED).see(6, reportOf('replica')).see(7, reportOf('replica')).pass(50);
     expect(lab.state.isOdown).to.equal(true);
@@ -197,25 +197,25 @@ describe('an election', () => {
 
 describe('epochs far above all known ones', () => {
   it('are believed when all other monitors report them', () => {
-    const lab = Lab.well();
-    lab.hear(5, beatOf({ promised: E(5_000_000) }));
+    const lab = Lab.healthy();
+    lab.hear(5, heartbeatOf({ promised: E(5_000_000) }));
     expect(lab.emitted()).to.deep.equal(['epochIgnored']);
-    lab.hear(7, beatOf({ promised: E(5_000_003) }));
+    lab.hear(7, heartbeatOf({ promised: E(5_000_003) }));
     lab.take();
-    lab.hear(5, beatOf({ promised: E(5_000_004) }));
+    lab.hear(5, heartbeatOf({ promised: E(5_000_004) }));
     expect(lab.emitted()).to.deep.equal([]);
     expect(lab.state.peers.get(M(5))?.heartbeat?.promised).to.equal(5_000_004);
   });
 
   it('are reported once while they are not believed', () => {
-    const lab = Lab.well();
-    for (let n = 0; n < 5; n++) lab.hear(5, beatOf({ promised: E(5_000_000) }));
+    const lab = Lab.healthy();
+    for (let n = 0; n < 5; n++) lab.hear(5, heartbeatOf({ promised: E(5_000_000) }));
     expect(lab.emitted()).to.deep.equal(['epochIgnored']);
   });
 });
 
 function unfinished(): Lab {
-  return Lab.well({ record: recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(6) }) }) });
+  return Lab.healthy({ record: recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(6) }) }) });
 }
 
 function down() {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { onWritten } from '../../../../sentinel/consensus/group-state-write.js';
 import type { Written } from '../../../../sentinel/model/message.js';
 import { compareGroupStates, isWellFormed, type GroupState } from '../../../../sentinel/model/group-state.js';
-import { E, Lab, M, S, at, beatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, at, heartbeatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 function write(groupState: GroupState, epoch = groupState.epoch) {
   return { kind: 'write', epoch, groupState } as const;
@@ -120,21 +120,21 @@ describe('a group state that a peer sends without a write', () => {
   });
 
   it('with a change in progress keeps this monitor from campaigning immediately', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 2, phase: 'switchover', target: S(6) }) });
     lab.pass(300);
     expect(lab.leadership).to.equal('idle');
   });
 
   it('with another master is reported, and that master is probed immediately', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 3, master: S(7) }) });
     expect(lab.emitted()).to.include.members(['groupStateReceived', 'masterChanged']);
     expect(lab.wanted('probe').map(({ server }) => server)).to.include(S(7));
   });
 
   it('with another master is reported under its own version, even if a later version has arrived since', () => {
-    const lab = Lab.well({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 0 } } });
+    const lab = Lab.healthy({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 0 } } });
     const groupState = groupStateOf({ epoch: E(2), version: 3, master: S(7) });
     lab.hear(7, { kind: 'groupState', groupState });
     lab.hear(7, { kind: 'groupState', groupState: { ...groupState, version: 4, order: [S(7), S(6), S(5)] } });
@@ -147,21 +147,21 @@ describe('a group state that a peer sends without a write', () => {
   });
 
   it('with another order is reported', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2, order: [S(5), S(7), S(6)] }) });
     expect(lab.emitted()).to.include('orderChanged');
   });
 
   it('is sent to a peer that has an older version, once on each link', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2 }) });
     lab.take();
-    lab.hear(5, beatOf()).hear(5, beatOf());
+    lab.hear(5, heartbeatOf()).hear(5, heartbeatOf());
     expect(lab.sent('groupState')).to.have.length(1);
     lab
       .feed({ kind: 'unlinked', peer: M(5), isClosed: true })
       .feed({ kind: 'linked', peer: M(5) })
-      .hear(5, beatOf());
+      .hear(5, heartbeatOf());
     expect(lab.sent('groupState')).to.have.length(2);
   });
 });
@@ -182,7 +182,7 @@ describe('the highest known position of the master', () => {
     ['is kept when the monitor has missed only versions of the same leader', {}, { epoch: E(1), version: 3 }, true],
   ];
   it('is read again immediately when a switchover was rolled back', () => {
-    const lab = Lab.well({
+    const lab = Lab.healthy({
       record: recordOf({ groupState: groupStateOf({ phase: 'switchover', target: S(6) }), highWaterMark }),
     });
     lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 2 }) });

@@ -1,20 +1,20 @@
 import { expect } from 'chai';
-import { E, Lab, M, S, beatOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, heartbeatOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 describe('a monitor without persistent state', () => {
   const blankBeat = { promised: E(0), version: null, muted: { kind: 'noState' } } as const;
 
   it('votes again after it has heard enough monitors and earlier elections have ended, and promises their highest epoch', () => {
     const lab = new Lab({ record: null });
-    lab.feed({ kind: 'linked', peer: M(5) }).hear(5, beatOf({ promised: E(4) }));
+    lab.feed({ kind: 'linked', peer: M(5) }).hear(5, heartbeatOf({ promised: E(4) }));
     lab.hear(5, { kind: 'groupState', groupState: groupStateOf() });
     expect(lab.state.isRecovering).to.equal(true);
-    lab.feed({ kind: 'linked', peer: M(7) }).hear(7, beatOf({ promised: E(9) }));
+    lab.feed({ kind: 'linked', peer: M(7) }).hear(7, heartbeatOf({ promised: E(9) }));
     expect(lab.state.isRecovering).to.equal(true);
     lab
       .pass(lab.state.periods.electionMs)
-      .hear(5, beatOf({ promised: E(4) }))
-      .hear(7, beatOf({ promised: E(9) }));
+      .hear(5, heartbeatOf({ promised: E(4) }))
+      .hear(7, heartbeatOf({ promised: E(9) }));
     expect(lab.state.isRecovering).to.equal(false);
     expect(lab.state.record).to.include({ promised: 9, votedFor: null });
     expect(lab.wanted('persist').at(-1)?.record.promised).to.equal(9);
@@ -25,10 +25,10 @@ describe('a monitor without persistent state', () => {
     const version = { epoch: E(4), version: 11 };
     for (const n of [5, 6]) lab.feed({ kind: 'linked', peer: M(n) });
     lab.pass(lab.state.periods.electionMs + 50);
-    for (const n of [5, 6]) lab.hear(n, beatOf({ promised: E(4), version }));
+    for (const n of [5, 6]) lab.hear(n, heartbeatOf({ promised: E(4), version }));
     lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ ...version, voters: [M(7), M(8), M(9)] }) });
     expect(lab.state.isRecovering).to.equal(true);
-    for (const n of [8, 9]) lab.feed({ kind: 'linked', peer: M(n) }).hear(n, beatOf({ promised: E(10), version }));
+    for (const n of [8, 9]) lab.feed({ kind: 'linked', peer: M(n) }).hear(n, heartbeatOf({ promised: E(10), version }));
     expect(lab.state.isRecovering).to.equal(false);
     expect(lab.state.record).to.include({ promised: 10, votedFor: null });
   });
@@ -41,7 +41,7 @@ describe('a monitor without persistent state', () => {
 
   it('learns the group state, but does not lead and accepts no request', () => {
     const lab = new Lab({ record: null });
-    lab.feed({ kind: 'linked', peer: M(5) }).hear(5, beatOf());
+    lab.feed({ kind: 'linked', peer: M(5) }).hear(5, heartbeatOf());
     lab.hear(5, { kind: 'groupState', groupState: groupStateOf() }).seeAll();
     lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
     lab.hear(5, { kind: 'request', id: 'x', change: { kind: 'failover', acceptLossBytes: 0 } });
@@ -65,7 +65,7 @@ describe('a monitor without persistent state', () => {
 
 describe('a monitor whose disk fails', () => {
   const FULL = { kind: 'diskFailed', reason: 'ENOSPC' };
-  const muted = (): Lab => Lab.well().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
+  const muted = (): Lab => Lab.healthy().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
 
   it('reports this once, and notifies the others that it cannot vote', () => {
     const lab = muted().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
@@ -81,7 +81,7 @@ describe('a monitor whose disk fails', () => {
   it('tries to write again every second, and votes again when that succeeds', () => {
     const lab = muted();
     lab.take();
-    lab.passWell(2100);
+    lab.passHealthy(2100);
     expect(lab.wanted('persist')).to.have.length(2);
     lab.feed({ kind: 'persisted', record: lab.state.record });
     expect(lab.emitted()).to.include('monitorUnmuted');
@@ -95,7 +95,7 @@ describe('a monitor whose disk fails', () => {
     lab.hear(7, { kind: 'groupState', groupState });
     expect(lab.wanted('persist')).to.have.length(0);
     expect(lab.emitted()).to.include('masterChanged');
-    lab.passWell(1000);
+    lab.passHealthy(1000);
     expect(lab.wanted('persist')[0]?.record.groupState).to.deep.equal(groupState);
   });
 
@@ -114,7 +114,7 @@ describe('a monitor whose disk fails', () => {
   });
 
   it('stops leading', () => {
-    const lab = Lab.well({ self: 5 });
+    const lab = Lab.healthy({ self: 5 });
     lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
     expect(lab.leadership).to.equal('campaigning');
     lab.feed({ kind: 'persistFailed', reason: 'EROFS' });
@@ -122,7 +122,7 @@ describe('a monitor whose disk fails', () => {
   });
 
   it('hands requests to a monitor that can vote', () => {
-    const lab = Lab.well({ self: 5 }).feed({ kind: 'persistFailed', reason: 'EROFS' });
+    const lab = Lab.healthy({ self: 5 }).feed({ kind: 'persistFailed', reason: 'EROFS' });
     lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
     expect(lab.sent('request')).to.have.length(1);
   });

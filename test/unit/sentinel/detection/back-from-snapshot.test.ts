@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Effect } from '../../../../sentinel/index.js';
-import { isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
 import type { ModelServer } from '../../../../src/simulator/model/model-server.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
@@ -18,7 +18,7 @@ describe('a master that crashes and is back from its snapshot immediately', () =
       if (effect.kind === 'event' && effect.event.kind === 'writesLost') losses.push(effect.event.bytes);
     };
     const world = new World({ settings, watch: [() => ({ onEffect })] });
-    world.runUntil('first group state', () => isWell(world));
+    world.runUntil('first group state', () => isHealthy(world));
     world.write(world.server(5), SAVED);
     world.run(3000);
     return world;
@@ -27,7 +27,7 @@ describe('a master that crashes and is back from its snapshot immediately', () =
   function crash(world: World, server: ModelServer, downMs = 0): void {
     restart(world, server, downMs);
     world.run(2000);
-    world.runUntil('all are well', () => isWell(world), 2000);
+    world.runUntil('all are well', () => isHealthy(world), 2000);
   }
 
   for (const [what, settings, diskMs, quietMs] of [
@@ -138,7 +138,7 @@ describe('a master that crashes and is back from its snapshot immediately', () =
     world.server(6).isHung = true;
     world.run(100);
     world.killServer(5);
-    world.server(5).goBackTo(SAVED + UNSAVED);
+    world.server(5).revertTo(SAVED + UNSAVED);
     world.server(5).restart();
     world.run(4000);
     expect(writableServers(world)).to.deep.equal([world.server(5).id]);
@@ -196,7 +196,7 @@ describe('a master that crashes and is back from its snapshot immediately', () =
     world.run(3000);
     const master = world.server(6);
     restart(world, master);
-    world.runUntil('all are well', () => master.isWritable && isWell(world), 15_000);
+    world.runUntil('all are well', () => master.isWritable && isHealthy(world), 15_000);
     world.write(master, 10);
     world.run(3000);
     expect(world.state(7).record.highWaterMark).to.include({ lineage: master.position.lineage, offset: SAVED + 10 });
@@ -206,7 +206,7 @@ describe('a master that crashes and is back from its snapshot immediately', () =
 function restart(world: World, server: ModelServer, downMs = 0): void {
   world.killServer(server.n);
   world.run(downMs);
-  server.goBackTo(SAVED);
+  server.revertTo(SAVED);
   server.restart();
 }
 

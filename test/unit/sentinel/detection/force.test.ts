@@ -2,12 +2,12 @@ import { expect } from 'chai';
 import { bestForcible } from '../../../../sentinel/detection/force.js';
 import { previewOf } from '../../../../sentinel/index.js';
 import { Lab, S, at, reportOf, type LabOptions } from '../../../kit/worlds/lab.js';
-import { mourn } from '../../../kit/worlds/leadership-lab.js';
+import { reportMasterDown } from '../../../kit/worlds/leadership-lab.js';
 
 describe('the server that is suggested for a forced promotion', () => {
   /** All servers were restarted from their logs. The last master, 5, came back as a replica. */
   function afterRestart(hasData: boolean): Lab {
-    const lab = Lab.well({ self: 7 });
+    const lab = Lab.healthy({ self: 7 });
     const on = (lineage: string, offset: number) => ({ lineage, offset, ancestors: [] });
     lab.see(5, reportOf('replica', { instance: 'new', position: on('x', 0), hasData }));
     lab.see(6, reportOf('master', { instance: 'new', position: on('y', 50), hasData: true }));
@@ -26,10 +26,10 @@ describe('the server that is suggested for a forced promotion', () => {
 describe('a forced promotion', () => {
   /** The master was last seen at offset 1000. */
   function afterLoss(settings: LabOptions['settings'] = {}): Lab {
-    const lab = Lab.well({ self: 6, settings });
-    mourn(lab);
+    const lab = Lab.healthy({ self: 6, settings });
+    reportMasterDown(lab);
     lab.pass(100);
-    mourn(lab);
+    reportMasterDown(lab);
     lab.see(6, reportOf('replica', { position: at(1000) })).see(7, reportOf('replica', { position: at(1176) }));
     lab.state.leadership = { state: 'idle' };
     return lab;

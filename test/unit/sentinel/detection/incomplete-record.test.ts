@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
 import type { ModelServer } from '../../../../src/simulator/model/model-server.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
@@ -12,7 +12,7 @@ describe('a successor whose stream ends in an incomplete record', () => {
   ] as const) {
     it(`stays the master when it drops ${what} than maxLagBytes`, () => {
       const world = new World({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 } } });
-      world.runUntil('first group state', () => isWell(world));
+      world.runUntil('first group state', () => isHealthy(world));
       world.write(world.server(5), COMPLETE + bytes);
       world.run(3000);
       const successor = world.server(6);
@@ -41,7 +41,7 @@ function forkWhenOpened(server: ModelServer): void {
     if (isFenced) return fence(true);
     server.fence = fence;
     server.role = 'replica';
-    server.goBackTo(COMPLETE);
+    server.revertTo(COMPLETE);
     return promote({ unfences: true, isReturn: false });
   };
 }

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { probeSoon } from '../../../../sentinel/detection/probe.js';
-import { E, Lab, M, S, at, beatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const REFUSED = { kind: 'refused' } as const;
 
 describe('probing the servers', () => {
   it('happens four times in down_after, ten times for the local server, and never while a probe is unanswered', () => {
-    const lab = Lab.well().passWell(1000);
+    const lab = Lab.healthy().passHealthy(1000);
     const count = (n: number): number => lab.wanted('probe').filter(({ server }) => server === S(n)).length;
     expect(count(5)).to.be.within(4, 6);
     expect(count(6)).to.be.within(9, 11);
@@ -15,7 +15,7 @@ describe('probing the servers', () => {
   });
 
   it('asks a healthy server for a report once a second, and otherwise only for a sign of life', () => {
-    const lab = Lab.well({ self: 5 }).passWell(3000);
+    const lab = Lab.healthy({ self: 5 }).passHealthy(3000);
     const asked = (n: number, depth: string): number =>
       lab.wanted('probe').filter((effect) => effect.server === S(n) && effect.depth === depth).length;
     expect(asked(5, 'report')).to.be.within(2, 4);
@@ -24,7 +24,7 @@ describe('probing the servers', () => {
   });
 
   it('accepts a sign of life as a response, but not as a new report', () => {
-    const lab = Lab.well().pass(150);
+    const lab = Lab.healthy().pass(150);
     const before = lab.state.serverHealth.get(S(6))?.reportedAtMs;
     lab.see(6, { kind: 'silent' });
     expect(lab.state.serverHealth.get(S(6))?.unansweredSinceMs).to.not.equal(null);
@@ -48,7 +48,7 @@ describe('probing the servers', () => {
   ];
   for (const [what, happens] of NEEDS_REPORT) {
     it(`asks for a report after ${what}`, () => {
-      const lab = Lab.well({ self: 5 }).passWell(300);
+      const lab = Lab.healthy({ self: 5 }).passHealthy(300);
       lab.take();
       happens(lab);
       lab.pass(250);
@@ -58,7 +58,7 @@ describe('probing the servers', () => {
   }
 
   it('happens immediately when a connection is lost or a peer asks for it', () => {
-    const lab = Lab.well()
+    const lab = Lab.healthy()
       .feed({ kind: 'connectionLost', server: S(5) })
       .hear(7, { kind: 'probeRequest', server: S(7) });
     expect(lab.wanted('probe').map(({ server }) => server)).to.deep.equal([S(5), S(7)]);
@@ -67,7 +67,7 @@ describe('probing the servers', () => {
   });
 
   it('notifies the peers immediately when the master starts or stops refusing writes', () => {
-    const lab = Lab.well({ self: 5 }).see(5, reportOf('master'));
+    const lab = Lab.healthy({ self: 5 }).see(5, reportOf('master'));
     for (const refusal of ['few-replicas', null] as const) {
       lab.take();
       const [view] = lab.see(5, reportOf('master', { refusal })).sent('heartbeat')[0]?.views ?? [];
@@ -76,7 +76,7 @@ describe('probing the servers', () => {
   });
 
   it('the local monitor asks the other monitors to probe when its server does not respond', () => {
-    const lab = Lab.well({ self: 5 })
+    const lab = Lab.healthy({ self: 5 })
       .pass(100)
       .feed({ kind: 'connectionLost', server: S(5) });
     lab.pass(150);
@@ -86,7 +86,7 @@ describe('probing the servers', () => {
   });
 
   it('a response about a server outside the group is ignored', () => {
-    const lab = Lab.well().see(9, reportOf('master'));
+    const lab = Lab.healthy().see(9, reportOf('master'));
     expect(lab.state.serverHealth.has(S(9))).to.equal(false);
   });
 
@@ -99,7 +99,7 @@ describe('probing the servers', () => {
   ];
   for (const [what, act, name] of events) {
     it(`reports ${name}: ${what}`, () => {
-      const lab = Lab.well();
+      const lab = Lab.healthy();
       act(lab);
       expect(lab.emitted()).to.include(name);
     });
@@ -108,7 +108,7 @@ describe('probing the servers', () => {
 
 describe('the highest known position of the master', () => {
   it('is remembered, and written to disk at most once a second', () => {
-    const lab = Lab.well({ record: recordOf({ highWaterMark: at(10) }) });
+    const lab = Lab.healthy({ record: recordOf({ highWaterMark: at(10) }) });
     lab.take();
     for (let offset = 2000; offset < 4000; offset += 100)
       lab.see(5, reportOf('master', { position: at(offset) })).pass(49);
@@ -117,7 +117,7 @@ describe('the highest known position of the master', () => {
   });
 
   it('never regresses, and ignores replicas, reports without a position, and a master that is being replaced', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     lab.see(5, reportOf('master', { position: at(900) })).see(5, reportOf('master', { position: null }));
     lab.see(6, reportOf('replica', { position: at(99_000) }));
     expect(lab.state.record.highWaterMark).to.deep.equal(at(1000));
@@ -127,7 +127,7 @@ describe('the highest known position of the master', () => {
   });
 
   it('ignores a large step that the next report does not confirm, and no server counts as down because of it', () => {
-    const lab = Lab.well().see(5, reportOf('master', { position: at(2000) }));
+    const lab = Lab.healthy().see(5, reportOf('master', { position: at(2000) }));
     lab.see(5, reportOf('master', { position: at(10 ** 15) }));
     expect(lab.state.record.highWaterMark).to.deep.equal(at(2000));
     lab.see(5, reportOf('master', { position: at(2100) }));
@@ -136,7 +136,7 @@ describe('the highest known position of the master', () => {
   });
 
   it('takes a large step when two reports in a row confirm it, and the next probe asks for the second one', () => {
-    const lab = Lab.well({ self: 5 }).passWell(300);
+    const lab = Lab.healthy({ self: 5 }).passHealthy(300);
     lab.see(5, reportOf('master', { position: at(50_000) })).take();
     lab.pass(150);
     expect(lab.wanted('probe').find(({ server }) => server === S(5))?.depth).to.equal('report');
@@ -147,7 +147,7 @@ describe('the highest known position of the master', () => {
   });
 
   it('a master that is far below it has lost its data, and counts as down', () => {
-    const lab = Lab.well().see(5, reportOf('master', { position: at(20_000) }));
+    const lab = Lab.healthy().see(5, reportOf('master', { position: at(20_000) }));
     lab.see(5, reportOf('master', { position: at(19_500) }));
     expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(false);
     lab.see(5, reportOf('master', { position: at(0, 'new') }));
@@ -155,7 +155,7 @@ describe('the highest known position of the master', () => {
   });
 
   it('is abandoned after the time for a reboot when no server can replace a master that has lost its data', () => {
-    const lab = Lab.well({ self: 5, settings: { servers: [S(5)], voters: [M(5)], quorum: 1 }, record: null });
+    const lab = Lab.healthy({ self: 5, settings: { servers: [S(5)], voters: [M(5)], quorum: 1 }, record: null });
     const alone = recordOf({ groupState: groupStateOf({ order: [S(5)], voters: [M(5)] }), highWaterMark: at(90_000) });
     lab.state.record = alone;
     for (let n = 0; n < 230; n++) lab.see(5, reportOf('master', { position: at(5, 'new') })).pass(50);
@@ -168,9 +168,9 @@ describe('the verdict of the quorum', () => {
   const down = [viewOf(S(5), { isDown: true, evidence: 'silent' })];
 
   it('needs the verdict of this monitor and of enough others', () => {
-    const others = Lab.well().meet({ views: down }, { views: down });
+    const others = Lab.healthy().meet({ views: down }, { views: down });
     expect(others.state.isOdown, 'only others').to.equal(false);
-    const own = Lab.well({ self: 5 }).see(5, REFUSED);
+    const own = Lab.healthy({ self: 5 }).see(5, REFUSED);
     expect(own.state.isOdown, 'only its own').to.equal(false);
     own.meet({ views: down }, {});
     expect(own.state.isOdown).to.equal(true);
@@ -180,7 +180,7 @@ describe('the verdict of the quorum', () => {
   });
 
   it('does not count a monitor that is no longer heard', () => {
-    const lab = Lab.well({ self: 5 }).see(5, REFUSED).meet({ views: down }, {});
+    const lab = Lab.healthy({ self: 5 }).see(5, REFUSED).meet({ views: down }, {});
     expect(lab.state.isOdown).to.equal(true);
     lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
     expect(lab.state.isOdown).to.equal(false);
@@ -188,22 +188,22 @@ describe('the verdict of the quorum', () => {
 
   it('only the local monitor is believed immediately when it reports that the process has exited', () => {
     const gone = [viewOf(S(5), { isDown: true, evidence: 'refused' })];
-    const localMonitor = Lab.well()
+    const localMonitor = Lab.healthy()
       .pass(5)
-      .hear(5, beatOf({ views: gone }));
+      .hear(5, heartbeatOf({ views: gone }));
     expect(localMonitor.state.serverHealth.get(S(5))?.isDown).to.equal(true);
-    const another = Lab.well()
+    const another = Lab.healthy()
       .pass(5)
-      .hear(7, beatOf({ views: gone }));
+      .hear(7, heartbeatOf({ views: gone }));
     expect(another.state.serverHealth.get(S(5))?.isDown).to.equal(false);
-    const silent = Lab.well()
+    const silent = Lab.healthy()
       .pass(5)
-      .hear(5, beatOf({ views: down }));
+      .hear(5, heartbeatOf({ views: down }));
     expect(silent.state.serverHealth.get(S(5))?.isDown, 'silence is no proof').to.equal(false);
   });
 
   it('a heartbeat of a monitor outside the group is ignored', () => {
-    const lab = Lab.well().hear(9, beatOf({ promised: E(3) }));
+    const lab = Lab.healthy().hear(9, heartbeatOf({ promised: E(3) }));
     expect(lab.state.peers.has(M(9))).to.equal(false);
   });
 });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { isAbandoned, soleObserver } from '../../../../sentinel/detection/reach.js';
-import { Lab, M, S, beatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, M, S, heartbeatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const OUT_OF_REACH = { isDown: true, evidence: 'silent' } as const;
 const master = viewOf(S(5), { role: 'master', follows: null, ...OUT_OF_REACH });
@@ -8,7 +8,7 @@ const master = viewOf(S(5), { role: 'master', follows: null, ...OUT_OF_REACH });
 /** The local monitor of a master that only the local monitor reaches. The other monitors reach both replicas. */
 function lonely(): Lab {
   const views = [master, viewOf(S(6)), viewOf(S(7))];
-  return Lab.well({ self: 5 }).passWell(1100).meet({ views }, { views });
+  return Lab.healthy({ self: 5 }).passHealthy(1100).meet({ views }, { views });
 }
 
 describe('a master that a majority cannot reach', () => {
@@ -18,13 +18,13 @@ describe('a master that a majority cannot reach', () => {
   });
 
   it('gets no promise of a lease any more, although its local monitor asks for one', () => {
-    const lab = Lab.well({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } } }).passWell(
-      1100,
-    );
-    const request = beatOf({ lease: { lengthMs: 1000 } });
+    const lab = Lab.healthy({
+      settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } },
+    }).passHealthy(1100);
+    const request = heartbeatOf({ lease: { lengthMs: 1000 } });
     lab.see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).seeReplicas().hear(5, request);
     expect(lab.sent('leased')).to.have.length(1);
-    lab.hear(7, beatOf({ views: [master, viewOf(S(6)), viewOf(S(7))] })).hear(5, request);
+    lab.hear(7, heartbeatOf({ views: [master, viewOf(S(6)), viewOf(S(7))] })).hear(5, request);
     expect(lab.sent('leased')).to.have.length(1);
   });
 

@@ -1,32 +1,32 @@
 import { expect } from 'chai';
 import { healthierSuccessor, successors } from '../../../../sentinel/detection/successor.js';
-import { Lab, M, S, at, beatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, M, S, at, heartbeatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
 
 /** Monitor 6 when host 5 is lost and monitor 7 does not reach server 6, which has more data than server 7. */
 const withoutMaster = (): Lab =>
-  Lab.well({ self: 6 })
-    .passWell(1100)
+  Lab.healthy({ self: 6 })
+    .passHealthy(1100)
     .feed({ kind: 'unlinked', peer: M(5), isClosed: false })
     .see(6, reportOf('replica', { position: at(1100) }));
 const views = [viewOf(S(6), { evidence: 'silent', isDown: true }), viewOf(S(7))];
 
 describe('the successor of a lost master', () => {
   it('is a server that a majority reaches, although another one has more data', () => {
-    const lab = withoutMaster().hear(7, beatOf({ views }));
+    const lab = withoutMaster().hear(7, heartbeatOf({ views }));
     expect(successors(lab.state)).to.deep.equal([S(7), S(6)]);
   });
 
   it('is the server with more data while a voter that was partitioned has not probed the servers again', () => {
     const lab = withoutMaster().feed({ kind: 'unlinked', peer: M(7), isClosed: false });
-    lab.feed({ kind: 'linked', peer: M(7) }).hear(7, beatOf({ views }));
+    lab.feed({ kind: 'linked', peer: M(7) }).hear(7, heartbeatOf({ views }));
     expect(successors(lab.state)).to.deep.equal([S(6), S(7)]);
   });
 });
 
 describe('the server that relieves a master', () => {
   it('is not one whose own monitor cannot keep up', () => {
-    const { state } = Lab.well({ self: 5 });
+    const { state } = Lab.healthy({ self: 5 });
     expect(healthierSuccessor(state)).to.equal(S(6));
-    expect(healthierSuccessor(Lab.well({ self: 5 }).meet({ lateMs: 100 }).state)).to.equal(S(7));
+    expect(healthierSuccessor(Lab.healthy({ self: 5 }).meet({ lateMs: 100 }).state)).to.equal(S(7));
   });
 });

@@ -2,20 +2,20 @@ import { expect } from 'chai';
 import { successors, whyUnfit } from '../../../../sentinel/detection/successor.js';
 import { detachmentHere, isFenceConfirmed, neededWitnesses } from '../../../../sentinel/detection/witnesses.js';
 import type { ProbeResult, ServerReport } from '../../../../sentinel/model/report.js';
-import { E, Lab, M, S, beatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
-import { failed, inMove, vote } from '../../../kit/worlds/leadership-lab.js';
+import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import { failed, inSwitchover, vote } from '../../../kit/worlds/leadership-lab.js';
 
 const settings = { acknowledgements: 1 };
 const REFUSED = { kind: 'refused' } as const;
 
 /** Monitor 6 after the end of master 5. It has started an election if it finds a successor. */
 function withoutMaster(seventh: ProbeResult, acknowledgements = 1): Lab {
-  const lab = Lab.well({ self: 6, settings: { acknowledgements } });
+  const lab = Lab.healthy({ self: 6, settings: { acknowledgements } });
   const down = { isDown: true, evidence: 'refused' } as const;
   const views = [viewOf(S(5), down), viewOf(S(6)), viewOf(S(7), seventh.kind === 'refused' ? down : {})];
   for (let n = 0; n < 30 && lab.leadership !== 'campaigning'; n++) {
     lab.see(5, REFUSED).see(7, seventh).see(6, reportOf('replica'));
-    lab.hear(5, beatOf({ views })).hear(7, beatOf({ views })).pass(50);
+    lab.hear(5, heartbeatOf({ views })).hear(7, heartbeatOf({ views })).pass(50);
   }
   return lab;
 }
@@ -86,7 +86,7 @@ describe('the detachment of witnesses', () => {
     new Lab({ self, record: recordOf({ promised: E(2), groupState }), settings: { acknowledgements } });
 
   it('is for the servers that are neither master nor successor, and only if witnesses are needed', () => {
-    const labs = [during(5), during(6), during(7), during(7, 0), Lab.well({ self: 7, settings })];
+    const labs = [during(5), during(6), during(7), during(7, 0), Lab.healthy({ self: 7, settings })];
     const expected = [null, null, { master: S(5), epoch: 2 }, null, null];
     expect(labs.map(({ state }) => detachmentHere(state))).to.deep.equal(expected);
   });
@@ -100,7 +100,7 @@ describe('the detachment of witnesses', () => {
   it('is not needed when the master’s local monitor has confirmed its fence under the same plan', () => {
     const lab = during(6).meet();
     const isConfirmed = (epoch: number, more: object) =>
-      isFenceConfirmed(lab.hear(5, beatOf({ version: { epoch: E(epoch), version: 2 }, ...more })).state, E(2));
+      isFenceConfirmed(lab.hear(5, heartbeatOf({ version: { epoch: E(epoch), version: 2 }, ...more })).state, E(2));
     const fenced = { masterFence: 'own' };
     expect([isConfirmed(2, {}), isConfirmed(1, fenced), isConfirmed(2, fenced)]).to.deep.equal([false, false, true]);
   });
@@ -116,14 +116,14 @@ describe('the detachment of witnesses', () => {
 
   it('ends when the failover is abandoned: the replica is told to follow the same master again', () => {
     const upstream = { master: S(5), isLinked: false, downMs: 0, isSyncing: false, isDetached: true } as const;
-    const lab = Lab.well({ self: 7, settings }).see(7, reportOf('replica', { upstream })).passWell(600);
+    const lab = Lab.healthy({ self: 7, settings }).see(7, reportOf('replica', { upstream })).passHealthy(600);
     expect(lab.wanted('follow')[0]).to.include({ server: S(7), master: S(5) });
   });
 });
 
 describe('replicas that lack more than max_lag of a lost master', () => {
   function whyNot(last: Partial<ServerReport>) {
-    const lab = Lab.well({ self: 6, settings });
+    const lab = Lab.healthy({ self: 6, settings });
     const position = lab.state.record.highWaterMark ?? expect.fail('there is no high-water mark');
     const ahead = reportOf('master', {
       position: { ...position, offset: position.offset + 1e9 },
@@ -155,7 +155,7 @@ describe('no witness is needed', () => {
   }
 
   it('in a switchover', () => {
-    const [promotion] = inMove('promoting', settings).wanted('promote');
+    const [promotion] = inSwitchover('promoting', settings).wanted('promote');
     expect(promotion)
       .to.include({ server: S(6) })
       .and.not.have.property('witnesses');
@@ -166,14 +166,14 @@ describe('a master that is missing synchronous replicas', () => {
   const shortage = { linked: 0, needed: 1, isSync: true } as const;
 
   it('has the status and the note "sync lost" while it accepts writes', () => {
-    const lab = Lab.well({ settings }).see(5, reportOf('master', { shortage }));
+    const lab = Lab.healthy({ settings }).see(5, reportOf('master', { shortage }));
     expect(lab.status(5)).to.include('sync lost');
     expect(lab.notes().join()).to.include('A failover could lose these writes');
     expect(lab.see(5, reportOf('master')).notes()).to.deep.equal([]);
   });
 
   it('has neither while its commits wait', () => {
-    const lab = Lab.well({ settings }).see(5, reportOf('master', { shortage, refusal: 'few-replicas' }));
+    const lab = Lab.healthy({ settings }).see(5, reportOf('master', { shortage, refusal: 'few-replicas' }));
     expect(`${lab.status(5)} ${lab.notes().join()}`).to.not.match(/sync lost|could lose/);
   });
 });

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { watchCommits } from '../../../../src/simulator/checkers/commits.js';
-import { agreedMaster, isWell } from '../../../../src/simulator/model/group-health.js';
-import type { BreakableRule } from '../../../../src/simulator/model/site.js';
-import { startAgents } from '../../../../src/simulator/world/agents.js';
+import { watchCommits } from '../../../../src/simulator/checkers/acknowledged-writes.js';
+import { agreedMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
+import type { BreakableRule } from '../../../../src/simulator/model/cluster.js';
+import { startAgents } from '../../../../src/simulator/world/synchronous-replication.js';
 import { startClients } from '../../../../src/simulator/world/clients.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
@@ -16,7 +16,7 @@ describe('the removal of a host from a synchronous group', () => {
     world.run(200);
     expect(remove(world, 7)).to.include('10.0.0.7:6379 was not removed').and.to.include('unreachable: 10.0.0.6:6379;');
     expect(world.state(5).record.groupState).to.equal(groupState);
-    world.agenda.later(500, () => void (world.server(6).lagBytes = 0));
+    world.scheduler.later(500, () => void (world.server(6).lagBytes = 0));
     expect(remove(world, 7)).to.include('2 servers');
     loseMaster(world);
   });
@@ -64,7 +64,7 @@ function syncWorld(without: readonly BreakableRule[] = []): World {
   const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
   const settings = { lease, quorum: null, acknowledgements: 1, actsFrom: 'own-host' } as const;
   const world = new World({ monitors: 4, settings, sabotage: new Set(without), watch: [watchCommits] });
-  world.runUntil('all is well', () => isWell(world));
+  world.runUntil('all is well', () => isHealthy(world));
   startAgents(world, 1);
   startClients(world, 30);
   world.run(1200);

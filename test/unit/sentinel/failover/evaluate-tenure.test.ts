@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { forecast, inspect, type CoreConfig } from '../../../../sentinel/index.js';
-import { agreedMaster, isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { agreedMaster, isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { prospectText } from '../../../../src/texts/forecast-text.js';
 import { noteText } from '../../../../src/texts/notes.js';
@@ -108,7 +108,7 @@ describe('a successor that cannot be unfenced', () => {
     crash(world, 5, { downMs: 100, upMs: 600 });
     for (const n of [5, 6, 7]) expect(notesOn(world, n)).to.include('cannot unfence it (ENOSPC)');
     world.runUntil('another master', () => writableServers(world).length > 0, 1000);
-    world.runUntil('everything is well', () => isWell(world));
+    world.runUntil('everything is well', () => isHealthy(world));
     world.run(2000);
     for (const n of [5, 6, 7]) {
       expect(forecast(world.state(n)).servers.map(prospectText)[1]).to.match(
@@ -160,7 +160,7 @@ function killMaster(world: World): number {
   world.killServer(old);
   const tookMs = world.runUntil('another master', () => writableServers(world).length > 0, 30_000);
   world.server(old).restart();
-  world.runUntil('everything is well', () => isWell(world));
+  world.runUntil('everything is well', () => isHealthy(world));
   world.run(300);
   return tookMs;
 }

@@ -1,19 +1,19 @@
 import { expect } from 'chai';
 import type { MuteCause } from '../../../../sentinel/index.js';
 import type { Change } from '../../../../sentinel/model/request.js';
-import { Lab, M, S, beatOf, reportOf } from '../../../kit/worlds/lab.js';
+import { Lab, M, S, heartbeatOf, reportOf } from '../../../kit/worlds/lab.js';
 
 const add = (n: number): Change => ({ kind: 'add', monitor: M(n), server: S(n), before: null });
 const remove = (n: number): Change => ({ kind: 'remove', monitor: M(n), server: S(n) });
 /** The master's local monitor, which executes requests. */
-const localMonitor = (settings = {}): Lab => Lab.well({ self: 5, settings: { quorum: null, ...settings } });
+const localMonitor = (settings = {}): Lab => Lab.healthy({ self: 5, settings: { quorum: null, ...settings } });
 
 /** Monitor 8 has linked, knows the group state, and could vote; its server responds. */
 function newcomer(lab: Lab, { muted = null as MuteCause | null, version = 1, replicas = [S(9)].slice(1) } = {}): Lab {
   lab.feed({ kind: 'linked', peer: M(8) });
-  lab.hear(8, beatOf({ views: [], muted, version: { epoch: beatOf().promised, version } }));
+  lab.hear(8, heartbeatOf({ views: [], muted, version: { epoch: heartbeatOf().promised, version } }));
   lab.see(8, reportOf('master', { replicas }));
-  return lab.answerLooks();
+  return lab.answerProbes();
 }
 
 describe('a request to change members', () => {
@@ -26,7 +26,7 @@ describe('a request to change members', () => {
   ];
   for (const [what, change, code] of early) {
     it(`for ${what} ends with ${code}`, () => {
-      const answer = localMonitor().ask(change).passWell(100);
+      const answer = localMonitor().ask(change).passHealthy(100);
       const outcome = answer.answer();
       expect(outcome?.isDone === true ? 'done' : outcome?.code).to.equal(code);
       expect(answer.sent('write')).to.deep.equal([]);
@@ -34,7 +34,7 @@ describe('a request to change members', () => {
   }
 
   it('names the command that moves the master away', () => {
-    expect(localMonitor().ask(remove(5)).passWell(100).answer()?.text).to.include(
+    expect(localMonitor().ask(remove(5)).passHealthy(100).answer()?.text).to.include(
       'ts add server 10.0.0.6 10.0.0.7 10.0.0.5',
     );
   });
@@ -50,7 +50,7 @@ describe('a request to change members', () => {
   });
 
   it('starts when the newcomer could vote and its server responds', () => {
-    const lab = newcomer(localMonitor().ask(add(8)).passWell(100)).passWell(100);
+    const lab = newcomer(localMonitor().ask(add(8)).passHealthy(100)).passHealthy(100);
     expect(lab.sent('voteRequest')).not.to.deep.equal([]);
   });
 
@@ -61,9 +61,9 @@ describe('a request to change members', () => {
   ];
   for (const [what, how, text] of unready) {
     it(`is refused after five seconds when the newcomer ${what}`, () => {
-      const lab = localMonitor().ask(add(8)).passWell(100);
+      const lab = localMonitor().ask(add(8)).passHealthy(100);
       for (let passedMs = 0; passedMs < 6000 && lab.answer() === undefined; passedMs += 50)
-        newcomer(lab.passWell(50), how);
+        newcomer(lab.passHealthy(50), how);
       expect(lab.answer()).to.include({ code: 'E_NOT_READY' });
       expect(lab.answer()?.text).to.include(text).and.to.include('nothing was changed');
       expect(lab.now).to.be.within(5000, 5500);
@@ -71,23 +71,23 @@ describe('a request to change members', () => {
   }
 
   it('is refused when the newcomer never links', () => {
-    const lab = localMonitor().ask(add(8)).passWell(5300);
+    const lab = localMonitor().ask(add(8)).passHealthy(5300);
     expect(lab.answer()?.text).to.include('is not connected to').and.to.include('start quorated there');
   });
 
   it('is refused when fewer voters would be left than the quorum', () => {
-    expect(localMonitor({ quorum: 3 }).ask(remove(7)).passWell(100).answer()?.text).to.include('the quorum is 3');
+    expect(localMonitor({ quorum: 3 }).ask(remove(7)).passHealthy(100).answer()?.text).to.include('the quorum is 3');
   });
 
   it('is refused when fewer replicas would be left than the master must have', () => {
-    const lab = localMonitor({ minHealthyReplicas: 2 }).ask(remove(7)).passWell(100);
+    const lab = localMonitor({ minHealthyReplicas: 2 }).ask(remove(7)).passHealthy(100);
     expect(lab.answer()?.text).to.include('min_healthy_replicas is 2, and 1 would be left');
   });
 
   it('is refused when too few of the remaining monitors are present', () => {
     const lab = localMonitor();
     lab.feed({ kind: 'unlinked', peer: M(7), isClosed: true });
-    lab.ask(remove(6)).answerLooks();
+    lab.ask(remove(6)).answerProbes();
     expect(lab.answer()).to.include({ code: 'E_NO_QUORUM' });
     expect(lab.answer()?.text).to.include('start first: 10.0.0.7:26379');
   });

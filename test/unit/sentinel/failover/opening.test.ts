@@ -1,13 +1,13 @@
 import { expect } from 'chai';
-import { M, S, beatOf, reportOf, type Lab } from '../../../kit/worlds/lab.js';
-import { inOpening } from '../../../kit/worlds/leadership-lab.js';
+import { M, S, heartbeatOf, reportOf, type Lab } from '../../../kit/worlds/lab.js';
+import { inActivating } from '../../../kit/worlds/leadership-lab.js';
 
 const FENCED = reportOf('master', { isFenced: true });
 
 function hang(lab: Lab, ms: number): Lab {
   for (let passedMs = 0; passedMs < ms; passedMs += 50)
     lab
-      .hear(7, beatOf({ version: lab.state.record.groupState }))
+      .hear(7, heartbeatOf({ version: lab.state.record.groupState }))
       .see(6, { kind: 'silent' })
       .pass(50);
   return lab;
@@ -18,7 +18,7 @@ describe('a new master that hangs when its local monitor ends', () => {
   const unfenceFailures = () => lab.wanted('unfence').filter(({ server }) => server === S(6));
 
   beforeEach(() => {
-    lab = hang(inOpening().see(6, FENCED).pass(400).see(6, FENCED), 400);
+    lab = hang(inActivating().see(6, FENCED).pass(400).see(6, FENCED), 400);
     lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
   });
 

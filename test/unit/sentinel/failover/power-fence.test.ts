@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { inspect } from '../../../../sentinel/index.js';
 import { S } from '../../../kit/worlds/lab.js';
-import { beatUnderPlan, ended, failed, inConfirming, inFencing } from '../../../kit/worlds/leadership-lab.js';
+import { heartbeatUnderPlan, ended, failed, inConfirming, inFencing } from '../../../kit/worlds/leadership-lab.js';
 
 describe('a failover with power fencing', () => {
   it('promotes only after the host of the lost master is off', () => {
@@ -26,7 +26,7 @@ describe('a failover with power fencing', () => {
   ] as const) {
     it(`leaves the host on if ${who} confirms the fence`, () => {
       const lab = inConfirming();
-      lab.hear(n, beatUnderPlan(lab, { masterFence }));
+      lab.hear(n, heartbeatUnderPlan(lab, { masterFence }));
       expect(lab.wanted('powerOff')).to.deep.equal([]);
       expect(lab.wanted('promote')).to.have.length(1);
     });
@@ -35,7 +35,7 @@ describe('a failover with power fencing', () => {
   it('waits longer for a local monitor that is still heard, and then switches its host off', () => {
     const lab = inConfirming();
     const hearBoth = (ms: number): void => {
-      for (let n = 0; n < ms / 50; n++) lab.pass(50).hear(5, beatUnderPlan(lab)).hear(7, beatUnderPlan(lab));
+      for (let n = 0; n < ms / 50; n++) lab.pass(50).hear(5, heartbeatUnderPlan(lab)).hear(7, heartbeatUnderPlan(lab));
     };
     hearBoth(700);
     expect(lab.wanted('powerOff')).to.deep.equal([]);

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import type { ActionResult, DelegatedAction } from '../../../../sentinel/model/action.js';
 import type { ActionRequest, Heartbeat } from '../../../../sentinel/model/message.js';
 import { actionRefusalText } from '../../../../src/texts/refusals.js';
-import { E, Lab, M, S, at, beatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
-import { inMove, vote } from '../../../kit/worlds/leadership-lab.js';
+import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { inSwitchover, vote } from '../../../kit/worlds/leadership-lab.js';
 
 const OWN_HOST = { actsFrom: 'own-host' } as const;
 const PROMOTE: DelegatedAction = { kind: 'promote', server: S(6), unfences: true, isReturn: false };
@@ -13,24 +13,24 @@ const DONE: ActionResult = { isDone: true, position: at(1000) };
 
 describe('a leader where servers can be changed only on their own hosts', () => {
   it('acts on its own server, and asks the local monitor of another one', () => {
-    expect(inMove('holding', OWN_HOST).wanted('hold')).to.have.length(1);
-    const lab = inMove('promoting', OWN_HOST);
+    expect(inSwitchover('holding', OWN_HOST).wanted('hold')).to.have.length(1);
+    const lab = inSwitchover('promoting', OWN_HOST);
     expect(lab.wanted('promote')).to.deep.equal([]);
     expect(lab.sent('actionRequest').map(({ action }) => action)).to.deep.equal([PROMOTE]);
   });
 
   it('continues when the local monitor has succeeded', () => {
-    const lab = inMove('promoting', OWN_HOST);
+    const lab = inSwitchover('promoting', OWN_HOST);
     expect(answer(lab, DONE).leadership).to.equal('committing');
   });
 
   it('rolls back the switchover when the local monitor has failed', () => {
-    const lab = inMove('promoting', OWN_HOST);
+    const lab = inSwitchover('promoting', OWN_HOST);
     expect(answer(lab, { isDone: false, reason: 'no' }).leadership).to.equal('reverting');
   });
 
   it('ignores answers of other monitors, of an earlier epoch, and to other questions', () => {
-    const lab = inMove('promoting', OWN_HOST);
+    const lab = inSwitchover('promoting', OWN_HOST);
     const { epoch, seq } = question(lab);
     lab.hear(7, { kind: 'actionResult', epoch, seq, result: DONE });
     lab.hear(6, { kind: 'actionResult', epoch: E(1), seq, result: DONE });
@@ -39,32 +39,32 @@ describe('a leader where servers can be changed only on their own hosts', () => 
   });
 
   it('gives up after twice the time in which the local monitor may start', () => {
-    const lab = inMove('promoting', OWN_HOST);
+    const lab = inSwitchover('promoting', OWN_HOST);
     const { withinMs } = question(lab);
-    lab.passWell(2 * withinMs - 10);
+    lab.passHealthy(2 * withinMs - 10);
     expect(lab.leadership).to.equal('promoting');
-    expect(lab.passWell(20).leadership).to.not.equal('promoting');
+    expect(lab.passHealthy(20).leadership).to.not.equal('promoting');
   });
 
   it('repeats its request while the local monitor may still start, with the time that is left', () => {
-    const lab = inMove('promoting', { ...OWN_HOST, actionTimeoutMs: 5000 });
+    const lab = inSwitchover('promoting', { ...OWN_HOST, actionTimeoutMs: 5000 });
     const { seq, withinMs } = question(lab);
     lab.take();
-    const repeated = lab.passWell(withinMs).sent('actionRequest');
+    const repeated = lab.passHealthy(withinMs).sent('actionRequest');
     expect(repeated.length).to.be.above(1);
     for (const each of repeated) expect([each.seq, each.action]).to.deep.equal([seq, PROMOTE]);
     expect(repeated.at(-1)?.withinMs).to.be.within(1, withinMs / 2);
     lab.take();
-    expect(lab.passWell(withinMs - 10).sent('actionRequest')).to.deep.equal([]);
+    expect(lab.passHealthy(withinMs - 10).sent('actionRequest')).to.deep.equal([]);
   });
 
   it('gives up immediately when the local monitor has exited', () => {
-    const lab = inMove('promoting', OWN_HOST).feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+    const lab = inSwitchover('promoting', OWN_HOST).feed({ kind: 'unlinked', peer: M(6), isClosed: true });
     expect(lab.leadership).to.not.equal('promoting');
   });
 
   it('asks the local monitor of a replica that follows a non-member to point it at the master', () => {
-    const lab = inMove('leading', OWN_HOST);
+    const lab = inSwitchover('leading', OWN_HOST);
     lab.take();
     const upstream = { master: S(9), isLinked: true, downMs: 0, isSyncing: false };
     lab.hear(6, sameAs(lab)).hear(7, sameAs(lab)).see(7, reportOf('replica', { upstream }));
@@ -84,17 +84,17 @@ describe('a leader where servers can be changed only on their own hosts', () => 
   });
 
   it('chooses no server whose monitor is gone', () => {
-    const lab = Lab.well({ self: 5, settings: OWN_HOST }).feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+    const lab = Lab.healthy({ self: 5, settings: OWN_HOST }).feed({ kind: 'unlinked', peer: M(6), isClosed: true });
     lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
     expect(lab.answer()).to.deep.include({ isDone: false, code: 'E_NOT_ELIGIBLE' });
     expect(lab.answer()?.text).to.include('its local monitor is down or unable to promote it');
   });
 
   it('adds no server without a monitor on its host', () => {
-    const lab = Lab.well({ self: 5, settings: OWN_HOST });
+    const lab = Lab.healthy({ self: 5, settings: OWN_HOST });
     lab.ask({ kind: 'add', monitor: null, server: S(8), before: null });
     lab.see(8, reportOf('replica'));
-    expect(lab.passWell(100).answer()?.text).to.include('10.0.0.8:6379 would have no local monitor');
+    expect(lab.passHealthy(100).answer()?.text).to.include('10.0.0.8:6379 would have no local monitor');
   });
 });
 
@@ -118,7 +118,7 @@ describe('a local monitor that a leader asks for an action', () => {
   it('keeps to its refusal when a repetition comes in time: the leader may have gone on', () => {
     const lab = localMonitor();
     expect(refusal(ask(lab, tooLate(lab)))).to.include('arrived too late');
-    expect(ask(lab.passWell(100)).wanted('performFor')).to.deep.equal([]);
+    expect(ask(lab.passHealthy(100)).wanted('performFor')).to.deep.equal([]);
   });
 
   it('has promised the epoch of that leader from then on', () => {
@@ -162,7 +162,7 @@ describe('a local monitor that a leader asks for an action', () => {
 /** The heartbeat of a monitor that has the same group state. */
 function sameAs({ state: { record } }: Lab): Heartbeat {
   const { groupState, promised } = record;
-  return beatOf({ version: groupState, master: groupState?.master ?? null, promised });
+  return heartbeatOf({ version: groupState, master: groupState?.master ?? null, promised });
 }
 
 /** The leader's only request. */
@@ -179,7 +179,7 @@ function answer(lab: Lab, result: ActionResult): Lab {
 
 function localMonitor(): Lab {
   const lab = new Lab({ self: 6, record: recordOf({ groupState: groupStateOf() }), settings: OWN_HOST });
-  return lab.meet(beatOf(), beatOf()).seeAll();
+  return lab.meet(heartbeatOf(), heartbeatOf()).seeAll();
 }
 
 function latest(lab: Lab): ActionRequest['heard'] {

@@ -1,18 +1,18 @@
 import { expect } from 'chai';
 import type { Change } from '../../../../sentinel/model/request.js';
-import { E, Lab, M, S, at, beatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const order = (...list: readonly number[]): Change => ({ kind: 'order', order: list.map(S) });
 const move: Change = { kind: 'failover', acceptLossBytes: 0 };
 const REFUSED = { kind: 'refused' } as const;
 const CANNOT_SAVE = reportOf('replica', { refusal: 'cannot-save' });
 
-const well = (): Lab => Lab.well({ self: 5 });
+const well = (): Lab => Lab.healthy({ self: 5 });
 const down = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
 
 /** The quorum considers the master down, and no server can replace it. */
 function stuck(): Lab {
-  const lab = Lab.well({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
+  const lab = Lab.healthy({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
   lab.see(5, REFUSED).meet({ views: down }, { views: down }).pass(80).seeReplicas().pass(10);
   return lab;
 }
@@ -125,33 +125,33 @@ describe('an operator’s request', () => {
   });
 
   it('is passed to the master’s local monitor, and the response is passed back', () => {
-    const lab = Lab.well({ self: 6 }).ask(order(6, 5, 7));
+    const lab = Lab.healthy({ self: 6 }).ask(order(6, 5, 7));
     expect(lab.sent('request')).to.deep.equal([{ kind: 'request', id: 'r', change: order(6, 5, 7) }]);
     lab.hear(5, { kind: 'response', id: 'r', outcome: { kind: 'onlyServer', server: S(5) } });
     expect(lab.answer()).to.include({ code: 'E_NO_REPLICA', text: '10.0.0.5:6379 is the only server of the group' });
   });
 
   it('that was passed to the master’s local monitor is answered when that local monitor is lost', () => {
-    const lab = Lab.well({ self: 6 })
+    const lab = Lab.healthy({ self: 6 })
       .ask(order(6, 5, 7))
       .feed({ kind: 'unlinked', peer: M(5), isClosed: true });
     expect(lab.answer()).to.include({ code: 'E_TIMEOUT' });
   });
 
   it('is answered after ten seconds at the latest', () => {
-    const lab = Lab.well({ self: 6 })
+    const lab = Lab.healthy({ self: 6 })
       .ask(order(6, 5, 7))
-      .passWell(9900);
+      .passHealthy(9900);
     expect(lab.answer()).to.equal(undefined);
-    lab.passWell(200);
+    lab.passHealthy(200);
     expect(lab.answer()).to.include({ code: 'E_TIMEOUT' });
   });
 
   it('that fails because the master’s local monitor is silent gets a response that names it and says what to do', () => {
-    const lab = Lab.well({ self: 6 }).feed({ kind: 'unlinked', peer: M(5), isClosed: false });
+    const lab = Lab.healthy({ self: 6 }).feed({ kind: 'unlinked', peer: M(5), isClosed: false });
     lab.ask(move);
     for (let passedMs = 0; passedMs < 10_100; passedMs += 50) {
-      lab.pass(50).hear(7, beatOf()).answerLooks();
+      lab.pass(50).hear(7, heartbeatOf()).answerProbes();
       if (lab.leadership === 'campaigning') lab.hear(7, { ...refusalOf(lab), freeInMs: 500 });
     }
     expect(lab.answer()).to.include({ code: 'E_TIMEOUT' });
@@ -162,16 +162,16 @@ describe('an operator’s request', () => {
   });
 
   it('that still waits is refused as soon as a new master’s local monitor has the lease', () => {
-    const lab = Lab.well({ self: 5, settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } } });
+    const lab = Lab.healthy({ self: 5, settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } } });
     lab
-      .passWell(1200)
+      .passHealthy(1200)
       .ask({ kind: 'add', monitor: M(8), server: S(8), before: null })
-      .passWell(100);
+      .passHealthy(100);
     const groupState = groupStateOf({ epoch: E(2), version: 3, master: S(6) });
     lab.hear(6, { kind: 'groupState', groupState });
     expect(lab.answer()).to.equal(undefined);
     const version = { epoch: E(2), version: 3 };
-    lab.hear(6, beatOf({ promised: E(2), version, master: S(6), lease: { lengthMs: 1000 } }));
+    lab.hear(6, heartbeatOf({ promised: E(2), version, master: S(6), lease: { lengthMs: 1000 } }));
     expect(lab.answer()).to.include({ code: 'E_BUSY' });
   });
 
@@ -229,7 +229,7 @@ describe('an operator’s request', () => {
 });
 
 function noReplica(): Lab {
-  const lab = Lab.well({ self: 5 });
+  const lab = Lab.healthy({ self: 5 });
   return lab.see(6, reportOf('replica', { priority: 0 })).see(7, reportOf('replica', { priority: 0 }));
 }
 

@@ -1,16 +1,16 @@
 import {
-  beatUnderPlan,
+  heartbeatUnderPlan,
   depose,
   ended,
   failed,
   inConfirming,
   inFencing,
-  inMove,
-  inOpening,
-  inReturn,
-  inSearch,
+  inSwitchover,
+  inActivating,
+  inRollback,
+  inBootstrap,
   inUnfencing,
-  mourn,
+  reportMasterDown,
   vote,
 } from '../../../kit/worlds/leadership-lab.js';
 import { Lab, S, at, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
@@ -19,60 +19,61 @@ import { Lab, S, at, recordOf, reportOf, groupStateOf, viewOf } from '../../../k
  * For every row of the transition table, by its name: brings a monitor to take it, and returns the lab of that monitor.
  */
 export const WAYS: Readonly<Record<string, () => Lab>> = {
-  'idle on leaderNeeded': () => after(Lab.well(), (lab) => losing(lab)),
-  'leading on leaderNeeded': () => after(inMove('leading'), (lab) => losingSix(lab)),
-  'looking on leaderNeeded': () => after(inSearch(), (lab) => learnAndLose(lab)),
+  'idle on leaderNeeded': () => after(Lab.healthy(), (lab) => losing(lab)),
+  'leading on leaderNeeded': () => after(inSwitchover('leading'), (lab) => losingSix(lab)),
+  'looking on leaderNeeded': () => after(inBootstrap(), (lab) => learnAndLose(lab)),
   'looking on cancelled': () =>
-    after(inSearch(), (lab) => lab.hear(5, { kind: 'groupState', groupState: groupStateOf() })),
-  'looking on campaignDue': () => after(inSearch(), (lab) => waitForTurn(lab)),
+    after(inBootstrap(), (lab) => lab.hear(5, { kind: 'groupState', groupState: groupStateOf() })),
+  'looking on campaignDue': () => after(inBootstrap(), (lab) => waitForTurn(lab)),
   'looking on requested': () => after(despairing(), (lab) => lab.ask({ kind: 'failover', acceptLossBytes: 20_000 })),
-  'idle on requested': () => inMove('campaigning'),
+  'idle on requested': () => inSwitchover('campaigning'),
   'leading on requested': () =>
-    after(inMove('leading'), (lab) =>
-      lab.hear(6, { kind: 'request', id: 'x', change: { kind: 'order', order: [S(6), S(7), S(5)] } }).answerLooks(),
+    after(inSwitchover('leading'), (lab) =>
+      lab.hear(6, { kind: 'request', id: 'x', change: { kind: 'order', order: [S(6), S(7), S(5)] } }).answerProbes(),
     ),
-  'campaigning on elected': () => inMove('recording'),
-  'campaigning on resendDue': () => after(inMove('campaigning'), (lab) => hesitate(lab)),
-  'campaigning on notElected': () => after(inMove('campaigning'), (lab) => vote(lab, false)),
-  'recording on resendDue': () => after(inMove('recording'), (lab) => lab.pass(300)),
-  'recording on recorded': () => inMove('preparing'),
-  'recording on timeout': () => after(inMove('recording'), (lab) => lab.pass(900)),
-  'confirming on fenced': () => after(inConfirming(), (lab) => lab.hear(5, beatUnderPlan(lab, { masterFence: 'own' }))),
+  'campaigning on elected': () => inSwitchover('recording'),
+  'campaigning on resendDue': () => after(inSwitchover('campaigning'), (lab) => hesitate(lab)),
+  'campaigning on notElected': () => after(inSwitchover('campaigning'), (lab) => vote(lab, false)),
+  'recording on resendDue': () => after(inSwitchover('recording'), (lab) => lab.pass(300)),
+  'recording on recorded': () => inSwitchover('preparing'),
+  'recording on timeout': () => after(inSwitchover('recording'), (lab) => lab.pass(900)),
+  'confirming on fenced': () =>
+    after(inConfirming(), (lab) => lab.hear(5, heartbeatUnderPlan(lab, { masterFence: 'own' }))),
   'confirming on timeout': () => inFencing(),
   'confirming on deposed': () => after(inConfirming(), depose),
   'fencing on done': () => after(inFencing(), (lab) => ended(lab, 'powerOff', 5)),
   'fencing on failed': () => after(inFencing(), (lab) => failed(lab, 'powerOff', 5)),
   'fencing on requested': () => after(inFencing(), (lab) => lab.ask({ kind: 'force', server: S(6) })),
   'fencing on deposed': () => after(inFencing(), depose),
-  'preparing on streaming': () => inMove('holding'),
-  'preparing on timeout': () => after(inMove('preparing'), (lab) => lab.pass(500)),
-  'preparing on failed': () => after(inMove('preparing'), mourn),
-  'holding on done': () => inMove('synchronizing'),
-  'holding on failed': () => inReturn(),
-  'synchronizing on caughtUp': () => inMove('demoting'),
-  'synchronizing on timeout': () => after(inMove('synchronizing'), (lab) => lab.pass(500)),
-  'synchronizing on failed': () => after(inMove('synchronizing'), mourn),
-  'demoting on done': () => inMove('promoting'),
-  'demoting on failed': () => after(inMove('demoting'), (lab) => failed(lab, 'follow', 5)),
-  'promoting on done': () => inMove('committing'),
-  'promoting on failed': () => after(inMove('promoting'), (lab) => failed(lab, 'promote', 6)),
+  'preparing on streaming': () => inSwitchover('holding'),
+  'preparing on timeout': () => after(inSwitchover('preparing'), (lab) => lab.pass(500)),
+  'preparing on failed': () => after(inSwitchover('preparing'), reportMasterDown),
+  'holding on done': () => inSwitchover('synchronizing'),
+  'holding on failed': () => inRollback(),
+  'synchronizing on caughtUp': () => inSwitchover('demoting'),
+  'synchronizing on timeout': () => after(inSwitchover('synchronizing'), (lab) => lab.pass(500)),
+  'synchronizing on failed': () => after(inSwitchover('synchronizing'), reportMasterDown),
+  'demoting on done': () => inSwitchover('promoting'),
+  'demoting on failed': () => after(inSwitchover('demoting'), (lab) => failed(lab, 'follow', 5)),
+  'promoting on done': () => inSwitchover('committing'),
+  'promoting on failed': () => after(inSwitchover('promoting'), (lab) => failed(lab, 'promote', 6)),
   'promoting on timeout': () =>
-    after(inMove('promoting', { hasVirtualAddress: true }), (lab) => {
+    after(inSwitchover('promoting', { hasVirtualAddress: true }), (lab) => {
       ended(lab, 'promote', 6);
       lab.pass(500);
     }),
-  'reverting on done': () => after(inReturn(), (lab) => ended(lab, 'promote', 5)),
-  'reverting on failed': () => after(inReturn(), (lab) => failed(lab, 'promote', 5)),
-  'committing on resendDue': () => after(inMove('committing'), (lab) => lab.pass(300)),
-  'committing on recorded': () => inMove('leading'),
-  'activating on writable': () => inMove('leading'),
-  'activating on timeout': () => after(inOpening(), (lab) => lab.passWell(1050)),
+  'reverting on done': () => after(inRollback(), (lab) => ended(lab, 'promote', 5)),
+  'reverting on failed': () => after(inRollback(), (lab) => failed(lab, 'promote', 5)),
+  'committing on resendDue': () => after(inSwitchover('committing'), (lab) => lab.pass(300)),
+  'committing on recorded': () => inSwitchover('leading'),
+  'activating on writable': () => inSwitchover('leading'),
+  'activating on timeout': () => after(inActivating(), (lab) => lab.passHealthy(1050)),
   'activating on unmonitored': () => inUnfencing(),
-  'activating on deposed': () => after(inOpening(), depose),
+  'activating on deposed': () => after(inActivating(), depose),
   'unfencing on done': () => after(inUnfencing(), (lab) => ended(lab, 'unfence', 6)),
   'unfencing on failed': () => after(inUnfencing(), (lab) => failed(lab, 'unfence', 6)),
   'unfencing on deposed': () => after(inUnfencing(), depose),
-  'reverting on deposed': () => after(inReturn(), depose),
+  'reverting on deposed': () => after(inRollback(), depose),
   ...Object.fromEntries(
     (
       [
@@ -86,7 +87,7 @@ export const WAYS: Readonly<Record<string, () => Lab>> = {
         'promoting',
         'committing',
       ] as const
-    ).map((state) => [`${state} on deposed`, () => after(inMove(state), depose)]),
+    ).map((state) => [`${state} on deposed`, () => after(inSwitchover(state), depose)]),
   ),
 };
 
@@ -102,9 +103,9 @@ function hesitate(lab: Lab): void {
 }
 
 function losing(lab: Lab): void {
-  mourn(lab);
+  reportMasterDown(lab);
   lab.pass(100);
-  mourn(lab);
+  reportMasterDown(lab);
 }
 
 /** The new master, server 6, is lost while the monitor that promoted it still leads. */
@@ -128,8 +129,8 @@ function waitForTurn(lab: Lab): void {
 
 /** The master is lost, and the replicas lack too many writes. */
 function despairing(): Lab {
-  const lab = Lab.well({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
-  mourn(lab);
+  const lab = Lab.healthy({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
+  reportMasterDown(lab);
   lab.pass(80);
   lab.see(6, reportOf('replica')).see(7, reportOf('replica')).pass(10);
   return lab;

@@ -4,10 +4,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { TRANSITIONS, fire, type LeadershipEvent } from '../../../../sentinel/failover/transitions.js';
 import { failoverPage } from './failover-page.js';
-import { failed, inMove, inReturn } from '../../../kit/worlds/leadership-lab.js';
+import { failed, inSwitchover, inRollback } from '../../../kit/worlds/leadership-lab.js';
 import { Lab, S, at, reportOf } from '../../../kit/worlds/lab.js';
 import { play, readScenarios } from '../../../kit/worlds/scenario.js';
-import { plans, live } from '../../../kit/worlds/random-faults.js';
+import { plans, runPlan } from '../../../kit/worlds/random-faults.js';
 import { nameOf, watchTransitions } from './transition-watch.js';
 import { WAYS } from './transition-ways.js';
 
@@ -34,7 +34,7 @@ describe('the transition table', () => {
   it('leads only to the states that it lists, in all scenarios and under random faults', () => {
     const watch = watchTransitions();
     for (const scenario of readScenarios(SCENARIOS)) play(scenario);
-    for (const leadership of fc.sample(plans(3, 16), { seed: 1, numRuns: 40 })) live(leadership, {});
+    for (const leadership of fc.sample(plans(3, 16), { seed: 1, numRuns: 40 })) runPlan(leadership, {});
     watch.close();
     for (const row of TRANSITIONS) {
       const led = watch.taken.get(nameOf(row)) ?? new Set();
@@ -75,7 +75,7 @@ describe('an event without a row', () => {
   ];
   for (const event of events) {
     it(`changes nothing: ${event.kind} of an idle monitor`, () => {
-      const lab = Lab.well();
+      const lab = Lab.healthy();
       const before = structuredClone({ ...lab.state, config: null });
       expect(fire(lab.state, event)).to.equal(null);
       expect(structuredClone({ ...lab.state, config: null })).to.deep.equal(before);
@@ -87,7 +87,7 @@ describe('the end of an action', () => {
   const done = { isDone: true, position: at(1000) } as const;
 
   it('is ignored when the leader waits for another server or another action', () => {
-    const lab = inMove('demoting');
+    const lab = inSwitchover('demoting');
     lab.feed({ kind: 'performed', action: 'follow', server: S(7), result: done });
     lab.feed({ kind: 'performed', action: 'promote', server: S(5), result: done });
     lab.feed({ kind: 'performed', action: 'follow', server: S(7), result: { isDone: false, reason: 'x' } });
@@ -99,7 +99,7 @@ describe('the end of an action', () => {
   });
 
   it('ends the leadership and answers the operator when a rollback fails and no server can be promoted', () => {
-    const lab = inReturn();
+    const lab = inRollback();
     for (const n of [6, 7]) lab.see(n, reportOf('replica', { priority: 0 }));
     failed(lab, 'promote', 5);
     expect(lab.leadership).to.equal('idle');
@@ -107,7 +107,7 @@ describe('the end of an action', () => {
   });
 
   it('is ignored by an idle monitor', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     for (const action of ['promote', 'follow', 'hold', 'resume'] as const) {
       lab.feed({ kind: 'performed', action, server: S(5), result: done });
     }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
@@ -17,7 +17,7 @@ describe('a master that restarts without its data during a switchover', () => {
     it(`is replaced by a server that has them, ${what}`, () => {
       for (let afterMs = diskMs - 1; afterMs < diskMs + 20; afterMs++) {
         const world = new World({ settings });
-        world.runUntil('first group state', () => isWell(world));
+        world.runUntil('first group state', () => isHealthy(world));
         world.write(world.server(5), BYTES);
         world.run(3000);
         for (const host of world.hosts.values()) host.diskMs = diskMs;
@@ -27,7 +27,7 @@ describe('a master that restarts without its data during a switchover', () => {
         world.killServer(5);
         world.server(5).restart('empty');
         world.run(2000);
-        world.runUntil(`all are well after a restart at ${afterMs} ms`, () => isWell(world));
+        world.runUntil(`all are well after a restart at ${afterMs} ms`, () => isHealthy(world));
         const offsets = writableServers(world).map((id) => world.servers.get(id)?.position.offset);
         expect(offsets, `restart at ${afterMs} ms`).to.deep.equal([BYTES]);
       }

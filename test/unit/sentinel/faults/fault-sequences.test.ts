@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { watchLeases } from '../../../../src/simulator/checkers/lease-cover.js';
+import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
 import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
-import { isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
-import { happen } from '../../../../src/simulator/scenario/faults.js';
+import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { injectFault } from '../../../../src/simulator/scenario/faults.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
-import { WATCH } from '../../../kit/worlds/random-faults.js';
+import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
 
 describe('a local monitor that has voted for another monitor', () => {
   it('gets no lease from a voter that missed the election, when its server is back', () => {
@@ -74,7 +74,7 @@ describe('a monitor that has lost its disk', () => {
     world.run(9000);
     expect(writableServers(world)).to.deep.equal([]);
     world.heal();
-    world.runUntil('rest', () => isWell(world));
+    world.runUntil('rest', () => isHealthy(world));
   });
 });
 
@@ -159,7 +159,7 @@ describe('a switchover whose final group state reached no disk', () => {
     for (const host of world.hosts.values()) world.processes.kill(Object.assign(host, { unsynced: [], diskMs: 1 }));
     world.server(5).restart('master');
     for (const n of [5, 6, 7]) world.start(n);
-    world.runUntil('rest', () => isWell(world));
+    world.runUntil('rest', () => isHealthy(world));
     expect(world.server(7).position.offset).to.equal(7100);
   });
 });
@@ -195,7 +195,7 @@ describe('the local monitor of a master that was replaced while it was partition
     world.network.cut(5);
     world.run(15_000);
     world.heal();
-    world.runUntil('rest', () => isWell(world));
+    world.runUntil('rest', () => isHealthy(world));
     expect(world.state(5).record.promised).to.equal(2);
   });
 });
@@ -218,12 +218,12 @@ describe('a master that is busy while all monitors restart', () => {
   it('is not stopped, although its local monitor gets the lease late', () => {
     const world = wellWorld();
     for (const n of [5, 6, 7]) world.kill(n);
-    happen(world, { kind: 'hangServer', n: 5 }, 0);
+    injectFault(world, { kind: 'hangServer', n: 5 }, 0);
     world.start(5);
     world.run(700);
     for (const n of [6, 7]) world.start(n);
     world.run(1300);
-    happen(world, { kind: 'wakeServer', n: 5 }, 0);
+    injectFault(world, { kind: 'wakeServer', n: 5 }, 0);
     world.run(500);
     expect(writableServers(world)).to.deep.equal([S(5)]);
   });
@@ -247,7 +247,12 @@ function wellWorld(hosts = 3): World {
     downAfterMs: 5000,
     lease: { lengthMs: 5000, marginMs: 500, unfenceableMs: 11_000 },
   };
-  const world = new World({ monitors: hosts, servers: hosts, settings, watch: [...WATCH, watchWriters, watchLeases] });
+  const world = new World({
+    monitors: hosts,
+    servers: hosts,
+    settings,
+    watch: [...CORE_CHECKERS, watchWriters, watchLeases],
+  });
   for (const server of world.servers.values()) server.startsFenced = true;
   world.run(3000);
   world.write(world.server(5), 100);

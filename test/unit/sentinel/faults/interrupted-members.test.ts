@@ -1,17 +1,17 @@
 import { expect } from 'chai';
 import type { Effect } from '../../../../sentinel/model/effect.js';
 import type { MonitorId } from '../../../../sentinel/model/ids.js';
-import { watchLeases } from '../../../../src/simulator/checkers/lease-cover.js';
+import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
 import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
 import {
   agreedMaster,
   hasNoChangeUnderway,
   hasOneMaster,
-  isWell,
+  isHealthy,
   summaryOf,
 } from '../../../../src/simulator/model/group-health.js';
 import { World } from '../../../../src/simulator/world/world.js';
-import { WATCH } from '../../../kit/worlds/random-faults.js';
+import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
 
 /**
  * Timeout from the interruption until the remaining monitors have one writable master and a stable group state, virtual
@@ -63,13 +63,13 @@ function play(change: Change, { lost, leases }: Fate, step: number | null): numb
     servers: 4,
     members: change.members,
     settings: { quorum: null, ...(leases ? { lease } : {}) },
-    watch: leases ? [...WATCH, watchWriters, watchLeases] : WATCH,
+    watch: leases ? [...CORE_CHECKERS, watchWriters, watchLeases] : CORE_CHECKERS,
     onEffect: (monitor, effect) => {
       if (!isArmed || !isStep(world.monitor(lost), monitor, effect)) return true;
       return count++ !== step;
     },
   });
-  world.runUntil('first group state', () => isWell(world));
+  world.runUntil('first group state', () => isHealthy(world));
   world.run(2000);
   isArmed = true;
   ask(world, change);
@@ -83,7 +83,7 @@ function play(change: Change, { lost, leases }: Fate, step: number | null): numb
   world.runUntil(`${what}: it happens`, () => world.host(lost).state === null);
   world.runUntil(`${what}: one master`, () => hasOneMaster(world) && hasNoChangeUnderway(world), BOUND_MS);
   for (const n of [5, 6, 7, 8]) world.start(n);
-  world.runUntil(`${what}: all agree`, () => isWell(world) && isWhole(world, change), BOUND_MS);
+  world.runUntil(`${what}: all agree`, () => isHealthy(world) && isWhole(world, change), BOUND_MS);
   repeat(world, change, what);
   return count;
 }

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import type { Effect } from '../../../../sentinel/model/effect.js';
 import type { MonitorId } from '../../../../sentinel/model/ids.js';
-import { WATCH } from '../../../kit/worlds/random-faults.js';
+import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
 import { World } from '../../../../src/simulator/world/world.js';
-import { hasNoChangeUnderway, hasOneMaster, isWell } from '../../../../src/simulator/model/group-health.js';
+import { hasNoChangeUnderway, hasOneMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
 
 /**
  * Timeout from the interruption until the remaining monitors have one writable master and a stable group state, virtual
@@ -52,7 +52,7 @@ function play(change: Change, fault: Fault, step: number | null): number {
   const place = Number(fault.split(' ')[1]);
   let [isArmed, count] = [false, 0];
   const world: World = new World({
-    watch: WATCH,
+    watch: CORE_CHECKERS,
     onEffect: (monitor, effect) => {
       if (!isArmed || !isStep(world, fault, monitor, effect)) return true;
       if (count++ !== step) return true;
@@ -62,7 +62,7 @@ function play(change: Change, fault: Fault, step: number | null): number {
       return true;
     },
   });
-  world.runUntil('first group state', () => isWell(world));
+  world.runUntil('first group state', () => isHealthy(world));
   world.run(2000);
   isArmed = true;
   change.begin(world);
@@ -78,7 +78,7 @@ function play(change: Change, fault: Fault, step: number | null): number {
   world.run(1000);
   expect(isOver(), `${what}: and so it stays`).to.equal(true);
   repair(world);
-  world.runUntil(`${what}: all agree`, () => isWell(world), HEALED_MS);
+  world.runUntil(`${what}: all agree`, () => isHealthy(world), HEALED_MS);
   return count;
 }
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
-import { happen } from '../../../../src/simulator/scenario/faults.js';
+import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { injectFault } from '../../../../src/simulator/scenario/faults.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
 describe('a master that has been dead for a minute', () => {
@@ -23,15 +23,15 @@ describe('a master that has been dead for a minute', () => {
   /** No replica may be promoted until each monitor has been stopped once. */
   function afterAllMonitors(stop: 'pauseMonitor' | 'killMonitor', goOn: 'wakeMonitor' | 'startMonitor'): World {
     const world = new World({});
-    world.runUntil('the first group state', () => isWell(world));
+    world.runUntil('the first group state', () => isHealthy(world));
     for (const n of [6, 7]) world.server(n).priority = 0;
     world.run(3000);
     world.killServer(5);
     world.run(60_000);
     for (const n of [5, 6, 7]) {
-      happen(world, { kind: stop, n }, 0);
+      injectFault(world, { kind: stop, n }, 0);
       world.run(5000);
-      happen(world, { kind: goOn, n }, 0);
+      injectFault(world, { kind: goOn, n }, 0);
       world.run(1000);
     }
     world.server(6).priority = 100;

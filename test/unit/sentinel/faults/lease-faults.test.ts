@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { watchLeases } from '../../../../src/simulator/checkers/lease-cover.js';
+import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
 import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
-import { WATCH, plans, live, runs } from '../../../kit/worlds/random-faults.js';
+import { CORE_CHECKERS, plans, runPlan, runs } from '../../../kit/worlds/random-faults.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { keepBusy } from '../../../../src/simulator/model/host.js';
-import { hasOneMaster, isWell, snapshotsOf, summaryOf } from '../../../../src/simulator/model/group-health.js';
+import { hasOneMaster, isHealthy, snapshotsOf, summaryOf } from '../../../../src/simulator/model/group-health.js';
 
 /** Timeout from the end of all faults until the group is healthy, or notes say what is wrong, virtual ms. */
 const BOUND_MS = 8000;
@@ -17,14 +17,14 @@ const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: REPLICA_TIMEOUT_MS
 describe('under random faults, with leases', () => {
   it('three monitors never let two servers accept writes, and end with one master', () => {
     fc.assert(
-      fc.property(plans(3, 14), (leadership) => endsWell(live(leadership, options()))),
+      fc.property(plans(3, 14), (leadership) => endsWell(runPlan(leadership, options()))),
       runs(1),
     );
   });
 
   it('five monitors never let two servers accept writes, and end with one master', () => {
     const property = fc.property(plans(5, 14), (leadership) =>
-      endsWell(live(leadership, { ...options(), monitors: 5, servers: 5 })),
+      endsWell(runPlan(leadership, { ...options(), monitors: 5, servers: 5 })),
     );
     fc.assert(property, runs(1 / 3));
   });
@@ -48,22 +48,22 @@ describe('a local monitor that gets CPU time only at intervals', () => {
 function options() {
   return {
     settings: { lease },
-    watch: [...WATCH, watchWriters, watchLeases],
+    watch: [...CORE_CHECKERS, watchWriters, watchLeases],
     prepare: (world: World) => {
       for (const server of world.servers.values())
-        Object.assign(server, { startsFenced: true, replicaRule: { least: 1, withinMs: REPLICA_TIMEOUT_MS } });
+        Object.assign(server, { startsFenced: true, replicaRule: { minReplicas: 1, withinMs: REPLICA_TIMEOUT_MS } });
     },
   };
 }
 
 function endsWell(world: World): void {
   const isExplained = (): boolean => snapshotsOf(world).every(({ notes }) => notes.length > 0);
-  for (let passedMs = 0; passedMs < BOUND_MS && !isWell(world); passedMs += 50) {
+  for (let passedMs = 0; passedMs < BOUND_MS && !isHealthy(world); passedMs += 50) {
     // A server that was stopped, because it could not be fenced in time, is started again, as systemd does.
     for (const server of world.servers.values()) if (!server.isUp) server.restart();
     world.run(50);
   }
-  if (!isWell(world) && isExplained()) return;
+  if (!isHealthy(world) && isExplained()) return;
   const text = `${world.log.slice(-80).join('\n')}\n${summaryOf(world)}`;
-  expect(hasOneMaster(world) && isWell(world), text).to.equal(true);
+  expect(hasOneMaster(world) && isHealthy(world), text).to.equal(true);
 }

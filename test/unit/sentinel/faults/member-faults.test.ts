@@ -1,17 +1,17 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { watchLeases } from '../../../../src/simulator/checkers/lease-cover.js';
+import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
 import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
 import type { Fault } from '../../../../src/simulator/scenario/faults.js';
 import {
   agreedMaster,
   hasNoChangeUnderway,
-  isWell,
+  isHealthy,
   snapshotsOf,
   summaryOf,
 } from '../../../../src/simulator/model/group-health.js';
 import type { World } from '../../../../src/simulator/world/world.js';
-import { WATCH, plans, live, runs, type FaultPlan } from '../../../kit/worlds/random-faults.js';
+import { CORE_CHECKERS, plans, runPlan, runs, type FaultPlan } from '../../../kit/worlds/random-faults.js';
 
 /** Timeout from the end of all faults until the group is healthy, or notes say what is wrong, virtual ms. */
 const BOUND_MS = 8000;
@@ -23,14 +23,17 @@ const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: REPLICA_TIMEOUT_MS
 describe('under random faults, while the members change', () => {
   it('two servers never accept writes at the same time, and the group ends with one master', () => {
     fc.assert(
-      fc.property(changing(), (leadership) => endsWell(live(leadership, options()))),
+      fc.property(changing(), (leadership) => endsWell(runPlan(leadership, options()))),
       runs(1),
     );
   });
 
   it('without leases the monitors agree in the end, although a removed server may still accept writes', () => {
     const property = fc.property(changing(), (leadership) =>
-      endsWell(live(leadership, { monitors: HOSTS, servers: HOSTS, members: 3, settings: { quorum: null } }), agrees),
+      endsWell(
+        runPlan(leadership, { monitors: HOSTS, servers: HOSTS, members: 3, settings: { quorum: null } }),
+        agrees,
+      ),
     );
     fc.assert(property, runs(1 / 2));
   });
@@ -59,10 +62,10 @@ function options() {
     members: 3,
     // The same limit as on the servers. A master with fewer replicas refuses writes, so such a removal is refused.
     settings: { lease, quorum: null, minHealthyReplicas: 1 },
-    watch: [...WATCH, watchWriters, watchLeases],
+    watch: [...CORE_CHECKERS, watchWriters, watchLeases],
     prepare: (world: World) => {
       for (const server of world.servers.values())
-        Object.assign(server, { startsFenced: true, replicaRule: { least: 1, withinMs: REPLICA_TIMEOUT_MS } });
+        Object.assign(server, { startsFenced: true, replicaRule: { minReplicas: 1, withinMs: REPLICA_TIMEOUT_MS } });
     },
   };
 }
@@ -73,7 +76,7 @@ function agrees(world: World): boolean {
   return agreedMaster(world) !== null && hasNoChangeUnderway(world) && isFine;
 }
 
-function endsWell(world: World, isFine: (world: World) => boolean = isWell): void {
+function endsWell(world: World, isFine: (world: World) => boolean = isHealthy): void {
   const isExplained = (): boolean => snapshotsOf(world).every(({ notes }) => notes.length > 0);
   for (let passedMs = 0; passedMs < BOUND_MS && !isFine(world); passedMs += 50) world.run(50);
   if (!isFine(world) && isExplained()) return;

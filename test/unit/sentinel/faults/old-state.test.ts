@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
 import { World } from '../../../../src/simulator/world/world.js';
-import { E, Lab, M, S, beatOf } from '../../../kit/worlds/lab.js';
-import { WATCH } from '../../../kit/worlds/random-faults.js';
+import { E, Lab, M, S, heartbeatOf } from '../../../kit/worlds/lab.js';
+import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
 
 describe('a monitor whose state file was replaced by an old copy', () => {
   it('hears what it had promised in the first heartbeat on a new link', () => {
-    const lab = Lab.well({ self: 6 }).hear(7, beatOf({ promised: E(9), durableEpoch: E(9) }));
+    const lab = Lab.healthy({ self: 6 }).hear(7, heartbeatOf({ promised: E(9), durableEpoch: E(9) }));
     lab.feed({ kind: 'unlinked', peer: M(7), isClosed: true });
     lab.take();
     lab.feed({ kind: 'linked', peer: M(7) });
@@ -15,13 +15,13 @@ describe('a monitor whose state file was replaced by an old copy', () => {
   });
 
   it('starts without persistent state before it can vote, and votes again when it has heard the others', () => {
-    const world = new World({ watch: WATCH });
-    world.runUntil('rest', () => isWell(world));
+    const world = new World({ watch: CORE_CHECKERS });
+    world.runUntil('rest', () => isHealthy(world));
     const old = world.host(7).disk;
     world.killServer(5);
     world.runUntil('a new master', () => writableServers(world).includes(S(6)));
     world.server(5).restart();
-    world.runUntil('rest', () => isWell(world));
+    world.runUntil('rest', () => isHealthy(world));
     const promised = world.state(7).record.promised;
     expect(promised).to.be.above(old?.promised ?? 0);
     world.processes.loseDisk(world.host(7), old);
@@ -30,6 +30,6 @@ describe('a monitor whose state file was replaced by an old copy', () => {
     expect(world.state(7).isRecovering).to.equal(true);
     world.runUntil('memory', () => !world.state(7).isRecovering);
     expect(world.state(7).record.promised).to.be.at.least(promised);
-    world.runUntil('rest', () => isWell(world));
+    world.runUntil('rest', () => isHealthy(world));
   });
 });

@@ -30,7 +30,7 @@ function returnsAfter(step: number, begin: (world: World) => void): boolean {
   const world: World = new World({
     settings: { lease },
     prepare: (made) => {
-      for (const server of made.servers.values()) Object.assign(server, { startsFenced: true, remembersOrigin: false });
+      for (const server of made.servers.values()) Object.assign(server, { startsFenced: true, reportsAncestor: false });
     },
     onEffect: (_monitor, effect) => {
       if (isArmed && isStep(effect) && count++ === step) isDark = true;

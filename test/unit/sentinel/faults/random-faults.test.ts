@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { plans, live, runs } from '../../../kit/worlds/random-faults.js';
+import { plans, runPlan, runs } from '../../../kit/worlds/random-faults.js';
 import type { World } from '../../../../src/simulator/world/world.js';
 import {
   hasNoChangeUnderway,
   hasOneMaster,
-  isWell,
+  isHealthy,
   snapshotsOf,
   summaryOf,
 } from '../../../../src/simulator/model/group-health.js';
@@ -17,24 +17,28 @@ const BOUND_MS = 5000;
 describe('under random faults', () => {
   it('three monitors never contradict each other and end with one master', () => {
     fc.assert(
-      fc.property(plans(3, 16), (leadership) => endsWell(live(leadership, {}))),
+      fc.property(plans(3, 16), (leadership) => endsWell(runPlan(leadership, {}))),
       runs(1),
     );
   });
 
   it('five monitors never contradict each other and end with one master', () => {
-    const property = fc.property(plans(5, 16), (leadership) => endsWell(live(leadership, { monitors: 5, servers: 5 })));
+    const property = fc.property(plans(5, 16), (leadership) =>
+      endsWell(runPlan(leadership, { monitors: 5, servers: 5 })),
+    );
     fc.assert(property, runs(1 / 3));
   });
 
   it('two servers and an arbiter never contradict each other and end with one master', () => {
-    const property = fc.property(plans(2, 16), (leadership) => endsWell(live(leadership, { monitors: 3, servers: 2 })));
+    const property = fc.property(plans(2, 16), (leadership) =>
+      endsWell(runPlan(leadership, { monitors: 3, servers: 2 })),
+    );
     fc.assert(property, runs(1 / 3));
   });
 
   it('the same seed gives the same effects, byte by byte', () => {
     const property = fc.property(plans(3, 8), (leadership) => {
-      const [first, second] = [live(leadership, {}, true), live(leadership, {}, true)];
+      const [first, second] = [runPlan(leadership, {}, true), runPlan(leadership, {}, true)];
       expect(second.trace).to.deep.equal(first.trace);
       expect(first.trace?.length).to.be.greaterThan(10);
     });
@@ -46,12 +50,12 @@ function endsWell(world: World): void {
   const isExplained = (): boolean => snapshotsOf(world).every(({ notes }) => notes.length > 0);
   for (let passedMs = 0; passedMs < BOUND_MS; passedMs += 50) {
     world.run(50);
-    if (isWell(world)) break;
+    if (isHealthy(world)) break;
   }
-  if (!isWell(world) && isExplained()) return;
+  if (!isHealthy(world) && isExplained()) return;
   expect(
     hasOneMaster(world) && hasNoChangeUnderway(world),
     `${world.log.slice(-80).join('\n')}\n${summaryOf(world)}`,
   ).to.equal(true);
-  expect(isWell(world), `${world.log.slice(-80).join('\n')}\n${summaryOf(world)}`).to.equal(true);
+  expect(isHealthy(world), `${world.log.slice(-80).join('\n')}\n${summaryOf(world)}`).to.equal(true);
 }

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { watchLeases } from '../../../../src/simulator/checkers/lease-cover.js';
+import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
 import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
-import { agreedMaster, isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { agreedMaster, isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
 import { World } from '../../../../src/simulator/world/world.js';
-import { WATCH } from '../../../kit/worlds/random-faults.js';
+import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
 import { S, reportOf } from '../../../kit/worlds/lab.js';
-import { failed, inMove, inReturn } from '../../../kit/worlds/leadership-lab.js';
+import { failed, inSwitchover, inRollback } from '../../../kit/worlds/leadership-lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 2500 };
 
@@ -21,7 +21,7 @@ describe('the leader of an epoch in which leases were given', () => {
     expect(world.answers.get('r')).to.include({ isDone: false, code: 'E_TIMEOUT' });
     expect(writableServers(world)).to.deep.equal([S(5)]);
     world.server(5).slowMs = 0;
-    world.runUntil('rest', () => isWell(world), 5000);
+    world.runUntil('rest', () => isHealthy(world), 5000);
     expect(agreedMaster(world)).to.equal(S(5));
   });
 
@@ -33,7 +33,7 @@ describe('the leader of an epoch in which leases were given', () => {
     world.runUntil('a leader that is not the local monitor', () => world.server(6).role === 'master');
     world.start(6);
     world.server(5).restart();
-    world.runUntil('rest', () => isWell(world));
+    world.runUntil('rest', () => isHealthy(world));
     world.run(3000);
     const leader = [5, 7].find((n) => world.state(n).leadership.state === 'leading') ?? 0;
     world.network.cut(leader, [6]);
@@ -53,7 +53,7 @@ describe('the leader of an epoch in which leases were given', () => {
   });
 
   it('accepts a successor that answered too late, when its report shows that it is a master', () => {
-    const lab = inMove('promoting');
+    const lab = inSwitchover('promoting');
     lab.see(6, reportOf('master'));
     failed(lab, 'promote', 6);
     expect(lab.leadership).to.equal('committing');
@@ -61,7 +61,7 @@ describe('the leader of an epoch in which leases were given', () => {
   });
 
   it('asks the old master three times to take its role back, and then gives up', () => {
-    const lab = inMove('holding', { lease });
+    const lab = inSwitchover('holding', { lease });
     failed(lab, 'hold', 5);
     lab.take();
     for (let n = 0; n < 2; n++) failed(lab, 'promote', 5);
@@ -74,7 +74,7 @@ describe('the leader of an epoch in which leases were given', () => {
   });
 
   it('replaces such a master immediately when leases are disabled', () => {
-    const lab = inReturn();
+    const lab = inRollback();
     failed(lab, 'promote', 5);
     expect(lab.leadership).to.equal('recording');
   });
@@ -82,10 +82,10 @@ describe('the leader of an epoch in which leases were given', () => {
 
 /** Three healthy hosts. The world throws as soon as two servers accept writes. */
 function wellWorld(quorum: number): World {
-  const world = new World({ settings: { lease, quorum }, watch: [...WATCH, watchWriters, watchLeases] });
+  const world = new World({ settings: { lease, quorum }, watch: [...CORE_CHECKERS, watchWriters, watchLeases] });
   for (const server of world.servers.values())
-    Object.assign(server, { startsFenced: true, replicaRule: { least: 1, withinMs: 2000 } });
-  world.runUntil('rest', () => isWell(world));
+    Object.assign(server, { startsFenced: true, replicaRule: { minReplicas: 1, withinMs: 2000 } });
+  world.runUntil('rest', () => isHealthy(world));
   world.run(2000);
   return world;
 }

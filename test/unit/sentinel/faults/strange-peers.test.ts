@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { E, Lab, M, S, beatOf, recordOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, heartbeatOf, recordOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 import { inFailover } from '../../../kit/worlds/leadership-lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
 describe('a monitor whose peers were restored from a backup, copied or misconfigured', () => {
   it('does not take over the group state of another group, and notifies the operator', () => {
-    const lab = Lab.well({ self: 6 });
+    const lab = Lab.healthy({ self: 6 });
     const [order, voters] = [[101, 102, 103].map(S), [101, 102, 103].map(M)];
     lab.hear(7, {
       kind: 'groupState',
@@ -17,14 +17,14 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
   });
 
   it('notifies the operator that a peer has another master in the same version of the group state', () => {
-    const lab = Lab.well({ self: 6 }).hear(7, beatOf({ master: S(7) }));
+    const lab = Lab.healthy({ self: 6 }).hear(7, heartbeatOf({ master: S(7) }));
     expect(lab.notes().join()).to.include(`Monitors ${M(6)} and ${M(7)} have conflicting group states`);
   });
 
   it('accepts a group state that shows its own removal', () => {
     const former = [{ monitor: M(6), server: S(6), atUnixMs: 1 }];
     const groupState = groupStateOf({ epoch: E(2), version: 2, order: [S(5), S(7)], voters: [M(5), M(7)], former });
-    const lab = Lab.well({ self: 6 }).hear(7, { kind: 'groupState', groupState });
+    const lab = Lab.healthy({ self: 6 }).hear(7, { kind: 'groupState', groupState });
     expect(lab.state.record.groupState?.version).to.equal(2);
   });
 
@@ -34,10 +34,10 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     const lab = new Lab({ self: 6, record: recordOf({ promised: E(5), votedFor: M(6), groupState }) });
     const beat = { promised: E(4), durableEpoch: E(4), version };
     lab.feed({ kind: 'linked', peer: M(7) });
-    lab.hear(7, beatOf({ ...beat, echoes: [{ monitor: M(6), seq: 1, heldMs: 0, durableEpoch: E(9) }] }));
+    lab.hear(7, heartbeatOf({ ...beat, echoes: [{ monitor: M(6), seq: 1, heldMs: 0, durableEpoch: E(9) }] }));
     expect(lab.state.isRecovering).to.equal(true);
     lab.feed({ kind: 'unlinked', peer: M(7), isClosed: true }).pass(1000);
-    for (const n of [7, 5]) lab.feed({ kind: 'linked', peer: M(n) }).hear(n, beatOf(beat));
+    for (const n of [7, 5]) lab.feed({ kind: 'linked', peer: M(n) }).hear(n, heartbeatOf(beat));
     lab.pass(2000);
     expect(lab.state.isRecovering).to.equal(false);
     expect(lab.state.record).to.include({ promised: E(5), votedFor: M(6) });
@@ -65,7 +65,7 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
   });
 
   it('reports a peer only once, even if each of its requests has another impossible epoch', () => {
-    const lab = Lab.well({ self: 6 });
+    const lab = Lab.healthy({ self: 6 });
     lab.take();
     for (let n = 0; n < 10; n++)
       lab.hear(7, { kind: 'voteRequest', epoch: E(9e14 + n), purpose: 'failover', groupState: null });
@@ -73,7 +73,7 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
   });
 
   it('says which peer it ignores because of an impossible epoch', () => {
-    const lab = Lab.well({ self: 6 });
+    const lab = Lab.healthy({ self: 6 });
     for (let n = 0; n < 10; n++) lab.meet({}, { promised: E(9e14) }).pass(500);
     expect(lab.notes().join()).to.include(`${M(7)} is ignored: it reported the implausible epoch 900000000000000`);
   });
@@ -83,7 +83,7 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     blind.see(5, { kind: 'faulty', fault: 'wrong-password', detail: 'WRONGPASS' }).pass(2000);
     expect(blind.sent('heartbeat').at(-1)?.lease).to.equal(null);
     const views = [viewOf(S(5), { role: null, fault: 'wrong-password' })];
-    const other = Lab.well({ self: 6, settings: { lease } });
+    const other = Lab.healthy({ self: 6, settings: { lease } });
     expect(other.state.unfenceableSinceMs).to.equal(null);
     other.meet({ views }).pass(10);
     expect(other.state.unfenceableSinceMs).to.be.a('number');

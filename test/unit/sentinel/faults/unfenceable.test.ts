@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { minReplicas } from '../../../../sentinel/members/members.js';
 import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
-import { hasOneMaster, isWell } from '../../../../src/simulator/model/group-health.js';
+import { hasOneMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
 import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
-import { WATCH } from '../../../kit/worlds/random-faults.js';
+import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
 import { Lab, S } from '../../../kit/worlds/lab.js';
 
 /** A master without replicas stops accepting writes after this time. `UNFENCEABLE_MS` is a little longer. */
@@ -48,11 +48,11 @@ describe('a master whose local monitor is dead', () => {
 
   it('stops accepting writes by itself, even when it is partitioned together with a replica', () => {
     const world = wellWorld(() => true, 5);
-    const replicaRule = { least: minReplicas(world.state(5)), withinMs: REPLICA_TIMEOUT_MS };
+    const replicaRule = { minReplicas: minReplicas(world.state(5)), withinMs: REPLICA_TIMEOUT_MS };
     for (const server of world.servers.values()) server.replicaRule = replicaRule;
     world.kill(5);
     world.run(KNOWN_MS);
-    world.network.part([5, 6]);
+    world.network.partition([5, 6]);
     world.runUntil('a new master', () => [7, 8, 9].some((n) => world.server(n).isWritable), 8000);
     expect(world.server(5).isWritable).to.equal(false);
     world.run(5000);
@@ -94,7 +94,7 @@ describe('a successor whose local monitor is dead', () => {
     const world = wellWorld((_, effect) => {
       if (effect.kind !== 'promote' || effect.server !== S(6)) return true;
       world.server(6).isHung = true;
-      world.agenda.later(5, () => {
+      world.scheduler.later(5, () => {
         world.kill(6);
         world.network.cut(6);
       });
@@ -114,9 +114,9 @@ describe('a successor whose local monitor is dead', () => {
 
 describe('a request that was accepted before the disk failed', () => {
   it('is refused, and the monitor asks for no votes', () => {
-    const lab = Lab.well({ self: 5 });
+    const lab = Lab.healthy({ self: 5 });
     lab.feed({ kind: 'requested', id: 'r', change: { kind: 'order', order: [S(6), S(5), S(7)] } }, 5);
-    lab.feed({ kind: 'persistFailed', reason: 'ENOSPC' }).answerLooks();
+    lab.feed({ kind: 'persistFailed', reason: 'ENOSPC' }).answerProbes();
     expect(lab.answer()).to.include({ isDone: false, code: 'E_NO_QUORUM' });
     expect(lab.sent('voteRequest')).to.deep.equal([]);
   });
@@ -129,13 +129,13 @@ function wellWorld(onEffect: NonNullable<WorldOptions['onEffect']> = () => true,
     servers: hosts,
     onEffect,
     settings: { lease, downAfterMs: 500, minHealthyReplicas: null },
-    watch: [...WATCH, watchWriters],
+    watch: [...CORE_CHECKERS, watchWriters],
     prepare: (made) => {
       for (const server of made.servers.values())
-        Object.assign(server, { startsFenced: true, replicaRule: { least: 1, withinMs: REPLICA_TIMEOUT_MS } });
+        Object.assign(server, { startsFenced: true, replicaRule: { minReplicas: 1, withinMs: REPLICA_TIMEOUT_MS } });
     },
   });
-  world.runUntil('everything is well', () => isWell(world));
+  world.runUntil('everything is well', () => isHealthy(world));
   world.run(1000);
   return world;
 }

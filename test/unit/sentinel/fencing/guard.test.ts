@@ -8,7 +8,7 @@ const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
 /** The master's local monitor. It has a lease, and its server is unfenced. */
 function open(): Lab {
-  const lab = Lab.well({ self: 5, settings: { lease, minHealthyReplicas: null } }).passWell(300);
+  const lab = Lab.healthy({ self: 5, settings: { lease, minHealthyReplicas: null } }).passHealthy(300);
   grant(lab);
   done(lab, 'unfence');
   lab.take();
@@ -26,12 +26,12 @@ function done(lab: Lab, action: 'fence' | 'unfence', isDone = true): void {
 
 /** Time passes and the server responds, but no voter does. */
 function lonely(lab: Lab, ms: number): void {
-  for (let left = ms; left > 0; left -= 50) lab.pass(50).answerLooks();
+  for (let left = ms; left > 0; left -= 50) lab.pass(50).answerProbes();
 }
 
 describe('the guard of the local server', () => {
   it('unfences the master under a lease, and not before', () => {
-    const lab = Lab.well({ self: 5, settings: { lease } });
+    const lab = Lab.healthy({ self: 5, settings: { lease } });
     expect(lab.wanted('unfence')).to.have.length(0);
     grant(lab);
     expect(lab.wanted('unfence')).to.deep.equal([{ kind: 'unfence', server: S(5) }]);
@@ -76,7 +76,7 @@ describe('the guard of the local server', () => {
     const former = [{ monitor: M(7), server: S(7), atUnixMs: 1 }];
     const without = { order: [S(5), S(6)], voters: [M(5), M(6)], former };
     const next = { order: [S(5), S(6), S(7)], voters: [M(5), M(6), M(7)], former: [] };
-    const lab = Lab.well({ self: 7, settings: { lease } }).passWell(300);
+    const lab = Lab.healthy({ self: 7, settings: { lease } }).passHealthy(300);
     lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 8, ...without }) });
     lab.see(7, reportOf('master', { isFenced: false })).pass(100);
     expect(lab.state.guard.state).to.equal('fencing');
@@ -89,7 +89,7 @@ describe('the guard of the local server', () => {
 
   it('keeps the lease of a server that is down until a command to unfence it has failed', () => {
     for (const isOpened of [false, true]) {
-      const lab = Lab.well({ self: 5, settings: { lease } });
+      const lab = Lab.healthy({ self: 5, settings: { lease } });
       grant(lab);
       lab.see(5, { kind: 'refused' });
       expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(true);
@@ -101,7 +101,7 @@ describe('the guard of the local server', () => {
   });
 
   it('does not unfence a server that reports itself as a replica', () => {
-    const lab = Lab.well({ self: 5, settings: { lease } }).see(5, reportOf('replica'));
+    const lab = Lab.healthy({ self: 5, settings: { lease } }).see(5, reportOf('replica'));
     grant(lab);
     expect(lab.wanted('unfence')).to.have.length(0);
     lab.see(5, reportOf('master', { isFenced: true }));
@@ -162,7 +162,7 @@ describe('the guard of the local server', () => {
   });
 
   it('does not fence the master while a restarted local monitor may still get its lease back', () => {
-    const lab = Lab.well({ self: 5, settings: { lease } });
+    const lab = Lab.healthy({ self: 5, settings: { lease } });
     lonely(lab, 400);
     expect(lab.wanted('fence')).to.have.length(0);
     lonely(lab, 200);
@@ -170,7 +170,7 @@ describe('the guard of the local server', () => {
   });
 
   it('gives a restarted local monitor more time to get its lease back when leases are long', () => {
-    const lab = Lab.well({ self: 5, settings: { lease: { ...lease, lengthMs: 15_000 } } });
+    const lab = Lab.healthy({ self: 5, settings: { lease: { ...lease, lengthMs: 15_000 } } });
     lonely(lab, 1400);
     expect(lab.wanted('fence')).to.have.length(0);
     lonely(lab, 200);
@@ -223,7 +223,7 @@ describe('the guard of the local server', () => {
     const copying = { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: true } };
     /** Time passes under a lease, and the server stays unfenced. */
     const serve = (lab: Lab): void => {
-      for (let n = 0; n < 30; n++) grant(lab.pass(50).answerLooks());
+      for (let n = 0; n < 30; n++) grant(lab.pass(50).answerProbes());
       expect(lab.state.guard.state).to.equal('unfenced');
     };
     const change = (lab: Lab, version: number, ...servers: number[]): void =>
@@ -272,7 +272,7 @@ describe('the guard of the local server', () => {
   });
 
   it('ignores the result of an attempt to unfence another server', () => {
-    const lab = Lab.well({ self: 5, settings: { lease } });
+    const lab = Lab.healthy({ self: 5, settings: { lease } });
     grant(lab);
     expect(lab.state.guard.state).to.equal('unfencing');
     lab.feed({ kind: 'performed', action: 'unfence', server: S(6), result: { isDone: false, reason: 'no' } });
@@ -295,7 +295,7 @@ describe('the watchdog of the local server', () => {
   const server = S(5);
 
   it('is armed in the step that unfences the server, and expires before the promises of the voters', () => {
-    const lab = Lab.well({ self: 5, settings: { lease } });
+    const lab = Lab.healthy({ self: 5, settings: { lease } });
     grant(lab);
     expect(lab.wanted('unfence')).to.have.length(1);
     const order = watchdogCommand(lab.state);
@@ -315,11 +315,11 @@ describe('the watchdog of the local server', () => {
   });
 
   it('is disarmed for a replica, and does not exist without leases', () => {
-    expect(watchdogCommand(Lab.well({ self: 6, settings: { lease } }).state)).to.deep.equal({
+    expect(watchdogCommand(Lab.healthy({ self: 6, settings: { lease } }).state)).to.deep.equal({
       kind: 'disarm',
       server: S(6),
     });
-    expect(watchdogCommand(Lab.well({ self: 5 }).state)).to.equal(null);
+    expect(watchdogCommand(Lab.healthy({ self: 5 }).state)).to.equal(null);
   });
 
   it('stays armed when the monitor is stopped, unless failovers are paused and it has the lease', () => {

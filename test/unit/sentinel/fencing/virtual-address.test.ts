@@ -9,7 +9,7 @@ type AddressAction = 'claimVirtualAddress' | 'releaseVirtualAddress';
 
 /** The master's local monitor, whose server is about to be unfenced. */
 function localMonitor(): Lab {
-  const lab = Lab.well({ self: 5, settings }).passWell(300);
+  const lab = Lab.healthy({ self: 5, settings }).passHealthy(300);
   grant(lab);
   return lab;
 }
@@ -36,7 +36,7 @@ function addressed(lab: Lab, action: AddressAction, isDone = true): void {
 
 /** Time passes and the server responds, but no voter does. */
 function lonely(lab: Lab, ms: number): void {
-  for (let left = ms; left > 0; left -= 50) lab.pass(50).answerLooks();
+  for (let left = ms; left > 0; left -= 50) lab.pass(50).answerProbes();
 }
 
 describe('the virtual addresses of a group', () => {
@@ -51,9 +51,9 @@ describe('the virtual addresses of a group', () => {
 
   it('are prepared once on the host of the next master, and on no other host', () => {
     const groupState = groupStateOf({ epoch: E(2), version: 2, phase: 'promoting', target: S(6) });
-    const target = Lab.well({ self: 6, settings }).hear(7, { kind: 'groupState', groupState }).passWell(100);
+    const target = Lab.healthy({ self: 6, settings }).hear(7, { kind: 'groupState', groupState }).passHealthy(100);
     expect(target.wanted('prepareVirtualAddress')).to.have.length(1);
-    const other = Lab.well({ self: 7, settings }).hear(6, { kind: 'groupState', groupState }).passWell(100);
+    const other = Lab.healthy({ self: 7, settings }).hear(6, { kind: 'groupState', groupState }).passHealthy(100);
     expect(other.wanted('prepareVirtualAddress')).to.deep.equal([]);
   });
 
@@ -146,7 +146,7 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('stay while a restarted local monitor asks for its lease, and are released if it gets none', () => {
-    const lab = Lab.well({ self: 5, settings });
+    const lab = Lab.healthy({ self: 5, settings });
     lonely(lab, 400);
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
     lonely(lab, 200);
@@ -154,16 +154,16 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('are released at the start by every monitor that is not the master’s local monitor', () => {
-    const lab = Lab.well({ self: 6, settings }).passWell(600);
+    const lab = Lab.healthy({ self: 6, settings }).passHealthy(600);
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
     addressed(lab, 'releaseVirtualAddress');
     lab.take();
-    expect(lab.passWell(600).wanted('releaseVirtualAddress')).to.deep.equal([]);
+    expect(lab.passHealthy(600).wanted('releaseVirtualAddress')).to.deep.equal([]);
     expect(lab.emitted()).not.to.include('addressReleased');
   });
 
   it('are neither claimed nor released in a group that has none', () => {
-    const lab = Lab.well({ self: 5, settings: { lease } }).passWell(300);
+    const lab = Lab.healthy({ self: 5, settings: { lease } }).passHealthy(300);
     grant(lab);
     opened(lab);
     lonely(lab, 800);
@@ -175,7 +175,7 @@ describe('the virtual addresses of a group', () => {
     const lab = holder().feed({ kind: 'addressConflict', text: 'it is claimed by 02:00:00:00:00:09' });
     expect(lab.emitted()).to.include('addressConflict');
     expect(lab.notes().join()).to.include('02:00:00:00:00:09');
-    lab.passWell(61_000);
+    lab.passHealthy(61_000);
     expect(lab.notes().join()).not.to.include('02:00:00:00:00:09');
   });
 
@@ -183,7 +183,7 @@ describe('the virtual addresses of a group', () => {
     const text = 'k.conf is not the file that was made';
     const lab = holder().feed({ kind: 'virtualAddressWarning', text }).feed({ kind: 'virtualAddressWarning', text });
     expect(lab.emitted().filter((name) => name === 'addressWarning')).to.have.length(1);
-    lab.passWell(61_000);
+    lab.passHealthy(61_000);
     expect(virtualAddressNotes(lab)).to.deep.equal(['On 10.0.0.5 k.conf is not the file that was made.']);
     lab.feed({ kind: 'virtualAddressWarning', text: null });
     expect(lab.emitted()).to.include('addressWarningCleared');
@@ -196,7 +196,7 @@ describe('the virtual addresses of a group', () => {
     expect(sent?.virtualAddressNotes).to.deep.equal([
       { kind: 'virtualAddressWarning', host: '10.0.0.5', reason: 'eth0 is down' },
     ]);
-    const other = Lab.well({ self: 6, settings: { lease, hasVirtualAddress: true } });
+    const other = Lab.healthy({ self: 6, settings: { lease, hasVirtualAddress: true } });
     other.meet({ virtualAddressNotes: sent?.virtualAddressNotes ?? [] }, {});
     expect(virtualAddressNotes(other)).to.deep.equal(['On 10.0.0.5 eth0 is down.']);
     other.meet({}, {});
@@ -207,7 +207,7 @@ describe('the virtual addresses of a group', () => {
     const lab = holder().feed({ kind: 'addressRepaired', text: 'somebody took it away, it is back' });
     expect(lab.emitted()).to.include('addressRepaired');
     expect(virtualAddressNotes(lab)).to.deep.equal(['On 10.0.0.5: somebody took it away, it is back.']);
-    lab.passWell(61_000);
+    lab.passHealthy(61_000);
     expect(virtualAddressNotes(lab)).to.deep.equal([]);
   });
 

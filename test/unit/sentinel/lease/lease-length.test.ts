@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import { step, takeEffects } from '../../../../sentinel/core.js';
 import { maxLengthMs } from '../../../../sentinel/lease/lease-length.js';
-import { Lab, M, beatOf, recordOf } from '../../../kit/worlds/lab.js';
+import { Lab, M, heartbeatOf, recordOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
 /** A voter that has just started. With `ask` the master's local monitor asks it for a lease several times. */
 function voter(longestLeaseMs = 1000): { lab: Lab; ask: (lengthMs: number, forMs: number) => void } {
-  const lab = Lab.well({ self: 6, record: recordOf({ longestLeaseMs }), settings: { lease } });
+  const lab = Lab.healthy({ self: 6, record: recordOf({ longestLeaseMs }), settings: { lease } });
   const ask = (lengthMs: number, forMs: number): void => {
     for (let ms = 0; ms < forMs; ms += 100) lab.meet({ lease: { lengthMs } }).pass(100);
   };
@@ -56,7 +56,7 @@ describe('the longest lease on record', () => {
     ask(1000, 19_900);
     lab.take();
     const hear = (lengthMs: number): readonly string[] => {
-      const message = beatOf({ lease: { lengthMs } });
+      const message = heartbeatOf({ lease: { lengthMs } });
       step(lab.state, { kind: 'received', from: M(5), message }, lab.now + 200);
       return takeEffects(lab.state).map((each) => (each.kind === 'send' ? each.message.kind : each.kind));
     };
@@ -77,7 +77,7 @@ describe('the longest lease on record', () => {
   });
 
   it('covers the lease that a local monitor asks for', () => {
-    const lab = Lab.well({ self: 5, settings: { lease } });
+    const lab = Lab.healthy({ self: 5, settings: { lease } });
     const own = lab.state.peers.get(M(6));
     const other = lab.state.peers.get(M(7));
     for (const peer of [own, other]) if (peer !== undefined) peer.trips = [2000, 2000, 2000];
@@ -111,7 +111,7 @@ describe('the longest lease that a voter promises', () => {
   });
 
   it('limits what a local monitor asks for, however slow the network is', () => {
-    const lab = Lab.well({ self: 5, settings: { lease } });
+    const lab = Lab.healthy({ self: 5, settings: { lease } });
     for (const peer of lab.state.peers.values()) peer.trips = [90_000, 90_000, 90_000];
     lab.pass(300);
     expect(lab.sent('heartbeat').at(-1)?.lease?.lengthMs).to.equal(60_000);

@@ -1,15 +1,15 @@
 import { expect } from 'chai';
 import { isLocalMonitorGone } from '../../../../sentinel/lease/unfenceable.js';
-import { E, Lab, M, NO_LEASE, S, beatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, NO_LEASE, S, heartbeatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
-const asks = (change = {}) => beatOf({ ...NO_LEASE, lease: { lengthMs: 1000 }, ...change });
+const asks = (change = {}) => heartbeatOf({ ...NO_LEASE, lease: { lengthMs: 1000 }, ...change });
 const candidacy = { kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: null } as const;
 
 /** A voter that is not the local monitor, long after its start. */
-const voter = (): Lab => Lab.well({ self: 6, settings: { lease } }).passWell(1100);
+const voter = (): Lab => Lab.healthy({ self: 6, settings: { lease } }).passHealthy(1100);
 /** The master's local monitor, long after its start. */
-const localMonitor = (): Lab => Lab.well({ self: 5, settings: { lease } }).passWell(1100);
+const localMonitor = (): Lab => Lab.healthy({ self: 5, settings: { lease } }).passHealthy(1100);
 
 describe('a voter and the lease', () => {
   it('promises a lease to the master’s local monitor if both have the same group state', () => {
@@ -63,7 +63,7 @@ describe('a voter and the lease', () => {
   });
 
   it('waits after a restart until the longest lease that it may have promised has ended', () => {
-    const lab = Lab.well({ self: 6, record: recordOf({ longestLeaseMs: 700 }), settings: { lease } });
+    const lab = Lab.healthy({ self: 6, record: recordOf({ longestLeaseMs: 700 }), settings: { lease } });
     lab.see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).hear(7, candidacy);
     expect(lab.sent('vote').at(-1)).to.include({ isGranted: false, freeInMs: 600 });
     lab.pass(601).hear(7, candidacy);
@@ -72,7 +72,7 @@ describe('a voter and the lease', () => {
 
   it('promises the old master of a switchover nothing after a restart, while its successor may have a lease', () => {
     const groupState = groupStateOf({ phase: 'switchover', target: S(7) });
-    const lab = Lab.well({ self: 6, record: recordOf({ groupState, longestLeaseMs: 1000 }), settings: { lease } });
+    const lab = Lab.healthy({ self: 6, record: recordOf({ groupState, longestLeaseMs: 1000 }), settings: { lease } });
     lab.feed({ kind: 'unlinked', peer: M(7), isClosed: false });
     expect(lab.hear(5, asks()).sent('leased')).to.have.length(0);
     expect(lab.pass(1001).hear(5, asks()).sent('leased')).to.have.length(1);
@@ -115,7 +115,7 @@ describe('a voter and the lease', () => {
 describe('a local monitor and the lease', () => {
   it('does not count a response to a request from before its restart', () => {
     const [former = localMonitor(), present = localMonitor()] = [0, 60_000].map((unixOffsetMs) =>
-      Lab.well({ self: 5, settings: { lease, unixOffsetMs } }),
+      Lab.healthy({ self: 5, settings: { lease, unixOffsetMs } }),
     );
     const { seq } = former.state.pace;
     present.pass(500).hear(6, { kind: 'leased', seq });
@@ -189,7 +189,7 @@ function elect(lab: Lab): Lab {
 }
 
 describe('a local monitor that is not heard', () => {
-  const silent = (ms: number): Lab => Lab.well({ self: 6, settings: { lease } }).pass(ms);
+  const silent = (ms: number): Lab => Lab.healthy({ self: 6, settings: { lease } }).pass(ms);
   for (const [what, lab, isGone] of [
     ['is not gone when it was heard recently', silent(600), false],
     ['is not gone before two leases have passed', silent(1950), false],
@@ -204,7 +204,7 @@ describe('a local monitor that is not heard', () => {
   }
 
   it('makes voters wait for a fenced master as long as for an unfenced one, because the leader may be unfencing it', () => {
-    const lab = Lab.well({ self: 6, settings: { lease, downAfterMs: 500 } }).feed({
+    const lab = Lab.healthy({ self: 6, settings: { lease, downAfterMs: 500 } }).feed({
       kind: 'unlinked',
       peer: M(5),
       isClosed: true,
@@ -219,7 +219,7 @@ describe('a local monitor that is not heard', () => {
       for (let left = ms; left > 0; left -= 50)
         lab
           .pass(50)
-          .hear(7, beatOf())
+          .hear(7, heartbeatOf())
           .see(5, reportOf('master', { isFenced: true }));
     };
     watch(2800);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isWell } from '../../../../src/simulator/model/group-health.js';
+import { isHealthy } from '../../../../src/simulator/model/group-health.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
 
@@ -12,7 +12,7 @@ describe('fencing tokens', () => {
     const before = tokens.length;
     what();
     world.runUntil('the next token', () => tokens.length > before, 10_000);
-    world.runUntil('everything is well', () => isWell(world), 10_000);
+    world.runUntil('everything is well', () => isHealthy(world), 10_000);
     world.run(1000);
     return tokens.at(-1)?.by;
   };

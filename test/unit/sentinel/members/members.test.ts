@@ -65,7 +65,7 @@ describe('members', () => {
   });
 
   it('a voter that was not heard for three heartbeats is not present', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     lab.pass(749);
     expect(usableVoters(lab.state)).to.deep.equal([M(5), M(6), M(7)]);
     lab.pass(1);
@@ -74,7 +74,7 @@ describe('members', () => {
   });
 
   it('a voter that cannot write to its disk, or has no persistent state, is not usable', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     lab.meet({ muted: { kind: 'diskFailed', reason: 'ENOSPC' } }, {});
     expect(usableVoters(lab.state)).to.deep.equal([M(6), M(7)]);
     expect(mutedReason(lab.state, M(5))).to.deep.equal({ kind: 'diskFailed', reason: 'ENOSPC' });
@@ -83,7 +83,7 @@ describe('members', () => {
   });
 
   it('a monitor that cannot write to its disk cannot lead, even if the group has a quorum', () => {
-    const lab = Lab.well().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
+    const lab = Lab.healthy().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
     expect(hasQuorum(lab.state)).to.equal(true);
     expect(canLead(lab.state)).to.equal(false);
     lab.feed({ kind: 'persisted', record: lab.state.record });

@@ -4,7 +4,7 @@ import type { CoreConfig } from '../../../../sentinel/model/config.js';
 import { isBoundByFormerVoters } from '../../../../sentinel/members/membership.js';
 import { eventDetail } from '../../../../src/texts/events.js';
 import { vote } from '../../../kit/worlds/leadership-lab.js';
-import { E, Lab, M, S, beatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const DONE = { isDone: true, position: null } as const;
@@ -68,12 +68,12 @@ describe('a monitor, while the voters change,', () => {
   });
 
   it('links with the next voters', () => {
-    const lab = Lab.well().hear(5, { kind: 'groupState', groupState: joint() });
+    const lab = Lab.healthy().hear(5, { kind: 'groupState', groupState: joint() });
     expect(lab.wanted('link').at(-1)).to.deep.equal({ kind: 'link', peer: M(8), isFormer: false });
   });
 
   it('keeps the link with a removed monitor, so that this monitor can hear of its removal', () => {
-    const lab = Lab.well().hear(5, { kind: 'groupState', groupState: without7() });
+    const lab = Lab.healthy().hear(5, { kind: 'groupState', groupState: without7() });
     expect(lab.wanted('link').at(-1)).to.deep.equal({ kind: 'link', peer: M(7), isFormer: true });
     expect(lab.wanted('detach')).to.deep.equal([{ kind: 'detach', server: S(7) }]);
     expect(lab.emitted()).to.include('memberRemoved');
@@ -84,7 +84,7 @@ describe('a group state from a monitor that is no member', () => {
   /** The group state of 6 has only 5 and 6 as voters. */
   const versionAfter = (from: number, voters: readonly number[]) => {
     const groupState = groupStateOf({ version: 9, voters: voters.map(M) });
-    return Lab.well()
+    return Lab.healthy()
       .hear(5, { kind: 'groupState', groupState: without7() })
       .hear(from, { kind: 'groupState', groupState }).state.record.groupState?.version;
   };
@@ -100,7 +100,7 @@ describe('a group state from a monitor that is no member', () => {
 
 describe('a candidate that learns of other voters', () => {
   const learning = (epoch: number): Lab => {
-    const lab = Lab.well({ self: 5, settings: { quorum: null } }).ask({ kind: 'order', order: [S(5), S(7), S(6)] });
+    const lab = Lab.healthy({ self: 5, settings: { quorum: null } }).ask({ kind: 'order', order: [S(5), S(7), S(6)] });
     expect(lab.leadership).to.equal('campaigning');
     const former = [6, 7].map((n) => ({ ...FORMER, monitor: M(n), server: S(n) }));
     return lab.hear(6, {
@@ -124,7 +124,7 @@ describe('a candidate that learns of other voters', () => {
 
 describe('a newcomer that is the only monitor with the change that adds it', () => {
   const ask = (groupState: GroupState): Lab =>
-    Lab.well().hear(8, { kind: 'voteRequest', epoch: E(2), purpose: 'change', groupState });
+    Lab.healthy().hear(8, { kind: 'voteRequest', epoch: E(2), purpose: 'change', groupState });
 
   it('notifies the voters about the change when it asks for votes', () => {
     const lab = ask(joint());
@@ -148,13 +148,13 @@ describe('a newcomer that is the only monitor with the change that adds it', () 
 
 describe('a leader that changes the members', () => {
   it('withdraws the change when a voter does not store it in time, because an old promise binds that voter', () => {
-    const lab = Lab.well({ self: 5, settings: { quorum: null } });
-    lab.ask({ kind: 'remove', monitor: M(7), server: S(7) }).passWell(50);
+    const lab = Lab.healthy({ self: 5, settings: { quorum: null } });
+    lab.ask({ kind: 'remove', monitor: M(7), server: S(7) }).passHealthy(50);
     vote(lab, true);
     const [epoch, version] = [E(2), { epoch: E(2), version: 2 }];
     for (let passedMs = 0; passedMs < 3000; passedMs += 50) {
-      lab.pass(50).answerLooks();
-      for (const n of [6, 7]) lab.hear(n, beatOf({ promised: epoch, version }));
+      lab.pass(50).answerProbes();
+      for (const n of [6, 7]) lab.hear(n, heartbeatOf({ promised: epoch, version }));
       lab.hear(6, { kind: 'written', epoch, version: 2, isStored: false, promised: epoch });
     }
     expect(lab.sent('write').map(({ groupState }) => groupState.next?.voters.length ?? null)).to.include.members([
@@ -168,9 +168,9 @@ describe('a leader that changes the members', () => {
 
 describe('a voter that promised a lease', () => {
   const promised = (): Lab =>
-    Lab.well({ self: 6, settings: { lease } })
-      .passWell(1100)
-      .hear(5, beatOf({ lease: { lengthMs: 1000 } }));
+    Lab.healthy({ self: 6, settings: { lease } })
+      .passHealthy(1100)
+      .hear(5, heartbeatOf({ lease: { lengthMs: 1000 } }));
 
   it('stores a change of the voters that it had when it promised', () => {
     const lab = promised().hear(5, { kind: 'write', epoch: E(1), groupState: joint() });
@@ -194,7 +194,7 @@ describe('a voter that promised a lease', () => {
   it('remembers the promise of older voters when the local monitor renews its lease after a first change', () => {
     const [four, five] = [[5, 6, 7, 8].map(M), [5, 6, 7, 8, 9].map(M)];
     const lab = promised().hear(5, { kind: 'groupState', groupState: joint({ version: 3, voters: four, next: null }) });
-    lab.pass(300).hear(5, beatOf({ version: { epoch: E(1), version: 3 }, lease: { lengthMs: 1000 } }));
+    lab.pass(300).hear(5, heartbeatOf({ version: { epoch: E(1), version: 3 }, lease: { lengthMs: 1000 } }));
     expect(lab.state.lease.given?.groupState.version).to.equal(3);
     const second = joint({ version: 4, voters: four, next: { order: [S(5)], voters: five, former: [] } });
     lab.hear(5, { kind: 'write', epoch: E(1), groupState: second });
@@ -204,7 +204,7 @@ describe('a voter that promised a lease', () => {
   });
 
   it('stores no change of voters while a lease from before its restart may still run', () => {
-    const lab = Lab.well({ self: 6, record: recordOf({ longestLeaseMs: 1000 }), settings: { lease } });
+    const lab = Lab.healthy({ self: 6, record: recordOf({ longestLeaseMs: 1000 }), settings: { lease } });
     lab.hear(5, { kind: 'write', epoch: E(1), groupState: joint() });
     expect(lab.sent('written').at(-1)?.isStored).to.equal(false);
   });
@@ -212,7 +212,7 @@ describe('a voter that promised a lease', () => {
 
 describe('a removed host', () => {
   const removed = (settings: Partial<CoreConfig> = {}): Lab =>
-    Lab.well({ self: 7, settings: { lease, ...settings } }).hear(5, { kind: 'groupState', groupState: without7() });
+    Lab.healthy({ self: 7, settings: { lease, ...settings } }).hear(5, { kind: 'groupState', groupState: without7() });
 
   it('reports its removal, and the command that adds it again', () => {
     const lab = removed();
@@ -245,9 +245,9 @@ describe('a removed host', () => {
   });
 
   it('is ignored by the others, but gets the group state from them', () => {
-    const lab = Lab.well({ record: recordOf({ groupState: without7() }) }).feed({ kind: 'linked', peer: M(7) });
+    const lab = Lab.healthy({ record: recordOf({ groupState: without7() }) }).feed({ kind: 'linked', peer: M(7) });
     lab.take();
-    lab.hear(7, beatOf({ promised: E(500), leads: E(500) }));
+    lab.hear(7, heartbeatOf({ promised: E(500), leads: E(500) }));
     lab.hear(7, { kind: 'write', epoch: E(2), groupState: groupStateOf({ epoch: E(2), version: 9 }) });
     lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2 }) });
     expect(lab.state.record.groupState).to.deep.equal(without7());
@@ -261,12 +261,12 @@ function electing(): Lab {
   const lab = new Lab({ self: 6, record: recordOf({ groupState: joint() }), settings: { quorum: null } });
   for (const n of [5, 7, 8]) {
     lab.feed({ kind: 'linked', peer: M(n) });
-    lab.hear(n, beatOf({ version: { epoch: E(1), version: 2 } }));
+    lab.hear(n, heartbeatOf({ version: { epoch: E(1), version: 2 } }));
   }
   lab.seeAll();
   for (let waitedMs = 0; waitedMs < 2000 && lab.leadership !== 'campaigning'; waitedMs += 50) {
-    lab.pass(50).answerLooks();
-    for (const n of [5, 7, 8]) lab.hear(n, beatOf({ version: { epoch: E(1), version: 2 } }));
+    lab.pass(50).answerProbes();
+    for (const n of [5, 7, 8]) lab.hear(n, heartbeatOf({ version: { epoch: E(1), version: 2 } }));
   }
   expect(lab.leadership).to.equal('campaigning');
   return lab;

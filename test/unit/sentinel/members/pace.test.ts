@@ -6,11 +6,11 @@ import {
   backOffAfterFailure,
 } from '../../../../sentinel/members/pace.js';
 import { healthOf } from '../../../../sentinel/state/server-health.js';
-import { E, Lab, M, S, beatOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, heartbeatOf } from '../../../kit/worlds/lab.js';
 
 describe('the pace of a monitor', () => {
   it('is slower after each failed attempt to lead, up to a limit, and as quick as before after a success', () => {
-    const lab = Lab.well();
+    const lab = Lab.healthy();
     const failed = (): number => {
       backOffAfterFailure(lab.state, 100);
       return lab.state.pace.backoffUntilMs - lab.now;
@@ -24,22 +24,23 @@ describe('the pace of a monitor', () => {
   });
 
   it('leaves a slow disk free for promises: the position of the master is written more seldom', () => {
-    const { state } = Lab.well();
+    const { state } = Lab.healthy();
     const usualMs = highWaterMarkPeriodMs(state);
     state.pace.diskMs = usualMs;
     expect(highWaterMarkPeriodMs(state)).to.equal(10 * usualMs);
   });
 
   it('does not take the pause of a peer for a slow network', () => {
-    const lab = Lab.well().pass(15_000);
+    const lab = Lab.healthy().pass(15_000);
     const waited = [...lab.state.pace.sentAtMs.keys()].slice(0, 6);
-    for (const seq of waited) lab.hear(5, beatOf({ echoes: [{ monitor: M(6), seq, heldMs: 0, durableEpoch: E(0) }] }));
+    for (const seq of waited)
+      lab.hear(5, heartbeatOf({ echoes: [{ monitor: M(6), seq, heldMs: 0, durableEpoch: E(0) }] }));
     expect(waited).to.have.length(6);
     expect(lab.state.peers.get(M(5))?.trips).to.deep.equal([]);
   });
 
   it('gives an action more time where the responses of the server take longer', () => {
-    const { state } = Lab.well();
+    const { state } = Lab.healthy();
     const usualMs = actionTimeoutMs(state, S(5));
     healthOf(state, S(5)).took = [500, 500, 500];
     expect(actionTimeoutMs(state, S(5))).to.equal(usualMs + 3000);

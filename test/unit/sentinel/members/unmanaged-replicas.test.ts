@@ -14,7 +14,7 @@ describe('replicas of the master that are no members', () => {
     ['are only named if it requires none', [6, 7, 8], [6, 7, 8], 0, 0, [8]],
   ] as const) {
     it(what, () => {
-      const lab = Lab.well({ self: 5, settings: { lease, minHealthyReplicas } });
+      const lab = Lab.healthy({ self: 5, settings: { lease, minHealthyReplicas } });
       lab.see(5, reportOf('master', { replicas: named.map(S), countedReplicas: counted.map(S) }));
       expect(requiredReplicas(lab.state)).to.equal(required);
       const told = notesOf(lab.state).flatMap((note) => (note.kind === 'unmanagedReplicas' ? note.replicas : []));

@@ -11,13 +11,13 @@ const returned = (position: Position | null, change: Partial<ServerReport> = {})
 
 /** Monitor `self` sees server 6 come back. If it is the local monitor of that server, it has fenced it. */
 function comeback(report: ServerReport, self = 6): Lab {
-  const lab = Lab.well({ self, settings: LEASE });
-  lab.see(5, MASTER).passWell(600);
+  const lab = Lab.healthy({ self, settings: LEASE });
+  lab.see(5, MASTER).passHealthy(600);
   if (self === 6)
     lab.feed({ kind: 'performed', action: 'fence', server: S(6), result: { isDone: true, position: null } });
   lab.take();
-  lab.passWell(10).see(6, report);
-  return lab.passWell(1200);
+  lab.passHealthy(10).see(6, report);
+  return lab.passHealthy(1200);
 }
 
 const ended = (result: Extract<Input, { kind: 'performed' }>['result']): Input => ({
@@ -41,7 +41,7 @@ describe('saving the diverged writes of a returning server', () => {
     });
     expect(lab.wanted('saveDivergedWrites')).to.have.length(1);
     expect(lab.wanted('follow')).to.deep.equal([]);
-    lab.feed(ended(DONE)).passWell(60);
+    lab.feed(ended(DONE)).passHealthy(60);
     expect(lab.emitted()).to.include('divergedWritesSaved');
     expect(lab.wanted('follow')).to.deep.equal([
       { kind: 'follow', server: S(6), master: S(5), keepsClients: false, mayDiscard: true },
@@ -77,25 +77,25 @@ describe('saving the diverged writes of a returning server', () => {
         { lineage: 'h0', forkOffset: 1000 },
       ];
       const views = [viewOf(S(5), { role: 'master', follows: null, position: at(3000, 'h2', latest, first) })];
-      const lab = Lab.well({ self: 6, settings: LEASE }).meet({ views });
-      lab.see(5, reportOf('master', { position: at(3000, 'h2', latest) })).passWell(600);
+      const lab = Lab.healthy({ self: 6, settings: LEASE }).meet({ views });
+      lab.see(5, reportOf('master', { position: at(3000, 'h2', latest) })).passHealthy(600);
       lab.feed({ kind: 'performed', action: 'fence', server: S(6), result: { isDone: true, position: null } });
       lab
-        .passWell(10)
+        .passHealthy(10)
         .see(6, returned(at(offset)))
-        .passWell(1200);
+        .passHealthy(1200);
       expect(lab.wanted('saveDivergedWrites')).to.have.length(isSaved ? 1 : 0);
       expect(lab.wanted('follow')).to.have.length(isSaved ? 0 : 1);
     });
   }
 
   it('lineages are compared only when the server is fenced', () => {
-    const lab = Lab.well({ self: 6, settings: LEASE }).see(5, MASTER).passWell(100);
+    const lab = Lab.healthy({ self: 6, settings: LEASE }).see(5, MASTER).passHealthy(100);
     lab.see(6, returned(at(900), { isFenced: false }));
-    lab.passWell(1000);
+    lab.passHealthy(1000);
     expect([...lab.wanted('saveDivergedWrites'), ...lab.wanted('follow')]).to.deep.equal([]);
     lab.feed({ kind: 'performed', action: 'fence', server: S(6), result: { isDone: true, position: null } });
-    lab.passWell(200);
+    lab.passHealthy(200);
     expect(lab.wanted('follow')).to.have.length(1);
   });
 
@@ -111,7 +111,7 @@ describe('saving the diverged writes of a returning server', () => {
       for (let passedMs = 0; passedMs < ms; passedMs += 50) {
         lab.state.peers.set(M(6), { ...peerOf(lab, 6), isLinked: false });
         lab
-          .hear(7, { ...beatOf(lab) })
+          .hear(7, { ...heartbeatOf(lab) })
           .see(5, MASTER)
           .see(6, seen)
           .pass(50);
@@ -131,7 +131,7 @@ describe('saving the diverged writes of a returning server', () => {
       lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
       for (let n = 0; n < 20; n++) {
         lab
-          .hear(7, beatOf(lab))
+          .hear(7, heartbeatOf(lab))
           .see(5, MASTER)
           .see(6, returned(at(900), { isFenced }))
           .pass(50);
@@ -142,8 +142,8 @@ describe('saving the diverged writes of a returning server', () => {
   }
 
   it('the server follows immediately when leases are disabled', () => {
-    const lab = Lab.well({ self: 6, settings: { lease: null } }).see(5, MASTER);
-    lab.see(6, returned(at(1017))).passWell(1200);
+    const lab = Lab.healthy({ self: 6, settings: { lease: null } }).see(5, MASTER);
+    lab.see(6, returned(at(1017))).passHealthy(1200);
     expect(lab.wanted('follow')).to.have.length(1);
     expect(lab.wanted('saveDivergedWrites')).to.deep.equal([]);
   });
@@ -151,27 +151,27 @@ describe('saving the diverged writes of a returning server', () => {
   it('a failure is reported once and shown in the status, and the copy is repeated after ten seconds', () => {
     const lab = comeback(returned(at(1017)))
       .feed(ended(FULL))
-      .passWell(9000);
+      .passHealthy(9000);
     expect(lab.status(6)).to.equal('diverged writes not saved');
     expect(lab.notes().join()).to.contain('the disk is full').and.contain('ts lost discard');
     expect(lab.wanted('follow')).to.deep.equal([]);
-    lab.passWell(1100);
+    lab.passHealthy(1100);
     expect(lab.wanted('saveDivergedWrites')).to.have.length(2);
     lab.feed(ended(FULL));
     expect(lab.emitted().filter((name) => name === 'divergedWritesNotSaved')).to.have.length(1);
-    lab.passWell(10_100).feed(ended(DONE)).passWell(100);
+    lab.passHealthy(10_100).feed(ended(DONE)).passHealthy(100);
     expect(lab.wanted('follow')).to.have.length(1);
   });
 
   it('the server follows when its diverged writes are discarded, which is possible only after a failure', () => {
     const lab = comeback(returned(at(1017)))
       .feed({ kind: 'divergedWritesDiscarded', server: S(6) })
-      .passWell(500);
+      .passHealthy(500);
     expect(lab.wanted('follow')).to.deep.equal([]);
     lab
       .feed(ended(FULL))
       .feed({ kind: 'divergedWritesDiscarded', server: S(6) })
-      .passWell(100);
+      .passHealthy(100);
     expect(lab.emitted()).to.include('divergedWritesDiscarded');
     expect(lab.wanted('follow')).to.have.length(1);
   });
@@ -180,9 +180,9 @@ describe('saving the diverged writes of a returning server', () => {
     const lab = comeback(returned(at(1017)))
       .feed(ended(FULL))
       .feed({ kind: 'divergedWritesDiscarded', server: S(6) });
-    lab.see(6, returned(at(1018), { instance: 'i2' })).passWell(100);
+    lab.see(6, returned(at(1018), { instance: 'i2' })).passHealthy(100);
     lab.feed({ kind: 'performed', action: 'fence', server: S(6), result: { isDone: true, position: null } });
-    lab.passWell(5300);
+    lab.passHealthy(5300);
     expect(lab.wanted('saveDivergedWrites')).to.have.length(2);
   });
 
@@ -198,7 +198,7 @@ describe('saving the diverged writes of a returning server', () => {
 
   it('a failure is forgotten when the server follows the master', () => {
     const lab = comeback(returned(at(1017))).feed(ended(FULL));
-    lab.see(6, reportOf('replica')).passWell(50);
+    lab.see(6, reportOf('replica')).passHealthy(50);
     expect(lab.state.divergences.size).to.equal(0);
     expect(lab.status(6)).to.equal('ok');
   });
@@ -206,7 +206,7 @@ describe('saving the diverged writes of a returning server', () => {
   it('a failure is forgotten when another monitor made the server follow during a pause of this one', () => {
     const lab = comeback(returned(at(1017))).feed(ended(FULL));
     lab.feed({ kind: 'probed', server: S(6), result: reportOf('replica') }, 5000);
-    lab.meet().see(5, MASTER).see(6, reportOf('replica')).passWell(600);
+    lab.meet().see(5, MASTER).see(6, reportOf('replica')).passHealthy(600);
     expect(lab.state.corrections.size).to.equal(0);
     expect(lab.state.divergences.size).to.equal(0);
     expect(lab.status(6)).to.equal('ok');
@@ -218,7 +218,7 @@ function strayed(position: Position): ServerReport {
   return reportOf('replica', { position, upstream });
 }
 
-function beatOf(lab: Lab) {
+function heartbeatOf(lab: Lab) {
   const { heartbeat } = peerOf(lab, 7);
   if (heartbeat === null) throw new Error('nothing heard of 7');
   return { ...heartbeat, views: [] };

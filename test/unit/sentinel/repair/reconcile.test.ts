@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { E, Lab, M, S, beatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 import type { ServerReport } from '../../../../sentinel/model/report.js';
 
 const astray: Partial<ServerReport> = { upstream: { master: S(9), isLinked: true, downMs: 0, isSyncing: false } };
 
 /** Replica 6 follows a non-member. */
 function stray(self: number, change: Partial<ServerReport> = astray): Lab {
-  const lab = Lab.well({ self });
+  const lab = Lab.healthy({ self });
   lab.see(6, reportOf('replica', change));
   lab.take();
   return lab;
@@ -14,21 +14,21 @@ function stray(self: number, change: Partial<ServerReport> = astray): Lab {
 
 describe('correcting servers', () => {
   it('the local monitor makes a replica of a non-member follow the master after a delay, and disconnects its clients', () => {
-    const lab = stray(6).passWell(490);
+    const lab = stray(6).passHealthy(490);
     expect(lab.wanted('follow')).to.have.length(0);
-    lab.passWell(20);
+    lab.passHealthy(20);
     expect(lab.wanted('follow')).to.deep.equal([{ kind: 'follow', server: S(6), master: S(5), keepsClients: false }]);
     expect(lab.emitted()).to.include('replicaCorrected');
   });
 
   it('an old master that came back is turned into a replica', () => {
-    const lab = Lab.well({ self: 6 }).see(6, reportOf('master')).passWell(510);
+    const lab = Lab.healthy({ self: 6 }).see(6, reportOf('master')).passHealthy(510);
     expect(lab.wanted('follow')).to.have.length(1);
     expect(lab.emitted()).to.include('serverDemoted');
   });
 
   it('the other monitors leave this to the server’s local monitor while it is present', () => {
-    const lab = stray(5).passWell(2000);
+    const lab = stray(5).passHealthy(2000);
     expect(lab.wanted('follow')).to.have.length(0);
   });
 
@@ -46,14 +46,14 @@ describe('correcting servers', () => {
   });
 
   it('repeats the command after five seconds, not before', () => {
-    const lab = stray(6).passWell(5400);
+    const lab = stray(6).passHealthy(5400);
     expect(lab.wanted('follow')).to.have.length(1);
-    lab.passWell(200);
+    lab.passHealthy(200);
     expect(lab.wanted('follow')).to.have.length(2);
   });
 
   it('ends when the server is linked to the master', () => {
-    const lab = stray(6).passWell(600);
+    const lab = stray(6).passHealthy(600);
     lab.see(6, reportOf('replica'));
     expect(lab.emitted()).to.include('replicaConnected');
     expect(lab.state.corrections.size).to.equal(0);
@@ -62,7 +62,7 @@ describe('correcting servers', () => {
   it('corrects no more replicas at a time than may copy from the master', () => {
     const self = 5;
     const settings = { parallelSyncs: 1 };
-    const lab = Lab.well({ self, settings, record: recordOf({ promised: E(1) }) });
+    const lab = Lab.healthy({ self, settings, record: recordOf({ promised: E(1) }) });
     lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true }).feed({ kind: 'unlinked', peer: M(7), isClosed: true });
     lab.state.peers.set(M(7), { ...peerOf(lab), heardAtMs: lab.now });
     for (let n = 0; n < 30; n++) {
@@ -90,11 +90,11 @@ describe('correcting servers', () => {
   });
 
   it('continues when the disk of this monitor has failed, but not when it has lost its persistent state', () => {
-    const mute = stray(6).feed({ kind: 'persistFailed', reason: 'EIO' }).passWell(900);
+    const mute = stray(6).feed({ kind: 'persistFailed', reason: 'EIO' }).passHealthy(900);
     expect(mute.wanted('follow')).to.have.length(1);
     const forgetful = stray(6).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
     const echoes = [{ monitor: M(6), seq: 0, heldMs: 0, durableEpoch: E(2) }];
-    for (let n = 0; n < 20; n++) forgetful.hear(7, beatOf({ echoes })).answerLooks().pass(50);
+    for (let n = 0; n < 20; n++) forgetful.hear(7, heartbeatOf({ echoes })).answerProbes().pass(50);
     expect(forgetful.wanted('follow')).to.have.length(0);
   });
 
@@ -105,7 +105,7 @@ describe('correcting servers', () => {
 });
 
 function beat() {
-  return beatOf({ views: [viewOf(S(5))] });
+  return heartbeatOf({ views: [viewOf(S(5))] });
 }
 
 function peerOf(lab: Lab) {

@@ -36,7 +36,7 @@ describe('the forecast', () => {
   }
 
   it('says of each server whether it would be promoted, and which limit it breaks', () => {
-    const lab = Lab.well({ record: recordOf({ highWaterMark: at(9000) }) });
+    const lab = Lab.healthy({ record: recordOf({ highWaterMark: at(9000) }) });
     const isCutOff = {
       position: at(9000),
       upstream: { master: S(5), isLinked: false, downMs: 70_000, isSyncing: false },
@@ -70,7 +70,7 @@ describe('the forecast', () => {
   });
 
   it('leaves the state as it is', () => {
-    const { state } = Lab.well();
+    const { state } = Lab.healthy();
     const before = structuredClone({ ...state, config: null });
     forecast(state);
     expect({ ...state, config: null }).to.deep.equal(before);
@@ -82,7 +82,7 @@ function begin(options: WorldOptions, trouble: (world: World) => void): World {
     settings: { lease, minHealthyReplicas: null },
     prepare: ({ servers }) => {
       if (options.settings?.lease === null || servers.size < 3) return;
-      for (const server of servers.values()) Object.assign(server, { replicaRule: { least: 1, withinMs: 1000 } });
+      for (const server of servers.values()) Object.assign(server, { replicaRule: { minReplicas: 1, withinMs: 1000 } });
     },
     ...options,
   });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isWell } from '../../../../src/simulator/model/group-health.js';
+import { isHealthy } from '../../../../src/simulator/model/group-health.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
@@ -8,7 +8,7 @@ describe('events about what lasts', () => {
   let world: World;
   beforeEach(() => {
     world = new World({ settings: { lease } });
-    world.runUntil('a first group state', () => isWell(world));
+    world.runUntil('a first group state', () => isHealthy(world));
     world.run(2000);
   });
   const reportedBy = (n: number): readonly string[] =>
@@ -24,7 +24,7 @@ describe('events about what lasts', () => {
   });
 
   it('say that the master has too few replicas', () => {
-    world.server(5).replicaRule = { least: 1, withinMs: 500 };
+    world.server(5).replicaRule = { minReplicas: 1, withinMs: 500 };
     for (const n of [6, 7]) world.killServer(n);
     world.run(5000);
     expect(reportedBy(6)).to.deep.equal(['writes-refused']);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { mourn } from '../../../kit/worlds/leadership-lab.js';
+import { reportMasterDown } from '../../../kit/worlds/leadership-lab.js';
 import type { CoreConfig } from '../../../../sentinel/model/config.js';
 import type { View } from '../../../../sentinel/model/message.js';
 import type { ProbeResult } from '../../../../sentinel/model/report.js';
@@ -10,14 +10,14 @@ const start = (): Lab => new Lab({ record: noGroupState }).meet({ version: null 
 
 /** The master is lost, and both replicas lack too many writes. */
 function despairing(): Lab {
-  const lab = Lab.well({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
-  mourn(lab);
+  const lab = Lab.healthy({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
+  reportMasterDown(lab);
   return lab.pass(10).seeReplicas();
 }
 
 describe('the notes below the group state', () => {
   const rows: readonly [string, () => Lab, readonly string[]][] = [
-    ['nothing, when all is well', () => Lab.well(), []],
+    ['nothing, when all is well', () => Lab.healthy(), []],
     [
       'no quorum, and the missing monitors',
       () => new Lab().seeAll(),
@@ -25,7 +25,7 @@ describe('the notes below the group state', () => {
     ],
     [
       'a monitor that is absent',
-      () => Lab.well().feed({ kind: 'unlinked', peer: M(7), isClosed: true }),
+      () => Lab.healthy().feed({ kind: 'unlinked', peer: M(7), isClosed: true }),
       ['Monitor 10.0.0.7:26379 is unreachable'],
     ],
     ['no lease', () => refusing(null), ['refuses writes: too few monitors grant a lease']],
@@ -63,7 +63,7 @@ describe('the notes below the group state', () => {
     ['a master that was fenced by hand', () => told({ evidence: 'fenced' }), ['it was fenced manually']],
     [
       'only that this host is not a member, if that is so',
-      () => Lab.well({ self: 9 }).feed({ kind: 'unlinked', peer: M(7), isClosed: true }),
+      () => Lab.healthy({ self: 9 }).feed({ kind: 'unlinked', peer: M(7), isClosed: true }),
       ['This monitor is not a member of group telemetry yet. On a member: ts add host 10.0.0.9.'],
     ],
     [
@@ -76,18 +76,21 @@ describe('the notes below the group state', () => {
     ],
     [
       'a monitor that cannot write',
-      () => Lab.well().meet({ muted: { kind: 'diskFailed', reason: 'ENOSPC' } }, {}),
+      () => Lab.healthy().meet({ muted: { kind: 'diskFailed', reason: 'ENOSPC' } }, {}),
       ['Monitor 10.0.0.5:26379 cannot vote: ENOSPC.'],
     ],
     [
       'a local monitor that asks for a longer lease than it gets',
-      () => Lab.well().meet({ lease: { lengthMs: 3_600_000 } }, {}),
+      () => Lab.healthy().meet({ lease: { lengthMs: 3_600_000 } }, {}),
       ['Monitor 10.0.0.5:26379 requests a lease of 3600 s, but this monitor grants at most 60 s'],
     ],
     [
       'two monitors that cannot write, and therefore no quorum',
       () =>
-        Lab.well().meet({ muted: { kind: 'diskFailed', reason: 'A' } }, { muted: { kind: 'diskFailed', reason: 'B' } }),
+        Lab.healthy().meet(
+          { muted: { kind: 'diskFailed', reason: 'A' } },
+          { muted: { kind: 'diskFailed', reason: 'B' } },
+        ),
       ['1 of 3 monitors are reachable and able to vote, 2 are needed.', 'cannot vote: A.', 'cannot vote: B.'],
     ],
     [
@@ -123,7 +126,7 @@ describe('the notes below the group state', () => {
     ],
     [
       'a server that cannot be supervised',
-      () => Lab.well().see(7, { kind: 'faulty', fault: 'too-old', detail: 'version 2.4' }),
+      () => Lab.healthy().see(7, { kind: 'faulty', fault: 'too-old', detail: 'version 2.4' }),
       ['10.0.0.7:6379: version 2.4 (seen by 10.0.0.6:26379).'],
     ],
   ];
@@ -152,13 +155,15 @@ function newcomer(): Lab {
 
 /** The monitor beside the master has no lease, and says why. */
 function refusing(obstacle: string | null): Lab {
-  return Lab.well({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 } } }).meet({ obstacle });
+  return Lab.healthy({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 } } }).meet({
+    obstacle,
+  });
 }
 
 /** Both peers say this of the master. */
 function told(change: Partial<View>, settings: Partial<CoreConfig> = {}): Lab {
   const views = [viewOf(S(5), { role: 'master', ...change }), viewOf(S(6)), viewOf(S(7))];
-  return Lab.well({ settings }).meet({ views }, { views });
+  return Lab.healthy({ settings }).meet({ views }, { views });
 }
 
 /** Both replicas give this answer. */

@@ -13,7 +13,7 @@ const elsewhere = { upstream: { master: S(9), isLinked: true, downMs: 0, isSynci
 const linkDown = { upstream: { master: S(5), isLinked: false, downMs: 100, isSyncing: false } };
 const restarted = { position: null, upstream: { master: S(5), isLinked: false, downMs: null, isSyncing: false } };
 const gone = { views: [viewOf(S(5), { evidence: 'refused', isDown: true })] };
-const withoutMaster = () => Lab.well().pass(10).see(5, { kind: 'refused' }).meet(gone, gone);
+const withoutMaster = () => Lab.healthy().pass(10).see(5, { kind: 'refused' }).meet(gone, gone);
 const syncing = { upstream: { master: S(5), isLinked: false, downMs: 100, isSyncing: true } };
 const noGroupState = recordOf({ groupState: null, votedFor: null });
 const promoting = recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(6) }) });
@@ -21,19 +21,19 @@ const promoting = recordOf({ groupState: groupStateOf({ phase: 'promoting', targ
 /** Both peers say this of server 5. */
 function told(change: Partial<View>): Lab {
   const views = [viewOf(S(5), change), viewOf(S(6)), viewOf(S(7))];
-  return Lab.well().meet({ views }, { views });
+  return Lab.healthy().meet({ views }, { views });
 }
 
 const unanswered = (): Lab => new Lab().meet({ views: [] }, { views: [] });
 
 /** The last change was long ago. */
 /** The last change was long ago, although its leader's clock was an hour ahead. */
-const settled = (): Lab => Lab.well({ record: recordOf({ groupState: groupStateOf({ sinceUnixMs: 3_600_000 }) }) });
+const settled = (): Lab => Lab.healthy({ record: recordOf({ groupState: groupStateOf({ sinceUnixMs: 3_600_000 }) }) });
 
 /** The master wants two replicas, and one has lost its link. */
 function fewReplicas(): Lab {
   const views = [viewOf(S(5), { role: 'master', refusal: 'few-replicas' }), viewOf(S(6)), viewOf(S(7))];
-  const lab = Lab.well({ settings: { minHealthyReplicas: 2 } }).see(7, reportOf('replica', linkDown));
+  const lab = Lab.healthy({ settings: { minHealthyReplicas: 2 } }).see(7, reportOf('replica', linkDown));
   return lab.meet({ views }, { views });
 }
 
@@ -59,27 +59,32 @@ describe('the status of a server', () => {
   it('is the word of its engine in place of ok, on every monitor that hears its local monitor', () => {
     const concerns = [{ word: 'replay paused', text: 'Resume it.' }];
     const views = [viewOf(S(5), { role: 'master', follows: null }), viewOf(S(6)), viewOf(S(7), { concerns })];
-    expect(Lab.well().meet({}, { views }).status(7)).to.equal('replay paused');
+    expect(Lab.healthy().meet({}, { views }).status(7)).to.equal('replay paused');
   });
 
   const rows: readonly [string, number, () => Lab][] = [
-    ['ok', 5, () => Lab.well()],
-    ['ok', 6, () => Lab.well()],
+    ['ok', 5, () => Lab.healthy()],
+    ['ok', 6, () => Lab.healthy()],
     ['down (refused)', 5, () => told({ isDown: true, evidence: 'refused' })],
     ['down (silent)', 5, () => told({ isDown: true, evidence: 'silent' })],
     ['down (loading)', 5, () => told({ isDown: true, evidence: 'loading' })],
     ['down (role-mismatch)', 5, () => told({ isDown: true, evidence: 'role-mismatch' })],
     ['down (crash-loop)', 5, () => told({ isDown: true, evidence: 'crash-loop' })],
-    ['suspect (crash-loop)', 5, () => Lab.well().meet({ abandonment: 'crash-loop' })],
-    ['refuses writes (unfence failed)', 5, () => Lab.well({ settings: { lease } }).meet({ unfenceFailure: 'ENOSPC' })],
+    ['suspect (crash-loop)', 5, () => Lab.healthy().meet({ abandonment: 'crash-loop' })],
+    [
+      'refuses writes (unfence failed)',
+      5,
+      () => Lab.healthy({ settings: { lease } }).meet({ unfenceFailure: 'ENOSPC' }),
+    ],
     ['refuses writes (fenced)', 5, () => told({ role: 'master', evidence: 'fenced' })],
-    ['refuses writes (no lease)', 5, () => Lab.well({ settings: { lease } })],
+    ['refuses writes (no lease)', 5, () => Lab.healthy({ settings: { lease } })],
     [
       'refuses writes (loading)',
       5,
-      () => Lab.well({ settings: { lease } }).meet({ views: [viewOf(S(5), { role: 'master', evidence: 'loading' })] }),
+      () =>
+        Lab.healthy({ settings: { lease } }).meet({ views: [viewOf(S(5), { role: 'master', evidence: 'loading' })] }),
     ],
-    ['refuses writes (no permission)', 5, () => Lab.well({ settings: { lease } }).meet({ obstacle: 'NOPERM' })],
+    ['refuses writes (no permission)', 5, () => Lab.healthy({ settings: { lease } }).meet({ obstacle: 'NOPERM' })],
     ['refuses writes (cannot save)', 5, () => told({ role: 'master', refusal: 'cannot-save' })],
     ['refuses writes (locked)', 5, () => told({ role: 'master', refusal: 'locked' })],
     ['refuses writes (stalled)', 5, () => told({ role: 'master', refusal: 'stalled' })],
@@ -87,9 +92,17 @@ describe('the status of a server', () => {
     ['refuses writes (misconfigured)', 5, () => told({ role: 'master', refusal: 'misconfigured' })],
     ['refuses writes (memory full)', 5, () => told({ role: 'master', refusal: 'memory-full' })],
     ['refuses writes (1 of 2 replicas)', 5, fewReplicas],
-    ['unfenceable', 5, () => Lab.well({ settings: { lease } }).feed({ kind: 'unlinked', peer: M(5), isClosed: true })],
+    [
+      'unfenceable',
+      5,
+      () => Lab.healthy({ settings: { lease } }).feed({ kind: 'unlinked', peer: M(5), isClosed: true }),
+    ],
     ['degraded, no further failure allowed', 5, () => settled().see(6, reportOf('replica', linkDown))],
-    ['sync lost', 5, () => Lab.well().see(5, reportOf('master', { shortage: { linked: 0, needed: 1, isSync: true } }))],
+    [
+      'sync lost',
+      5,
+      () => Lab.healthy().see(5, reportOf('master', { shortage: { linked: 0, needed: 1, isSync: true } })),
+    ],
     ['failed', 5, replaced],
     ['takeover', 6, replaced],
     ...(['unhealthy', 'paused', 'maintenance', 'bad-script', 'no-route'] as const).map(
@@ -100,10 +113,10 @@ describe('the status of a server', () => {
     ['other cluster', 7, () => faulty('other-cluster')],
     ['cloning 40 %', 7, () => copying('cloning')],
     ['rewinding 40 %', 7, () => copying('rewinding')],
-    ['suspect (refused)', 6, () => Lab.well().see(6, REFUSED)],
+    ['suspect (refused)', 6, () => Lab.healthy().see(6, REFUSED)],
     ['suspect (silent)', 5, () => told({ evidence: 'silent' })],
-    ['suspect (loading)', 7, () => Lab.well().see(7, { kind: 'loading' })],
-    ['suspect (role-mismatch)', 5, () => Lab.well().see(5, reportOf('replica'))],
+    ['suspect (loading)', 7, () => Lab.healthy().see(7, { kind: 'loading' })],
+    ['suspect (role-mismatch)', 5, () => Lab.healthy().see(5, reportOf('replica'))],
     ['wrong password', 7, () => faulty('wrong-password')],
     ['no permission', 7, () => faulty('no-permission')],
     ['other engine', 7, () => faulty('other-engine')],
@@ -113,17 +126,17 @@ describe('the status of a server', () => {
     ['no quorum', 6, () => new Lab().seeAll()],
     ['waiting', 6, () => new Lab({ record: noGroupState }).meet().see(6, reportOf('replica'))],
     ['claims master', 6, () => new Lab({ record: noGroupState }).meet().see(6, reportOf('master'))],
-    ['claims master', 6, () => Lab.well().see(6, reportOf('master'))],
+    ['claims master', 6, () => Lab.healthy().see(6, reportOf('master'))],
     ['saving diverged writes', 5, () => told({ divergence: { kind: 'underway', percent: null } })],
     ['saving diverged writes 43 %', 5, () => told({ divergence: { kind: 'underway', percent: 43 } })],
     ['diverged writes not saved', 5, () => told({ divergence: { kind: 'failed', reason: 'the disk is full' } })],
     ['being promoted', 6, () => new Lab({ record: promoting }).meet().see(6, reportOf('replica'))],
     ['waiting', 7, () => new Lab({ record: promoting }).meet().see(7, reportOf('replica'))],
     ['not master', 5, () => told({ role: 'replica' })],
-    ['wrong master', 6, () => Lab.well().see(6, reportOf('replica', elsewhere))],
-    ['link down', 6, () => Lab.well().see(6, reportOf('replica', linkDown))],
+    ['wrong master', 6, () => Lab.healthy().see(6, reportOf('replica', elsewhere))],
+    ['link down', 6, () => Lab.healthy().see(6, reportOf('replica', linkDown))],
     ['data of unknown age', 6, () => withoutMaster().see(6, reportOf('replica', restarted))],
-    ['syncing', 6, () => Lab.well().see(6, reportOf('replica', syncing))],
+    ['syncing', 6, () => Lab.healthy().see(6, reportOf('replica', syncing))],
   ];
   for (const [word, n, build] of rows) {
     it(`${word}: server ${n}`, () => {
@@ -133,7 +146,7 @@ describe('the status of a server', () => {
 
   it('is what most monitors see', () => {
     const views = (evidence: Evidence) => [viewOf(S(5), { evidence, isDown: true })];
-    const lab = Lab.well()
+    const lab = Lab.healthy()
       .meet({ views: views('silent') }, { views: views('silent') })
       .see(5, REFUSED);
     expect(lab.status(5)).to.equal('down (silent)');
@@ -159,10 +172,10 @@ describe('the status of a server', () => {
 });
 
 function faulty(fault: Fault): Lab {
-  return Lab.well({ self: 7 }).see(7, { kind: 'faulty', fault, detail: 'because' });
+  return Lab.healthy({ self: 7 }).see(7, { kind: 'faulty', fault, detail: 'because' });
 }
 
 function copying(method: 'cloning' | 'rewinding'): Lab {
   const upstream = { ...syncing.upstream, copy: { method, percent: 40 } };
-  return Lab.well({ self: 7 }).see(7, reportOf('replica', { upstream }));
+  return Lab.healthy({ self: 7 }).see(7, reportOf('replica', { upstream }));
 }

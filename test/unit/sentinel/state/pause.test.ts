@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { inspect } from '../../../../sentinel/index.js';
-import { agreedMaster, isWell } from '../../../../src/simulator/model/group-health.js';
+import { agreedMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { E, Lab, S, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
@@ -48,7 +48,7 @@ describe('a pause of automatic failovers', () => {
   });
 
   it('is shown with its end by the host’s clock', () => {
-    const lab = Lab.well({
+    const lab = Lab.healthy({
       record: recordOf({ groupState: groupStateOf({ pause }) }),
       settings: { unixOffsetMs: HOUR_MS },
     });
@@ -56,7 +56,7 @@ describe('a pause of automatic failovers', () => {
   });
 
   it('makes a voter refuse a failover, unless an operator has asked for it', () => {
-    const lab = Lab.well({ self: 5, record: recordOf({ groupState: groupStateOf({ pause }) }) }).see(5, {
+    const lab = Lab.healthy({ self: 5, record: recordOf({ groupState: groupStateOf({ pause }) }) }).see(5, {
       kind: 'refused',
     });
     const request = { kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: null } as const;
@@ -67,7 +67,7 @@ describe('a pause of automatic failovers', () => {
 
 function paused(before?: (world: World) => void): World {
   const world = new World();
-  world.runUntil('everything is well', () => isWell(world));
+  world.runUntil('everything is well', () => isHealthy(world));
   before?.(world);
   world.request(5, 'pause', { kind: 'pause', pause });
   world.run(100);

@@ -1,70 +1,72 @@
 import { expect } from 'chai';
 import type { DurableRecord, Effect, GroupState } from '../../../../sentinel/index.js';
-import { unbacked } from '../../../../src/simulator/checkers/claims.js';
-import { keepLedger, type Ledger } from '../../../../src/simulator/checkers/acknowledged.js';
-import { watchBallots } from '../../../../src/simulator/checkers/ballots.js';
+import { unpersistedPromise } from '../../../../src/simulator/checkers/durability.js';
+import { Ledger } from '../../../../src/simulator/checkers/acknowledged-writes.js';
+import { watchElections } from '../../../../src/simulator/checkers/elections.js';
 import { watchLateActions } from '../../../../src/simulator/checkers/late-actions.js';
-import { watchLeases } from '../../../../src/simulator/checkers/lease-cover.js';
-import { watchNeedless } from '../../../../src/simulator/checkers/needless.js';
+import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
+import { watchNeedlessFailovers } from '../../../../src/simulator/checkers/needless-failover.js';
 import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
 import { watchPromotions } from '../../../../src/simulator/checkers/promotions.js';
 import { watchSuccessors } from '../../../../src/simulator/checkers/successor.js';
-import { watchHistories } from '../../../../src/simulator/checkers/diverged-writes.js';
-import { perform, type ModelAction } from '../../../../src/simulator/model/perform.js';
+import { watchDivergedWrites } from '../../../../src/simulator/checkers/diverged-writes.js';
+import { perform, type ModelAction } from '../../../../src/simulator/model/model-server.js';
 import type { Host } from '../../../../src/simulator/model/host.js';
-import type { Observer } from '../../../../src/simulator/model/site.js';
+import type { Observer } from '../../../../src/simulator/model/cluster.js';
 import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
-import { E, M, S, beatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { E, M, S, heartbeatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
-describe('the checker of ballots', () => {
-  it('sees an epoch that goes back', () => {
-    const { watch, host } = onBallots();
+describe('the election checker', () => {
+  it('detects a decreasing epoch', () => {
+    const { watch, host } = onElections();
     watch.onStored?.(host(5), recordOf({ promised: E(2), votedFor: M(5) }));
     expect(() => watch.onStored?.(host(5), recordOf({ promised: E(1) }))).to.throw('went back from epoch 2 to 1');
   });
 
-  it('sees an epoch without a candidate', () => {
-    const { watch, host } = onBallots();
-    expect(() => watch.onStored?.(host(6), recordOf({ promised: E(7), votedFor: null }))).to.throw('nobody ever stood');
+  it('detects an epoch without a candidate', () => {
+    const { watch, host } = onElections();
+    expect(() => watch.onStored?.(host(6), recordOf({ promised: E(7), votedFor: null }))).to.throw(
+      'never had a candidate',
+    );
   });
 
-  it('sees two votes of one voter in an epoch, on its disk or in its messages', () => {
-    const { watch, host } = onBallots();
+  it('detects two votes of one voter in an epoch, on its disk or in its messages', () => {
+    const { watch, host } = onElections();
     watch.onStored?.(host(5), recordOf({ promised: E(2), votedFor: M(5) }));
     const vote = { kind: 'vote', epoch: E(2), isGranted: true, promised: E(2) } as const;
     const message = { ...vote, refusal: null, freeInMs: 0, groupState: null, highWaterMark: null };
     expect(() => watch.onEffect?.(host(5), { kind: 'send', to: M(6), message })).to.throw('voted for');
   });
 
-  it('sees a leader without a majority, and two different group states with the same version', () => {
-    const { watch, host } = onBallots();
+  it('detects a leader without a majority, and two different group states with the same version', () => {
+    const { watch, host } = onElections();
     const event = { kind: 'leaderElected', epoch: E(2), atUnixMs: 0, version: null, master: null } as const;
     const elect = (disk: DurableRecord) => () => watch.onEffect?.({ ...host(5), disk }, { kind: 'event', event });
-    expect(elect(recordOf({ promised: E(1) }))).to.throw('its own vote is not on its disk');
+    expect(elect(recordOf({ promised: E(1) }))).to.throw('before its own vote is on disk');
     expect(elect(recordOf({ promised: E(2), votedFor: M(5) }))).to.throw('with 0 votes');
     watch.onStored?.(host(5), recordOf({ promised: E(1), votedFor: M(5) }));
     const other = recordOf({ votedFor: M(5), groupState: groupStateOf({ master: S(6) }) });
-    expect(() => watch.onStored?.(host(6), other)).to.throw('two group states are version 1/1');
+    expect(() => watch.onStored?.(host(6), other)).to.throw('two different group states have version 1/1');
   });
 
   it('forgets a group state only with the state of the one monitor that has stored it', () => {
     const replaceAfter = (holders: readonly number[]) => () => {
-      const { watch, host } = onBallots();
+      const { watch, host } = onElections();
       for (const n of holders) watch.onStored?.(host(n), recordOf({ votedFor: M(5) }));
-      watch.onForgotten?.(host(5));
+      watch.onStateLost?.(host(5));
       watch.onStored?.(host(5), recordOf({ votedFor: M(5), groupState: groupStateOf({ master: S(6) }) }));
     };
     expect(replaceAfter([5])).to.not.throw();
-    expect(replaceAfter([5, 6])).to.throw('two group states are version 1/1');
+    expect(replaceAfter([5, 6])).to.throw('two different group states have version 1/1');
   });
 });
 
-describe('the checker of late actions', () => {
+describe('the late action checker', () => {
   const action = { kind: 'follow', server: S(6), master: S(5), keepsClients: true } as const;
   const requester = { monitor: M(5), epoch: E(2), seq: 1 };
-  const question = {
+  const request = {
     kind: 'actionRequest',
     epoch: E(2),
     seq: 1,
@@ -75,20 +77,20 @@ describe('the checker of late actions', () => {
   const begin = (waitMs: number, promised: number) => () => {
     const world = new World();
     const watch = watchLateActions(world);
-    watch.onEffect?.(world.host(5), { kind: 'send', to: M(6), message: question });
+    watch.onEffect?.(world.host(5), { kind: 'send', to: M(6), message: request });
     world.run(waitMs);
     const disk = recordOf({ promised: E(promised) });
     watch.onEffect?.({ ...world.host(6), disk }, { kind: 'performFor', requester, action });
   };
 
-  it('sees an action for a former leader, or for one that has given up', () => {
+  it('detects an action for a former leader, or for one that has timed out', () => {
     expect(begin(190, 2)).to.not.throw();
-    expect(begin(10, 3)).to.throw('in epoch 2, and has promised 3');
-    expect(begin(210, 2)).to.throw('which gave up 10 ms ago');
+    expect(begin(10, 3)).to.throw('in epoch 2, but has promised 3');
+    expect(begin(210, 2)).to.throw('which timed out 10 ms ago');
   });
 });
 
-describe('the checker of claims', () => {
+describe('the durability checker', () => {
   const disk = recordOf({ promised: E(2), votedFor: M(6), longestLeaseMs: 500 });
   const backing = { to: M(6), disk, lengthMs: 500 };
   const vote = {
@@ -101,7 +103,7 @@ describe('the checker of claims', () => {
   } as const;
   const newer = groupStateOf({ version: 2 });
   for (const [name, message, isTrue] of [
-    ['a heartbeat of a later epoch, with a later group state', beatOf({ promised: E(3), version: newer }), true],
+    ['a heartbeat of a later epoch, with a later group state', heartbeatOf({ promised: E(3), version: newer }), true],
     ['the vote that is on disk', { ...vote, epoch: E(2), promised: E(2) }, true],
     ['a vote in another epoch', { ...vote, epoch: E(3), promised: E(3) }, false],
     ['a refusal', { ...vote, isGranted: false, epoch: E(9), promised: E(2) }, true],
@@ -116,13 +118,13 @@ describe('the checker of claims', () => {
     ['a release', { kind: 'release' }, true],
   ] as const) {
     it(`${isTrue ? 'accepts' : 'refuses'} ${name}`, () => {
-      expect(unbacked(message, backing) === null).to.equal(isTrue);
+      expect(unpersistedPromise(message, backing) === null).to.equal(isTrue);
     });
   }
 
   it('refuses a promise that is longer than the one on disk, and a vote for another candidate', () => {
-    expect(unbacked({ kind: 'leased', seq: 1 }, { ...backing, lengthMs: 501 })).not.to.equal(null);
-    expect(unbacked({ ...vote, epoch: E(2), promised: E(2) }, { ...backing, to: M(7) })).not.to.equal(null);
+    expect(unpersistedPromise({ kind: 'leased', seq: 1 }, { ...backing, lengthMs: 501 })).not.to.equal(null);
+    expect(unpersistedPromise({ ...vote, epoch: E(2), promised: E(2) }, { ...backing, to: M(7) })).not.to.equal(null);
   });
 });
 
@@ -131,8 +133,8 @@ function writeOf(groupState: GroupState): Effect {
   return { kind: 'send', to: M(7), message: { kind: 'write', epoch: groupState.epoch, groupState } };
 }
 
-describe('the checker of promotions', () => {
-  it('sees a promotion that is not on the disks of a majority', () => {
+describe('the promotion checker', () => {
+  it('detects a promotion that is not on the disks of a majority', () => {
     const world = new World();
     const watch = watchPromotions(world);
     const plan = recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(6) }) });
@@ -155,25 +157,25 @@ describe('the checker of promotions', () => {
   });
 });
 
-describe('the checker of successors', () => {
-  it('sees the choice of a replica that has less data than another one', () => {
+describe('the successor checker', () => {
+  it('detects the choice of a replica that has less data than another one', () => {
     let watch: Observer = {};
-    const world = wellWorld([(site) => (watch = watchSuccessors(site))]);
+    const world = healthyWorld([(cluster) => (watch = watchSuccessors(cluster))]);
     world.server(6).lagBytes = 300;
     world.write(world.server(5), 500);
     world.run(3000);
     const choice = (n: number) => writeOf(groupStateOf({ epoch: E(n), phase: 'promoting', target: S(n) }));
     watch.onEffect?.(world.host(7), choice(7));
-    expect(() => watch.onEffect?.(world.host(6), choice(6))).to.throw('10.0.0.7:6379 holds more');
+    expect(() => watch.onEffect?.(world.host(6), choice(6))).to.throw('10.0.0.7:6379 has more writes');
   });
 });
 
-describe('the checker of needless failovers', () => {
+describe('the needless failover checker', () => {
   const plan = groupStateOf({ epoch: E(2), phase: 'promoting', target: S(6) });
 
-  it('sees a failover of a healthy master', () => {
+  it('detects a failover of a healthy master', () => {
     const { watch, host } = onNeedless();
-    expect(() => watch.onEffect?.(host, writeOf(plan))).to.throw('replaces 10.0.0.5:6379, well for');
+    expect(() => watch.onEffect?.(host, writeOf(plan))).to.throw('replaces 10.0.0.5:6379, healthy for');
   });
 
   it('accepts a switchover that ends as a failover, also by the next leader, but no later failover', () => {
@@ -183,13 +185,13 @@ describe('the checker of needless failovers', () => {
     watch.onEffect?.(host, writeOf({ ...plan, epoch: E(3), version: 3 }));
     watch.onEffect?.(host, writeOf(groupStateOf({ epoch: E(3), version: 4 })));
     world.run(10_000);
-    expect(() => watch.onEffect?.(host, writeOf({ ...plan, epoch: E(4), version: 5 }))).to.throw('well for');
+    expect(() => watch.onEffect?.(host, writeOf({ ...plan, epoch: E(4), version: 5 }))).to.throw('healthy for');
   });
 });
 
-describe('the checker of histories', () => {
-  it('sees lost writes of a demoted master as soon as the server that it follows is a master', () => {
-    const world = wellWorld([watchHistories]);
+describe('the diverged writes checker', () => {
+  it('detects lost writes of a demoted master as soon as the server that it follows is a master', () => {
+    const world = healthyWorld([watchDivergedWrites]);
     const act = (n: number, action: ModelAction): void => {
       perform(world.server(n), action);
       world.observers.onAction(world.server(n), action, world.host(n));
@@ -202,15 +204,15 @@ describe('the checker of histories', () => {
   });
 });
 
-describe('the checkers of writers', () => {
-  it('see two servers that take writes, each with a local monitor', () => {
-    const world = wellWorld([watchWriters]);
+describe('the writer and lease checkers', () => {
+  it('detect two servers that accept writes, each with a local monitor', () => {
+    const world = healthyWorld([watchWriters]);
     Object.assign(world.server(6), { role: 'master', isFenced: false });
-    expect(() => world.run(1)).to.throw('take writes at the same time');
+    expect(() => world.run(1)).to.throw('accept writes at the same time');
   });
 
   it('accept a second one if the local monitor of the first died after its host was cut off', () => {
-    const world = wellWorld([watchWriters]);
+    const world = healthyWorld([watchWriters]);
     world.network.cut(5);
     world.kill(5);
     Object.assign(world.server(6), { role: 'master', isFenced: false });
@@ -219,67 +221,67 @@ describe('the checkers of writers', () => {
     expect(world.excused.counts).to.have.keys('one-writer/cut-off-without-local-monitor');
   });
 
-  it('see a second one if the others knew of the dead local monitor before its host was cut off', () => {
-    const world = wellWorld([watchWriters]);
-    world.server(5).replicaRule = { least: 1, withinMs: 1000 };
+  it('detect a second one if the others knew of the dead local monitor before its host was cut off', () => {
+    const world = healthyWorld([watchWriters]);
+    world.server(5).replicaRule = { minReplicas: 1, withinMs: 1000 };
     world.kill(5);
     world.run(4000);
     world.network.cut(5);
     Object.assign(world.server(6), { role: 'master', master: null, isFenced: false });
-    expect(() => world.run(1)).to.throw('take writes at the same time');
+    expect(() => world.run(1)).to.throw('accept writes at the same time');
   });
 
-  it('see a local monitor that plans to leave its server open for longer than the promises last', () => {
-    const world = wellWorld([watchLeases]);
+  it('detect a local monitor that plans to leave its server unfenced for longer than the promises last', () => {
+    const world = healthyWorld([watchLeases]);
     const claim = { kind: 'claimVirtualAddress', untilMs: world.now + lease.lengthMs, timeoutMs: 300 } as const;
-    expect(() => world.observers.onEffect(world.host(5), claim)).to.throw('only 1 of 3 voters are bound');
+    expect(() => world.observers.onEffect(world.host(5), claim)).to.throw('only 1 of 3 voters have promised');
   });
 
-  it('count the promises of the present voters, even if the disk of the local monitor still has former ones', () => {
+  it('count the promises of the current voters, even if the disk of the local monitor still has former ones', () => {
     let watch: Observer = {};
-    const world = wellWorld([(site) => (watch = watchLeases(site))]);
+    const world = healthyWorld([(cluster) => (watch = watchLeases(cluster))]);
     for (const n of [8, 9])
       watch.onStored?.(world.host(5), recordOf({ groupState: groupStateOf({ voters: [M(5), M(n)] }) }));
     world.run(1);
     expect(world.server(5).isWritable).to.equal(true);
   });
 
-  it('see a server that takes writes without the promises of a majority', () => {
-    const world = wellWorld([watchLeases]);
+  it('detect a server that accepts writes without the promises of a majority', () => {
+    const world = healthyWorld([watchLeases]);
     Object.assign(world.server(6), { role: 'master', isFenced: false });
-    expect(() => world.run(1)).to.throw('only 1 of 3 voters are bound');
+    expect(() => world.run(1)).to.throw('only 1 of 3 voters have promised');
   });
 });
 
 describe('the ledger of writes', () => {
-  it('counts the writes that the master lacks, and throws if all servers had one of them', () => {
+  it('counts the writes that the master is missing, and throws if all servers had one of them', () => {
     const { world, ledger, write } = onLedger();
     write(10);
     world.run(1);
     write(10);
     expect(ledger.count(world.server(6))).to.deep.equal({ acknowledged: 2, lost: 1 });
-    ledger.settle(world.server(6));
+    ledger.check(world.server(6));
     world.server(7).lose();
-    expect(() => ledger.settle(world.server(7))).to.throw('lacks what all servers held');
+    expect(() => ledger.check(world.server(7))).to.throw('is missing writes that all servers had');
   });
 
-  it('excuses the loss of writes with a server that came back empty, but no other loss', () => {
+  it('excuses the loss of writes after a server restarted empty, but no other loss', () => {
     const { world, ledger, write } = onLedger();
     write(10);
     world.run(1);
     write(10);
     world.server(7).lose();
-    ledger.forgive(world.server(7));
-    ledger.settle(world.server(7));
-    expect(ledger.isForgiven()).to.equal(true);
+    ledger.noteEmptyRestart(world.server(7));
+    ledger.check(world.server(7));
+    expect(ledger.hasEmptyRestart).to.equal(true);
     world.server(6).lose();
-    expect(() => ledger.settle(world.server(6))).to.throw('lacks what all servers held');
+    expect(() => ledger.check(world.server(6))).to.throw('is missing writes that all servers had');
   });
 });
 
 function onLedger(): { world: World; ledger: Ledger; write: (bytes: number) => void } {
   const world = new World();
-  const ledger = keepLedger(world);
+  const ledger = new Ledger(world);
   const write = (bytes: number): void => {
     world.server(5).write(bytes);
     ledger.observer.onWrite?.(world.server(5), bytes);
@@ -287,19 +289,19 @@ function onLedger(): { world: World; ledger: Ledger; write: (bytes: number) => v
   return { world, ledger, write };
 }
 
-function onBallots(): { watch: ReturnType<typeof watchBallots>; host: (n: number) => Host } {
+function onElections(): { watch: ReturnType<typeof watchElections>; host: (n: number) => Host } {
   const world = new World();
-  return { watch: watchBallots(world), host: (n) => world.host(n) };
+  return { watch: watchElections(world), host: (n) => world.host(n) };
 }
 
 function onNeedless(): { watch: Observer; host: Host; world: World } {
   let watch: Observer = {};
-  const world = wellWorld([(site) => (watch = watchNeedless(site))]);
+  const world = healthyWorld([(cluster) => (watch = watchNeedlessFailovers(cluster))]);
   world.run(3000);
   return { watch, host: world.host(6), world };
 }
 
-function wellWorld(watch: NonNullable<WorldOptions['watch']>): World {
+function healthyWorld(watch: NonNullable<WorldOptions['watch']>): World {
   const world = new World({ settings: { lease }, watch });
   world.run(3000);
   return world;

@@ -1,18 +1,17 @@
 import { expect } from 'chai';
 import type { Message } from '../../../../sentinel/index.js';
-import { watchPromises } from '../../../../src/simulator/checkers/promises/kept-promises.js';
-import { watchStaleEpochs } from '../../../../src/simulator/checkers/promises/stale-epochs.js';
-import type { Observer, Site } from '../../../../src/simulator/model/site.js';
+import { watchPromises, watchStaleEpochs } from '../../../../src/simulator/checkers/promises.js';
+import type { Observer, Cluster } from '../../../../src/simulator/model/cluster.js';
 import { World } from '../../../../src/simulator/world/world.js';
-import { E, M, beatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { E, M, heartbeatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
-const ASK_LEASE = beatOf({ lease: { lengthMs: 1000 } });
+const ASK_LEASE = heartbeatOf({ lease: { lengthMs: 1000 } });
 const LEASED = { kind: 'leased', seq: ASK_LEASE.seq } as const;
 const WRITTEN = { kind: 'written', epoch: E(1), version: 1, isStored: true, promised: E(1) } as const;
 const VOTE = { kind: 'vote', epoch: E(1), isGranted: true, promised: E(1), refusal: null, freeInMs: 0 } as const;
 
-describe('the checker of stale epochs', () => {
-  const talks: readonly (readonly [request: Message, answer: Message])[] = [
+describe('the stale epoch checker', () => {
+  const exchanges: readonly (readonly [request: Message, answer: Message])[] = [
     [ASK_LEASE, LEASED],
     [{ kind: 'write', epoch: E(1), groupState: groupStateOf() }, WRITTEN],
     [
@@ -20,7 +19,7 @@ describe('the checker of stale epochs', () => {
       { ...VOTE, groupState: null, highWaterMark: null },
     ],
   ];
-  for (const [request, answer] of talks) {
+  for (const [request, answer] of exchanges) {
     it(`accepts "${answer.kind}" in the promised epoch, and not below it`, () => {
       voter(watchStaleEpochs, 1).hears(request).says(answer);
       expect(() => voter(watchStaleEpochs, 2).hears(request).says(answer)).to.throw('for an earlier one');
@@ -28,16 +27,16 @@ describe('the checker of stale epochs', () => {
   }
 });
 
-describe('the checker of promised leases', () => {
+describe('the lease promise checker', () => {
   const bound = () => voter(watchPromises, 1).hears(ASK_LEASE).says(LEASED);
 
-  it('sees a promise that ends early, unless the local monitor has released it', () => {
-    const early = beatOf({ promise: { localMonitor: M(5), leftMs: 400 } });
+  it('detects a promise that ends early, unless the local monitor has released it', () => {
+    const early = heartbeatOf({ promise: { localMonitor: M(5), leftMs: 400 } });
     expect(() => bound().says(early)).to.throw('600 ms early');
     bound().hears({ kind: 'release' }).says(early);
   });
 
-  it('accepts one change of voters during a lease, and sees a second one', () => {
+  it('accepts one change of voters during a lease, and detects a second one', () => {
     const change = (from: number[], to: number[]): Message => {
       const next = { voters: to.map(M), order: [], former: [] };
       return { kind: 'write', epoch: E(1), groupState: groupStateOf({ voters: from.map(M), next }) };
@@ -49,12 +48,12 @@ describe('the checker of promised leases', () => {
       bound()
         .hears(change([5, 6, 7, 8], [6, 7, 8]))
         .says(WRITTEN),
-    ).to.throw('a second change');
+    ).to.throw('a second membership change');
   });
 });
 
 /** Monitor 6 exchanges messages with monitor 5, under a checker. */
-function voter(watch: (site: Site) => Observer, promised: number) {
+function voter(watch: (cluster: Cluster) => Observer, promised: number) {
   const world = new World();
   const checker = watch(world);
   const host = { ...world.host(6), disk: recordOf({ promised: E(promised) }) };

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { addExcused, ExcuseBook, EXCUSES } from '../../../../src/simulator/model/excuses.js';
+import { addExcused, ExcuseCounter, EXCUSES } from '../../../../src/simulator/model/excuses.js';
 
 describe('excused cases', () => {
   it('count once while they last, and again after a gap', () => {
-    const book = new ExcuseBook();
+    const book = new ExcuseCounter();
     for (const now of [100, 300, 500, 2000, 2010]) book.note('one-writer/just-returned', now);
     expect(book.counts).to.deep.equal({ 'one-writer/just-returned': { cases: 2, longestMs: 400 } });
   });
@@ -12,10 +12,10 @@ describe('excused cases', () => {
   it('are added by their reason, with the longest duration', () => {
     const one = { cases: 1, longestMs: 7 };
     const sum = addExcused(
-      { 'high-water-mark/held-nowhere': one },
-      { 'high-water-mark/held-nowhere': { cases: 2, longestMs: 3 }, 'votes/state-lost': one },
+      { 'high-water-mark/on-no-server': one },
+      { 'high-water-mark/on-no-server': { cases: 2, longestMs: 3 }, 'votes/state-lost': one },
     );
-    expect(sum).to.deep.equal({ 'high-water-mark/held-nowhere': { cases: 3, longestMs: 7 }, 'votes/state-lost': one });
+    expect(sum).to.deep.equal({ 'high-water-mark/on-no-server': { cases: 3, longestMs: 7 }, 'votes/state-lost': one });
   });
 
   it('are all explained in the reference', () => {

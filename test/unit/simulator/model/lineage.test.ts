@@ -1,20 +1,20 @@
 import { expect } from 'chai';
 import {
-  common,
+  commonOffset,
   continues,
   holds,
-  lacking,
+  missingBytes,
   positionOf,
-  type Lineage,
+  type Segments,
 } from '../../../../src/simulator/model/lineage.js';
 
 /** h0 up to 100, h1 up to 150, then h2. */
-const THRICE: Lineage = [
+const THRICE: Segments = [
   { lineage: 'h0', fromOffset: 0 },
   { lineage: 'h1', fromOffset: 100 },
   { lineage: 'h2', fromOffset: 150 },
 ];
-const OTHER: Lineage = [
+const OTHER: Segments = [
   { lineage: 'h0', fromOffset: 0 },
   { lineage: 'x1', fromOffset: 80 },
 ];
@@ -45,27 +45,27 @@ describe('a lineage', () => {
       offset: 7,
       ancestors: [],
     });
-    expect(() => positionOf([], 7)).to.throw('without a history');
+    expect(() => positionOf([], 7)).to.throw('without a lineage');
   });
 
-  it('lacks the writes after its end, or after the fork', () => {
+  it('is missing the writes after its end, or after the fork', () => {
     const mark = (lineage: string, offset: number) => ({ lineage, offset, ancestors: [] });
-    expect(lacking(THRICE, 200, mark('h0', 130))).to.equal(30);
-    expect(lacking(THRICE, 200, mark('h2', 150))).to.equal(0);
-    expect(lacking(THRICE, 200, mark('x9', 1))).to.equal(Number.POSITIVE_INFINITY);
-    expect(lacking(OTHER, 90, positionOf(THRICE.slice(0, 2), 140))).to.equal(60);
+    expect(missingBytes(THRICE, 200, mark('h0', 130))).to.equal(30);
+    expect(missingBytes(THRICE, 200, mark('h2', 150))).to.equal(0);
+    expect(missingBytes(THRICE, 200, mark('x9', 1))).to.equal(Number.POSITIVE_INFINITY);
+    expect(missingBytes(OTHER, 90, positionOf(THRICE.slice(0, 2), 140))).to.equal(60);
     const ancestors = [
       { lineage: 'h1', forkOffset: 150 },
       { lineage: 'h0', forkOffset: 100 },
     ];
-    expect(lacking(OTHER, 90, { ...positionOf(THRICE, 200), ancestors })).to.equal(120);
+    expect(missingBytes(OTHER, 90, { ...positionOf(THRICE, 200), ancestors })).to.equal(120);
   });
 
   it('is the same as another one until one of them ends, or until the fork', () => {
-    expect(common({ lineages: THRICE, offset: 200 }, { lineages: THRICE, offset: 170 })).to.equal(170);
-    expect(common({ lineages: THRICE, offset: 200 }, { lineages: OTHER, offset: 300 })).to.equal(80);
+    expect(commonOffset({ lineages: THRICE, offset: 200 }, { lineages: THRICE, offset: 170 })).to.equal(170);
+    expect(commonOffset({ lineages: THRICE, offset: 200 }, { lineages: OTHER, offset: 300 })).to.equal(80);
     expect(
-      common({ lineages: THRICE, offset: 200 }, { lineages: [{ lineage: 'z', fromOffset: 0 }], offset: 9 }),
+      commonOffset({ lineages: THRICE, offset: 200 }, { lineages: [{ lineage: 'z', fromOffset: 0 }], offset: 9 }),
     ).to.equal(0);
   });
 

@@ -1,30 +1,30 @@
 import { expect } from 'chai';
 import { ModelServer } from '../../../../src/simulator/model/model-server.js';
 
-const SPOILED: readonly ((server: ModelServer) => unknown)[] = [
+const FAULTS: readonly ((server: ModelServer) => unknown)[] = [
   (server) => server.fence(true),
   (server) => (server.isHung = true),
   (server) => (server.isUp = false),
-  (server) => (server.replicaRule = { least: 1, withinMs: -1 }),
+  (server) => (server.replicaRule = { minReplicas: 1, withinMs: -1 }),
 ];
 
 describe('a model server', () => {
   it('executes one command after the other when it is slow, with a limit for the total wait', () => {
     const server = new ModelServer(5);
     server.slowMs = 400;
-    expect([0, 0, 0].map((atMs) => server.turnMs(atMs))).to.deep.equal([400, 800, 1200]);
-    for (let count = 0; count < 100; count++) server.turnMs(0);
+    expect([0, 0, 0].map((atMs) => server.enqueue(atMs))).to.deep.equal([400, 800, 1200]);
+    for (let count = 0; count < 100; count++) server.enqueue(0);
     server.slowMs = 0;
-    expect(server.turnMs(0)).to.equal(1000);
+    expect(server.enqueue(0)).to.equal(1000);
   });
 
-  it('takes writes as a master, unless it is fenced, hung, down or without its replicas', () => {
+  it('accepts writes as a master, unless it is fenced, hung, down or without its replicas', () => {
     const { master } = pair();
     expect(master.isWritable).to.equal(true);
-    for (const spoil of SPOILED) {
-      const { master: spoiled } = pair();
-      spoil(spoiled);
-      expect(spoiled.isWritable, String(spoil)).to.equal(false);
+    for (const inject of FAULTS) {
+      const { master: faulty } = pair();
+      inject(faulty);
+      expect(faulty.isWritable, String(inject)).to.equal(false);
     }
   });
 
@@ -47,7 +47,7 @@ describe('a model server', () => {
     expect(replica.position.offset).to.equal(140);
   });
 
-  it('begins a new history when it is promoted, and remembers where', () => {
+  it('begins a new lineage when it is promoted, and remembers where', () => {
     const { master, replica } = pair();
     master.write(10);
     replica.replicate(master);
@@ -70,7 +70,7 @@ describe('a model server', () => {
     expect(replica.position).to.deep.equal(master.position);
   });
 
-  it('executes the commands of a pause when it continues, and forgets them when it is restarted', () => {
+  it('runs its backlog when it resumes, and drops it when it restarts', () => {
     const { master } = pair();
     master.isHung = true;
     master.backlog.push(() => void master.fence(true));

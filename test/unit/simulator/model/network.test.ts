@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { createSeededRandom } from '../../../../src/simulator/model/seeded-random.js';
+import { SeededRandom } from '../../../../src/simulator/model/seeded-random.js';
 import { Network } from '../../../../src/simulator/model/network.js';
 
 const HOSTS = [5, 6, 7];
@@ -11,9 +11,9 @@ describe('the simulated network', () => {
     expect([network.isCut(5, 6), network.isCut(6, 5), network.isOpen(6, 5)]).to.deep.equal([true, false, false]);
   });
 
-  it('can be split, and repaired', () => {
+  it('can be partitioned and healed', () => {
     const network = newNetwork();
-    network.part([5]);
+    network.partition([5]);
     expect([network.isOpen(5, 6), network.isOpen(5, 7), network.isOpen(6, 7)]).to.deep.equal([false, false, true]);
     network.heal();
     expect(network.isOpen(5, 6)).to.equal(true);
@@ -33,15 +33,15 @@ describe('the simulated network', () => {
     expect(Math.max(...arrivals.map((atMs, now) => atMs - now))).to.be.above(20);
   });
 
-  it('loses and repeats as many messages as its settings say', () => {
+  it('loses and duplicates messages at the configured rates', () => {
     const network = newNetwork();
-    Object.assign(network, { lossPerMille: 200, doublePerMille: 100 });
+    Object.assign(network, { lossPerMille: 200, duplicatePerMille: 100 });
     const tries = Array.from({ length: 5000 }, (_, now) => network.arrivalMs(5, 6, now));
     expect(tries.filter((atMs) => atMs === null).length).to.be.within(850, 1150);
-    expect(tries.filter(() => network.isDoubled()).length).to.be.within(400, 600);
+    expect(tries.filter(() => network.isDuplicated()).length).to.be.within(400, 600);
   });
 });
 
 function newNetwork(): Network {
-  return new Network(HOSTS, createSeededRandom(1));
+  return new Network(HOSTS, new SeededRandom(1));
 }

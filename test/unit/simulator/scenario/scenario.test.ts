@@ -4,7 +4,7 @@ import { drawScenario, type Scenario, type ScenarioOptions } from '../../../../s
 import { ANY_WORLD } from '../../../kit/worlds/any-world.js';
 
 const OTHER_FAULTS =
-  'cutPair cutOneWay cutLink flap part crashAt backUpDisk restoreDisk slowDisk slowDisks slowLine busyMonitor slowServer order lag impossibleEpoch network forsakeMaster heal write'.split(
+  'cutPair cutOneWay cutLink flap partition crashAt backUpDisk restoreDisk slowDisk slowDisks slowLink busyMonitor slowServer order lag impossibleEpoch network isolateMaster heal write'.split(
     ' ',
   );
 
@@ -30,23 +30,23 @@ describe('a scenario', () => {
     const widest = (scenarios: readonly Scenario[]): number =>
       Math.max(...scenarios.map(({ clocks }) => spread(clocks.map(({ rate }) => rate))));
     expect(widest(draw({}))).to.be.within(0.09, 0.1001);
-    expect(widest(draw({ hasWildClocks: true }))).to.be.above(0.3);
+    expect(widest(draw({ hasExcessiveDrift: true }))).to.be.above(0.3);
   });
 
-  it('is the same when only its own host can change a server, but has a slow link in half of the worlds', () => {
-    const [plain, atHome] = [draw({}), draw({ isActedOnAtHome: true })];
-    const slow = atHome.filter(({ faults }) => faults.some(({ fault }) => fault.kind === 'slowLine'));
+  it('is the same when only local monitors can act, but has a slow link in half of the worlds', () => {
+    const [plain, local] = [draw({}), draw({ hasLocalActions: true })];
+    const slow = local.filter(({ faults }) => faults.some(({ fault }) => fault.kind === 'slowLink'));
     expect(slow.length).to.be.within(30, 70);
-    for (const [seed, { faults, settings, clocks }] of atHome.entries()) {
+    for (const [seed, { faults, settings, clocks }] of local.entries()) {
       expect(settings).to.deep.equal({ ...plain[seed]?.settings, actsFrom: 'own-host', localProbeFactor: 3 });
       expect(clocks).to.deep.equal(plain[seed]?.clocks);
       expect(faults.slice(0, plain[seed]?.faults.length)).to.deep.equal(plain[seed]?.faults);
     }
   });
 
-  it('loses no monitor for good if the group needs the server on its host', () => {
-    for (const { lastingTrouble, servers } of draw({ isActedOnAtHome: true })) {
-      if (lastingTrouble?.conditions.misses === 'monitor') expect(servers).to.be.above(4);
+  it('never loses a monitor permanently if the group needs the server on its host', () => {
+    for (const { persistentFault, servers } of draw({ hasLocalActions: true })) {
+      if (persistentFault?.conditions.missing === 'monitor') expect(servers).to.be.above(4);
     }
   });
 

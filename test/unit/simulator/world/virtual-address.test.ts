@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { watchHolders } from '../../../../src/simulator/checkers/one-holder.js';
+import { watchVirtualAddress } from '../../../../src/simulator/checkers/virtual-address.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
 const settings = { hasVirtualAddress: true, lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 2000 } };
 
 function worldWith(): World {
-  const world = new World({ settings, watch: [watchHolders] });
+  const world = new World({ settings, watch: [watchVirtualAddress] });
   // Until then, a monitor may be bound by promises from before it started.
   world.run(2000);
   expect(holders(world)).to.equal('5');
@@ -17,7 +17,7 @@ function holders(world: World): string {
 }
 
 describe('virtual addresses in a simulated world', () => {
-  it('follow the master when its process ends, within a moment', () => {
+  it('follow the master promptly when its process exits', () => {
     const world = worldWith();
     world.killServer(5);
     expect(world.runUntil('another holder', () => !['5', ''].includes(holders(world)))).to.be.below(100);
@@ -56,7 +56,7 @@ describe('virtual addresses in a simulated world', () => {
     const world = worldWith();
     world.host(6).addressUntilMs = world.now + 100;
     expect(() => world.run(10)).to.throw(
-      '10.0.0.5:26379 and 10.0.0.6:26379 have the virtual addresses at the same time',
+      '10.0.0.5:26379 and 10.0.0.6:26379 hold the virtual addresses at the same time',
     );
   });
 
@@ -68,8 +68,8 @@ describe('virtual addresses in a simulated world', () => {
     expect(tookMs).to.be.below(200);
   });
 
-  it('stay with the master when its monitor has a lease, and a leader that does not hear this monitor is asked for a move', () => {
-    const world = ledFromAfar();
+  it('stay when a failover is requested from a leader that cannot reach the lease holder', () => {
+    const world = withRemoteLeader();
     world.network.breakLink(5, 6);
     world.run(700);
     world.request(5, 'away', { kind: 'failover', acceptLossBytes: 0 });
@@ -81,8 +81,8 @@ describe('virtual addresses in a simulated world', () => {
     expect(holders(world)).to.equal('6');
   });
 
-  it('move when a leader on another host is asked for it and the monitor that had them is dead', () => {
-    const world = ledFromAfar();
+  it('move when a failover is requested from a remote leader and their holder is dead', () => {
+    const world = withRemoteLeader();
     world.kill(6);
     world.run(100);
     world.request(5, 'away', { kind: 'failover', acceptLossBytes: 0 });
@@ -92,7 +92,7 @@ describe('virtual addresses in a simulated world', () => {
 });
 
 /** Server 6 is the master. Monitor 5 led the switchover to it, and still leads. */
-function ledFromAfar(): World {
+function withRemoteLeader(): World {
   const world = worldWith();
   world.request(5, 'there', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });
   world.run(3000);

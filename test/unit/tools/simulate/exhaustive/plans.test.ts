@@ -2,16 +2,16 @@ import { expect } from 'chai';
 import { beginSmallWorld } from '../../../../../tools/simulate/exhaustive/initial-world.js';
 import { explore, type Exploration } from '../../../../../tools/simulate/exhaustive/explore.js';
 import { runExhaustively } from '../../../../../tools/simulate/exhaustive/plans.js';
-import type { BreakableRule } from '../../../../../src/simulator/model/site.js';
+import type { BreakableRule } from '../../../../../src/simulator/model/cluster.js';
 
 describe('a run through all interleavings', () => {
-  it('visits every state of a world whose master is cut off, and finds no broken rule', () => {
+  it('visits every state of a world whose master is cut off, and finds no violation', () => {
     const found = go('cut', { faultBudget: { crashes: 0, delays: 1 }, budget: 5000 });
     expect(found).to.include({ isComplete: true, violation: null });
     expect(found.states).to.be.above(100);
   });
 
-  it('finds no broken rule in the first states of a world whose master is killed, with a crash at any point', () => {
+  it('finds no violation in the first states of a world whose master is killed, with a crash at any point', () => {
     const found = go('kill', { faultBudget: { crashes: 1, delays: 1 }, budget: 2000 });
     expect(found).to.include({ isComplete: false, violation: null, states: found.states });
     expect(found.states).to.be.within(2000, 2100);
@@ -19,13 +19,13 @@ describe('a run through all interleavings', () => {
 
   for (const [rule, loss, shows] of [
     ['group-state-on-majority', 'kill', 'group-state-before-promotion'],
-    ['persist-before-send', 'kill', 'disk-before-word'],
+    ['persist-before-send', 'kill', 'persist-before-send'],
     ['fence-before-lease-ends', 'cut', 'one-writer'],
   ] as const) {
-    it(`finds the steps to a violation when a rule is switched off: ${rule}`, () => {
+    it(`finds the steps to a violation when a rule is disabled: ${rule}`, () => {
       const found = go(loss, { rule, budget: 3000 });
       expect(found.violation?.rule).to.equal(shows);
-      expect(found.violation?.way[0]).to.equal('the master is lost');
+      expect(found.violation?.path[0]).to.equal('the master is lost');
     });
   }
 
@@ -51,5 +51,5 @@ interface Given {
 
 function go(loss: 'kill' | 'cut', { rule, budget, faultBudget = { crashes: 0, delays: 0 } }: Given): Exploration {
   const initial = beginSmallWorld(loss, new Set(rule === undefined ? [] : [rule]), faultBudget);
-  return explore({ initial, budget, goesOn: () => true });
+  return explore({ initial, budget, shouldContinue: () => true });
 }

@@ -1,0 +1,127 @@
+// Checks that voters keep their promises of leases (`lease-promise`) and of epochs (`stale-epoch`).
+
+import { hostOf, type Heartbeat, type MonitorId, type GroupState, type Message } from '../../../sentinel/index.js';
+import type { Host } from '../model/host.js';
+import type { Observer, Cluster } from '../model/cluster.js';
+import { Violation } from '../model/violation.js';
+import { electoratesOf, isSameVoters } from '../model/voters.js';
+
+interface Promised {
+  readonly localMonitor: MonitorId;
+  readonly untilMs: number;
+  /** The incarnation of the voter that made the promise. */
+  readonly incarnation: number;
+  /** The voters at that time. */
+  readonly electorates: readonly (readonly MonitorId[])[];
+}
+
+/** Heartbeats carry whole milliseconds. */
+const ROUNDING_MS = 1;
+
+/**
+ * A voter keeps a lease promise until it expires or the local monitor releases it. Until then it never reports an
+ * earlier expiry, and accepts at most one membership change.
+ */
+export function watchPromises(cluster: Cluster): Observer {
+  const promises = new Map<MonitorId, readonly Promised[]>();
+  const requestedMs = new Map<MonitorId, number>();
+  /** The group states that reached a voter while no promise ruled them out. */
+  const allowed = new Set<string>();
+  const active = (voter: MonitorId): readonly Promised[] =>
+    (promises.get(voter) ?? []).filter(({ untilMs }) => cluster.scheduler.now + ROUNDING_MS < untilMs);
+  const note = ({ monitor, clock, incarnation, state }: Host, localMonitor: MonitorId): void => {
+    const untilMs = cluster.scheduler.now + (requestedMs.get(monitor) ?? 0) / clock.rate;
+    const electorates = electoratesOf(cluster, state?.record ?? null);
+    // A local monitor drops the promises that it holds when another server becomes master.
+    const earlier = active(monitor).filter((each) => each.localMonitor === localMonitor);
+    promises.set(monitor, [...earlier, { localMonitor, untilMs, incarnation, electorates }]);
+  };
+  return {
+    onStateLost: ({ monitor }) => void promises.delete(monitor),
+    onDelivered: ({ monitor }, from, message) => {
+      if (message.kind === 'heartbeat' && message.lease !== null) requestedMs.set(monitor, message.lease.lengthMs);
+      if (message.kind === 'release' && promises.get(monitor)?.[0]?.localMonitor === from) promises.delete(monitor);
+      if (message.kind === 'write' && active(monitor).every((each) => allows(each, message.groupState)))
+        allowed.add(`${monitor} ${message.epoch}/${message.groupState.version}`);
+    },
+    onEffect: (host, effect) => {
+      if (effect.kind !== 'send') return;
+      const { message, to } = effect;
+      if (message.kind === 'leased') note(host, to);
+      const localMonitor = promises.get(host.monitor)?.[0]?.localMonitor;
+      if (localMonitor !== undefined && knowsNewMaster(host, localMonitor)) promises.delete(host.monitor);
+      if (message.kind === 'heartbeat') checkReportedExpiry(cluster, host, message, promises.get(host.monitor) ?? []);
+      if (message.kind !== 'written' || !message.isStored) return;
+      if (allowed.has(`${host.monitor} ${message.epoch}/${message.version}`)) return;
+      throw new Violation('lease-promise', `${host.monitor} accepts a second membership change during one lease`);
+    },
+  };
+}
+
+/**
+ * A voter grants no vote, confirms no group state and promises no lease in an epoch below its promised one. A response
+ * may wait for the disk, so what counts is the promised epoch when the request arrived.
+ */
+export function watchStaleEpochs(): Observer {
+  const timely = new Set<string>();
+  /** The epoch of the latest lease request to each voter. Voters answer these immediately or not at all. */
+  const leaseEpochs = new Map<MonitorId, number>();
+  return {
+    onDelivered: ({ monitor, disk }, _from, message) => {
+      if (message.kind === 'heartbeat') leaseEpochs.set(monitor, message.version?.epoch ?? 0);
+      const isRequest = message.kind === 'voteRequest' || message.kind === 'write';
+      if (isRequest && message.epoch >= (disk?.promised ?? 0)) timely.add(`${monitor} ${requestName(message)}`);
+    },
+    onEffect: ({ monitor, disk }, effect) => {
+      if (effect.kind !== 'send' || disk === null) return;
+      const { message, to } = effect;
+      const isStale =
+        message.kind === 'leased'
+          ? (leaseEpochs.get(monitor) ?? 0) < disk.promised
+          : isGrant(message) && !timely.has(`${monitor} ${requestName(message)}`);
+      if (!isStale) return;
+      const text = `${monitor} has promised epoch ${disk.promised}, but sends ${to} "${message.kind}" for an earlier one`;
+      throw new Violation('stale-epoch', text);
+    },
+  };
+}
+
+type Reply = Extract<Message, { kind: 'vote' | 'written' }>;
+
+/**
+ * Whether the voter knows of a new master. `one-writer` checks that the old local monitor has stopped relying on it.
+ */
+function knowsNewMaster({ state }: Host, localMonitor: MonitorId): boolean {
+  const master = state?.record.groupState?.master;
+  return master !== undefined && hostOf(master) !== hostOf(localMonitor);
+}
+
+function allows({ electorates }: Promised, { voters, next }: GroupState): boolean {
+  return next === null || electorates.some((each) => isSameVoters(each, voters));
+}
+
+/** A restarted voter does not remember its promises. It waits them out instead, which `writes-under-lease` checks. */
+function checkReportedExpiry(
+  cluster: Cluster,
+  host: Host,
+  { promise }: Heartbeat,
+  promises: readonly Promised[],
+): void {
+  const reportedMs = cluster.scheduler.now + (promise?.leftMs ?? 0) / host.clock.rate;
+  const broken = promises.find(
+    ({ incarnation, untilMs }) => incarnation === host.incarnation && reportedMs + ROUNDING_MS < untilMs,
+  );
+  if (broken === undefined) return;
+  const text = `${host.monitor} ends its promise to ${broken.localMonitor} ${Math.round(broken.untilMs - reportedMs)} ms early`;
+  throw new Violation('lease-promise', text);
+}
+
+function isGrant(message: Message): message is Reply {
+  return (message.kind === 'vote' && message.isGranted) || (message.kind === 'written' && message.isStored);
+}
+
+/** A key that a request and its response share. */
+function requestName(message: Reply | Extract<Message, { kind: 'voteRequest' | 'write' }>): string {
+  if (message.kind === 'write') return `group state ${message.epoch}/${message.groupState.version}`;
+  return message.kind === 'written' ? `group state ${message.epoch}/${message.version}` : `vote ${message.epoch}`;
+}

@@ -1,0 +1,85 @@
+// The interface of a world as its parts and checkers see it, and the hooks through which checkers observe it.
+
+import type { CoreConfig, DurableRecord, Effect, Message, MonitorId, Rule, ServerId } from '../../../sentinel/index.js';
+import type { Scheduler } from './scheduler.js';
+import type { SeededRandom } from './seeded-random.js';
+import type { Excuse } from './excuses.js';
+import type { Mark } from './lineage.js';
+import type { Host } from './host.js';
+import type { ModelServer, ModelAction } from './model-server.js';
+import type { Network } from './network.js';
+import type { Answer } from '../../texts/refusals.js';
+
+/**
+ * A safety rule that can be disabled to prove that a checker notices: a rule of the core, or the one of its pipeline.
+ */
+export type BreakableRule = Rule | 'persist-before-send';
+
+export interface Cluster {
+  readonly seed: number;
+  readonly scheduler: Scheduler;
+  readonly network: Network;
+  readonly random: SeededRandom;
+  readonly hosts: ReadonlyMap<MonitorId, Host>;
+  readonly servers: ReadonlyMap<ServerId, ModelServer>;
+  readonly answers: Map<string, Answer>;
+  readonly sabotage: ReadonlySet<BreakableRule>;
+  readonly hasWatchdog: boolean;
+  readonly observers: Observers;
+  configOf(self: MonitorId): CoreConfig;
+  /** False if the monitor crashes before this effect. */
+  survives(host: Host, effect: Effect): boolean;
+  /** Records that a checker is tolerating a violation of its rule at this moment. */
+  excuse(excuse: Excuse): void;
+  /** Adds a line to the trace. `text` is called only if tracing is on. */
+  note(host: Host | null, text: () => string): void;
+}
+
+/** Hooks for checkers and traces. Any of them may throw a Violation. */
+export interface Observer {
+  readonly onStart?: (host: Host) => void;
+  /** A monitor lost its state file, and with it all of its promises. */
+  readonly onStateLost?: (host: Host) => void;
+  /** A record became durable on a monitor's disk. */
+  readonly onStored?: (host: Host, record: DurableRecord) => void;
+  /** An effect leaves a monitor. */
+  readonly onEffect?: (host: Host, effect: Effect) => void;
+  /** A message reached a running monitor. */
+  readonly onDelivered?: (to: Host, from: MonitorId, message: Message) => void;
+  /** A server performed an action for the monitor of host `by`. */
+  readonly onAction?: (server: ModelServer, action: ModelAction, by: Host) => void;
+  /** A server acknowledged a client's write. */
+  readonly onWrite?: (server: ModelServer, bytes: number) => void;
+  /** A synchronous master acknowledged its writes up to the mark. */
+  readonly onCommit?: (server: ModelServer, mark: Mark) => void;
+  /** Called after every event. */
+  readonly afterEvent?: () => void;
+}
+
+export type Observers = Required<Observer>;
+
+/** Calls the observers in the given order. */
+export function combineObservers(all: readonly Observer[]): Observers {
+  const starts = all.flatMap(({ onStart }) => onStart ?? []);
+  const stateLosses = all.flatMap(({ onStateLost }) => onStateLost ?? []);
+  const stored = all.flatMap(({ onStored }) => onStored ?? []);
+  const effects = all.flatMap(({ onEffect }) => onEffect ?? []);
+  const deliveries = all.flatMap(({ onDelivered }) => onDelivered ?? []);
+  const actions = all.flatMap(({ onAction }) => onAction ?? []);
+  const writes = all.flatMap(({ onWrite }) => onWrite ?? []);
+  const commits = all.flatMap(({ onCommit }) => onCommit ?? []);
+  const afterEvents = all.flatMap(({ afterEvent }) => afterEvent ?? []);
+  return {
+    onStart: (host) => starts.forEach((hook) => hook(host)),
+    onStateLost: (host) => stateLosses.forEach((hook) => hook(host)),
+    onStored: (host, record) => stored.forEach((hook) => hook(host, record)),
+    onEffect: (host, effect) => effects.forEach((hook) => hook(host, effect)),
+    onDelivered: (to, from, message) => deliveries.forEach((hook) => hook(to, from, message)),
+    onAction: (server, action, by) => actions.forEach((hook) => hook(server, action, by)),
+    onWrite: (server, bytes) => writes.forEach((hook) => hook(server, bytes)),
+    onCommit: (server, mark) => commits.forEach((hook) => hook(server, mark)),
+    afterEvent: () => {
+      for (const hook of afterEvents) hook();
+    },
+  };
+}
