@@ -54,7 +54,7 @@ describe('ts', () => {
     expect(bed.supervisor.requests).to.deep.equal([]);
   });
 
-  describe('changes nothing if the order names other servers than the group has, and suggests the right command:', () => {
+  describe("changes nothing if the order does not match the group's servers, and suggests the right command:", () => {
     const TABLE: readonly (readonly [given: string, code: string, text: string])[] = [
       [
         '10.0.0.5 10.0.0.6 10.0.0.8',
@@ -97,7 +97,7 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
       });
     }
 
-    it('does the same on a host that is not a member yet, and knows only its own file', async () => {
+    it('does the same on a host that is not a member yet and has only its own configuration', async () => {
       const newcomer = await startHttpBed({ host: '127.0.0.2' });
       const order = ['10.0.0.5:6379', '10.0.0.6:6379', '10.0.0.8:6379'].map(serverId);
       newcomer.supervisor.snapshots = [sampleSnapshot({ order, master: null, sinceUnixMs: null, hasQuorum: false })];
@@ -112,7 +112,7 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
     });
   });
 
-  it('changes nothing while the future master still copies its data, and reports that this takes time', async () => {
+  it('changes nothing while the successor is still syncing, and reports that this takes time', async () => {
     bed.supervisor.answer = { isDone: false, code: 'E_NOT_ELIGIBLE', text: '10.0.0.6:6379 cannot be master' };
     const { servers } = sampleSnapshot();
     const copying = servers.map((server) =>
@@ -136,7 +136,7 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
     });
   }
 
-  it('moves the master with failover', async () => {
+  it('sends a failover request with the accepted loss', async () => {
     await ts(['failover', ...at]);
     await ts(['failover', '--group', 'telemetry', '--accept-loss', '2048', ...at]);
     expect(bed.supervisor.requests.map(({ change }) => change)).to.deep.equal([
@@ -152,7 +152,7 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
     });
   }
 
-  it('changes nothing if several groups are possible', async () => {
+  it('changes nothing if the group is ambiguous', async () => {
     bed.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing' })];
     const { exitCode, stderr } = await ts([...addServer, ...at]);
     expect(exitCode).to.equal(64);

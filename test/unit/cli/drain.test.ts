@@ -41,7 +41,7 @@ describe('ts drain', () => {
     });
   }
 
-  it('leaves no mark if a group refuses', async () => {
+  it('does not mark the host as drained if a group refuses', async () => {
     const { exitCode } = await drain({ isDone: false, code: 'E_ENGINE_OPERATION', text: 'no rights' });
     expect([exitCode, marks]).to.deep.equal([1, [true, false]]);
   });

@@ -7,7 +7,7 @@ import { waitFor } from '../../kit/wait-for.js';
 import { Lab, S } from '../../kit/worlds/lab.js';
 import { ts } from './ts-bed.js';
 
-const MOVE_TEXT = /^10\.0\.0\.6:6379 would become the master, replacing 10\.0\.0\.5:6379\. Writes would pause /;
+const SWITCHOVER_TEXT = /^10\.0\.0\.6:6379 would become the master, replacing 10\.0\.0\.5:6379\. Writes would pause /;
 
 describe('ts switchover and ts failover', () => {
   let bed: HttpBed;
@@ -83,7 +83,7 @@ describe('ts switchover and ts failover', () => {
       const setInterruptMessage = (text: string): void => void interruptMessage.push(text);
       const { exitCode, stdout } = await ts([...command.split(' '), '--dry-run', ...asked], { setInterruptMessage });
       expect(exitCode).to.equal(0);
-      expect(stdout).to.match(MOVE_TEXT);
+      expect(stdout).to.match(SWITCHOVER_TEXT);
       expect([bed.supervisor.requests, interruptMessage]).to.deep.equal([[], []]);
     });
   }
@@ -103,7 +103,7 @@ describe('ts switchover and ts failover', () => {
     expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'force', server: S(6) } }]);
   });
 
-  it('exits with --dry-run as the real command would', async () => {
+  it('exits with the same code under --dry-run as the real command would', async () => {
     bed.supervisor.preview = () => ({ kind: 'answered', outcome: { kind: 'onlyServer', server: S(5) } });
     const { exitCode, stderr } = await ts(['failover', '--dry-run', ...asked]);
     expect([exitCode, stderr]).to.deep.equal([1, 'ts: 10.0.0.5:6379 is the only server of the group [E_NO_REPLICA]\n']);
@@ -119,17 +119,17 @@ describe('ts switchover and ts failover', () => {
 
   it('--at prints a preview immediately, waits, and then switches over', async () => {
     const timers = createManualTimers();
-    let told = '';
-    const stderr = { write: (text: string) => (told += text), columns: 80 };
+    let output = '';
+    const stderr = { write: (text: string) => (output += text), columns: 80 };
     const at = new Date(Date.now() + 90_000).toISOString();
     const run = ts(['switchover', '--at', at, ...asked], { timers, stderr });
-    await waitFor('the countdown', () => told.includes('left'));
-    expect(told).to.match(/^Waiting until [^]*\r1m:\d\ds left/);
+    await waitFor('the countdown', () => output.includes('left'));
+    expect(output).to.match(/^Waiting until [^]*\r1m:\d\ds left/);
     expect(bed.supervisor.requests).to.deep.equal([]);
     timers.advance(100_000);
     const { exitCode, stdout } = await run;
     expect(exitCode).to.equal(0);
-    expect(stdout).to.match(MOVE_TEXT);
+    expect(stdout).to.match(SWITCHOVER_TEXT);
     expect(bed.supervisor.requests).to.have.length(1);
   });
 });
@@ -144,7 +144,7 @@ describe('the time of --at', () => {
     ['2027-02-01T03:00:00Z', Date.UTC(2027, 1, 1, 3)],
   ];
   for (const [text, expected] of rows) {
-    it(`is the next one that ${text} can mean`, () => expect(readTime(text, now)).to.equal(expected));
+    it(`is the next occurrence of ${text}`, () => expect(readTime(text, now)).to.equal(expected));
   }
 
   for (const text of ['24:00', '3:00', 'tomorrow', '2027-13-01T03:00', '2027-02-30T03:00', '2027-01-15T07:59', '']) {

@@ -10,19 +10,19 @@ import { ts } from './ts-bed.js';
 
 const HOSTS = ['127.0.81.1', '127.0.81.2'] as const;
 
-/** The diverged writes that one monitor has saved, and the server that it does not let follow the master. */
-interface Shelf {
+/** The diverged writes that one monitor has saved, and the server that it is keeping from rejoining. */
+interface LostState {
   entries: Manifest[];
   heldBack: ServerId | null;
 }
 
 describe('ts lost', () => {
   let servers: HttpServer[];
-  let shelves: [Shelf, Shelf];
+  let lostStates: [LostState, LostState];
   let port: number;
 
   beforeEach(async () => {
-    shelves = [
+    lostStates = [
       { entries: [manifestOf('20270115T080000000Z-10.0.0.5-6379', '2027-01-15T08:00:00.000Z')], heldBack: null },
       { entries: [manifestOf('20270116T080000000Z-10.0.0.6-6379', '2027-01-16T08:00:00.000Z')], heldBack: null },
     ];
@@ -32,7 +32,7 @@ describe('ts lost', () => {
       const server = createHttpServer({
         ...SURROUNDINGS,
         ...createReception(),
-        supervisor: supervisorOf(host, shelves[place as 0 | 1]),
+        supervisor: supervisorOf(host, lostStates[place as 0 | 1]),
         host,
         port,
       });
@@ -69,11 +69,11 @@ Id                                 On Host     Lost Writes                 Size 
   });
 
   it('list reports that there are no diverged writes', async () => {
-    for (const shelf of shelves) shelf.entries = [];
+    for (const lostState of lostStates) lostState.entries = [];
     expect(await run('list')).to.deep.equal({ exitCode: 0, stdout: 'No diverged writes are saved.\n', stderr: '' });
   });
 
-  it('show has all details, also of an entry on another host', async () => {
+  it('show prints all details, even for an entry on another host', async () => {
     const { stdout } = await run('show', '20270116T080000000Z-10.0.0.6-6379');
     expect(stdout)
       .to.match(/^On host: +127\.0\.81\.2$/m)
@@ -101,23 +101,23 @@ Id                                 On Host     Lost Writes                 Size 
       exitCode: 0,
       stdout: 'Deleted 20270116T080000000Z-10.0.0.6-6379 from 127.0.81.2:26379.\n',
     });
-    expect(shelves.map(({ entries }) => entries.length)).to.deep.equal([1, 0]);
+    expect(lostStates.map(({ entries }) => entries.length)).to.deep.equal([1, 0]);
   });
 
   it('discard needs a confirmation that names the loss', async () => {
-    shelves[1].heldBack = serverId('10.0.0.5:6379');
+    lostStates[1].heldBack = serverId('10.0.0.5:6379');
     const { exitCode, stderr } = await run('discard', '10.0.0.5');
     expect(exitCode).to.equal(64);
     expect(stderr).to.contain('would be destroyed').and.contain('ts lost discard 10.0.0.5 --yes');
-    expect(shelves[1].heldBack).not.to.equal(null);
+    expect(lostStates[1].heldBack).not.to.equal(null);
   });
 
   it('discard finds the monitor that could not save the diverged writes', async () => {
-    shelves[1].heldBack = serverId('10.0.0.5:6379');
+    lostStates[1].heldBack = serverId('10.0.0.5:6379');
     const { exitCode, stdout, stderr } = await run('discard', '10.0.0.5', '--yes');
     expect({ exitCode, stderr }).to.deep.equal({ exitCode: 0, stderr: '' });
     expect(stdout).to.contain('10.0.0.5:6379 will rejoin as a replica');
-    expect(shelves[1].heldBack).to.equal(null);
+    expect(lostStates[1].heldBack).to.equal(null);
   });
 
   it('discard --dry-run is refused for a server without unsaved writes', async () => {
@@ -126,7 +126,7 @@ Id                                 On Host     Lost Writes                 Size 
     );
   });
 
-  it('discard is refused if no monitor waits with this server', async () => {
+  it('discard is refused if no monitor is holding the server back', async () => {
     const { exitCode, stderr } = await run('discard', '10.0.0.5', '--yes');
     expect(exitCode).to.equal(1);
     expect(stderr).to.contain('has no diverged writes of 10.0.0.5:6379 that it could not save [E_NO_DIVERGED_WRITES]');
@@ -137,9 +137,9 @@ Id                                 On Host     Lost Writes                 Size 
     const drop = async (...args: string[]): Promise<unknown> =>
       JSON.parse((await run('drop', '20270115T080000000Z-10.0.0.5-6379', '--json', ...args)).stdout);
     expect(await drop('--dry-run')).to.include({ done: false });
-    expect(shelves[0].entries).to.have.length(1);
+    expect(lostStates[0].entries).to.have.length(1);
     expect(await drop()).to.include({ done: true });
-    expect(shelves[0].entries).to.have.length(0);
+    expect(lostStates[0].entries).to.have.length(0);
   });
 });
 
@@ -150,24 +150,24 @@ const SURROUNDINGS = {
   log: { error: () => undefined },
 };
 
-function supervisorOf(host: string, shelf: Shelf) {
+function supervisorOf(host: string, lostState: LostState) {
   const snapshot = sampleSnapshot({
     monitors: HOSTS.map((each) => sampleMonitor({ monitor: monitorId(`${each}:26379`), isSelf: each === host })),
   });
   return createFakeSupervisor([snapshot], {
     monitor: monitorId(`${host}:26379`),
     lost: () => ({
-      list: async () => shelf.entries,
+      list: async () => lostState.entries,
       drop: async (id) => {
-        const left = shelf.entries.filter((entry) => entry.id !== id);
-        const isThere = left.length < shelf.entries.length;
-        shelf.entries = left;
+        const left = lostState.entries.filter((entry) => entry.id !== id);
+        const isThere = left.length < lostState.entries.length;
+        lostState.entries = left;
         return isThere;
       },
     }),
     discardDivergedWrites: (_group, server) => {
-      const isThere = shelf.heldBack === server;
-      if (isThere) shelf.heldBack = null;
+      const isThere = lostState.heldBack === server;
+      if (isThere) lostState.heldBack = null;
       return isThere;
     },
   });

@@ -166,7 +166,7 @@ Options: ts help add server
         chmodSync(directory, 0o755);
         chmodSync(join(directory, closed), 0);
         const io = { stdout: process.stdout, stderr: process.stderr, env: {} };
-        // The command is loaded already: nobody may not be allowed to read the source.
+        // The command is already loaded, because the user `nobody` may be unable to read the source.
         const refusal = await asNobody(() =>
           checkConfig(io, file, { offline: false, json: false }).catch((error: unknown) => error),
         );

@@ -44,7 +44,7 @@ describe('ts', () => {
     expect(kinds()).to.deep.equal([]);
   });
 
-  it('adds the new host at the same rank with replace host, and removes the old one when the copy is complete', async () => {
+  it('replace host adds the new host at the same rank, and removes the old one once the new one has synced', async () => {
     withServer8('ok');
     const { exitCode, stdout } = await ts(['replace', 'host', '10.0.0.7', '10.0.0.8', ...at]);
     expect([exitCode, stdout]).to.deep.equal([0, 'done so\n']);
@@ -53,7 +53,7 @@ describe('ts', () => {
     expect(removed).to.include({ kind: 'remove', server: '10.0.0.7:6379' });
   });
 
-  it('removes nothing with replace host while the copy is not complete', async () => {
+  it('replace host removes nothing until the new host has synced', async () => {
     withServer8('syncing');
     const { exitCode, stderr } = await ts(['replace', 'host', '10.0.0.7', '10.0.0.8', '--timeout', '0', ...at]);
     expect([exitCode, stderr]).to.satisfy(([code, text]: [number, string]) => code === 3 && text.includes('syncing'));
@@ -63,11 +63,11 @@ describe('ts', () => {
   for (const [what, hosts, text] of [
     ['the master', ['10.0.0.5', '10.0.0.8'], 'E_IS_MASTER'],
     ['an unknown host', ['10.0.0.9', '10.0.0.8'], 'E_UNKNOWN_SERVER'],
-    ['a host by itself', ['10.0.0.7', '10.0.0.7'], 'E_USAGE'],
+    ['a host with itself', ['10.0.0.7', '10.0.0.7'], 'E_USAGE'],
     ['three hosts', ['10.0.0.7', '10.0.0.8', '10.0.0.9'], 'too many arguments'],
     ['one host', ['10.0.0.7'], "missing required argument 'new'"],
   ] as const) {
-    it(`refuses replace host of ${what}`, async () => {
+    it(`refuses to replace ${what}`, async () => {
       const { stderr } = await ts(['replace', 'host', ...hosts, ...at]);
       expect(stderr).to.include(text);
       expect(kinds()).to.deep.equal([]);

@@ -14,7 +14,7 @@ interface Stub {
   close(): Promise<void>;
 }
 
-/** A program that is not a monitor, at a free port. */
+/** A program other than a monitor, listening on a free port. */
 async function startStub(onConnection: (socket: Socket) => void): Promise<Stub> {
   const sockets: Socket[] = [];
   const server: Server = createServer((socket) => {
@@ -75,11 +75,11 @@ describe('the monitors that ts queries', () => {
     const html = await startStub((socket) =>
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n<h1>')),
     );
-    const rude = await startStub((socket) => socket.once('data', () => socket.destroy()));
+    const closing = await startStub((socket) => socket.once('data', () => socket.destroy()));
     const json = await startStub((socket) =>
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}')),
     );
-    const ports = [1, html.port, rude.port, json.port];
+    const ports = [1, html.port, closing.port, json.port];
     const { exitCode, stdout, stderr } = await ts([
       ...show,
       ...ports.flatMap((port) => ['--monitor', `127.0.0.1:${port}`]),
@@ -89,11 +89,11 @@ describe('the monitors that ts queries', () => {
       'ts: no monitor responded:\n' +
         '  127.0.0.1:1  connection refused\n' +
         `  127.0.0.1:${html.port}  not a Quorate monitor: status 200 without JSON\n` +
-        `  127.0.0.1:${rude.port}  connection closed without a response; the monitor may require TLS (monitor.tls)\n` +
+        `  127.0.0.1:${closing.port}  connection closed without a response; the monitor may require TLS (monitor.tls)\n` +
         `  127.0.0.1:${json.port}  expected type array at response.groups [E_UNREACHABLE]\n` +
         'Start quorated there, or specify another monitor with --monitor HOST[:HTTP_PORT] or QUORATE_MONITOR.\n',
     );
-    await Promise.all([html.close(), rude.close(), json.close()]);
+    await Promise.all([html.close(), closing.close(), json.close()]);
   });
 
   it('have 2 s to respond; then the next one is tried', async () => {
@@ -106,7 +106,7 @@ describe('the monitors that ts queries', () => {
     await silent.close();
   });
 
-  it('do not get a change that another monitor may already have carried out', async () => {
+  it('are not sent a change that another monitor may already have applied', async () => {
     const hand = createHandTimers();
     const limits: number[] = [];
     const silent = await startStub((socket) => {
@@ -126,13 +126,13 @@ describe('the monitors that ts queries', () => {
     await silent.close();
   });
 
-  it('get a change when the monitor before them could not be reached', async () => {
+  it('are sent a change if the previous monitor was unreachable', async () => {
     const command = ['failover', '--group', 'telemetry', '--monitor', '127.0.0.1:1', '--monitor', good];
     expect((await ts(command)).exitCode).to.equal(0);
     expect(bed.supervisor.requests).to.have.length(1);
   });
 
-  it('come from QUORATE_MONITOR, a list with commas', async () => {
+  it('come from QUORATE_MONITOR, a comma-separated list', async () => {
     expect((await ts(show, { env: { QUORATE_MONITOR: `127.0.0.1:1, ${good},` } })).exitCode).to.equal(0);
   });
 
@@ -153,7 +153,7 @@ describe('the monitors that ts queries', () => {
   });
 
   for (const content of ['', '[]', 'monitor: 7', 'monitor: { address: 7, peers: 7 }']) {
-    it(`are only the monitor of this host when the configuration contains only "${content}"`, async () => {
+    it(`default to the local monitor when the configuration contains only "${content}"`, async () => {
       const configFile = join(directory, 'quorate.yaml');
       writeFileSync(configFile, content);
       const { stderr } = await ts([...show, '--config', configFile], { env: { QUORATE_MONITOR: '' } });

@@ -19,7 +19,7 @@ const PROGRAM: ChannelDocument = {
   problem: '10.0.0.6:26379: /etc/quorate/hook: exited with 1',
 };
 
-describe('the receivers of events', () => {
+describe('notification receivers', () => {
   let bed: HttpBed;
   let channels: readonly ChannelDocument[] = [];
   let tests: readonly ChannelTest[] = [];
@@ -37,7 +37,7 @@ describe('the receivers of events', () => {
 
   const run = (...words: readonly string[]) => ts([...words, '--monitor', `${bed.host}:${bed.server.port}`]);
 
-  it('are shown with what waits and who sends', async () => {
+  it('are shown with their pending events and their sender', async () => {
     channels = [MAIL];
     const { exitCode, stdout } = await run('show', 'notifications');
     expect(exitCode).to.equal(0);
@@ -60,7 +60,7 @@ describe('the receivers of events', () => {
     });
   });
 
-  it('get a sample', async () => {
+  it('receive a test notification', async () => {
     tests = [{ channel: 'mail ops@example.org', problem: null }];
     expect(await run('check', 'notifications')).to.deep.include({
       exitCode: 0,
@@ -84,7 +84,7 @@ describe('the receivers of events', () => {
     expect(stderr).to.contain('has no notification channels [E_USAGE]');
   });
 
-  it('leave a failed test in the history as failed', async () => {
+  it('have a failed test recorded as failed in the history', async () => {
     for (const problem of [null, 'no route']) {
       tests = [{ channel: 'mail', problem }];
       await run('check', 'notifications');
@@ -93,7 +93,7 @@ describe('the receivers of events', () => {
     expect(outcomes).to.deep.equal(['done ', 'failed mail: no route']);
   });
 
-  it('get no sample from an unauthenticated client', async () => {
+  it('receive no test notification from an unauthenticated client', async () => {
     await bed.server.close();
     bed = await startHttpBed({ secret: 'sixteen characters and more' });
     expect((await run('check', 'notifications')).stderr).to.contain('[E_UNAUTHORIZED]');

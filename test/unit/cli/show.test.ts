@@ -29,7 +29,7 @@ Server    Role     Master    Replicas            Status    Last Changed
     expect([exitCode, stderr]).to.deep.equal([0, '']);
   });
 
-  it('server --wide has the replication lag, too', async () => {
+  it('server --wide also shows the replication lag', async () => {
     const { stdout } = await ts(['show', 'server', '--wide', ...at]);
     expect(`\n${stdout}`).to.equal(`
 Server    Role     Master    Replicas            Status    Last Changed    Lag

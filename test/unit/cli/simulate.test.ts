@@ -47,7 +47,7 @@ describe('npm run simulate', () => {
     expect(trace.length).to.be.within(5, 61);
   });
 
-  it('prints a replay command with every option that shapes the world', async () => {
+  it('prints a replay command with every option that affects the simulation', async () => {
     const first = await tool('--seed', '7', '--fence', 'watchdog', '--sync', '--without', 'persist-before-send');
     const args = /^reproduce with: npm run simulate -- (.*)$/m.exec(first.stderr)?.[1] ?? '';
     expect(args).to.equal('--seed 7 --sync --fence watchdog --without persist-before-send --trace');
@@ -55,7 +55,7 @@ describe('npm run simulate', () => {
     expect(again.stderr.split('\n')[0]).to.equal(first.stderr.split('\n')[0]);
   });
 
-  it('counts the cases that the checkers excuse by their reason, as text and as JSON', async () => {
+  it('counts the cases that the checkers excuse, by reason, as text and as JSON', async () => {
     const words = ['--seeds', '3', '--leases', 'no', '--monitors', '3'];
     const [, total, cases] =
       /; (\d+) cases excused;.*\n {2}excused one-writer\/leases-off: (\d+)/.exec((await tool(...words)).stdout) ?? [];

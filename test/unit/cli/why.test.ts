@@ -17,7 +17,7 @@ describe('ts why', () => {
 
   afterEach(() => bed.server.close());
 
-  it('prints who would take over, what the loss of each host does, and how long a failover may take', async () => {
+  it('prints which server would take over, the effect of losing each host, and how long a failover may take', async () => {
     const { exitCode, stdout, stderr } = await ts(asked);
     expect(`\n${stdout}`).to.equal(`
 No master change has been recorded.
@@ -46,7 +46,7 @@ total       2.7 s      -
     expect([exitCode, stderr]).to.deep.equal([0, '']);
   });
 
-  it('reports by how much a replica is too far behind', async () => {
+  it('reports how far behind an ineligible replica is', async () => {
     const { state } = Lab.healthy({ record: recordOf({ highWaterMark: at(9000) }) });
     bed.supervisor.forecast = () => forecast(state);
     const { stdout } = await ts(asked);
@@ -64,7 +64,7 @@ total       2.7 s      -
     expect((await ts([...asked, '--group', 'telemetry'])).exitCode).to.equal(1);
   });
 
-  it('reports that it cannot know what servers do that elect their master themselves', async () => {
+  it('reports that it cannot predict a cluster that elects its own master', async () => {
     bed.supervisor.forecast = () => null;
     expect((await ts(asked)).stdout).to.equal(`No master change has been recorded.
 

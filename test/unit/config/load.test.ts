@@ -134,12 +134,12 @@ describe('loadConfig', () => {
       '10:14  notifications.webhook.events[0]: is not an event (found "server-opened"); it was renamed to server-unfenced',
     ],
     [
-      'a misspelt key',
+      'a misspelled key',
       groupWith('down_afer: 5s'),
       '7:5  groups[0]: unknown key "down_afer"; did you mean "down_after"?',
     ],
     [
-      'an unknown key without a similar one',
+      'an unknown key with no close match',
       `${MINIMAL}virtual_addresses: []\n`,
       '7:1  unknown key "virtual_addresses"; known keys: monitor, notifications, groups',
     ],

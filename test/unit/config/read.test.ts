@@ -56,7 +56,7 @@ describe('readConfig', () => {
     expect(config.warnings).to.deep.equal([]);
   });
 
-  it('accepts a configuration that every user can read, if it only names the file of a password', () => {
+  it('accepts a world-readable configuration if it only refers to a password file', () => {
     chmodSync(join(directory, 'quorate.yaml'), 0o644);
     expect(read().warnings).to.deep.equal([]);
   });
@@ -69,12 +69,12 @@ describe('readConfig', () => {
     expect(second).to.match(/quorate\.yaml contains a password and is world-readable; run: /);
   });
 
-  it('suggests a command after which only the user of the monitor can read the file', function () {
+  it("suggests a command that makes the file readable only by the monitor's user", function () {
     if (process.getuid?.() !== 0) this.skip();
     put('quorate.yaml', BASE.replace('  secret_file', '  password: "p"\n  secret_file'), 0o644);
     chmodSync(directory, 0o755);
     const command = /run: (.*)$/.exec(read().warnings[0] ?? '')?.[1] ?? '';
-    // This machine may not have that user; `daemon` exists on every Debian.
+    // This machine may not have that user; `daemon` exists on every Debian system.
     execFileSync('sh', ['-c', command.replace('chgrp quorate', 'chgrp daemon')]);
     const readAs = (gid: number) =>
       spawnSync('cat', [join(directory, 'quorate.yaml')], { uid: NOBODY, gid, encoding: 'utf8' }).stdout;
@@ -102,7 +102,7 @@ describe('readConfig', () => {
     expect(errorOf(() => read('../../dev/null')).message).to.contain('cannot read the configuration');
   });
 
-  it('also reads the password of the operator from a file', () => {
+  it('also reads the operator password from a file', () => {
     put('quorate.yaml', BASE.replace('  secret_file', '  password_file: pw\n  secret_file'), 0o600);
     expect(read()).to.include({ password: 'pass word' });
     put('quorate.yaml', BASE.replace('  secret_file', '  password: p\n  password_file: pw\n  secret_file'), 0o600);

@@ -15,9 +15,9 @@ function noFile(path: string): never {
   throw new Error(`ENOENT ${path}`);
 }
 
-describe('the warnings about a configuration', () => {
+describe('configuration warnings', () => {
   const load = (text: string) => loadConfig(text, 'q.yaml', { hostName: 'ts01', readReferencedFile: noFile });
-  const lonely = (actsFrom: 'anywhere' | 'own-host', servers = ['10.0.0.5:6379', '10.0.0.9:6379']) => {
+  const warningsFor = (actsFrom: 'anywhere' | 'own-host', servers = ['10.0.0.5:6379', '10.0.0.9:6379']) => {
     const config = load(TEXT);
     const groups = config.groups.map((group) => ({ ...group, actsFrom, servers: servers.map(serverId) }));
     return warningsAbout({ ...config, groups }).filter((each) => each.includes('cannot become master'));
@@ -34,12 +34,12 @@ describe('the warnings about a configuration', () => {
   });
 
   it('name a server without a monitor on its host, if only that monitor could change it', () => {
-    expect(lonely('own-host')).to.have.length(1);
-    expect(lonely('own-host')[0]).to.include('group telemetry: 10.0.0.9:6379 cannot become master');
+    expect(warningsFor('own-host')).to.have.length(1);
+    expect(warningsFor('own-host')[0]).to.include('group telemetry: 10.0.0.9:6379 cannot become master');
   });
 
   it('do not name a server if each has its monitor, or if any monitor can change it', () => {
-    expect(lonely('own-host', ['10.0.0.5:6379'])).to.deep.equal([]);
-    expect(lonely('anywhere')).to.deep.equal([]);
+    expect(warningsFor('own-host', ['10.0.0.5:6379'])).to.deep.equal([]);
+    expect(warningsFor('anywhere')).to.deep.equal([]);
   });
 });

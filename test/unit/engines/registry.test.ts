@@ -7,7 +7,7 @@ const SURROUNDINGS = {
   readReferencedFile: () => ({ text: '', isWorldAccessible: false }),
 };
 
-/** What a group of an engine must have. */
+/** The required keys for a group of each engine. */
 const NEEDED: Readonly<Record<string, string>> = {
   command: '    command: { check: [a], promote: [a], follow: [a], fence: [a], unfence: [a] }\n',
   rabbitmq: '    auth: { password: x }\n',

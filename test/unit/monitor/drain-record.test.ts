@@ -9,7 +9,7 @@ const by = (owner: string, isForced = false) => ({ owner, reason: '', isForced }
 const outcomes = async (...requests: Promise<void>[]) =>
   (await Promise.allSettled(requests)).map(({ status }) => status);
 
-describe('the record of a drain', () => {
+describe('the drain record', () => {
   let file: string;
   beforeEach(() => void (file = join(mkdtempSync(join(tmpdir(), 'quorate-drain-')), 'drained')));
   afterEach(() => rmSync(join(file, '..'), { recursive: true }));
@@ -27,7 +27,7 @@ describe('the record of a drain', () => {
     expect(new DrainRecord(file).drain).to.equal(null);
   });
 
-  it('passes the order that must be restored to an owner who takes it over', async () => {
+  it('passes the order to be restored to an owner who takes it over', async () => {
     const record = new DrainRecord(file);
     const reorder = { group: 'g', before: [S(5), S(6)], during: [S(6), S(5)] };
     await record.begin(by('alice'));

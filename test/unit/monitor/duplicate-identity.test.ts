@@ -10,20 +10,20 @@ describe('two processes that run as the same monitor', () => {
     const timers = createManualTimers();
     const logged: string[] = [];
     const log = { warn: (_fields: object, text: string) => void logged.push(text) };
-    const doubles = createDuplicateIdentities({ log, timers });
+    const duplicates = createDuplicateIdentities({ log, timers });
     const snapshot = sampleSnapshot();
     const [first] = snapshot.monitors;
     if (first === undefined) throw new Error('the sample has no monitor');
-    expect(doubles.addTo(snapshot)).to.equal(snapshot);
-    for (let times = 0; times < 3; times += 1) doubles.found(first.monitor, ['ts01', 'ts09']);
-    doubles.found(monitorId('10.9.9.9:26379'), ['a', 'b']);
+    expect(duplicates.addTo(snapshot)).to.equal(snapshot);
+    for (let times = 0; times < 3; times += 1) duplicates.found(first.monitor, ['ts01', 'ts09']);
+    duplicates.found(monitorId('10.9.9.9:26379'), ['a', 'b']);
     const note = `Two processes are running as monitor ${first.monitor} (ts01 and ts09), possibly because a configuration was copied: stop one of them.`;
-    expect(doubles.addTo(snapshot).notes.map((note) => noteText(note))).to.deep.equal([
+    expect(duplicates.addTo(snapshot).notes.map((note) => noteText(note))).to.deep.equal([
       ...snapshot.notes.map((note) => noteText(note)),
       note,
     ]);
     expect(logged).to.have.length(2);
     timers.advance(30_000);
-    expect(doubles.addTo(snapshot).notes).to.deep.equal(snapshot.notes);
+    expect(duplicates.addTo(snapshot).notes).to.deep.equal(snapshot.notes);
   });
 });

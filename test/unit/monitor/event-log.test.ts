@@ -14,14 +14,14 @@ describe('event-log', () => {
     const [supervisor, timers] = [createFakeSupervisor(), createManualTimers()];
     const log = { info: (fields: object) => void lines.push({ ...fields }) };
     const stop = logEvents({ supervisor, log, timers });
-    const tell = (kind: 'serverUp' | 'serverRestarted', server = REPLICA) =>
+    const emit = (kind: 'serverUp' | 'serverRestarted', server = REPLICA) =>
       supervisor.emitEvent('telemetry', { kind, server, master: MASTER });
-    return { lines, supervisor, timers, stop, tell };
+    return { lines, supervisor, timers, stop, emit };
   };
 
   it('has a line for each event', () => {
-    const { lines, tell } = setUp();
-    for (let n = 0; n < 3; n += 1) tell('serverUp');
+    const { lines, emit } = setUp();
+    for (let n = 0; n < 3; n += 1) emit('serverUp');
     expect(lines.map(({ event }) => event)).to.deep.equal(['server-up', 'server-up', 'server-up']);
     const id = `telemetry/1/1/server-up/10.0.0.5:26379/${NOW_UNIX_MS}`;
     expect(lines[0]).to.include({ group: 'telemetry', id, atUnixMs: NOW_UNIX_MS, master: MASTER, server: REPLICA });
@@ -42,9 +42,9 @@ describe('event-log', () => {
   });
 
   it('counts the restarts of a server that restarts repeatedly', () => {
-    const { lines, timers, tell } = setUp();
-    for (let n = 0; n < 1000; n += 1) tell('serverRestarted');
-    tell('serverRestarted', MASTER);
+    const { lines, timers, emit } = setUp();
+    for (let n = 0; n < 1000; n += 1) emit('serverRestarted');
+    emit('serverRestarted', MASTER);
     expect(lines).to.have.length(2);
     timers.advance(60_000);
     expect(lines).to.have.length(3);
@@ -52,8 +52,8 @@ describe('event-log', () => {
   });
 
   it('leaves no timer when it is closed', () => {
-    const { supervisor, timers, stop, tell } = setUp();
-    tell('serverRestarted');
+    const { supervisor, timers, stop, emit } = setUp();
+    emit('serverRestarted');
     stop();
     expect([supervisor.listeners.size, timers.waiting().length]).to.deep.equal([0, 0]);
   });

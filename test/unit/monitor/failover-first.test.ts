@@ -4,21 +4,21 @@ import { putFailoverFirst } from '../../../src/monitor/failover-first.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 
 describe('a client of the HTTP port', () => {
-  it('waits from the loss of a master until just after there is a new one', () => {
-    const { tell, ask, timers, servedAtMs } = begin();
+  it('waits from the loss of a master until just after its replacement', () => {
+    const { emit, ask, timers, servedAtMs } = begin();
     ask();
-    tell('masterDown');
+    emit('masterDown');
     ask();
     timers.advance(60);
-    tell('masterChanged');
+    emit('masterChanged');
     timers.advance(500);
     expect(servedAtMs).to.deep.equal([0, 75]);
   });
 
   it('waits 150 ms at most, however many masters are lost', () => {
-    const { tell, ask, timers, servedAtMs } = begin();
+    const { emit, ask, timers, servedAtMs } = begin();
     for (let n = 0; n < 4; n++) {
-      tell('masterDown');
+      emit('masterDown');
       ask();
       timers.advance(100);
     }
@@ -41,7 +41,7 @@ function begin() {
       },
     },
   });
-  const tell = (kind: ReportedEvent['kind']): void =>
+  const emit = (kind: ReportedEvent['kind']): void =>
     listeners.forEach((each) => each('telemetry', { kind } as ReportedEvent));
-  return { tell, ask: () => turns.schedule('10.0.0.9', () => false), timers, servedAtMs };
+  return { emit, ask: () => turns.schedule('10.0.0.9', () => false), timers, servedAtMs };
 }

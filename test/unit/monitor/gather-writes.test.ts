@@ -5,22 +5,22 @@ import type { EngineServer } from '../../../src/engines/contract/engine.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 import { S, at, reportOf } from '../../kit/worlds/lab.js';
 
-/** A position in a lineage that has left h0 at 200. */
+/** A position in a lineage that forked from h0 at 200. */
 const forked = (offset: number, lineage = 'h1'): Position => at(offset, lineage, { lineage: 'h0', forkOffset: 200 });
 
 describe('a successor compared with a witness', () => {
   for (const [what, own, other, highWaterMark, standing] of [
-    ['is as far', at(100), at(100), null, 'covers'],
+    ['is at the same position', at(100), at(100), null, 'covers'],
     ['is behind', at(100), at(101), null, 'behind'],
-    ['has gone on to the next history', forked(300), at(200), null, 'covers'],
-    ['has not reached the next history', at(150), forked(300), forked(250), 'behind'],
-    ['has not reached the place where the next history has just begun', at(150), forked(200), null, 'behind'],
-    ['is missing only what a master before the lost one kept to itself', forked(300), at(900), forked(250), 'covers'],
-    ['is missing the same, but the lost master is not known', forked(300), at(900), null, 'apart'],
+    ['has moved on to the next lineage', forked(300), at(200), null, 'covers'],
+    ['has not reached the next lineage', at(150), forked(300), forked(250), 'behind'],
+    ['has not reached the point where the next lineage has just started', at(150), forked(200), null, 'behind'],
+    ['is missing only writes that an earlier master never replicated', forked(300), at(900), forked(250), 'covers'],
+    ['is missing the same writes, but the failed master is unknown', forked(300), at(900), null, 'apart'],
     ['is that former master itself', at(900), forked(300), forked(250), 'apart'],
     ['is that former master, and the high-water mark is from before the fork', at(900), forked(300), at(200), 'apart'],
-    ['is missing what the witness had before it left the line', at(150), forked(300, 'h2'), at(400), 'apart'],
-    ['has other data altogether', at(900, 'other'), at(100), at(100), 'apart'],
+    ['is missing writes that the witness had before it forked', at(150), forked(300, 'h2'), at(400), 'apart'],
+    ['has unrelated data', at(900, 'other'), at(100), at(100), 'apart'],
   ] as const) {
     it(`is "${standing}" if it ${what}`, () => {
       expect(standingOf(own, other, highWaterMark)).to.equal(standing);
@@ -33,7 +33,7 @@ const FENCED = { epoch: 2, isFenceConfirmed: () => true };
 /** An offset; `silent` responds at the probe timeout, `empty` immediately but without data. */
 type Other = number | 'silent' | 'empty';
 
-/** Server 1 is the successor, at offset 100. It gets 10 bytes at each probe from the server that it follows. */
+/** Server 1 is the successor, at offset 100. At each probe it receives 10 bytes from the server that it follows. */
 async function gather(offsets: readonly Other[], witnesses: number, isFed = true) {
   const timers = createManualTimers();
   const answer = (offset: number | null) => reportOf('replica', { position: offset === null ? null : at(offset) });
@@ -74,7 +74,7 @@ async function outcomeOf(work: Promise<string | null>, timers: ReturnType<typeof
 }
 
 describe('while the failed master may still run', () => {
-  /** The successor is at offset 100 and gets nothing more. The other server gives these reports; the last one stays. */
+  /** The successor stays at offset 100. The other server returns these reports, and repeats the last one. */
   function isCovered(n: number, reports: readonly Partial<ServerReport>[]): Promise<boolean> {
     const [timers, left] = [createManualTimers(), [...reports]];
     const reporting = (server: ServerId, next: () => Partial<ServerReport> | undefined) =>
@@ -96,9 +96,9 @@ describe('while the failed master may still run', () => {
     ['a replica that was detached for an earlier failover', 7, [{ detachedInEpoch: 1 }], false],
     ['a replica that is detached a moment later', 7, [{}, { detachedInEpoch: 2 }], true],
     ['a position from before the detachment', 7, [{}, { detachedInEpoch: 2, position: at(101) }], false],
-    ['the lost master while it is open', 5, [{ ...master, isFenced: false }], false],
-    ['the lost master while its fence is unknown', 5, [master], false],
-    ['the lost master when it is fenced', 5, [{ ...master, isFenced: true }], true],
+    ['the failed master while it is unfenced', 5, [{ ...master, isFenced: false }], false],
+    ['the failed master while its fence state is unknown', 5, [master], false],
+    ['the failed master once it is fenced', 5, [{ ...master, isFenced: true }], true],
   ] as const) {
     it(`${what} ${counts ? 'counts' : 'does not count'} as a witness`, async () => {
       expect(await isCovered(n, reports)).to.equal(counts);
@@ -112,10 +112,10 @@ describe('a successor on a lineage that no monitor has seen on the failed master
 
   // Replicas follow server 5.
   for (const [what, master, other, highWaterMark, isCovered] of [
-    ['needs nothing that the master before has kept to itself', 5, at(900), at(200), true],
-    ['needs that if it does not follow the lost master', 6, at(900), at(200), false],
-    ['needs that if the lost master was seen beyond the fork', 5, at(900), at(201), false],
-    ['needs the writes of another new history', 5, forked(900, 'h2'), forked(250, 'h2'), false],
+    ['does not need writes that the previous master never replicated', 5, at(900), at(200), true],
+    ['needs those writes if it does not follow the failed master', 6, at(900), at(200), false],
+    ['needs those writes if the failed master was seen beyond the fork', 5, at(900), at(201), false],
+    ['needs the writes of another new lineage', 5, forked(900, 'h2'), forked(250, 'h2'), false],
   ] as const) {
     it(what, async () => {
       const servers = { ...FENCED, server: fixed(1, forked(300)), others: () => [fixed(2, other)], master: S(master) };
@@ -148,7 +148,7 @@ describe('gathering writes', () => {
     });
   });
 
-  it('counts neither a server that is silent nor one without data', async () => {
+  it('counts neither an unresponsive server nor one without data', async () => {
     const { lack } = await gather(['silent', 'empty', 90], 2);
     expect(lack).to.include(
       `${S(1)} may be missing acknowledged writes: it has caught up with 1 of 2 required witnesses`,

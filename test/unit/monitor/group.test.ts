@@ -53,20 +53,20 @@ describe('a group on this monitor', () => {
     await server.close();
   });
 
-  it('dates its group state by the clock of the host as it is now, not as it was at the start', async () => {
+  it("dates its group state by the host's current clock, not the clock at startup", async () => {
     unixOffsetMs = YEAR_MS;
     await waitFor('a group state', () => group.snapshot().sinceUnixMs !== null);
     expect(group.snapshot().sinceUnixMs).to.be.above(YEAR_MS);
   });
 
-  it('is shown as it is now, even when the process was stopped since the last step', async () => {
+  it('shows its current state, even if the process was suspended since the last step', async () => {
     await waitFor('an answer', () => typeof group.snapshot().servers[0]?.answeredAgoMs === 'number');
     pauseMs = 60_000;
     expect(group.snapshot().servers[0]?.answeredAgoMs).to.be.at.least(60_000);
   });
 });
 
-describe('a monitor that is still to be added to its group', () => {
+describe('a monitor that has yet to be added to its group', () => {
   it('keeps the connection to its server until a fence has ended, although the group state does not name the server', async () => {
     const closed: string[] = [];
     const fences: ((result: ActionResult) => void)[] = [];

@@ -19,17 +19,17 @@ import { waitFor } from '../../kit/wait-for.js';
 import { ts } from '../cli/ts-bed.js';
 
 const HOSTS = ['127.0.83.1', '127.0.83.2', '127.0.83.3'] as const;
-const WATCHWORD = 'watchword, at least sixteen characters';
+const CLUSTER_SECRET = 'watchword, at least sixteen characters';
 const log: Log = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
 
-/** A monitor in this process, with real ports and links. Its server does not run. */
+/** An in-process monitor with real ports and links. Its server is not running. */
 async function startMonitor(directory: string, address: string) {
   const dir = join(directory, address);
   const file = `${dir}.yaml`;
   writeFileSync(
     file,
     `monitor: { address: ${address}, peers: [${HOSTS.join(', ')}], data_dir: "${dir}", secret_file: secret }
-groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${WATCHWORD.slice(0, 9)} } }]
+groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${CLUSTER_SECRET.slice(0, 9)} } }]
 `,
   );
   const config = readConfig(file, { hostName: 'ts01' });
@@ -79,7 +79,7 @@ describe('the ports of a monitor', () => {
   let directory: string;
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'quorate-ports-'));
-    writeFileSync(join(directory, 'secret'), WATCHWORD, { mode: 0o600 });
+    writeFileSync(join(directory, 'secret'), CLUSTER_SECRET, { mode: 0o600 });
     process.chdir(directory);
   });
   afterEach(() => {
@@ -108,7 +108,7 @@ describe('the ports of a monitor', () => {
       const [archive = ''] = /quorate-report-telemetry-\S+$/m.exec(report.stdout) ?? [];
       const packed = gunzipSync(readFileSync(archive)).toString();
       expect(packed).to.include('"down_after": 5').and.to.include('{"msg":"started"}');
-      expect(packed).to.not.include(WATCHWORD.slice(0, 9));
+      expect(packed).to.not.include(CLUSTER_SECRET.slice(0, 9));
       expect(report.stdout).to.match(/^127\.0\.83\.1  tables\.txt, .*, log\.jsonl +-$/m);
     } finally {
       await Promise.all(monitors.map(({ close }) => close()));

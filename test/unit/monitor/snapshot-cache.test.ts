@@ -4,7 +4,7 @@ import { createFakeSupervisor } from '../../kit/monitor/fake-supervisor.js';
 import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 
-describe('the cached state of the groups for clients', () => {
+describe('the snapshot cache', () => {
   const setUp = (groups = 1) => {
     const timers = createManualTimers();
     let made = 0;
@@ -16,58 +16,58 @@ describe('the cached state of the groups for clients', () => {
       return fake.snapshots.find((snapshot) => snapshot.group === group);
     };
     const { supervisor, close } = cacheSnapshots(fake, timers);
-    const lookAgain = (maxAgeMs = 0) => {
+    const readAgain = (maxAgeMs = 0) => {
       supervisor.snapshot('telemetry', maxAgeMs);
       return made;
     };
-    return { timers, fake, close, lookAgain };
+    return { timers, fake, close, readAgain };
   };
 
   it('is computed once per TTL, however often clients query it', () => {
-    const { timers, lookAgain } = setUp();
-    for (let n = 0; n < 1000; n += 1) expect(lookAgain()).to.equal(1);
+    const { timers, readAgain } = setUp();
+    for (let n = 0; n < 1000; n += 1) expect(readAgain()).to.equal(1);
     timers.advance(9);
-    expect(lookAgain()).to.equal(1);
+    expect(readAgain()).to.equal(1);
     timers.advance(1);
-    expect(lookAgain()).to.equal(2);
+    expect(readAgain()).to.equal(2);
   });
 
   it('is recomputed after an event', () => {
-    const { fake, close, lookAgain } = setUp();
-    lookAgain();
+    const { fake, close, readAgain } = setUp();
+    readAgain();
     fake.emitEvent('another', { kind: 'pauseEnded' });
-    expect(lookAgain()).to.equal(1);
+    expect(readAgain()).to.equal(1);
     fake.emitEvent('telemetry', { kind: 'pauseEnded' });
-    expect(lookAgain()).to.equal(2);
+    expect(readAgain()).to.equal(2);
     close();
     expect(fake.listeners.size).to.equal(0);
   });
 
   it('may be older for a client that allows it, but never older than an event', () => {
-    const { timers, fake, lookAgain } = setUp();
-    lookAgain();
+    const { timers, fake, readAgain } = setUp();
+    readAgain();
     timers.advance(99);
-    expect(lookAgain(100)).to.equal(1);
-    expect(lookAgain()).to.equal(2);
+    expect(readAgain(100)).to.equal(1);
+    expect(readAgain()).to.equal(2);
     fake.emitEvent('telemetry', { kind: 'pauseEnded' });
-    expect(lookAgain(100)).to.equal(3);
+    expect(readAgain(100)).to.equal(3);
   });
 
   it('is cached longer when there are many groups', () => {
-    const { timers, lookAgain } = setUp(500);
-    lookAgain();
+    const { timers, readAgain } = setUp(500);
+    readAgain();
     timers.advance(499);
-    expect(lookAgain()).to.equal(1);
+    expect(readAgain()).to.equal(1);
     timers.advance(1);
-    expect(lookAgain()).to.equal(2);
+    expect(readAgain()).to.equal(2);
   });
 
-  it('is not cached while a group does not run', () => {
-    const { fake, lookAgain } = setUp();
+  it('is not cached while a group is not running', () => {
+    const { fake, readAgain } = setUp();
     const { snapshots } = fake;
     fake.snapshots = [];
-    expect(lookAgain()).to.equal(1);
+    expect(readAgain()).to.equal(1);
     fake.snapshots = snapshots;
-    expect(lookAgain()).to.equal(2);
+    expect(readAgain()).to.equal(2);
   });
 });

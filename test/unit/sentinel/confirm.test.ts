@@ -22,7 +22,7 @@ describe('a master that lost its lease because of an election that nobody won', 
     expect(lab.sent('voteRequest')).to.deep.equal([]);
   });
 
-  it('is confirmed although voters find it down, because it has been fenced for a long time', () => {
+  it('is confirmed although voters consider it down, because it has been fenced for a long time', () => {
     const lab = Lab.healthy({ self: 6, settings: { lease, quorum: 1 } }).passHealthy(1600);
     lab.see(5, reportOf('master', { isFenced: true }));
     for (let n = 0; n < 40 && !lab.state.isOdown; n++) lab.pass(50).meet().answerProbes();
@@ -42,7 +42,7 @@ describe('a master that lost its lease because of an election that nobody won', 
           Object.assign(server, { startsFenced: true, replicaRule: { minReplicas: 1, withinMs: 1000 } });
       },
     });
-    world.runUntil('everything is well', () => isHealthy(world));
+    world.runUntil('a healthy group', () => isHealthy(world));
     world.run(1000);
     for (const n of [6, 7]) {
       const message = { kind: 'voteRequest', epoch: E(3), purpose: 'change', groupState: null } as const;

@@ -5,7 +5,7 @@ import { World } from '../../../src/simulator/world/world.js';
 import { agreedMaster, isHealthy } from '../../../src/simulator/model/group-health.js';
 
 describe('the core', () => {
-  it('hands out its effects once', () => {
+  it('returns each effect once', () => {
     const { state } = new Lab();
     tick(state, 10);
     expect(takeEffects(state)).not.to.have.length(0);
@@ -21,8 +21,8 @@ describe('the core', () => {
     }
   });
 
-  describe('with an own server that is probed seldom', () => {
-    /** Ticks only when the core asks for it. @returns how often it has asked in ten seconds */
+  describe('with a local server that is probed infrequently', () => {
+    /** Ticks only when the core requests it. @returns the number of ticks in ten seconds */
     function countTicks(lab: Lab): number {
       let ticks = 0;
       for (const untilMs = lab.now + 10_000; lab.now < untilMs; ticks++) {
@@ -33,7 +33,7 @@ describe('the core', () => {
     }
     const settings = { downAfterMs: 5000, localProbeFactor: 3 };
 
-    it('wakes up only for the probes of that server, and does everything else then', () => {
+    it('wakes up only to probe that server, and does all other work then', () => {
       const lab = Lab.healthy({ settings }).passHealthy(2000);
       // This probe puts the third server out of step.
       lab.pass(150).feed({ kind: 'connectionLost', server: S(7) });
@@ -43,7 +43,7 @@ describe('the core', () => {
       expect(lab.sent('heartbeat').length / 2).to.be.within(8, 9);
     });
 
-    it('still ticks four times a second while a server is not as the group state says', () => {
+    it('still ticks four times a second while a server does not match the group state', () => {
       const lab = Lab.healthy({ settings }).passHealthy(2000);
       lab.see(7, reportOf('replica', { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: true } }));
       expect(countTicks(lab)).to.be.at.least(40);

@@ -5,7 +5,7 @@ import type { DurableRecord } from '../../../sentinel/model/record.js';
 import type { State } from '../../../sentinel/state/state.js';
 import { E, Lab, M, S, recordOf, groupStateOf } from '../../kit/worlds/lab.js';
 
-/** Breaks a healthy state, and returns the record as it was before the step. */
+/** Corrupts a healthy state, and returns the record as it was before the step. */
 type Corruption = (state: State) => DurableRecord;
 
 const promoting: Underway = {

@@ -42,7 +42,7 @@ function nameOf(effect: Effect): string {
   return effect.message.kind === 'vote' ? `vote in ${effect.message.epoch}` : effect.message.kind;
 }
 
-describe('the pipeline of effects', () => {
+describe('the effect pipeline', () => {
   it('delays a promise until its record is on disk, and delays no other effect', () => {
     const { done, push, end } = start();
     push(persist(2), vote(2), send(heartbeatOf()), { kind: 'unfence', server: S(5) });
@@ -51,7 +51,7 @@ describe('the pipeline of effects', () => {
     expect(done.at(-1)).to.equal('vote in 2');
   });
 
-  it('writes one record at a time, and only the latest of those that wait', () => {
+  it('writes one record at a time, and only the latest of those queued', () => {
     const { records, push, end } = start();
     push(persist(2), persist(3), persist(4));
     end();
@@ -86,7 +86,7 @@ describe('the pipeline of effects', () => {
     ['a vote', vote(2), true],
     ['a refused vote', vote(2, false), false],
     ['the confirmation that a group state is stored', written(true), true],
-    ['the answer that a group state is not stored', written(false), false],
+    ['the response that a group state is not stored', written(false), false],
     ['a request for votes', send({ kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: null }), false],
     ['a leader’s group state', send({ kind: 'write', epoch: E(2), groupState: groupStateOf() }), false],
     ['a promotion', { kind: 'promote', server: S(6), unfences: false, isReturn: false }, false],

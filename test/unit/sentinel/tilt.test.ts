@@ -5,7 +5,7 @@ import { persistRecord } from '../../../sentinel/state/state.js';
 import { Lab, S, at, reportOf } from '../../kit/worlds/lab.js';
 import { inFailover, inSwitchover } from '../../kit/worlds/leadership-lab.js';
 
-describe('a pause of the monitor', () => {
+describe('a suspension of the monitor', () => {
   it('is not detected when an idle monitor only waits for its next tick', () => {
     for (const downAfterMs of [100, 500, 1000, 5000]) {
       const lab = new Lab({
@@ -54,7 +54,7 @@ describe('a pause of the monitor', () => {
     expect(lab.wanted('follow')).to.deep.equal([]);
   });
 
-  it('ends a switchover, although a response from before the pause reports that the successor has everything', () => {
+  it('ends a switchover, although a response from before the suspension reports that the successor has caught up', () => {
     const lab = inSwitchover('synchronizing');
     lab.take();
     step(lab.state, { kind: 'probed', server: S(6), result: reportOf('replica') }, lab.now + 5000);
@@ -62,14 +62,14 @@ describe('a pause of the monitor', () => {
     expect(lab.wanted('follow')).to.deep.equal([]);
   });
 
-  it('keeps a monitor from leading for at most a second, even if its disk was stalled for long', () => {
+  it('keeps a monitor from leading for at most a second, even after a long disk stall', () => {
     const lab = Lab.healthy();
     Object.assign(lab.state.pace, { diskMs: 60_000, writtenAtMs: lab.now });
     tick(lab.state, lab.now + 5000);
     expect(lab.state.standDownUntilMs - lab.now).to.be.within(1, 1000);
   });
 
-  it('is not counted as time that the disk needed', () => {
+  it('is not counted as disk latency', () => {
     const lab = Lab.healthy();
     persistRecord(lab.state);
     tick(lab.state, lab.now + 20);
@@ -84,7 +84,7 @@ describe('a pause of the monitor', () => {
     expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(true);
   });
 
-  it('a clock that goes back does not set the time of the core back', () => {
+  it("a clock that goes backwards does not set the core's time back", () => {
     const lab = Lab.healthy();
     const { now } = lab;
     step(lab.state, { kind: 'connectionLost', server: S(5) }, now - 1000);

@@ -40,7 +40,7 @@ const GROUP_STATE = {
 const word = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
 
 /** Values that no correct peer or server sends. */
-const STRANGE = [
+const INVALID = [
   '',
   ' ',
   'x',
@@ -65,7 +65,7 @@ const STRANGE = [
   {},
 ];
 
-describe('values that the core gets from outside', () => {
+describe('values that the core receives from outside', () => {
   const config = smallGroup({ self: SELF, servers: [MASTER], voters: [SELF, PEER] });
   let state: State;
 
@@ -96,16 +96,16 @@ describe('values that the core gets from outside', () => {
     );
   };
 
-  it('can be saved and read again, whatever a peer sends in one field of a group state', () => {
+  it('can be saved and read back, whatever a peer sends in one field of a group state', () => {
     let kept = 0;
     for (const message of [
       { kind: 'write', epoch: 3, groupState: GROUP_STATE },
       { kind: 'groupState', groupState: GROUP_STATE },
       { kind: 'voteRequest', epoch: 4, purpose: 'failover', groupState: GROUP_STATE },
     ]) {
-      for (const strange of eachDamaged(message)) {
+      for (const damaged of eachDamaged(message)) {
         state = create(config, { seed: 1, now: 0, record: EMPTY_RECORD });
-        const { records } = take(decoded([{ g: 'g', m: strange }]));
+        const { records } = take(decoded([{ g: 'g', m: damaged }]));
         kept += records.length;
         expectReadable(records);
       }
@@ -113,8 +113,8 @@ describe('values that the core gets from outside', () => {
     expect(kept).to.be.above(10);
   });
 
-  it('can be saved and read again, also by every peer, whatever a server reports about its replicas', () => {
-    const replicas = STRANGE.map((value, place) => `slave${place}:ip=${word(value)},port=7000,state=online`);
+  it('can be saved and read back, by every peer too, whatever a server reports about its replicas', () => {
+    const replicas = INVALID.map((value, place) => `slave${place}:ip=${word(value)},port=7000,state=online`);
     const good = 'slave99:ip=10.0.0.7,port=6379,state=online';
     const lines = ['role:master', `master_replid:${ID}`, 'master_repl_offset:5', ...replicas, good];
     const report = reportOf(parseInfo(lines.join('\r\n')), { instance: 'run', priority: 100 });
@@ -131,12 +131,12 @@ describe('values that the core gets from outside', () => {
   });
 });
 
-/** One copy of the message for each of its values and each strange value, with that value replaced. */
+/** One copy of the message for each combination of a field and an invalid value. */
 function eachDamaged(message: object): unknown[] {
   const text = JSON.stringify(message);
   const places = pathsIn(message).filter((path) => path.at(-1) !== 'kind');
   return places.flatMap((path) =>
-    STRANGE.map((value) => {
+    INVALID.map((value) => {
       const copy = JSON.parse(text) as Branch;
       const holder = path.slice(0, -1).reduce((branch, key) => branch[key] as Branch, copy);
       holder[path.at(-1) ?? ''] = value;

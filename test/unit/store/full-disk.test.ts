@@ -18,7 +18,7 @@ const recordsOf = (promised: number, groups = 1): ReadonlyMap<string, DurableRec
   );
 };
 
-describe('the store on a real disk that fails', () => {
+describe('the store on a real, failing disk', () => {
   let disk = '';
   const mount = (...options: string[]) => execFileSync('mount', [...options, disk], { stdio: 'pipe' });
 

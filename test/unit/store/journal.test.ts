@@ -93,7 +93,7 @@ describe('the journal of the store', () => {
     expect(error.message).to.contain(`journal ${journal()} has a corrupt entry`);
   });
 
-  it('starts again from the beginning when it is full, after everything is in the state file', async () => {
+  it('wraps around when it is full, once everything is in the state file', async () => {
     const store = await open();
     const large = (each: number) => new Map(Array.from({ length: 500 }, (_, place) => [`${place}`, record(each)]));
     for (let each = 1; each <= 10; each += 1) await store.write(new Map([...large(each), ...recordsOf(each)]));

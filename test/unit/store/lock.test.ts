@@ -39,7 +39,7 @@ describe('acquireLock', () => {
     expect(readdirSync(directory)).to.deep.equal([]);
   });
 
-  it('is refused while a running process has it, and the error names that process', async () => {
+  it('is refused while a running process holds it, and the error names that process', async () => {
     writeFileSync(file(), `${JSON.stringify(await identify(otherPid))}\n`);
     const error = await refusal();
     expect(error).to.include({ code: 'E_STATE_LOCKED' });
@@ -63,7 +63,7 @@ describe('acquireLock', () => {
     await (await acquire())?.release();
   });
 
-  it('is taken over if its content has no valid process', async () => {
+  it('is taken over if it does not name a valid process', async () => {
     for (const content of ['', '{"pid":', `{"pid":${otherPid}}`, 'x'.repeat(4000)]) {
       writeFileSync(file(), content);
       await (await acquire())?.release();
@@ -71,7 +71,7 @@ describe('acquireLock', () => {
     expect(readdirSync(directory)).to.deep.equal([]);
   });
 
-  it('goes to only one of several processes that take over an old lock at the same time', async () => {
+  it('is granted to only one of several processes that take over a stale lock concurrently', async () => {
     writeFileSync(file(), '{"pid":999999999,"started":"x"}\n');
     const outcomes = await Promise.allSettled([acquire(), acquire(), acquire()]);
     expect(outcomes.filter(({ status }) => status === 'fulfilled')).to.have.length(1);

@@ -72,13 +72,13 @@ describe('openStore', () => {
     expect(second.records.get('telemetry')).to.deep.equal(record(7));
   });
 
-  it('makes the file unreadable for other users', async () => {
+  it('makes the file unreadable to other users', async () => {
     await (await open()).write(recordsOf(1));
     expect(statSync(file()).mode & 0o777).to.equal(0o600);
     expect(readdirSync(directory).sort()).to.deep.equal(['lock', 'state.json']);
   });
 
-  it('creates a missing directory at the first write, only for its own user', async () => {
+  it('creates a missing directory on the first write, accessible only to its own user', async () => {
     const path = join(directory, 'a', 'b');
     const store = await open({ file: join(path, 'state.json'), lockFile: join(path, 'lock') });
     expect(existsSync(path)).to.equal(false);
@@ -227,7 +227,7 @@ describe('openStore', () => {
 
   // Root may write everywhere. For root, full-disk.test.ts tests a read-only disk.
   if (process.getuid?.() !== 0) {
-    it('refuses a directory without write permission, also at the first write', async () => {
+    it('refuses a directory without write permission, including on the first write', async () => {
       chmodSync(directory, 0o500);
       const store = await open();
       expect((await refusal(store.write(recordsOf(1)))).code).to.equal('E_STATE_WRITE');

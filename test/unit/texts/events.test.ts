@@ -12,18 +12,18 @@ describe('the explanation of an event', () => {
   const removed = (atUnixMs: number) =>
     eventDetail({ kind: 'hostRemoved', monitor: arbiter.monitor, removal: { ...arbiter, atUnixMs } });
 
-  it('says when an arbiter was removed, and how to add it again', () => {
+  it('reports that an arbiter was removed, and how to add it again', () => {
     expect(removed(Date.UTC(2028, 1, 29, 23, 59, 59, 999))).to.equal(
       'This host was removed from group telemetry at 2028-02-29T23:59:59Z: it does not vote. ' +
         'To add it again, on a member: ts add arbiter fd00::7',
     );
   });
 
-  it('shows a time outside the calendar as the last possible date', () => {
+  it('clamps an out-of-range time to the last possible date', () => {
     expect(removed(1e300)).to.include('at +275760-09-13T00:00:00Z:');
   });
 
-  it('is missing if the name of the event is enough', () => {
+  it('is omitted if the name of the event is enough', () => {
     expect(eventDetail({ kind: 'monitorResumed' })).to.equal(undefined);
   });
 });
@@ -46,19 +46,19 @@ function groupWith(lagBytes: number | null, isOdown: boolean) {
 }
 
 describe('the remark on an event', () => {
-  it('says why no replica can be promoted', () => {
+  it('explains why no replica can be promoted', () => {
     const remark = remarkOn({ kind: 'noSuccessor', ...circumstances }, groupWith(0, true));
     expect(remark?.text).to.equal(': 10.0.0.6:6379 (its priority is 0)');
   });
 
-  it('says how much is lost in a failover', () => {
+  it('states how much is lost in a failover', () => {
     expect(remarkOn(promotion, groupWith(6_100_000, true))).to.deep.equal({
       text: ', which is missing 6.1 MB of writes',
       data: { missing_bytes: 6_100_000 },
     });
   });
 
-  it('has the number that the operator accepted', () => {
+  it('includes the loss that the operator accepted', () => {
     const behind: ServerOutlook = {
       server: S(6),
       kind: 'excluded',
@@ -70,7 +70,7 @@ describe('the remark on an event', () => {
     expect(remarkOn(promotion, group)?.data).to.deep.equal({ missing_bytes: 7_000_000 });
   });
 
-  it('is missing where nothing is lost', () => {
+  it('is omitted if nothing is lost', () => {
     expect(remarkOn(promotion, groupWith(0, true))).to.equal(null);
     expect(remarkOn(promotion, groupWith(null, true))).to.equal(null);
     expect(remarkOn(promotion, groupWith(500, false))).to.equal(null);

@@ -9,7 +9,7 @@ const replicas: readonly ReplicaEligibility[] = [
   { server: S(6), unfit: 'too-far-behind' },
   { server: S(7), unfit: 'priority-0' },
 ];
-const prospects: readonly ServerOutlook[] = [
+const outlooks: readonly ServerOutlook[] = [
   { server: S(5), kind: 'isMaster' },
   { server: S(6), kind: 'excluded', unfit: 'too-far-behind', missingBytes: 6_100_000, allowedBytes: 0 },
   { server: S(7), kind: 'excluded', unfit: 'priority-0' },
@@ -28,10 +28,10 @@ describe('why no replica can be promoted', () => {
     const reasons =
       'no replica can be promoted: 10.0.0.6:6379 (it is missing 6.1 MB of writes, and max_lag allows 0 B), 10.0.0.7:6379 (its priority is 0)';
     const accept = 'accept the loss of 6.1 MB with: ts failover --accept-loss 6100000';
-    expect(noteText(note, prospects)).to.equal(
+    expect(noteText(note, outlooks)).to.equal(
       `The master 10.0.0.5:6379 is down and ${reasons}. Restart the master, or ${accept}.`,
     );
-    expect(answerOf({ kind: 'noReplica', replicas }, prospects).text).to.equal(
+    expect(answerOf({ kind: 'noReplica', replicas }, outlooks).text).to.equal(
       `${reasons}; to promote one anyway, ${accept}`,
     );
   });

@@ -4,7 +4,7 @@ import { lossText, prospectText, previewText } from '../../../src/texts/forecast
 import { inTimeZone } from '../../kit/time-zone.js';
 import { M, S } from '../../kit/worlds/lab.js';
 
-const PROSPECTS: readonly (readonly [string, ServerOutlook])[] = [
+const OUTLOOKS: readonly (readonly [string, ServerOutlook])[] = [
   ['is the master', { server: S(5), kind: 'isMaster' }],
   ['would take over', { server: S(6), kind: 'successor', rank: 1 }],
   ['is number 2 in line', { server: S(6), kind: 'successor', rank: 2 }],
@@ -59,8 +59,8 @@ const LOSSES: readonly (readonly [string, HostLoss])[] = [
 ];
 
 describe('the forecast text', () => {
-  for (const [text, prospect] of PROSPECTS)
-    it(`of a server: ${text}`, () => expect(prospectText(prospect)).to.equal(text));
+  for (const [text, outlook] of OUTLOOKS)
+    it(`of a server: ${text}`, () => expect(prospectText(outlook)).to.equal(text));
   for (const [text, loss] of LOSSES) {
     it(`of the loss of a host: ${text}`, () => expect(inTimeZone('UTC', () => lossText(loss))).to.equal(text));
   }

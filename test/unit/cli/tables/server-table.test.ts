@@ -7,7 +7,7 @@ import { NOW_UNIX_MS, sampleSnapshot, sampleServer } from '../../../kit/monitor/
 const ids = (...hosts: string[]) => hosts.map((host) => serverId(`${host}:6379`));
 const documentOf = (changes: Partial<GroupSnapshot>) =>
   groupDocument({ snapshot: sampleSnapshot(changes), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
-const doubt = (reason: string): Note => ({ kind: 'virtualAddressWarning', host: '10.0.0.5', reason });
+const warning = (reason: string): Note => ({ kind: 'virtualAddressWarning', host: '10.0.0.5', reason });
 const tableOf = (changes: Partial<GroupSnapshot>) => renderServerTable(documentOf(changes));
 
 /** The table with one server, which has this status. */
@@ -22,7 +22,7 @@ function tableWith(text: string): string {
 /** The four sample tables of the product, and the states that they show. */
 const SAMPLES: readonly (readonly [string, Partial<GroupSnapshot>, string])[] = [
   [
-    'after the setup, with the replicas in another order than the rows',
+    'after setup, with the replicas ordered differently from the rows',
     { order: ids('10.0.0.5', '10.0.0.7', '10.0.0.6'), sinceUnixMs: NOW_UNIX_MS - 55_000 },
     `
 Server    Role     Master    Replicas            Status    Last Changed
@@ -69,7 +69,7 @@ Server    Role     Master    Replicas            Status    Last Changed
 `,
   ],
   [
-    'before the first table',
+    'before the first group state',
     {
       order: ids('10.0.0.5'),
       master: null,
@@ -92,7 +92,7 @@ Server    Role    Master    Replicas    Status    Last Changed
 `,
   ],
   [
-    'with several servers on one host, by port',
+    'with several servers on one host, sorted by port',
     { order: ['127.0.0.1:16379', '127.0.0.1:6379'].map(serverId) },
     `
 Server           Role     Master           Replicas        Status    Last Changed
@@ -102,7 +102,7 @@ Server           Role     Master           Replicas        Status    Last Change
 `,
   ],
   [
-    'with addresses of different length, by number',
+    'with addresses of different lengths, sorted numerically',
     { order: ids('10.0.0.10', '9.255.0.1') },
     `
 Server     Role     Master     Replicas    Status    Last Changed
@@ -113,7 +113,7 @@ Server     Role     Master     Replicas    Status    Last Changed
   ],
   [
     'with notes below',
-    { order: ids('10.0.0.5'), notes: [doubt('eth0 is down'), doubt('eth1 is down')] },
+    { order: ids('10.0.0.5'), notes: [warning('eth0 is down'), warning('eth1 is down')] },
     `
 Server    Role    Master    Replicas    Status    Last Changed
 --------  ------  --------  ----------  --------  --------------
@@ -125,9 +125,9 @@ On 10.0.0.5 eth1 is down.
   ],
 ];
 
-describe('the table of servers', () => {
+describe('the server table', () => {
   for (const [situation, changes, expected] of SAMPLES) {
-    it(`is exact ${situation}`, () => {
+    it(`is rendered exactly ${situation}`, () => {
       expect(`\n${tableOf(changes)}`).to.equal(expected);
     });
   }
@@ -136,14 +136,14 @@ describe('the table of servers', () => {
     expect(tableOf({})).not.to.match(/ $/m);
   });
 
-  it('measures wide characters by the cells that they take', () => {
+  it('measures wide characters by their display width', () => {
     const lines = tableWith('停止中です').split('\n');
     expect(lines[1]).to.equal('--------  ------  --------  ------------------  ----------  --------------');
   });
 
   it('removes control characters, so that other programs cannot control the terminal', () => {
     expect(tableWith('bad\u001B[2J')).to.include('bad?[2J');
-    expect(tableOf({ notes: [doubt('a\u0007\nb')] })).to.include('\nOn 10.0.0.5 a??b.\n');
+    expect(tableOf({ notes: [warning('a\u0007\nb')] })).to.include('\nOn 10.0.0.5 a??b.\n');
   });
 
   it('shows the name of each group when there are several', () => {

@@ -34,13 +34,13 @@ Server    Role     Master    Replicas            Status             Last Changed
     expect(tableWith('degraded').split('\n')).to.have.length(7);
   });
 
-  it('never cuts off a word that does not fit', () => {
+  it('never truncates a word that does not fit', () => {
     expect(renderTextTable(['One', 'Two'], [['a-long-word', 'b']], { width: 10 })).to.equal(
       'One:  a-long-word\nTwo:  b\n',
     );
   });
 
-  it('has a line for each cell if words are too long for columns', () => {
+  it('prints one line per cell if the words are too long for columns', () => {
     const rows = [
       ['2001:db8::1', 'degraded, no further'],
       ['2001:db8::2', 'ok'],
@@ -61,7 +61,7 @@ Status:  ok
     [120, { COLUMNS: '' }, 120],
     [0, {}, Number.POSITIVE_INFINITY],
   ] as const) {
-    it(`has ${expected} cells with ${columns} columns and ${JSON.stringify(env)}`, () => {
+    it(`is ${expected} cells wide with ${columns} columns and ${JSON.stringify(env)}`, () => {
       const sink = { write: () => true, columns };
       expect(widthOf({ stdout: sink, stderr: sink, env })).to.equal(expected);
     });

@@ -21,7 +21,7 @@ const unaware = (host: string): VirtualAddressesDocument => ({ ...answerOf(host)
 
 const here = { is_assigned: true, held_seconds: 50, lifetime_seconds: 3 };
 
-describe('the table of virtual addresses', () => {
+describe('the virtual address table', () => {
   it('has one row per address, with every host that confirms it', () => {
     const views = viewsOf([answerOf('10.0.0.5', here), answerOf('10.0.0.6'), answerOf('10.0.0.7')]);
     expect(views[0]).to.include({ is_ok: true });
@@ -51,7 +51,7 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
       '3 hosts hold it: 10.0.0.5, 10.0.0.6 and 10.0.0.7',
     ],
     [
-      'a host with a server has another configuration',
+      'a host with a server has a different configuration',
       [unaware('10.0.0.6'), answerOf('10.0.0.5', here)],
       [],
       '! 10.0.0.100/32: 10.0.0.6 is not configured for it: add the same virtual_addresses to its quorate.yaml',
@@ -74,7 +74,7 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
     });
   }
 
-  it('is complete although the host that responds first has no server and knows no address', () => {
+  it('is complete even if the first host to respond has no server and knows of no address', () => {
     const views = viewsOf([unaware('10.0.0.1'), answerOf('10.0.0.5', here)]);
     expect(views).to.have.length(1);
     expect(views[0]).to.deep.include({ group: 'telemetry', is_at: ['10.0.0.5'], is_ok: true });

@@ -70,7 +70,7 @@ describe('in a terminal with 80 columns', () => {
     ['virtual addresses', renderVirtualAddressTable([ADDRESS], style)],
     ['views of a server', renderServerDetail(group, group.servers[0]!, style)],
   ] as const) {
-    it(`the table of ${name} fits, with whole addresses`, () => {
+    it(`the table of ${name} fits without truncating addresses`, () => {
       expect(table.split('\n').filter((line) => stringWidth(line) > 80)).to.deep.equal([]);
       expect(table).to.match(/192\.168\.100\.101\b/);
     });

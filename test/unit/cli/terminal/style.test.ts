@@ -3,7 +3,7 @@ import { startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
 import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { ts } from '../ts-bed.js';
 
-describe('colours of ts', () => {
+describe('colors in ts', () => {
   let bed: HttpBed;
   before(async () => {
     bed = await startHttpBed();
@@ -22,19 +22,19 @@ describe('colours of ts', () => {
   for (const [where, isTTY, env, argv, hasColor] of [
     ['in a terminal', true, {}, [], true],
     ['in a terminal with NO_COLOR', true, { NO_COLOR: '1' }, [], false],
-    ['in a terminal that knows none', true, { TERM: 'dumb' }, [], false],
+    ['in a terminal without color support', true, { TERM: 'dumb' }, [], false],
     ['with --color never', true, {}, ['--color', 'never'], false],
     ['in a pipe', false, {}, [], false],
     ['in a pipe with --color always', false, { NO_COLOR: '1' }, ['--color', 'always'], true],
   ] as const) {
-    it(`are ${hasColor ? 'there' : 'left out'} ${where}`, async () => {
+    it(`are ${hasColor ? 'enabled' : 'disabled'} ${where}`, async () => {
       const text = await shown(isTTY, env, argv);
       expect(text).to.include(hasColor ? '\u001B[31mno-quorum\u001B[39m' : '  no-quorum  ');
       expect(text.includes('\u001B')).to.equal(hasColor);
     });
   }
 
-  it('cannot have another name', async () => {
+  it('reject an unknown value of --color', async () => {
     const { exitCode, stderr } = await ts(['show', 'group', '--color', 'red']);
     expect([exitCode, stderr.split('\n')[0]]).to.deep.equal([
       64,

@@ -31,7 +31,7 @@ describe('the keys of ts watch', () => {
     [['m', 'n', 'x'], { message: '' }],
     [['g'], { page: { kind: 'table' }, message: '10.0.0.5 has nothing to discard.' }],
   ] as const) {
-    it(`${keys.join(', ')} makes ${JSON.stringify(changed)}`, () => {
+    it(`${keys.join(', ')} results in ${JSON.stringify(changed)}`, () => {
       expect(press(state, ...keys)).to.deep.include(changed);
     });
   }
@@ -40,7 +40,7 @@ describe('the keys of ts watch', () => {
     [['m'], 'ts switchover --group telemetry'],
     [['down', 'down', 'm'], 'ts switchover 10.0.0.7 --group telemetry'],
   ] as const) {
-    it(`${keys.join(', ')} and a yes run ${command}`, () => {
+    it(`${keys.join(', ')} and a confirmation run ${command}`, () => {
       expect(confirm(state, ...keys).running?.command).to.equal(command);
     });
   }
@@ -53,7 +53,7 @@ describe('the keys of ts watch', () => {
     expect(confirm(watching({ notes: [paused] }), 'p').running?.command).to.equal('ts resume --group telemetry');
   });
 
-  it('accept no yes before the operator can read what would happen', () => {
+  it('accept no confirmation before the operator can read the preview', () => {
     const { running, page } = press(state, 'm', 'y');
     expect([running, page.kind]).to.deep.equal([null, 'action']);
   });
@@ -71,7 +71,7 @@ describe('the keys of ts watch', () => {
     expect(confirm(busy, 'down', 'm').running).to.equal(busy.running);
   });
 
-  it('show a group as soon as its response comes, and no late response about another', () => {
+  it('show a group as soon as its response arrives, and ignore late responses about other groups', () => {
     const switched = press(state, 'tab');
     expect(applySnapshot(switched, seenGroups({})).snapshot).to.equal(state.snapshot);
     expect(applySnapshot(switched, seenGroups({ group: 'billing' })).snapshot.group.group).to.equal('billing');

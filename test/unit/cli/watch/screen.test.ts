@@ -19,7 +19,7 @@ function drawn(state: WatchState, options: Partial<ScreenOptions> = {}): string 
 }
 
 /** A group whose master has this status, and a note. */
-function troubled(status: Status): Partial<GroupSnapshot> {
+function withMasterStatus(status: Status): Partial<GroupSnapshot> {
   const [master, ...replicas] = ['10.0.0.5:6379', '10.0.0.6:6379', '10.0.0.7:6379'].map(serverId);
   return {
     servers: [
@@ -30,10 +30,10 @@ function troubled(status: Status): Partial<GroupSnapshot> {
   };
 }
 
-const DEGRADED = troubled({ kind: 'degraded' });
+const DEGRADED = withMasterStatus({ kind: 'degraded' });
 
 describe('the screen of ts watch', () => {
-  it('has every column with 80x24, and the other groups that are unhealthy', () => {
+  it('shows every column at 80x24, and the other unhealthy groups', () => {
     expect(drawn(watching({}, { group: 'billing', hasQuorum: false }, { group: 'mail' }))).to.equal(`
 telemetry: ok   billing: no-quorum
 From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
@@ -48,7 +48,7 @@ q quit  ? help  Enter details  m move master  p pause failovers  Tab group
 `);
   });
 
-  it('does without other columns before it wraps a status', () => {
+  it('drops other columns before it wraps a status', () => {
     expect(drawn(watching(DEGRADED))).to.equal(`
 telemetry: degraded
 From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
@@ -65,7 +65,7 @@ q quit  ? help  Enter details  m move master  p pause failovers  Tab group
 `);
   });
 
-  it('has all of it with 120x40', () => {
+  it('shows everything at 120x40', () => {
     expect(drawn(watching(DEGRADED), { width: 120, height: 40 })).to.equal(`
 telemetry: degraded
 From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
@@ -82,7 +82,7 @@ q quit  ? help  Enter details  m move master  p pause failovers  Tab group  g di
 `);
   });
 
-  it('has the essential with 40x15', () => {
+  it('shows the essentials at 40x15', () => {
     expect(drawn(watching(DEGRADED), { width: 40, height: 15 })).to.equal(`
 telemetry: degraded
 From 10.0.0.5:8379, 0s ago. Lease: off.
@@ -102,7 +102,7 @@ q quit  ? help  Enter details
 `);
   });
 
-  it('reports that there is more below, and scrolls to what is selected', () => {
+  it('indicates that there is more below, and scrolls to the selection', () => {
     const small = { width: 40, height: 11 };
     const state = watching(DEGRADED);
     expect(drawn(state, small)).to.match(/\n {2}10\.0\.0\.6 .*\nDown more {2}q quit .*\n$/);
@@ -110,7 +110,7 @@ q quit  ? help  Enter details
     expect(drawn(atNote, small)).to.match(/\n\n> On 10\.0\.0\.5 eth0 is down\.\nq quit .*\n$/);
   });
 
-  it('has the last changes below the notes', () => {
+  it('shows the latest changes below the notes', () => {
     const at = '2027-01-15T08:00:00.000Z';
     const change = { id: '1', at, event: 'master-changed', text: '10.0.0.5 is the master now.', details: [] };
     const state = watching(DEGRADED);
@@ -119,7 +119,7 @@ q quit  ? help  Enter details
     expect(text).to.include(`\n\n  On 10.0.0.5 eth0 is down.\n\n${line}\n${line}\n`);
   });
 
-  it('has as many changes as fit', () => {
+  it('shows as many changes as fit', () => {
     const at = '2027-01-15T08:00:00.000Z';
     const state = watching({});
     const history = Array.from({ length: 50 }, (_, place) => ({
@@ -153,7 +153,7 @@ y confirm  other keys: cancel
 `);
   });
 
-  it('never scrolls further than to the end of a page', () => {
+  it('never scrolls past the end of a page', () => {
     const keys = ['?', ...Array.from({ length: 50 }, () => 'down')];
     expect(drawn(keys.reduce(pressKey, watching({})), { width: 40, height: 9 })).to.equal(`
 telemetry: ok
@@ -168,7 +168,7 @@ other keys: back
 `);
   });
 
-  it('shows all about a server as ts show server ADDRESS does', () => {
+  it('shows the same server details as ts show server ADDRESS', () => {
     const text = drawn(['down', 'return'].reduce(pressKey, watching({})));
     expect(text).to.match(/\n\nServer: +10\.0\.0\.6\nGroup: +telemetry\n/);
     expect(text).to.match(/\n10\.0\.0\.7:26379 +ok +no +replica +0s\nother keys: back\n$/);
@@ -177,13 +177,13 @@ other keys: back
   for (const [situation, changes, options, expected] of [
     ['is frozen', { isFrozen: true }, { ageMs: 61_000 }, 'FROZEN: data is 1m:01s old.'],
     [
-      'has no answer yet',
+      'is still waiting for a response',
       {},
       { ageMs: 3000, isLate: true },
       'STALE: data is 3s old; 10.0.0.5:8379 has not responded yet.',
     ],
     [
-      'has no answer',
+      'gets no response',
       { failure: 'no monitor responded:\n  it' },
       {},
       'STALE: data is 0s old; no monitor responded:\n  it',
@@ -194,13 +194,13 @@ other keys: back
     });
   }
 
-  it('uses colours when they are enabled', () => {
-    const text = drawn(watching(troubled({ kind: 'noQuorum' })), { hasColor: true });
+  it('uses colors when they are enabled', () => {
+    const text = drawn(watching(withMasterStatus({ kind: 'noQuorum' })), { hasColor: true });
     expect(text).to.include('telemetry: \u001B[33mdegraded\u001B[39m\n');
     expect(text).to.include('  \u001B[31mno quorum\u001B[39m  ');
   });
 
-  it('does not let other programs steer the terminal', () => {
+  it('does not let other programs control the terminal', () => {
     const notes = [{ kind: 'virtualAddressWarning', host: '10.0.0.5', reason: 'bad\u001B[2J' }] as const;
     expect(drawn(watching({ notes }))).to.include('On 10.0.0.5 bad?[2J.');
   });

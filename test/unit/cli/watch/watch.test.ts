@@ -10,7 +10,7 @@ import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { ts, type TsResult } from '../ts-bed.js';
 
-/** A terminal in memory, with what stands on it. */
+/** An in-memory terminal and its screen contents. */
 function createTerminal() {
   const modes: boolean[] = [];
   const input = Object.assign(new PassThrough(), { setRawMode: (isRaw: boolean) => modes.push(isRaw) });
@@ -48,7 +48,7 @@ describe('ts watch', () => {
     return result;
   }
 
-  it('shows what has changed since', async () => {
+  it('shows changes as they occur', async () => {
     const result = await whileWatching(async ({ screen }) => {
       beds[0]!.supervisor.snapshots = [sampleSnapshot({ hasQuorum: false })];
       await waitFor('the new state', () => screen().includes('telemetry: no-quorum'));
@@ -74,7 +74,7 @@ describe('ts watch', () => {
   });
 
   /** Starts a switchover and waits for its preview. */
-  async function askToMove({ type, screen }: ReturnType<typeof createTerminal>): Promise<void> {
+  async function startSwitchover({ type, screen }: ReturnType<typeof createTerminal>): Promise<void> {
     const [master, former] = ['10.0.0.6:6379', '10.0.0.5:6379'].map(serverId);
     beds[0]!.supervisor.preview = () => ({ kind: 'switchover', master: master!, former: former!, timeoutMs: 5000 });
     type('m');
@@ -84,7 +84,7 @@ describe('ts watch', () => {
 
   it('previews a change, applies it once confirmed, and shows the result', async () => {
     await whileWatching(async (terminal) => {
-      await askToMove(terminal);
+      await startSwitchover(terminal);
       terminal.type('y');
       await waitFor('the answer', () => terminal.screen().includes('the order is set'));
       expect(beds[0]!.supervisor.requests).to.deep.equal([
@@ -96,7 +96,7 @@ describe('ts watch', () => {
   it('shows why a change was refused', async () => {
     await whileWatching(async (terminal) => {
       beds[0]!.supervisor.answer = { isDone: false, code: 'E_BUSY', text: 'another change is under way' };
-      await askToMove(terminal);
+      await startSwitchover(terminal);
       terminal.type('y');
       await waitFor('the refusal', () => terminal.screen().includes('another change is under way [E_BUSY]'));
     });
@@ -105,21 +105,21 @@ describe('ts watch', () => {
   it('reports that a change may still complete if the operator quits early', async () => {
     const { stderr } = await whileWatching(async (terminal) => {
       beds[0]!.supervisor.answer = new Promise(() => undefined);
-      await askToMove(terminal);
+      await startSwitchover(terminal);
       terminal.type('y');
       await waitFor('the request', () => beds[0]!.supervisor.requests.length > 0);
     });
     expect(stderr).to.equal('ts: interrupted, but the monitors may still complete the change: see ts show server\n');
   });
 
-  it('draws anew when the terminal gets another size', async () => {
+  it('redraws when the terminal is resized', async () => {
     await whileWatching(async ({ screen, output }) => {
       Object.assign(output, { columns: 40 }).emit('resize');
       await waitFor('the narrow screen', () => screen().endsWith('Enter details'));
     });
   });
 
-  it('without a terminal names the command to use', async () => {
+  it('suggests another command if there is no terminal', async () => {
     const { exitCode, stderr } = await ts(['watch', ...at], { openTerminal: () => null });
     expect([exitCode, stderr]).to.deep.equal([
       64,

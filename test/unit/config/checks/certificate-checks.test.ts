@@ -35,7 +35,7 @@ describe("the monitor's own certificate", () => {
     ]);
   });
 
-  it('is refused for another address, with another key, and if it cannot be read', () => {
+  it('is refused if it is for another address, does not match the key, or is unreadable', () => {
     expect(look({ address: '10.0.0.6' })[0]).to.equal(
       'is not valid for 10.0.0.6; issue one with subjectAltName=IP:10.0.0.6',
     );

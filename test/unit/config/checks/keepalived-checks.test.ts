@@ -110,7 +110,7 @@ describe('keepalived in the configuration', () => {
     ['a password that is too long', { keepalived: ', password: "123456789"' }, 'not a valid VRRP password'],
     ['a password with a quote', { keepalived: ", password: 'a\"b'" }, 'not a valid VRRP password'],
     [
-      'a password and an interval with parts of a second',
+      'a password and a fractional interval',
       { keepalived: ', password: x, advert_interval: 500ms' },
       'needs an advert_interval in whole seconds (its value is not shown)',
     ],
@@ -123,16 +123,20 @@ describe('keepalived in the configuration', () => {
       },
       'cannot be used with IPv6',
     ],
-    ['an interval between the steps', { keepalived: ', advert_interval: 15ms' }, 'is not an interval that keepalived'],
+    [
+      'an interval that is not a multiple of the resolution',
+      { keepalived: ', advert_interval: 15ms' },
+      'is not an interval that keepalived',
+    ],
     ['a relative path', { keepalived: ', track_file: t.hold' }, 'is not a path that keepalived can read'],
-    ['a path with a blank', { keepalived: ', track_file: "/a b"' }, 'is not a path that keepalived can read'],
+    ['a path that contains a space', { keepalived: ', track_file: "/a b"' }, 'is not a path that keepalived can read'],
     [
       'a mail without a recipient',
       { monitor: ', keepalived: { mail: { to: [ops], from: a@b, server: 10.0.0.1 } }' },
       'is not a mail address',
     ],
     [
-      'a mail timeout with parts of a second',
+      'a fractional mail timeout',
       { monitor: ', keepalived: { mail: { to: [a@b], from: a@b, server: 10.0.0.1, timeout: 1500ms } }' },
       'mail.timeout: has fractional seconds (found "1500ms"); whole seconds, as in 1s or 2s',
     ],

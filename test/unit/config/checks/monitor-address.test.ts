@@ -18,7 +18,7 @@ describe('one configuration for all hosts', () => {
   }
 
   for (const own of HOSTS) {
-    it(`has ${own} as the monitor of the host with that address, and the others as its peers`, () => {
+    it(`selects ${own} as the monitor on the host with that address, and the others as its peers`, () => {
       const config = loadOn([own, '192.0.2.1']);
       const others = HOSTS.filter((host) => host !== own).map((host) => `${host}:26379`);
       expect(config).to.deep.include({ address: own, monitor: `${own}:26379`, peers: others });

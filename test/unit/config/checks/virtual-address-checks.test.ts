@@ -77,7 +77,7 @@ describe('virtual addresses in the configuration', () => {
   }
 
   for (const name of ['', 'a/b', 'a b', '.', '..', 'sixteen-letters-', 'eth0:1']) {
-    it(`are not on an interface called "${name}"`, () => {
+    it(`may not use an interface named "${name}"`, () => {
       expect(problemOf(oneOf('10.0.0.100', name))).to.include('is not an interface name');
     });
   }
@@ -88,14 +88,14 @@ describe('virtual addresses in the configuration', () => {
     );
   });
 
-  it('are allowed only once in all groups, whatever their prefix', () => {
+  it('must be unique across all groups, regardless of prefix', () => {
     const more = `  - name: other\n    engine: redis\n    servers: [10.0.0.5:7000]\n${oneOf('10.0.0.100/24')}`;
     expect(problemOf(oneOf('10.0.0.100/32'), more)).to.include(
       'groups[1].virtual_addresses[0].address: is already listed, at groups[0].virtual_addresses[0].address',
     );
   });
 
-  it('can be moved by commands only if there are commands', () => {
+  it('can be moved by hooks only if the hooks are configured', () => {
     expect(problemOf(`${oneOf('10.0.0.100')}    address_mode: hooks\n`)).to.include('has no commands');
     const hooks = '    address_hooks: { claim: [/c, x], release: [/r], verify: [/v] }\n';
     const config = load(`${oneOf('10.0.0.100')}    address_mode: hooks\n${hooks}`);

@@ -16,7 +16,7 @@ ${lines}`,
     AROUND,
   );
 
-describe('the configuration of a group that is only watched', () => {
+describe('the configuration of a watched group', () => {
   it('has no leases, and allows no program to touch a server', () => {
     const config = load('    down_after: 2s\n    auth: { password: secret }\n');
     expect(config.groups[0]).to.include({ isWatched: true, lease: null, downAfterMs: 2000 });

@@ -18,7 +18,7 @@ function keysOf(value: unknown, path: string): string[] {
   return Object.entries(value).flatMap(([key, inner]) => keysOf(inner, path === '' ? key : `${path}.${key}`));
 }
 
-describe('the description of the configuration', () => {
+describe('the configuration reference', () => {
   const sample = readText('conf/quorate.yaml');
   const allShown = sample.replaceAll(/^(\s*)#(?=[a-z]|- )/gm, '$1');
   let certificates: Certificates;
@@ -36,7 +36,7 @@ describe('the description of the configuration', () => {
   });
   after(() => certificates.remove());
 
-  it('conf/quorate.yaml loads as it is', () => {
+  it('conf/quorate.yaml loads unmodified', () => {
     const config = loadConfig(sample, 'conf/quorate.yaml', context);
     expect(config.peers).to.have.length(2);
     expect(config.groups[0]).to.include({ quorum: null, rebootAfterMs: 50_000, parallelSyncs: 3 });
@@ -71,7 +71,7 @@ describe('the description of the configuration', () => {
     expect(TABLE.exec(page())?.[0]).to.equal(describeConfig());
   });
 
-  it('knows the keys of a mapping', () => {
+  it('lists the keys of a mapping', () => {
     expect(keyNamesUnder('')).to.deep.equal(['monitor', 'notifications', 'groups']);
     expect(keyNamesUnder('groups[].auth')).to.deep.equal(['user', 'password', 'password_file']);
     expect(keyNamesUnder('groups[]')).to.include.members(['name', 'tls', 'failback']);

@@ -34,7 +34,7 @@ describe('a watched web server', () => {
     member = engine.attach(serverId(`${host}:8443`));
   };
 
-  it('is not healthy when it responds only on the connection that it has', async () => {
+  it('is unhealthy if it responds only on an existing connection', async () => {
     await watch(own);
     expect((await member.probe(TIMEOUT_MS)).kind).to.equal('answered');
     web.on('connection', (socket) => socket.destroy());

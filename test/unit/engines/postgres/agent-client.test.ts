@@ -36,7 +36,7 @@ describe('a persistent connection to the agent', () => {
     rmSync(dir, { recursive: true });
   });
 
-  it('serves one command after the other', async () => {
+  it('serves commands sequentially', async () => {
     for (let n = 0; n < 3; n++) expect(await link.send(COMMAND, 5000)).to.deep.equal({ kind: 'done' });
     expect(sockets).to.have.length(1);
   });
@@ -53,12 +53,12 @@ describe('a persistent connection to the agent', () => {
     for (let n = 0; n < 3; n++) expect(await link.send(COMMAND, 5000)).to.deep.equal({ kind: 'done' });
   });
 
-  it('is not opened again after it was closed', async () => {
+  it('is not reopened after it is closed', async () => {
     link.close();
     expect(await link.send(COMMAND, 5000)).to.include({ kind: 'absent' });
   });
 
-  it('detects that the agent has exited, and finds the next one', async () => {
+  it('detects that the agent has exited, and connects to its replacement', async () => {
     onCommand = (socket) => socket.destroy();
     expect(await link.send(COMMAND, 5000)).to.include({ kind: 'absent' });
     onCommand = (socket) => socket.write(DONE);

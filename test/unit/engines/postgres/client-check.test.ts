@@ -7,7 +7,7 @@ const HEALTHY = { is_read_only: false, are_databases_read_only: false, xid_age: 
 describe('a primary to which a client can log in', () => {
   for (const [what, now, before, word] of [
     ['is idle', {}, {}, undefined],
-    ['waits for WAL that advances', { awaited_lsn: '0/2' }, { awaited_lsn: '0/1' }, undefined],
+    ['is waiting for WAL that is advancing', { awaited_lsn: '0/2' }, { awaited_lsn: '0/1' }, undefined],
     ['waits for the same WAL as at the last check', { awaited_lsn: '0/1' }, { awaited_lsn: '0/1' }, 'writes stalled'],
     ['has no transaction IDs left', { xid_age: 2_144_483_647 }, {}, 'wraparound'],
   ] as const) {

@@ -5,7 +5,7 @@ import { hasRules, isHbaFenced, rulesOf, writeHba } from '../../../../src/engine
 import { P, sampleSite, settingsOf, useSites } from './kit.js';
 
 describe('the rules for pg_hba.conf', () => {
-  it('let the agent and each member in, before the fence', () => {
+  it('admit the agent and each member ahead of the fence', () => {
     const site = sampleSite({ settings: settingsOf({ allow_from: ['10.1.0.0/16'] }) });
     expect(rulesOf(site, ['[fd00::2]:5432', P(1), '10.0.0.1:26379'])).to.deep.equal([
       'local postgres "postgres" peer',
@@ -20,13 +20,13 @@ describe('the rules for pg_hba.conf', () => {
     ]);
   });
 
-  it('demand TLS if the group has it', () => {
+  it('require TLS if the group uses it', () => {
     const login = { user: 'all', password: '', tls: { ca: null, cert: null, key: null, isVerified: true } };
     expect(rulesOf(sampleSite({ login }), [P(1)])[1]).to.match(/^hostssl postgres,replication "all" /);
   });
 
   for (const network of ['10.0.0.0/33', '10.0.0/24', 'fd00::/129', 'abc/1', '10.0.0.1', '0.0.0.0/0 trust']) {
-    it(`never get ${network}, with which the server would not start`, () => {
+    it(`never include ${network}, which would prevent the server from starting`, () => {
       expect(() => settingsOf({ allow_from: [network] })).to.throw('is not a network');
     });
   }
@@ -43,7 +43,7 @@ describe('pg_hba.conf', () => {
     return file;
   };
 
-  it('gets the rules once, before the lines of the operator, which stay byte for byte', () => {
+  it("gets the rules once, above the operator's lines, which are preserved byte for byte", () => {
     const file = fileWith(OWN);
     expect([hasRules(file, rules), writeHba(file, rules, false)]).to.deep.equal([false, true]);
     expect([hasRules(file, rules), writeHba(file, rules, false)]).to.deep.equal([true, false]);
@@ -62,7 +62,7 @@ describe('pg_hba.conf', () => {
     expect([isHbaFenced(file), read(file)]).to.deep.equal([false, open]);
   });
 
-  it('has the fence first again after somebody has put a line above it, and new members replace the old', () => {
+  it('gets the fence moved back to the top if a line was inserted above it, and new members replace the old', () => {
     const file = fileWith(OWN);
     writeHba(file, rules, true);
     writeFileSync(file, `host all all all trust\n${read(file)}`, 'latin1');
@@ -71,7 +71,7 @@ describe('pg_hba.conf', () => {
     expect(read(file)).to.include('10.0.0.2').and.not.include('10.0.0.1');
   });
 
-  it('is not replaced while an editor has emptied it to save it', () => {
+  it('is not replaced while an editor has truncated it during a save', () => {
     const file = fileWith('');
     const editor = openSync(file, 'w');
     expect(() => writeHba(file, rules, false)).to.throw('another process is writing');
@@ -81,7 +81,7 @@ describe('pg_hba.conf', () => {
     expect(read(file)).to.include(OWN);
   });
 
-  it('stays a link if it is one', () => {
+  it('remains a symbolic link if it is one', () => {
     const file = fileWith(OWN);
     symlinkSync(file, `${file}.link`);
     writeHba(`${file}.link`, rules, true);

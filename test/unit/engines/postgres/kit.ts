@@ -10,7 +10,7 @@ import { createManualTimers } from '../../../kit/manual-timers.js';
 /** The server on host 10.0.0.n. */
 export const P = (n: number): ServerId => serverId(`10.0.0.${n}:5432`);
 
-/** The keys below `postgres`, with their defaults. Throws for a wrong value. */
+/** The keys under `postgres`, with their defaults. Throws on an invalid value. */
 export function settingsOf(keys: Readonly<Record<string, unknown>> = {}): PostgresSettings {
   return POSTGRES_KEYS.postgres.parse({ data_dir: '/pg/data', bin_dir: '/pg/bin', ...keys }) as PostgresSettings;
 }

@@ -16,7 +16,7 @@ describe('the report of a PostgreSQL server', () => {
     expect(report({ sync_names: `ANY 1 ("${P(2)}")`, standbys }, 1).acknowledgers).to.deep.equal([P(2), P(3)]);
   });
 
-  it('assures synchronous commits only if they wait now, and never continue alone', () => {
+  it('guarantees synchronous commits only if they currently wait for standbys and never continue alone', () => {
     const sync = { sync_names: 'ANY 1 (a)', standbys: [standbyOf(P(2), { sync_state: 'quorum' })] };
     expect(report(sync, 1)).to.include({ isSyncAssured: true });
     for (const other of [report(sync, 1, false), report(sync), report({}, 1), report({ ...sync, is_standby: true }, 1)])
@@ -34,12 +34,12 @@ describe('the report of a PostgreSQL server', () => {
     ['a primary that names a former master', { conninfo: FOLLOWING.conninfo }, { role: 'master' }],
     ['a standby', FOLLOWING, { role: 'replica', isFenced: null }],
   ] as const) {
-    it(`says ${JSON.stringify(expected)} for ${what}`, () => {
+    it(`reports ${JSON.stringify(expected)} for ${what}`, () => {
       expect(report(facts)).to.deep.include(expected);
     });
   }
 
-  it('calls a standby linked only if its WAL comes from the server that it is told to follow', () => {
+  it('considers a standby linked only if its WAL comes from its configured upstream', () => {
     expect(report(FOLLOWING).upstream).to.deep.include({ master: P(2), isLinked: true, downMs: 0 });
     const turning = report({ ...FOLLOWING, conninfo: 'host=10.0.0.3' });
     expect(turning.upstream).to.deep.include({ master: P(3), isLinked: false, downMs: 700 });
@@ -50,14 +50,14 @@ describe('the report of a PostgreSQL server', () => {
     [{ startup_wait: 'RecoveryPause' }, 'replay paused', { hasBacklog: true }],
     [{ startup_wait: 'RecoveryApplyDelay', has_apply_delay: true }, 'replay delayed', { hasBacklog: true }],
   ] as const) {
-    it(`says "${word}" and ${JSON.stringify(expected)} for a standby that holds back a little WAL`, () => {
+    it(`reports "${word}" and ${JSON.stringify(expected)} for a standby that holds back a little WAL`, () => {
       const found = report({ ...FOLLOWING, received: '0/1000', replayed: '0/F00', ...facts });
       expect(found).to.include(expected);
       expect(found.concerns?.map((concern) => concern.word)).to.deep.equal([word]);
     });
   }
 
-  it('lists only standbys that are servers', () => {
+  it('lists only standbys that are servers of the group', () => {
     expect(report({ standbys: [standbyOf(P(2)), standbyOf('quorate-copy')] }).replicas).to.deep.equal([P(2)]);
   });
 
@@ -69,7 +69,7 @@ describe('the report of a PostgreSQL server', () => {
     expect(report({ sync_names: 'ANY 1 (a)', standbys }, 1)).to.deep.include({ shortage: null, refusal: null });
   });
 
-  it('has no lag in seconds while a standby has replayed all that came', () => {
+  it('reports no time lag while a standby has replayed everything it received', () => {
     const lagOf = (replayed: string) => report({ ...FOLLOWING, received: '0/1000', replayed, replay_age: 60 }).details;
     expect([lagOf('0/1000')?.['lag_seconds'], lagOf('0/F00')?.['lag_seconds']]).to.deep.equal([0, 60]);
   });
@@ -81,7 +81,7 @@ describe('the report of a PostgreSQL server', () => {
     expect(details?.['slots']).to.match(/^a \(idle, retains 256.*b \(lost/);
   });
 
-  it('comes from the notice on its port while it has no data', () => {
+  it('is read from the placeholder on its port while it has no data', () => {
     const output = noDataNotice({ master: P(2), method: 'rewinding', percent: 40 }).toString('latin1');
     expect(noDataReport(P(1), output)).to.deep.include({ role: 'replica', hasData: false, position: null });
     expect(noDataReport(P(1), output)?.upstream).to.deep.include({ copy: { method: 'rewinding', percent: 40 } });
@@ -100,7 +100,7 @@ describe('a standby', () => {
     });
   }
 
-  it('has read its own WAL when it asks for more', () => {
+  it('has replayed its local WAL once it requests more', () => {
     const states = [{}, { received: '0/1' }, { startup_wait: 'RecoveryRetrieveRetryInterval' }];
     expect(states.map((each) => hasReplayedLocalWal(factsOf({ is_standby: true, ...each })))).to.eql([
       false,

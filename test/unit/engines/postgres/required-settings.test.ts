@@ -53,11 +53,11 @@ describe('the missing settings', () => {
     });
   }
 
-  it('put no limit on the slots of others', async () => {
+  it('put no limit on replication slots that belong to others', async () => {
     expect(await missing({ max_slot_wal_keep_size: '-1' }, { hasOtherSlots: true })).to.deep.equal([]);
   });
 
-  it('leave out what the command line sets, because no restart would change it', async () => {
+  it('omit settings from the command line, because a restart would not change them', async () => {
     expect(await missing({ max_wal_senders: '10' }, { source: 'command line' })).to.deep.equal([]);
   });
 });

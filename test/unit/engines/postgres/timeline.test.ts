@@ -28,11 +28,11 @@ describe('an LSN', () => {
 });
 
 describe('the ancestry of a timeline', () => {
-  it('begins at 0 without a history', () => {
+  it('starts at 0 without a history file', () => {
     expect(ancestryOf(1, '')).to.deep.equal([{ number: 1, begin: 0 }]);
   });
 
-  it('has the ancestors of the history file, the nearest first, and skips comments and empty lines', () => {
+  it('lists the ancestors in the history file, nearest first, and skips comments and empty lines', () => {
     expect(ancestryOf(7, '# 9 0/9\n1\t0/100\tno recovery target specified\n\n4\t0/200\tat 5 0/5\n')).to.deep.equal([
       { number: 7, begin: 0x200 },
       { number: 4, begin: 0x100 },
@@ -48,8 +48,8 @@ describe('the position of a PostgreSQL server', () => {
     ['is behind on the same timeline', at(3, '1\t0/100\n2\t0/200', 0x280), 0],
     ['ends at the fork', at(1, '', 0x100), 0],
     ['has continued after the fork', at(1, '', 0x150), 0x50],
-    ['is on a sister timeline', at(4, '1\t0/100\n2\t0/200', 0x210), 0x10],
-    ['is on a twin: the same number from another location', at(3, '1\t0/100\n2\t0/180', 0x190), 0x10],
+    ['is on a sibling timeline', at(4, '1\t0/100\n2\t0/200', 0x210), 0x10],
+    ['is on a timeline with the same number but another starting LSN', at(3, '1\t0/100\n2\t0/180', 0x190), 0x10],
     ['is in another cluster', at(1, '', 0x50, '8'), undefined],
   ] as const) {
     it(`has ${bytes ?? 'no number of'} diverged bytes if it ${what}`, () => {
@@ -57,7 +57,7 @@ describe('the position of a PostgreSQL server', () => {
     });
   }
 
-  it('names only so many ancestors, unless all are wanted', () => {
+  it('limits the number of ancestors, unless all are requested', () => {
     const history = Array.from({ length: 99 }, (_, index) => `${index + 1}\t${lsnOf(100 * (index + 1))}`).join('\n');
     const location = { systemId: '7', ancestry: ancestryOf(100, history), offset: 10_000 };
     expect(positionOf(location).ancestors.length).to.be.below(99);

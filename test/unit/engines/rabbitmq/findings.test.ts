@@ -26,15 +26,15 @@ function viewWith(queue: Partial<Queue>, own: Partial<ClusterView['nodes'][numbe
   };
 }
 
-describe('the findings in a cluster of RabbitMQ', () => {
+describe('the findings for a RabbitMQ cluster', () => {
   const rows: readonly [what: string, queue: Partial<Queue>, found: RegExp, isNeeded: boolean][] = [
     ['a quorum queue on three nodes', QUORUM, /^$/, false],
     ['a quorum queue with two of three', { ...QUORUM, online: ['a', 'b'] }, /stop if one more node fails/, true],
     ['a quorum queue with one of three', { ...QUORUM, online: ['a'] }, /are unavailable/, true],
     ['a classic queue', {}, /stop if one more node fails/, true],
-    ['a queue that need not survive', { name: 'scratch' }, /^$/, false],
+    ['a transient queue', { name: 'scratch' }, /^$/, false],
     ['an exclusive queue', { exclusive: true }, /^$/, false],
-    ['a synchronised mirror', { slave_nodes: ['b'], synchronised_slave_nodes: ['b'] }, /^$/, false],
+    ['a synchronized mirror', { slave_nodes: ['b'], synchronised_slave_nodes: ['b'] }, /^$/, false],
     ['a mirror that is behind', { slave_nodes: ['b'] }, /not synchronised/, true],
   ];
   for (const [what, queue, found, isNeeded] of rows) {

@@ -3,7 +3,7 @@ import { createEventList } from '../../../../src/events/history/event-list.js';
 import { entry } from './entries.js';
 
 describe('the events of a group', () => {
-  it('are in the order of their numbers, whatever the order in which they come', () => {
+  it('are sorted by number, regardless of arrival order', () => {
     const list = createEventList();
     for (const [n, number] of [
       [5, 100],
@@ -15,7 +15,7 @@ describe('the events of a group', () => {
     expect(list.entries().map(({ number }) => number)).to.deep.equal([100, 200, 300]);
   });
 
-  it('have no event twice', () => {
+  it('contain no duplicates', () => {
     const list = createEventList();
     expect([list.add(entry(5, 100)), list.add(entry(5, 100)), list.add(entry(5, 99))]).to.deep.equal([
       true,

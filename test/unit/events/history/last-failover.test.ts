@@ -17,7 +17,7 @@ function ended(number: number, failover: object = {}) {
   return entry(6, number, { event: 'failover-ended', master: '10.0.0.6:6379', data }).event;
 }
 
-describe('the times of the last failover', () => {
+describe('the timings of the last failover', () => {
   it('come from the events of the monitors that did the work', () => {
     const events = [
       entry(7, 1000, { event: 'master-down' }).event,
@@ -37,7 +37,7 @@ describe('the times of the last failover', () => {
     });
   });
 
-  it('have no fencing time, if an operator asked for the failover, or if the loss was another one', () => {
+  it('include no fencing time if an operator requested the failover or the outage was unrelated', () => {
     const down = entry(6, 1100, { event: 'master-down' }).event;
     const data = { request: 'POST /api/v1/groups/g/failover', outcome: 'done', duration_ms: 50 };
     const request = entry(6, 900_010, { event: 'request', data }).event;
@@ -51,7 +51,7 @@ describe('the times of the last failover', () => {
     expect(lastFailover([down, ended(900_000)])).to.include({ noticeMs: 80, fenceMs: null });
   });
 
-  it('are unknown where there was none, or where its data have another format', () => {
+  it('are unknown if there was no failover, or its data has another format', () => {
     expect(lastFailover([])).to.equal(null);
     expect(lastFailover([ended(1000, { phases: 'many' })])).to.equal(null);
   });

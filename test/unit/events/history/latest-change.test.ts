@@ -16,7 +16,7 @@ function eventsOfAll() {
   return list.events();
 }
 
-describe('the latest change of the master', () => {
+describe('the latest change of master', () => {
   const events = eventsOfAll();
   const COMPLETE = [
     'master-down',
@@ -30,16 +30,16 @@ describe('the latest change of the master', () => {
   ];
   const namesAfter = (end?: number): string[] => latestChange(events.slice(0, end)).map(({ event }) => event);
 
-  it('has each step once, from its cause to its end', () => {
+  it('lists each step once, from cause to completion', () => {
     expect(namesAfter()).to.deep.equal(COMPLETE);
   });
 
-  it('has only the steps so far while it is in progress', () => {
+  it('lists only the steps so far while it is in progress', () => {
     const promotion = events.findLastIndex(({ event }) => event === 'promotion-started');
     expect(namesAfter(promotion + 1)).to.deep.equal(COMPLETE.slice(0, 5));
   });
 
-  it('is the one before if a master is down and no monitor campaigns', () => {
+  it('is the previous one if a master is down and no monitor campaigns', () => {
     const down = events.findLastIndex(({ event }) => event === 'election-started');
     expect(namesAfter(down)).to.deep.equal(COMPLETE);
   });
@@ -54,9 +54,9 @@ describe('the latest change of the master', () => {
     const namesIn = (steps: readonly EventDocument[]) => latestChange(steps).map(({ event }) => event);
 
     it('is a switchover, for which the leader needs no election', () => {
-      const move = ['promotion-started', 'server-promoted', 'master-changed', 'failover-ended'];
-      expect(namesIn([...events, ...later(...move)])).to.deep.equal(move);
-      expect(namesIn([...events, ...later(...move, ...move)])).to.deep.equal(move);
+      const switchover = ['promotion-started', 'server-promoted', 'master-changed', 'failover-ended'];
+      expect(namesIn([...events, ...later(...switchover)])).to.deep.equal(switchover);
+      expect(namesIn([...events, ...later(...switchover, ...switchover)])).to.deep.equal(switchover);
     });
 
     it('is still the failover, if there was only an election', () => {

@@ -6,44 +6,53 @@ import { entry } from './entries.js';
 const master = '10.0.0.5:6379';
 
 /** An event that the monitor on host `n` reports while server 5 is the master. */
-const told = (n: number, atMs: number, event: string, text = ''): EventDocument =>
+const reported = (n: number, atMs: number, event: string, text = ''): EventDocument =>
   entry(n, atMs, { event, master, text, data: { server: master } }).event;
 
 const closed = (n: number, atMs: number): EventDocument => ({
-  ...told(n, atMs, 'server-down'),
+  ...reported(n, atMs, 'server-down'),
   data: { server: master, evidence: 'fenced' },
 });
 
 /** A request that was carried out. */
 const asked = (atMs: number, end: string, args: object = {}): EventDocument => ({
-  ...told(6, atMs, 'request', `somebody asked for ${end}`),
+  ...reported(6, atMs, 'request', `somebody asked for ${end}`),
   data: { request: `POST /api/v1/groups/g/${end}`, outcome: 'done', args: JSON.stringify(args) },
 });
 
-const lost = (atMs: number) => [told(6, atMs, 'server-down'), told(6, atMs + 1, 'master-down')];
+const lost = (atMs: number) => [reported(6, atMs, 'server-down'), reported(6, atMs + 1, 'master-down')];
 
 const ROWS: readonly (readonly [reason: string, events: readonly EventDocument[]])[] = [
   [
     'only 10.0.0.6:26379 considered it down, fewer than the quorum',
-    [told(6, 1, 'server-down'), told(6, 900, 'server-up')],
+    [reported(6, 1, 'server-down'), reported(6, 900, 'server-up')],
   ],
   [
     'it recovered before a leader was elected',
-    [told(6, 1, 'server-down'), told(7, 2, 'server-down'), told(7, 3, 'master-down'), told(7, 40, 'master-up')],
+    [
+      reported(6, 1, 'server-down'),
+      reported(7, 2, 'server-down'),
+      reported(7, 3, 'master-down'),
+      reported(7, 40, 'master-up'),
+    ],
   ],
-  ['no other server has taken over yet', [told(6, 1, 'server-down'), told(6, 2, 'master-down')]],
+  ['no other server has taken over yet', [reported(6, 1, 'server-down'), reported(6, 2, 'master-down')]],
   [
     'no replica can be promoted',
     [
-      told(6, 1, 'server-down'),
-      told(6, 2, 'master-down'),
-      told(6, 3, 'no-successor', 'no replica can be promoted'),
-      told(6, 9, 'master-up'),
+      reported(6, 1, 'server-down'),
+      reported(6, 2, 'master-down'),
+      reported(6, 3, 'no-successor', 'no replica can be promoted'),
+      reported(6, 9, 'master-up'),
     ],
   ],
   [
     'A was not elected',
-    [told(6, 1, 'server-down'), told(6, 2, 'master-down'), told(6, 3, 'election-lost', 'A was not elected')],
+    [
+      reported(6, 1, 'server-down'),
+      reported(6, 2, 'master-down'),
+      reported(6, 3, 'election-lost', 'A was not elected'),
+    ],
   ],
 ];
 
@@ -60,7 +69,7 @@ describe('a failover that did not happen', () => {
     const pause = asked(1, 'pause', { for: '30m', reason: 'new disks' });
     const reasonOf = (events: readonly EventDocument[]) => missedFailover(events)?.details[0];
     expect(reasonOf([pause, ...lost(60_000)])).to.equal('somebody asked for pause');
-    expect(reasonOf([pause, ...lost(60_000), told(6, 60_500, 'master-up')])).to.equal('somebody asked for pause');
+    expect(reasonOf([pause, ...lost(60_000), reported(6, 60_500, 'master-up')])).to.equal('somebody asked for pause');
     const later = 'no other server has taken over yet';
     expect(reasonOf([pause, ...lost(31 * 60_000)])).to.equal(later);
     expect(reasonOf([pause, asked(30_000, 'resume'), ...lost(60_000)])).to.equal(later);
@@ -75,15 +84,15 @@ describe('a failover that did not happen', () => {
   });
 
   it('is the latest one, without the reasons of earlier ones', () => {
-    const early = [told(6, 1, 'server-down'), told(6, 3, 'no-successor', 'no replica can be promoted')];
-    const found = missedFailover([...early, told(7, 60_000, 'server-down')]);
+    const early = [reported(6, 1, 'server-down'), reported(6, 3, 'no-successor', 'no replica can be promoted')];
+    const found = missedFailover([...early, reported(7, 60_000, 'server-down')]);
     expect(found?.details).to.deep.equal(['only 10.0.0.7:26379 considered it down, fewer than the quorum']);
   });
 
-  it('is not known where the master was never down, or was replaced', () => {
+  it('is not reported if the master was never down, or was replaced', () => {
     expect(missedFailover([])).to.equal(null);
-    expect(missedFailover([{ ...told(6, 1, 'server-down'), data: { server: '10.0.0.7:6379' } }])).to.equal(null);
-    const change = { ...told(6, 2, 'master-changed'), version: 2, master: '10.0.0.6:6379' };
-    expect(missedFailover([told(6, 1, 'server-down'), change])).to.equal(null);
+    expect(missedFailover([{ ...reported(6, 1, 'server-down'), data: { server: '10.0.0.7:6379' } }])).to.equal(null);
+    const change = { ...reported(6, 2, 'master-changed'), version: 2, master: '10.0.0.6:6379' };
+    expect(missedFailover([reported(6, 1, 'server-down'), change])).to.equal(null);
   });
 });

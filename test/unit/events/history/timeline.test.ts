@@ -69,8 +69,8 @@ describe('the timeline', () => {
         [ended('switchover'), request(2020, 'PUT order')],
         ['somebody asked for PUT order', 'switchover'],
       ],
-      ['a move without an end', [request(2020, 'PUT order')], ['somebody asked for PUT order']],
-      ['a move that nobody asked for', [ended('switchover'), request(9000, 'PUT order')], ['switchover']],
+      ['an unfinished switchover', [request(2020, 'PUT order')], ['somebody asked for PUT order']],
+      ['a switchover that nobody requested', [ended('switchover'), request(9000, 'PUT order')], ['switchover']],
       [
         'a loss, and a later order',
         [ended('master-down'), request(9000, 'PUT order')],
@@ -97,16 +97,16 @@ describe('the timeline', () => {
 
   describe('of a watched group', () => {
     const server = '10.0.0.5:27017';
-    const told = (n: number, atMs: number, event: string, data: EventDocument['data'] = { server }) =>
+    const reported = (n: number, atMs: number, event: string, data: EventDocument['data'] = { server }) =>
       entry(n, atMs, { event, epoch: 0, text: event, data }).event;
     const drain = (n: number) =>
-      told(n, 149_900, 'request', { request: 'POST /drain', outcome: 'done', duration_ms: 9 });
-    const changed = { ...told(6, 150_000, 'master-changed', { former: server }), version: 2 };
-    const down = told(6, 1000, 'server-down');
+      reported(n, 149_900, 'request', { request: 'POST /drain', outcome: 'done', duration_ms: 9 });
+    const changed = { ...reported(6, 150_000, 'master-changed', { former: server }), version: 2 };
+    const down = reported(6, 1000, 'server-down');
     for (const [title, events, details] of [
-      ['gives a failure that lasts as the reason', [down], ['server-down']],
-      ['gives a failure that has just ended as the reason', [down, told(6, 148_000, 'server-up')], ['server-down']],
-      ['gives no failure that is long over as the reason', [down, told(6, 3000, 'server-up')], []],
+      ['gives an ongoing failure as the reason', [down], ['server-down']],
+      ['gives a failure that has just ended as the reason', [down, reported(6, 148_000, 'server-up')], ['server-down']],
+      ['does not give an old failure as the reason', [down, reported(6, 3000, 'server-up')], []],
       ['gives the drain of the former master as the reason', [drain(5)], ['request']],
       ['does not give the drain of another host as the reason', [drain(7)], []],
     ] as const) {
@@ -114,7 +114,7 @@ describe('the timeline', () => {
     }
   });
 
-  it('shows once what several monitors report at the same time', () => {
+  it('deduplicates what several monitors report at the same time', () => {
     const down = (n: number, number: number) =>
       entry(n, number, { event: 'server-down', data: { server: '10.0.0.7:6379' } }).event;
     const shown = timelineOf([down(5, 1), down(6, 2), down(5, 20_000)]);
@@ -130,27 +130,27 @@ describe('the timeline', () => {
   });
 
   it('shows reconnections, but not first connections', () => {
-    const told = (n: number, number: number, event: string) =>
+    const reported = (n: number, number: number, event: string) =>
       entry(n, number, { event, id: `${number}`, data: { monitor: '10.0.0.7:26379' } }).event;
     const shown = timelineOf([
-      told(5, 1, 'monitor-connected'),
-      told(6, 2, 'monitor-connected'),
-      told(5, 20_000, 'monitor-disconnected'),
-      told(6, 20_001, 'monitor-disconnected'),
-      told(5, 60_000, 'monitor-connected'),
-      told(6, 60_001, 'monitor-connected'),
+      reported(5, 1, 'monitor-connected'),
+      reported(6, 2, 'monitor-connected'),
+      reported(5, 20_000, 'monitor-disconnected'),
+      reported(6, 20_001, 'monitor-disconnected'),
+      reported(5, 60_000, 'monitor-connected'),
+      reported(6, 60_001, 'monitor-connected'),
     ]);
     expect(shown.map(({ id }) => id)).to.deep.equal(['20000', '60000']);
   });
 
   it('shows a missing successor once per outage', () => {
-    const told = (n: number, number: number, event: string) => entry(n, number, { event, id: `${number}` }).event;
+    const reported = (n: number, number: number, event: string) => entry(n, number, { event, id: `${number}` }).event;
     const shown = timelineOf([
-      told(5, 1, 'no-successor'),
-      told(6, 20_000, 'no-successor'),
-      told(5, 40_000, 'no-successor'),
-      told(5, 50_000, 'master-up'),
-      told(5, 60_000, 'no-successor'),
+      reported(5, 1, 'no-successor'),
+      reported(6, 20_000, 'no-successor'),
+      reported(5, 40_000, 'no-successor'),
+      reported(5, 50_000, 'master-up'),
+      reported(5, 60_000, 'no-successor'),
     ]);
     expect(shown.map(({ id }) => id)).to.deep.equal(['1', '60000']);
   });

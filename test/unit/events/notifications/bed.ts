@@ -9,7 +9,7 @@ import { entry } from '../history/entries.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { M } from '../../../kit/worlds/lab.js';
 
-/** What arrived at the receiver: the host that sent it, and the event. */
+/** A delivered notification: the sending host and the event. */
 export interface Arrival {
   readonly by: number;
   readonly id: string;
@@ -20,15 +20,15 @@ interface Monitor {
   readonly notifier: Notifier;
 }
 
-/** Three monitors that send to one receiver, on a clock that the test moves. */
+/** Three monitors that send to one receiver, on a clock that the test controls. */
 export function createSenderBed(changes: Partial<Channel> = {}) {
   const timers = createManualTimers();
   const monitors = new Map<number, Monitor>();
   /** What is on each host's disk. */
   const disks = new Map<number, { entries: readonly Entry[]; done: AllDone }>();
   /** Hosts that cannot reach the receiver. */
-  const walledOff = new Set<number>();
-  /** Hosts that never get the receiver's answer. */
+  const cutOff = new Set<number>();
+  /** Hosts that never get the receiver's response. */
   const unanswered = new Set<number>();
   const arrived: Arrival[] = [];
   const logged: object[] = [];
@@ -50,7 +50,7 @@ export function createSenderBed(changes: Partial<Channel> = {}) {
     maxBatchSize: 1,
     wants: () => true,
     send: async (events) => {
-      if (walledOff.has(n)) throw new Error('no route');
+      if (cutOff.has(n)) throw new Error('no route');
       for (const { id } of events) arrived.push({ by: n, id });
       if (unanswered.has(n)) await new Promise(() => undefined);
     },
@@ -118,7 +118,7 @@ export function createSenderBed(changes: Partial<Channel> = {}) {
   return {
     arrived,
     logged,
-    walledOff,
+    cutOff,
     unanswered,
     start,
     pass,

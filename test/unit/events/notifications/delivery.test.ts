@@ -27,12 +27,12 @@ describe('notifications', () => {
   });
 
   it('leave a note on every monitor while the receiver cannot be reached', async () => {
-    const { happen, notesOn, pass, walledOff } = await begin();
-    for (const n of [5, 6, 7]) walledOff.add(n);
+    const { happen, notesOn, pass, cutOff } = await begin();
+    for (const n of [5, 6, 7]) cutOff.add(n);
     happen(6);
     await pass(60_000);
     expect(notesOn(7)).to.deep.equal([{ kind: 'channelFailing', channel: 'test', monitor: M(5), reason: 'no route' }]);
-    walledOff.clear();
+    cutOff.clear();
     await pass(70_000);
     expect(notesOn(7)).to.deep.equal([]);
   });
@@ -49,7 +49,7 @@ describe('notifications', () => {
     expect(arrived.map(({ by }) => by)).to.deep.equal([5, 5, 6, 6]);
   });
 
-  it('arrive again, with the same id, if the sender dies before it has the answer', async () => {
+  it('are redelivered with the same ID if the sender dies before it gets the response', async () => {
     const { arrived, happen, kill, pass, unanswered } = await begin();
     unanswered.add(5);
     const id = happen(6);
@@ -60,8 +60,8 @@ describe('notifications', () => {
   });
 
   it('come from another monitor if the sender cannot reach the receiver', async () => {
-    const { arrived, happen, logged, pass, stateOn, walledOff } = await begin();
-    walledOff.add(5);
+    const { arrived, happen, logged, pass, stateOn, cutOff } = await begin();
+    cutOff.add(5);
     const ids = [happen(5)];
     await pass(10);
     ids.push(happen(6));
@@ -74,8 +74,8 @@ describe('notifications', () => {
     expect(logged).to.deep.equal([
       { group: 'g', channel: 'test', reason: 'no route', text: 'cannot send notifications' },
     ]);
-    // The first monitor is tried again, so that the others do not have to know when it has recovered.
-    walledOff.clear();
+    // The first monitor is retried, so the others need not know when it has recovered.
+    cutOff.clear();
     await pass(300_000);
     expect(stateOn(6)).to.deep.include({ pending: 0, sender: M(5), problem: null });
     happen(6);
@@ -83,9 +83,9 @@ describe('notifications', () => {
     expect(arrived.at(-1)?.by).to.equal(5);
   });
 
-  it('wait while nobody can reach the receiver', async () => {
-    const { arrived, happen, pass, walledOff } = await begin();
-    for (const n of [5, 6, 7]) walledOff.add(n);
+  it('are queued while no monitor can reach the receiver', async () => {
+    const { arrived, happen, pass, cutOff } = await begin();
+    for (const n of [5, 6, 7]) cutOff.add(n);
     const ids: string[] = [];
     for (let place = 0; place < 20; place += 1) {
       ids.push(happen(5 + (place % 3)));
@@ -93,12 +93,12 @@ describe('notifications', () => {
     }
     await pass(3_600_000);
     expect(arrived).to.deep.equal([]);
-    walledOff.clear();
+    cutOff.clear();
     await pass(120_000);
     expect(idsOf(arrived)).to.deep.equal(ids);
   });
 
-  it('are not sent again after a restart, and nothing is missing', async () => {
+  it('are neither resent nor lost after a restart', async () => {
     const { arrived, happen, pass, start, stop } = await begin();
     const ids = [happen(5)];
     await pass(5000);
@@ -126,8 +126,8 @@ describe('notifications', () => {
   });
 
   it('come from every monitor on a local channel', async () => {
-    const { arrived, happen, pass, stateOn, walledOff } = await begin({ isLocal: true });
-    walledOff.add(7);
+    const { arrived, happen, pass, stateOn, cutOff } = await begin({ isLocal: true });
+    cutOff.add(7);
     const id = happen(5);
     await pass(5000);
     expect(arrived).to.have.deep.members([5, 6].map((by) => ({ by, id })));

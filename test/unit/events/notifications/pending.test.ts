@@ -6,7 +6,7 @@ import { M } from '../../../kit/worlds/lab.js';
 
 const CHANGE = { event: 'master-changed', id: 'g/3/7/master-changed/10.0.0.6:6379' };
 const heard = (n: number, number: number) => entry(n, number, { event: 'monitor-connected', data: { monitor: M(7) } });
-const LACK = { event: 'no-successor', master: '10.0.0.5:6379' };
+const NO_SUCCESSOR = { event: 'no-successor', master: '10.0.0.5:6379' };
 const down = (n: number, number: number) =>
   entry(n, number, { event: 'server-down', data: { server: '10.0.0.5:6379' } });
 
@@ -14,42 +14,47 @@ describe('pending events', () => {
   const NOTHING: Done = { upTo: {}, since: 0 };
   const isWanted = ({ event }: Entry['event']): boolean => event !== 'lease-taken';
   const CASES: readonly [title: string, entries: readonly Entry[], done: Done, pending: readonly number[]][] = [
-    ['are all, before the first one was sent', [entry(5, 1), entry(6, 2)], NOTHING, [1, 2]],
+    ['include every event before the first delivery', [entry(5, 1), entry(6, 2)], NOTHING, [1, 2]],
     [
-      'are those after the last one of each monitor',
+      "are those after each monitor's last delivered event",
       [entry(5, 1), entry(6, 2), entry(5, 3)],
       { upTo: { [M(5)]: 1 }, since: 0 },
       [2, 3],
     ],
-    ['are none that the channel does not want', [entry(5, 1, { event: 'lease-taken' }), entry(5, 2)], NOTHING, [2]],
-    ['have a change of the table once', [entry(5, 1, CHANGE), entry(6, 2, CHANGE)], NOTHING, [1]],
     [
-      'do not have a change that was sent, even if its first report comes late',
+      'exclude events that the channel does not subscribe to',
+      [entry(5, 1, { event: 'lease-taken' }), entry(5, 2)],
+      NOTHING,
+      [2],
+    ],
+    ['include a change of the group state once', [entry(5, 1, CHANGE), entry(6, 2, CHANGE)], NOTHING, [1]],
+    [
+      'exclude a change that was already sent, even if its first report arrives late',
       [entry(6, 1, CHANGE), entry(5, 2, CHANGE)],
       { upTo: { [M(5)]: 2 }, since: 0 },
       [],
     ],
-    ['have once what several monitors observe', [down(5, 1), down(6, 2), down(7, 9000)], NOTHING, [1]],
+    ['include an observation by several monitors once', [down(5, 1), down(6, 2), down(7, 9000)], NOTHING, [1]],
     [
-      'have again what happens again',
+      'include an event again when it recurs',
       [down(5, 1), down(6, 2), down(5, 5000), down(6, 5001), down(7, 20_000)],
       NOTHING,
       [1, 5000, 20_000],
     ],
     [
-      'have every step of every monitor, if steps are wanted',
+      'include every step of every monitor if the channel subscribes to steps',
       [5, 6].map((n) => entry(n, n, { event: 'vote-granted', data: { monitor: M(7) } })),
       NOTHING,
       [5, 6],
     ],
     [
-      'have once that nobody can take the place of the master, even if the first report was sent',
-      [entry(5, 1, LACK), entry(6, 20_000, LACK), entry(5, 40_000, LACK)],
+      'include the lack of a successor once, even if the first report was already sent',
+      [entry(5, 1, NO_SUCCESSOR), entry(6, 20_000, NO_SUCCESSOR), entry(5, 40_000, NO_SUCCESSOR)],
       { upTo: { [M(5)]: 1 }, since: 0 },
       [],
     ],
     [
-      'have the return of a monitor, if its loss was told',
+      'include the return of a monitor if its loss was notified',
       [
         heard(5, 1),
         entry(5, 2, { event: 'monitor-disconnected', data: { monitor: M(7) } }),
@@ -59,9 +64,14 @@ describe('pending events', () => {
       { upTo: { [M(5)]: 2 }, since: 0 },
       [3],
     ],
-    ['are only new ones of a monitor that was not known', [entry(5, 1), entry(5, 11)], { upTo: {}, since: 10 }, [11]],
     [
-      'are new ones of a monitor whose clock is slow',
+      'include only new events from a previously unknown monitor',
+      [entry(5, 1), entry(5, 11)],
+      { upTo: {}, since: 10 },
+      [11],
+    ],
+    [
+      'include new events from a monitor whose clock is slow',
       [entry(5, 1), entry(5, 2)],
       { upTo: { [M(5)]: 1 }, since: 10 },
       [2],
@@ -74,7 +84,7 @@ describe('pending events', () => {
     });
   }
 
-  it('are not found again when what was sent before has left the history', () => {
+  it('do not reappear once the delivered event has left the history', () => {
     const entries = [entry(5, 1, CHANGE), entry(6, 2, CHANGE), entry(7, 3, { event: 'lease-taken' })];
     const sent = withDone(NOTHING, entries.slice(0, 1));
     const { done } = review(entries, { done: sent, wants: isWanted, max: 10 });

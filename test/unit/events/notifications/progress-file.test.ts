@@ -30,7 +30,7 @@ describe('the progress file', () => {
     expect(logged).to.deep.equal([]);
   });
 
-  it('is written every few seconds at most', async () => {
+  it('is written at most once every few seconds', async () => {
     const file = await open();
     file.save(() => doneUpTo(1));
     expect(timers.waiting()).to.deep.equal([5000]);

@@ -30,18 +30,18 @@ describe('the actions in the queue of a server', () => {
     });
   const end = (name: string): void => ends.get(name)?.();
 
-  it('run immediately, and one after the other', async () => {
+  it('start immediately, and run one at a time', async () => {
     const fenced = submit('fence');
-    const opened = submit('unfence');
+    const unfenced = submit('unfence');
     expect(begun).to.deep.equal(['fence']);
     end('fence');
     expect(await fenced).to.equal(OK);
     expect(begun).to.deep.equal(['fence', 'unfence']);
     end('unfence');
-    expect(await opened).to.equal(OK);
+    expect(await unfenced).to.equal(OK);
   });
 
-  it('run only once if two requests with the same name come at the same time', async () => {
+  it('run only once if two requests with the same name arrive together', async () => {
     const both = [submit('fence'), submit('fence')];
     end('fence');
     expect(await Promise.all(both)).to.deep.equal([OK, OK]);
@@ -60,7 +60,7 @@ describe('the actions in the queue of a server', () => {
     expect(begun).to.deep.equal(['unfence', 'unfence']);
   });
 
-  it('run once for all who requested them while they waited', async () => {
+  it('run once for all callers that requested them while they were queued', async () => {
     const first = submit('fence');
     const others = [submit('unfence'), submit('unfence')];
     end('fence');
@@ -79,22 +79,22 @@ describe('the actions in the queue of a server', () => {
 
   it('use the result of the running action when the opposite action was dropped', async () => {
     const first = submit('fence');
-    const opened = submit('unfence');
+    const unfenced = submit('unfence');
     const second = submit('fence');
     end('fence');
     expect(await Promise.all([first, second])).to.deep.equal([OK, OK]);
-    expect(await opened).to.deep.include({ isDone: false });
+    expect(await unfenced).to.deep.include({ isDone: false });
     expect(begun).to.deep.equal(['fence']);
   });
 
   it('start before the previous action has finished once their deadline passes', async () => {
-    const opened = submit('unfence');
+    const unfenced = submit('unfence');
     const fenced = submit('fence', () => Promise.resolve());
     await Promise.resolve();
     await Promise.resolve();
     expect(begun).to.deep.equal(['unfence', 'fence']);
     end('unfence');
-    expect(await opened).to.equal(OK);
+    expect(await unfenced).to.equal(OK);
     end('fence');
     expect(await fenced).to.equal(OK);
     expect(begun).to.deep.equal(['unfence', 'fence']);
@@ -115,9 +115,9 @@ describe('the actions in the queue of a server', () => {
 
   it('are dropped when the queue is closed, except the running one', async () => {
     const fenced = submit('fence');
-    const opened = submit('unfence');
+    const unfenced = submit('unfence');
     const closed = queue.close();
-    expect(await opened).to.deep.include({ isDone: false });
+    expect(await unfenced).to.deep.include({ isDone: false });
     end('fence');
     await closed;
     expect(await fenced).to.equal(OK);

@@ -22,7 +22,7 @@ interface Site {
 describe('the escalation', () => {
   let lines: string[];
 
-  const climb = async ({ fence, dismiss = OK, block, stop, keepsClients = false }: Site) => {
+  const runEscalation = async ({ fence, dismiss = OK, block, stop, keepsClients = false }: Site) => {
     lines = [];
     const reports: FenceAttempt[] = [];
     const outcome = (given: FenceOutcome | 'never' = skipped('not here')): Promise<FenceOutcome> =>
@@ -61,7 +61,7 @@ describe('the escalation', () => {
   const cases: readonly [string, Site, readonly string[], boolean][] = [
     ['ends when the server refuses writes', { fence: REFUSED }, ['refuse done', 'disconnect done'], true],
     [
-      'leaves the clients connected on request',
+      'leaves clients connected if asked to',
       { fence: REFUSED, keepsClients: true },
       ['refuse done', 'disconnect skipped'],
       true,
@@ -74,7 +74,7 @@ describe('the escalation', () => {
     ],
     ['ends if no process listens', { fence: { isDone: false, reason: 'gone', server: 'gone' } }, ['refuse done'], true],
     [
-      'cuts off a server that answers but cannot be fenced',
+      'blocks a server that responds but cannot be fenced',
       { fence: answers, block: done('blocked') },
       ['refuse failed', 'disconnect done', 'block done'],
       true,
@@ -85,20 +85,15 @@ describe('the escalation', () => {
       ['refuse failed', 'disconnect done', 'block skipped', 'stop done'],
       true,
     ],
+    ['immediately kills a hung server', { fence: silent, stop: done('killed') }, ['refuse failed', 'stop done'], true],
     [
-      'kills a server that hangs at once',
-      { fence: silent, stop: done('killed') },
-      ['refuse failed', 'stop done'],
-      true,
-    ],
-    [
-      'cuts off a server that hangs and cannot be killed',
+      'blocks a hung server that cannot be killed',
       { fence: silent, block: done('blocked') },
       ['refuse failed', 'stop skipped', 'block done'],
       true,
     ],
     [
-      'continues when a fencing method does not end in time',
+      'continues when a fencing method times out',
       { fence: answers, block: 'never', stop: done('killed') },
       ['refuse failed', 'disconnect done', 'block failed', 'stop done'],
       true,
@@ -110,46 +105,46 @@ describe('the escalation', () => {
       false,
     ],
     [
-      'fails for a server that hangs if no other fencing method is possible',
+      'fails for a hung server if no other fencing method is available',
       { fence: silent },
       ['refuse failed', 'stop skipped', 'block skipped'],
       false,
     ],
   ];
   it('warns if a fencing method failed, but not if clients may stay connected', async () => {
-    await climb({ fence: REFUSED, keepsClients: true });
+    await runEscalation({ fence: REFUSED, keepsClients: true });
     expect(lines).to.deep.equal(['info: fence', 'info: fence']);
-    await climb({ fence: REFUSED, dismiss: { isDone: false, reason: 'NOPERM' } });
+    await runEscalation({ fence: REFUSED, dismiss: { isDone: false, reason: 'NOPERM' } });
     expect(lines).to.deep.equal(['info: fence', 'warn: fence']);
-    await climb({ fence: silent });
+    await runEscalation({ fence: silent });
     expect(lines.filter((line) => line.startsWith('warn'))).to.have.length.above(1);
   });
 
   for (const [name, site, methods, isDone] of cases) {
     it(name, async () => {
       const startedAtMs = systemTimers.nowMs();
-      const climbed = await climb(site);
-      expect(climbed.methods).to.deep.equal(methods);
-      expect(climbed.result.isDone).to.equal(isDone);
+      const escalated = await runEscalation(site);
+      expect(escalated.methods).to.deep.equal(methods);
+      expect(escalated.result.isDone).to.equal(isDone);
       expect(systemTimers.nowMs() - startedAtMs).to.be.below(130);
       expect(lines).to.have.length(methods.length);
     });
   }
 
   it('continues after a fencing method that throws an error', async () => {
-    const { methods } = await climb({ fence: answers, dismiss: 'breaks', stop: done('killed') });
+    const { methods } = await runEscalation({ fence: answers, dismiss: 'breaks', stop: done('killed') });
     expect(methods).to.deep.equal(['refuse failed', 'disconnect failed', 'block skipped', 'stop done']);
   });
 
   it('reports the last position of the fenced server', async () => {
-    expect((await climb({ fence: REFUSED })).result).to.deep.equal({
+    expect((await runEscalation({ fence: REFUSED })).result).to.deep.equal({
       isDone: true,
       position: { lineage: 'h', offset: 7, ancestors: [] },
     });
   });
 
-  it('reports for each fencing method the reason of its failure, and its duration', async () => {
-    const { result, reports } = await climb({ fence: answers, block: 'never' });
+  it('reports the failure reason and duration of each fencing method', async () => {
+    const { result, reports } = await runEscalation({ fence: answers, block: 'never' });
     expect(result.isDone).to.equal(false);
     expect('reason' in result ? result.reason : '').to.match(
       /^says BUSY; disconnect: clients were disconnected; block: timed out after \d+ ms; stop: not here$/,

@@ -20,7 +20,7 @@ describe('the list of blocked servers', () => {
     return { asked, portBlock: createPortBlock(() => program) };
   };
 
-  it('is empty if nftables are not installed', async () => {
+  it('is empty if nftables is not installed', async () => {
     const text = 'nftables (the program nft) is not installed';
     const { portBlock } = blockWith(`skipped ${text}`, `skipped ${text}`);
     expect(await portBlock.block(SERVER4, TIMEOUT_MS)).to.deep.equal({ result: 'skipped', detail: text });
@@ -38,7 +38,7 @@ describe('the list of blocked servers', () => {
     expect(asked).to.deep.equal([`block ${SERVER4}`, `unblock ${SERVER4}`]);
   });
 
-  it('learns later of a block that came into force after its request had failed', async () => {
+  it('later detects a block that took effect after its request had failed', async () => {
     const { portBlock } = blockWith('failed late', 'done was not blocked', `done ${SERVER4}`, 'done is blocked');
     await portBlock.block(SERVER4, TIMEOUT_MS);
     await portBlock.unblock(SERVER4, TIMEOUT_MS);
@@ -46,7 +46,7 @@ describe('the list of blocked servers', () => {
     expect(portBlock.isBlocked(SERVER4)).to.equal(true);
   });
 
-  it('is read again if it could not be read at the start, until there is a reply', async () => {
+  it('is reread until it succeeds if it could not be read at startup', async () => {
     const { asked, portBlock } = blockWith('failed late', 'failed late', 'done ');
     await portBlock.retain([SERVER4], TIMEOUT_MS);
     for (let times = 0; times < 3; times += 1) await portBlock.renew(SERVER4, TIMEOUT_MS);

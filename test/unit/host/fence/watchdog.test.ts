@@ -18,7 +18,7 @@ async function concernsAfter(watchdog: Watchdog, order: WatchdogCommand): Promis
 }
 
 describe('a watchdog device that two groups share', () => {
-  it('is reported as missing to each group, also while the other one does not know its role yet', async () => {
+  it('is reported as missing to each group, even while the other does not know its role yet', async () => {
     const timers = createManualTimers();
     const program = openLineCoprocess({ launcher: { ...launcherFor('quorate-watchdog'), socket: null }, timers });
     const options = { program, device, timers, log: listLog([]) };
@@ -28,7 +28,7 @@ describe('a watchdog device that two groups share', () => {
     for (const text of [ofRedis, ofVolume]) expect(text).to.include(`there is no ${device}`);
   });
 
-  it('is disarmed again until the program has tried it, and then left alone', async () => {
+  it('is disarmed repeatedly until the helper has tried it, and then left alone', async () => {
     const timers = createManualTimers();
     const answers = ['done untried', 'failed busy', 'done', 'failed asked once too often'];
     const ask = () => Promise.resolve({ isAnswered: true, line: answers.shift() ?? '' } as const);

@@ -4,7 +4,7 @@ import { planEviction, type SpaceRequest } from '../../../../src/host/lost-and-f
 
 const GB = 1_000_000_000;
 
-/** An entry that was saved on that day, with this number of bytes known to be lost. */
+/** An entry saved on the given day, with this many bytes known to be lost. */
 function saved(day: number, gigabytes: number, lost: number | null): Manifest {
   return {
     format: 1,
@@ -30,12 +30,12 @@ describe('space for a lost-and-found entry', () => {
     return { reason, removed: removable.map(({ id }) => id) };
   };
 
-  it('is made for the third crash of a server with 4 GB: the oldest copy without known diverged writes is removed', () => {
+  it('is freed for the third crash of a 4 GB server by evicting the oldest copy without known diverged writes', () => {
     const entries = [saved(2, 4, null), saved(1, 4, null)];
     expect(plan(entries)).to.deep.equal({ reason: null, removed: ['day-1'] });
   });
 
-  it('is never made by removing known diverged writes', () => {
+  it('is never freed by evicting known diverged writes', () => {
     expect(plan([saved(1, 4, 17), saved(2, 4, null)])).to.deep.equal({ reason: null, removed: ['day-2'] });
     expect(plan([saved(1, 4, 17), saved(2, 4, 17)])).to.deep.equal({
       reason:
@@ -44,16 +44,16 @@ describe('space for a lost-and-found entry', () => {
     });
   });
 
-  it('is not made if it would still not be enough', () => {
+  it('is not freed if it would still be insufficient', () => {
     expect(plan([saved(1, 1, null), saved(2, 8, 17)]).removed).to.deep.equal([]);
     expect(plan([saved(1, 1, null)], { wanted: 11 * GB }).removed).to.deep.equal([]);
   });
 
-  it('is always there for a small entry, however much is saved already', () => {
+  it('is always available for a small entry, however much is already saved', () => {
     expect(plan([saved(1, 10, 17)], { wanted: 8_000_000 })).to.deep.equal({ reason: null, removed: [] });
   });
 
-  it('is also made on a full disk', () => {
+  it('is also freed on a full disk', () => {
     expect(plan([saved(1, 4, null)], { free: GB })).to.deep.equal({ reason: null, removed: ['day-1'] });
     expect(plan([saved(1, 4, 17)], { free: GB }).reason).to.match(
       /^1000 MB are free in \/kept, and 4034 MB are needed/,

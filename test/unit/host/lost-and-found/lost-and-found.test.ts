@@ -26,7 +26,7 @@ describe('saving the diverged writes of a server', () => {
   let lostAndFound: LostAndFound;
   /** The monitor on the host of the new master. */
   let elsewhere: LostAndFound;
-  /** Time passes as soon as the code waits. */
+  /** Time advances as soon as the code waits. */
   const timers: Timers = {
     nowMs: () => now,
     after: (ms, run) => {
@@ -122,13 +122,13 @@ describe('saving the diverged writes of a server', () => {
     });
   });
 
-  it('copies from a server that forbids its fence if its port is blocked', async () => {
+  it('copies from a server that denies the fence command, provided that its port is blocked', async () => {
     const fenced = { isDone: false, reason: 'it answers NOPERM', server: 'answers' } as const;
     const result = await save((order) => writeDump(order), { fenced, isBlocked: true });
     expect([result.isDone, (await lostAndFound.list()).length]).to.deep.equal([true, 1]);
   });
 
-  it('tries again after a lack of space only if there is more space', async () => {
+  it('retries after running out of space only once more space is available', async () => {
     let copies = 0;
     const copy = (order: CopyRequest): Promise<CopyResult> => {
       copies += 1;
@@ -182,7 +182,7 @@ describe('saving the diverged writes of a server', () => {
   });
 
   describe('by a monitor on another host', () => {
-    /** The server has no stream of lost commands. `isUnderway` tells whether another monitor copies all data. */
+    /** The server has no stream of lost commands. `isUnderway` is true if another monitor is making a full copy. */
     const large =
       (isUnderway: () => boolean): Copy =>
       async (order) =>
@@ -193,7 +193,7 @@ describe('saving the diverged writes of a server', () => {
       expect(now).to.equal(NOW);
     });
 
-    it('leaves the copy of all data to the local monitor, and makes it itself after ten seconds', async () => {
+    it('leaves a full copy to the local monitor, and makes it itself after ten seconds', async () => {
       await save(
         large(() => false),
         { by: elsewhere },

@@ -16,7 +16,7 @@ const DAY = 86_400_000;
 describe('the lost-and-found store', () => {
   let directory: string;
   let now: number;
-  /** How far somebody has moved the clock. */
+  /** How far the clock has been adjusted. */
   let setMs: number;
   let freeBytes: number;
   let log: LostStoreOptions['log'] & { readonly lines: object[] };
@@ -79,7 +79,7 @@ describe('the lost-and-found store', () => {
     expect(() => readdirSync(directory)).to.throw('ENOENT');
   });
 
-  it('saves files with their sizes and checksums, newest first, also for the next run', async () => {
+  it('saves files with their sizes and checksums, and lists them newest first, even after a restart', async () => {
     await save(open(), 10);
     now += 1000;
     const id = await save(open(), 20, '[fd00::5]:6379');
@@ -123,7 +123,7 @@ describe('the lost-and-found store', () => {
     expect(readdirSync(join(directory, 'telemetry'))).to.deep.equal([]);
   });
 
-  it('removes nothing early because somebody moved the clock', async () => {
+  it('removes nothing early when the clock is adjusted', async () => {
     const store = open();
     await save(store, 10);
     now += 40 * DAY;
@@ -135,7 +135,7 @@ describe('the lost-and-found store', () => {
     expect(await store.list('telemetry')).to.have.length(0);
   });
 
-  it('removes expired entries, and logs that', async () => {
+  it('removes expired entries, and logs it', async () => {
     await save(open(), 10);
     now += 30 * DAY - 1;
     await open().sweep({ isStart: false });
@@ -146,11 +146,11 @@ describe('the lost-and-found store', () => {
     expect(log.lines).to.have.length(1);
   });
 
-  it('does not touch files that it does not know', async () => {
+  it('does not touch unrecognized files', async () => {
     await save(open(), 10);
-    const stranger = join(directory, 'telemetry', 'notes');
-    mkdirSync(stranger);
-    writeFileSync(join(stranger, 'manifest.json'), '{"format": 2}');
+    const foreign = join(directory, 'telemetry', 'notes');
+    mkdirSync(foreign);
+    writeFileSync(join(foreign, 'manifest.json'), '{"format": 2}');
     writeFileSync(join(directory, 'telemetry', 'readme'), 'mine');
     expect(await open().list('telemetry')).to.have.length(1);
     await open().sweep({ isStart: true });
@@ -165,14 +165,14 @@ describe('the lost-and-found store', () => {
     expect(await open().ensureSpace(101)).to.contain(`are free in ${directory}`);
   });
 
-  it('removes copies that are not known to contain diverged writes to make space, and logs that', async () => {
+  it('frees space by evicting copies that are not known to contain diverged writes, and logs it', async () => {
     const id = await save(open({ maxBytes: 20_000_000 }), 15_000_000);
     expect(await open({ maxBytes: 20_000_000 }).ensureSpace(10_000_000)).to.equal(null);
     expect(await open().list('telemetry')).to.deep.equal([]);
     expect(log.lines).to.deep.equal([{ group: 'telemetry', id, server: '10.0.0.5:6379' }]);
   });
 
-  it('stops a copy in the middle when the disk becomes full', async () => {
+  it('aborts a copy when the disk fills up', async () => {
     const { draft } = await open({ maxBytes: 100_000_000 }).begin('telemetry', '10.0.0.5:6379');
     const sink = await draft.open('dump.rdb');
     const chunk = Buffer.alloc(4 * 1024 * 1024);

@@ -5,7 +5,7 @@ import { inspectInterface } from '../../../../src/host/preflight/system-host.js'
 import { OWN_MAC, fakeLink, type FakeLink } from '../virtual-address/own/fake-link.js';
 
 const MAC = Buffer.from('020000000066', 'hex');
-/** Time passes as soon as the code waits. */
+/** Time advances as soon as the code waits. */
 const timers = {
   nowMs: () => 0,
   after: (_ms: number, run: () => void) => {

@@ -21,7 +21,10 @@ ${more}`;
 }
 
 /** `problem` or `warning`, the path, the problem and the hint. */
-async function tell(host: Partial<HostView>, given: Parameters<typeof configOf>[0] = {}): Promise<readonly string[]> {
+async function findingsOn(
+  host: Partial<HostView>,
+  given: Parameters<typeof configOf>[0] = {},
+): Promise<readonly string[]> {
   const findings = await findingsOf({ config: configOf(given), host: fakeHost(host) });
   return findings.map(
     ({ isBlocking, path, problem, hint }) =>
@@ -29,7 +32,7 @@ async function tell(host: Partial<HostView>, given: Parameters<typeof configOf>[
   );
 }
 
-const looking = (change: Parameters<typeof interfaceWith>[0]): Partial<HostView> => ({
+const withInterface = (change: Parameters<typeof interfaceWith>[0]): Partial<HostView> => ({
   inspectInterface: () => Promise.resolve(interfaceWith(change)),
 });
 const copy = (address: string, validSeconds: number | null, prefix = 32) => ({
@@ -39,13 +42,13 @@ const copy = (address: string, validSeconds: number | null, prefix = 32) => ({
   validSeconds,
 });
 const withCopy = (...copies: readonly ReturnType<typeof copy>[]) =>
-  looking({ all: [...(QUIET.all ?? []), ...copies], own: [...QUIET.own, ...copies] });
+  withInterface({ all: [...(QUIET.all ?? []), ...copies], own: [...QUIET.own, ...copies] });
 const HOOKS = `    address_mode: hooks
     address_hooks: { claim: [/claim, x], release: [release], verify: [/verify] }
 `;
 const KEEPALIVED = '    address_mode: keepalived\n    keepalived: { virtual_router_id: 51 }\n';
 
-describe('the check of a host before a monitor runs there', () => {
+describe('the preflight check of a host', () => {
   it("checks IPv6 addresses, and does not report the group's own hosts as unknown machines", async () => {
     const given = {
       own: 'fd00::5',
@@ -54,31 +57,31 @@ describe('the check of a host before a monitor runs there', () => {
     };
     const isOwnAddress = (host: string) => host === 'fd00::5';
     const answering = (mac: string) =>
-      looking({
+      withInterface({
         macs: new Map([
           ['fd00::6', [MAC]],
           ['fd00::100', [mac]],
         ]),
       });
-    expect(await tell({ isOwnAddress, ...answering(MAC) }, given)).to.deep.equal([]);
-    expect((await tell({ isOwnAddress, ...answering('02:00:00:00:00:77') }, given)).join()).to.include(
+    expect(await findingsOn({ isOwnAddress, ...answering(MAC) }, given)).to.deep.equal([]);
+    expect((await findingsOn({ isOwnAddress, ...answering('02:00:00:00:00:77') }, given)).join()).to.include(
       'in use by another machine',
     );
   });
 
   it('finds no problem on a host that is set up correctly', async () => {
-    expect(await tell({})).to.deep.equal([]);
-    expect(await tell({}, { more: HOOKS })).to.deep.equal([]);
-    expect(await tell({}, { more: KEEPALIVED })).to.deep.equal([]);
+    expect(await findingsOn({})).to.deep.equal([]);
+    expect(await findingsOn({}, { more: HOOKS })).to.deep.equal([]);
+    expect(await findingsOn({}, { more: KEEPALIVED })).to.deep.equal([]);
   });
 
   it('checks only groups with a server on this host, and nothing for another host', async () => {
-    const host = fakeHost(looking({ state: 'missing' }));
+    const host = fakeHost(withInterface({ state: 'missing' }));
     const elsewhere = configOf({ servers: '10.0.0.6, 10.0.0.7' });
     expect(localGroups({ config: configOf(), host })).to.have.length(1);
     expect(localGroups({ config: elsewhere, host })).to.deep.equal([]);
     expect(await findingsOf({ config: elsewhere, host })).to.deep.equal([]);
-    const other = fakeHost({ ...looking({ state: 'missing' }), isOwnAddress: () => false });
+    const other = fakeHost({ ...withInterface({ state: 'missing' }), isOwnAddress: () => false });
     expect(await findingsOf({ config: configOf(), host: other })).to.deep.equal([]);
   });
 
@@ -88,48 +91,50 @@ describe('the check of a host before a monitor runs there', () => {
     ['no carrier', 'has no carrier on this host; check its cable or switch'],
   ] as const) {
     it(`reports the interface state "${state}", and no other problem that this causes`, async () => {
-      const told = await tell(looking({ state, all: [], own: [] }));
-      expect(told).to.have.length(1);
-      expect(told[0]).to.include(`problem virtual_addresses[0].interface: ${says}`);
+      const findings = await findingsOn(withInterface({ state, all: [], own: [] }));
+      expect(findings).to.have.length(1);
+      expect(findings[0]).to.include(`problem virtual_addresses[0].interface: ${says}`);
     });
   }
 
   it('warns of an address outside the subnets of its interface, separately for IPv4 and IPv6', async () => {
     const addresses = `{ address: 10.9.0.100, interface: eth0 }, { address: "fd09::1", interface: eth0 }, ${ONE}`;
-    const told = await tell({}, { addresses });
-    expect(told).to.have.length(2);
-    expect(told[0]).to.include(
+    const findings = await findingsOn({}, { addresses });
+    expect(findings).to.have.length(2);
+    expect(findings[0]).to.include(
       'warning virtual_addresses[0].address: is outside the subnets of eth0, which are 10.0.0.5/24',
     );
-    expect(told[1]).to.include('warning virtual_addresses[1].address').and.include('which are fd00::5/64');
+    expect(findings[1]).to.include('warning virtual_addresses[1].address').and.include('which are fd00::5/64');
   });
 
   it('does not count the virtual address itself as a network of the interface', async () => {
-    const told = await tell(looking({ all: [copy('10.0.0.100', 4, 24)], own: [copy('10.0.0.100', 4, 24)] }));
-    expect(told.join()).to.include('is outside the subnets of eth0, which are none');
+    const findings = await findingsOn(
+      withInterface({ all: [copy('10.0.0.100', 4, 24)], own: [copy('10.0.0.100', 4, 24)] }),
+    );
+    expect(findings.join()).to.include('is outside the subnets of eth0, which are none');
   });
 
   it('reports nothing about networks if the kernel does not respond', async () => {
-    expect(await tell(looking({ all: null, own: [] }))).to.deep.equal([]);
+    expect(await findingsOn(withInterface({ all: null, own: [] }))).to.deep.equal([]);
   });
 
   it('reports an address that was added without a lifetime, whatever its prefix, but not the one that Quorate has added', async () => {
-    const told = await tell(withCopy(copy('10.0.0.100', 3), copy('10.0.0.100', null, 24)));
-    expect(told).to.have.length(1);
-    expect(told[0]).to.include(
+    const findings = await findingsOn(withCopy(copy('10.0.0.100', 3), copy('10.0.0.100', null, 24)));
+    expect(findings).to.have.length(1);
+    expect(findings[0]).to.include(
       'problem virtual_addresses[0].address: is statically configured on this host, as 10.0.0.100/24;',
     );
-    expect(await tell(withCopy(copy('10.0.0.100', 3)))).to.deep.equal([]);
+    expect(await findingsOn(withCopy(copy('10.0.0.100', 3)))).to.deep.equal([]);
   });
 
   it('accepts an address without a lifetime if keepalived moves it', async () => {
-    expect(await tell(withCopy(copy('10.0.0.100', null)), { more: KEEPALIVED })).to.deep.equal([]);
+    expect(await findingsOn(withCopy(copy('10.0.0.100', null)), { more: KEEPALIVED })).to.deep.equal([]);
   });
 
   it('reports another machine that responds for the address', async () => {
-    const told = await tell(looking({ macs: new Map([['10.0.0.100', [MAC]]]) }));
-    expect(told).to.have.length(1);
-    expect(told[0]).to.include(
+    const findings = await findingsOn(withInterface({ macs: new Map([['10.0.0.100', [MAC]]]) }));
+    expect(findings).to.have.length(1);
+    expect(findings[0]).to.include(
       `problem virtual_addresses[0].address: in use by another machine: ${MAC} on eth0 responds`,
     );
   });
@@ -140,7 +145,7 @@ describe('the check of a host before a monitor runs there', () => {
         ['10.0.0.100', [MAC]],
         [host, [MAC]],
       ]);
-      expect(await tell(looking({ macs }))).to.deep.equal([]);
+      expect(await findingsOn(withInterface({ macs }))).to.deep.equal([]);
     });
   }
 
@@ -151,7 +156,7 @@ describe('the check of a host before a monitor runs there', () => {
       return Promise.resolve(QUIET);
     };
     const addresses = `${ONE}, { address: 10.0.0.101, interface: eth1 }, { address: 10.0.0.102, interface: eth0 }`;
-    await tell({ inspectInterface }, { addresses });
+    await findingsOn({ inspectInterface }, { addresses });
     expect(asked).to.deep.equal([
       'eth0: 10.0.0.100 10.0.0.102 10.0.0.5 10.0.0.6 10.0.0.1',
       'eth1: 10.0.0.101 10.0.0.5 10.0.0.6 10.0.0.1',
@@ -160,14 +165,16 @@ describe('the check of a host before a monitor runs there', () => {
 
   it('names the capabilities that the running monitor is missing', async () => {
     const capabilities = ALL_RIGHTS & ~(1n << 13n);
-    const told = await tell({ runningMonitor: () => Promise.resolve({ pid: 812, capabilities, owner: null }) });
-    expect(told).to.have.length(1);
-    expect(told[0]).to.include(
+    const findings = await findingsOn({
+      runningMonitor: () => Promise.resolve({ pid: 812, capabilities, owner: null }),
+    });
+    expect(findings).to.have.length(1);
+    expect(findings[0]).to.include(
       'problem virtual_addresses[0].address: the local monitor (process 812) is missing CAP_NET_RAW;',
     );
-    expect(told[0]).to.include('cp /opt/quorate/conf/systemd/* /etc/systemd/system/');
+    expect(findings[0]).to.include('cp /opt/quorate/conf/systemd/* /etc/systemd/system/');
     expect(
-      await tell({
+      await findingsOn({
         runningMonitor: () => Promise.resolve({ pid: 812, capabilities, owner: null }),
         offers: () => true,
       }),
@@ -175,40 +182,42 @@ describe('the check of a host before a monitor runs there', () => {
   });
 
   it('warns that the network was not checked if the user is unprivileged', async () => {
-    const told = await tell({ capabilities: () => Promise.resolve(NO_RIGHTS) });
-    expect(told).to.have.length(1);
-    expect(told[0]).to.match(
+    const findings = await findingsOn({ capabilities: () => Promise.resolve(NO_RIGHTS) });
+    expect(findings).to.have.length(1);
+    expect(findings[0]).to.match(
       /^warning .*: this user is missing CAP_NET_ADMIN and CAP_NET_RAW, so the network was not probed/,
     );
-    expect(told[0]).to.include('run this as root');
+    expect(findings[0]).to.include('run this as root');
   });
 
-  describe('and of the server there', () => {
-    const told = (change: Partial<HostView>) => tell(change, { addresses: '' });
-    const saying = (line: string): Partial<HostView> => ({
+  describe('and of its server', () => {
+    const serverFindings = (change: Partial<HostView>) => findingsOn(change, { addresses: '' });
+    const replying = (line: string): Partial<HostView> => ({
       findProcess: () => Promise.resolve({ isAnswered: true, line }),
     });
-    const LOOK = 'warning servers[0]: could not be killed if it hung';
+    const UNKILLABLE = 'warning servers[0]: could not be killed if it hung';
 
-    it('reports settings that slow down a failover, with the right line', async () => {
+    it('reports settings that slow down a failover, with the corrected line', async () => {
       const adviseOn: HostView['adviseOn'] = async (server) => [{ problem: `${server} is slow`, hint: 'add a line' }];
-      expect(await told({ adviseOn })).to.deep.equal(['warning servers[0]: 10.0.0.5:6379 is slow; add a line']);
+      expect(await serverFindings({ adviseOn })).to.deep.equal([
+        'warning servers[0]: 10.0.0.5:6379 is slow; add a line',
+      ]);
     });
 
-    it('reports that nobody could kill the server, but not if that is unknown', async () => {
+    it('reports that the server cannot be killed, but only if that is certain', async () => {
       const runningMonitor: HostView['runningMonitor'] = () =>
         Promise.resolve({ pid: 812, capabilities: NO_RIGHTS, owner: null });
       const user = 'it runs as the user valkey, and quorate-process as redis';
-      expect((await told(saying(`skipped ${user}`))).join()).to.include(
-        `${LOOK}: ${user}; run systemctl edit quorate-process@ and set User=`,
+      expect((await serverFindings(replying(`skipped ${user}`))).join()).to.include(
+        `${UNKILLABLE}: ${user}; run systemctl edit quorate-process@ and set User=`,
       );
-      expect((await told({ runningMonitor })).join()).to.include(
-        `${LOOK}: the local monitor (process 812) does not have permission`,
+      expect((await serverFindings({ runningMonitor })).join()).to.include(
+        `${UNKILLABLE}: the local monitor (process 812) does not have permission`,
       );
       for (const fine of ['done 406', 'skipped nothing is listening there', 'refused 10.0.0.5:6379 is new']) {
-        expect(await told({ ...saying(fine), runningMonitor }), fine).to.deep.equal([]);
+        expect(await serverFindings({ ...replying(fine), runningMonitor }), fine).to.deep.equal([]);
       }
-      expect(await told({})).to.deep.equal([]);
+      expect(await serverFindings({})).to.deep.equal([]);
     });
 
     const running =
@@ -221,11 +230,11 @@ describe('the check of a host before a monitor runs there', () => {
     for (const [what, server, isFine] of [
       ['the user of the monitor', running(406, '0 0 a'), true],
       ['another user', running(406, '999 999 a'), false],
-      ['the same user with more rights', running(406, '0 0 a', ALL_RIGHTS), false],
+      ['the same user with more privileges', running(406, '0 0 a', ALL_RIGHTS), false],
       ['an unknown user', running(406, null), false],
     ] as const) {
       it(`${isFine ? 'accepts' : 'warns of'} a server that runs as ${what} if the monitor has no privileges`, async () => {
-        const warnings = await told({ runningMonitor: running(812, '0 0 a'), serverProcess: server });
+        const warnings = await serverFindings({ runningMonitor: running(812, '0 0 a'), serverProcess: server });
         expect(warnings).to.have.length(isFine ? 0 : 1);
       });
     }
@@ -233,8 +242,8 @@ describe('the check of a host before a monitor runs there', () => {
 
   it('requires no privileges if another program moves the address', async () => {
     const nothing: Partial<HostView> = { capabilities: () => Promise.resolve(NO_RIGHTS) };
-    expect(await tell(nothing, { more: HOOKS })).to.deep.equal([]);
-    expect(await tell(nothing, { more: KEEPALIVED })).to.deep.equal([]);
+    expect(await findingsOn(nothing, { more: HOOKS })).to.deep.equal([]);
+    expect(await findingsOn(nothing, { more: KEEPALIVED })).to.deep.equal([]);
   });
 
   for (const [mode, more] of [
@@ -243,16 +252,16 @@ describe('the check of a host before a monitor runs there', () => {
   ] as const) {
     it(`reports a missing perl in the mode ${mode}`, async () => {
       const whyNotRun = (program: string) => (program === '/usr/bin/perl' ? 'does not exist' : null);
-      const told = await tell({ whyNotRun }, { more });
-      expect(told.join()).to.include('needs /usr/bin/perl, which does not exist; apt-get install perl-base');
+      const findings = await findingsOn({ whyNotRun }, { more });
+      expect(findings.join()).to.include('needs /usr/bin/perl, which does not exist; apt-get install perl-base');
     });
   }
 
-  it('reports each command of hooks that cannot be run, and checks no interface for them', async () => {
+  it('reports each hook that cannot be run, and checks no interface when hooks are used', async () => {
     const inspectInterface: HostView['inspectInterface'] = () => Promise.reject(new Error('looked at'));
     const whyNotRun = (program: string) => (program === '/verify' ? null : `does not exist: ${program}`);
-    const told = await tell({ inspectInterface, whyNotRun }, { more: HOOKS });
-    expect(told.map((line) => line.split(';')[0])).to.deep.equal([
+    const findings = await findingsOn({ inspectInterface, whyNotRun }, { more: HOOKS });
+    expect(findings.map((line) => line.split(';')[0])).to.deep.equal([
       'problem address_hooks.claim[0]: does not exist: /claim',
       'problem address_hooks.release[0]: does not exist: release',
     ]);
@@ -260,15 +269,22 @@ describe('the check of a host before a monitor runs there', () => {
 
   it('warns of a power fence that cannot be run', async () => {
     const more = "    power_fence: { command: [/power, '{host}'], check: ['true'] }\n";
-    const told = await tell({ whyNotRun: (program) => (program === '/power' ? 'does not exist' : null) }, { more });
-    expect(told.map((line) => line.split(';')[0])).to.deep.equal(['warning power_fence.command[0]: does not exist']);
+    const findings = await findingsOn(
+      { whyNotRun: (program) => (program === '/power' ? 'does not exist' : null) },
+      { more },
+    );
+    expect(findings.map((line) => line.split(';')[0])).to.deep.equal([
+      'warning power_fence.command[0]: does not exist',
+    ]);
   });
 
   it('reports a missing keepalived, and a missing directory for its track file', async () => {
-    const told = await tell({ keepalived: () => null, isDirectory: () => false }, { more: KEEPALIVED });
-    expect(told).to.have.length(2);
-    expect(told[0]).to.include('problem address_mode: needs keepalived, which is not installed on this host; apt-get');
-    expect(told[1]).to.include(
+    const findings = await findingsOn({ keepalived: () => null, isDirectory: () => false }, { more: KEEPALIVED });
+    expect(findings).to.have.length(2);
+    expect(findings[0]).to.include(
+      'problem address_mode: needs keepalived, which is not installed on this host; apt-get',
+    );
+    expect(findings[1]).to.include(
       'problem keepalived.track_file: its directory /run/quorate does not exist; create it before',
     );
   });

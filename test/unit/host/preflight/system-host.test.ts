@@ -23,10 +23,10 @@ describe('this host', () => {
     writeFileSync(at('program'), '#!/bin/sh\n');
     chmodSync(at('program'), 0o755);
     mkdirSync(at('folder'));
-    const told = [at('nothing'), at('folder'), at('plain'), at('program'), 'program', 'nothing', 'bin/program'].map(
+    const reasons = [at('nothing'), at('folder'), at('plain'), at('program'), 'program', 'nothing', 'bin/program'].map(
       (name) => host().whyNotRun(name),
     );
-    expect(told).to.deep.equal([
+    expect(reasons).to.deep.equal([
       'does not exist',
       'is not a file',
       'is not executable',
@@ -46,7 +46,7 @@ describe('this host', () => {
     ]);
   });
 
-  it('finds the running monitor by its lock, and ignores a lock that was left behind', async () => {
+  it('finds the running monitor by its lock, and ignores a stale lock', async () => {
     const own = await identify(process.pid);
     writeFileSync(at('lock'), `${JSON.stringify(own)}\n`);
     expect(await host().runningMonitor(at('lock'))).to.deep.include({

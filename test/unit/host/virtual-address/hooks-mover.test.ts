@@ -31,12 +31,12 @@ function moverWith(answers: Record<string, Answer | Answer[]> = {}) {
   return { timers, ran, count, answers, findings, mover };
 }
 
-/** Lets all work finish that needs no time. */
+/** Flushes all work that does not wait for a timer. */
 async function rest(): Promise<void> {
   for (let n = 0; n < 20; n++) await Promise.resolve();
 }
 
-describe('addresses that are moved by commands', () => {
+describe('addresses that are moved by hooks', () => {
   it('are claimed and verified, each with address and interface as last arguments', async () => {
     const { mover, ran } = moverWith();
     expect(await mover.claim(5000, 1000)).to.deep.equal(DONE);
@@ -52,7 +52,7 @@ describe('addresses that are moved by commands', () => {
     expect(count('claim')).to.equal(1);
   });
 
-  it('are not held if a command fails; the reason is shown, and the next attempt is after a second', async () => {
+  it('are not held if a hook fails; the reason is shown, and the claim is retried after a second', async () => {
     const { mover, timers, count, answers } = moverWith({ verify: 'not here' });
     const refused = { isDone: false, reason: 'verify: not here' };
     expect(await mover.claim(5000, 1000)).to.deep.equal(refused);
@@ -104,7 +104,7 @@ describe('addresses that are moved by commands', () => {
     expect(count('claim')).to.equal(3);
   });
 
-  it('are reported as taken away when they are back', async () => {
+  it('are reported as externally removed once they are restored', async () => {
     const { mover, timers, answers, findings } = moverWith();
     await mover.claim(60_000, 1000);
     timers.advance(10_000);
@@ -114,7 +114,7 @@ describe('addresses that are moved by commands', () => {
   });
 });
 
-describe('addresses that are released by commands', () => {
+describe('addresses that are released by hooks', () => {
   it('cancel a claim in progress, and run after it', async () => {
     const { mover, ran } = moverWith({ claim: HANGS });
     const claiming = mover.claim(5000, 1000);
@@ -126,7 +126,7 @@ describe('addresses that are released by commands', () => {
     expect((await mover.report())[0]).to.include({ heldForMs: null, problem: null });
   });
 
-  it('report the first failure, and are tried again after 1 s, 2 s and so on up to 30 s, until they succeed', async () => {
+  it('report the first failure, and are retried with a backoff from 1 s to 30 s until they succeed', async () => {
     const { mover, timers, count, answers } = moverWith({ release: 'over the quota' });
     expect(await mover.release(100)).to.deep.equal({ isDone: false, reason: 'release: over the quota' });
     for (const [place, waitMs] of [1000, 2000, 4000, 8000, 16_000, 30_000, 30_000].entries()) {
@@ -148,7 +148,7 @@ describe('addresses that are released by commands', () => {
   });
 
   for (const answer of ['over the quota', HANGS] as const) {
-    it(`delay no caller beyond the end of the lease when the command says "${answer}"`, async () => {
+    it(`delay no caller beyond the end of the lease when the hook's result is "${answer}"`, async () => {
       const { mover, timers } = moverWith({ release: answer });
       await mover.claim(1000, 1000);
       if (answer !== HANGS) expect(await mover.release(100)).to.have.property('isDone', false);
@@ -175,7 +175,7 @@ describe('addresses that are released by commands', () => {
     expect(count('release')).to.equal(1);
   });
 
-  it('delay the close of the mover for at most three seconds', async () => {
+  it('delay closing the mover by at most three seconds', async () => {
     const { mover, timers, count } = moverWith({ release: HANGS });
     await mover.claim(60_000, 1000);
     let isClosed = false;
@@ -189,7 +189,7 @@ describe('addresses that are released by commands', () => {
     expect(isClosed).to.equal(true);
   });
 
-  it('are not requested at the close if the host has none', async () => {
+  it('need no release on close if the host holds none', async () => {
     const { mover, ran } = moverWith();
     await mover.close();
     expect(ran).to.deep.equal([]);

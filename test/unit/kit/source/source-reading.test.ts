@@ -6,7 +6,7 @@ import type { SourceFile } from '../../../kit/source/source-tree.js';
 
 const sourceOf = (text: string, path = 'a.ts'): SourceFile => ({ path, text, ...maskSource(text) });
 
-describe('the reading of sources', () => {
+describe('source parsing', () => {
   const MASKED: readonly (readonly [text: string, code: string, comments: string])[] = [
     ['a // any', 'a       ', '  // any'],
     ['a /* b\n */ c', 'a     \n    c', '  /* b\n */  '],

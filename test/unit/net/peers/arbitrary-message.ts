@@ -109,7 +109,7 @@ const result = fc.oneof(
   fc.record({ isDone: fc.constant(false), reason: text }),
 );
 
-const actRefusal = fc.oneof(
+const actionRefusal = fc.oneof(
   fc.record({ kind: fc.constant('notLocalMonitor'), monitor }),
   fc.record({ kind: fc.constantFrom('epochImpossible', 'epochPromised'), epoch: anEpoch }),
   fc.record({ kind: fc.constant('tooLate') }),
@@ -180,7 +180,7 @@ export const aMessage: fc.Arbitrary<Message> = fc.oneof(
     action,
   }),
   fc.record({ kind: fc.constant('actionResult'), epoch: anEpoch, seq: count, result }),
-  fc.record({ kind: fc.constant('actionRefused'), epoch: anEpoch, seq: count, refusal: actRefusal }),
+  fc.record({ kind: fc.constant('actionRefused'), epoch: anEpoch, seq: count, refusal: actionRefusal }),
   fc.record({ kind: fc.constant('request'), id: name, change }),
   fc.record({ kind: fc.constant('response'), id: name, outcome }),
   fc.record({

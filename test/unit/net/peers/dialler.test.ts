@@ -40,7 +40,7 @@ describe('peers/dialler', () => {
     return { timers, seen, dialler, sockets };
   };
 
-  it('waits 50 ms after a refusal, then twice as long each time, at most 1 s', async () => {
+  it('backs off exponentially after a refusal, from 50 ms to 1 s', async () => {
     const { timers, seen, dialler } = setUp(1);
     const delays: number[] = [];
     timers.advance(0);
@@ -60,7 +60,7 @@ describe('peers/dialler', () => {
     [0, 45],
     [0.999, 54.99],
   ] as const) {
-    it(`moves the delay to ${delayMs} ms when the random number is ${random}`, async () => {
+    it(`jitters the delay to ${delayMs} ms when the random number is ${random}`, async () => {
       const { timers, seen, dialler } = setUp(1, () => random);
       timers.advance(0);
       await waitFor('refused', () => seen.reasons.length === 1);
@@ -69,16 +69,16 @@ describe('peers/dialler', () => {
     });
   }
 
-  it('starts again with 50 ms only after a connection that lasted for more than 1 s', async () => {
+  it('resets the backoff to 50 ms only after a connection that lasted more than 1 s', async () => {
     const server = createServer().listen(0, HOST);
     await once(server, 'listening');
     const { timers, seen, dialler } = setUp(portOf(server));
     const delays: number[] = [];
-    for (const stoodMs of [10, 10, 1001]) {
+    for (const uptimeMs of [10, 10, 1001]) {
       const before = seen.connected;
       timers.advance(delays.at(-1) ?? 0);
       await waitFor('connected', () => seen.connected === before + 1);
-      timers.advance(stoodMs);
+      timers.advance(uptimeMs);
       dialler.again();
       delays.push(...timers.waiting());
     }
@@ -101,7 +101,7 @@ describe('peers/dialler', () => {
     dialler.close();
   });
 
-  it('has at most ten attempts at the same time, and aborts the oldest', () => {
+  it('has at most ten concurrent attempts, and aborts the oldest', () => {
     const { timers, dialler, sockets } = setUpSilent();
     timers.advance(60_000);
     expect(sockets.length).to.be.above(20);

@@ -7,7 +7,7 @@ const body = (text: string) => Buffer.from(text);
 const bytes = (args: readonly (string | Buffer)[]) => args.map((arg) => Buffer.from(arg as string));
 
 describe('peers/frame-seal', () => {
-  it('opens the frames of the other end, in order', () => {
+  it('unseals the frames of the other end, in order', () => {
     const ours = createFrameSeal(KEYS);
     const theirs = createFrameSeal(CROSSED);
     for (const text of ['[]', '[1]', '[2]']) {
@@ -15,7 +15,7 @@ describe('peers/frame-seal', () => {
     }
   });
 
-  it('refuses a frame that is repeated, out of order, sent back, changed, or without its MAC', () => {
+  it('refuses a frame that is replayed, out of order, reflected, modified, or missing its MAC', () => {
     const ours = createFrameSeal(KEYS);
     const theirs = createFrameSeal(CROSSED);
     const [first, second] = [bytes(ours.seal(body('[1]'))), bytes(ours.seal(body('[2]')))];

@@ -8,7 +8,7 @@ import { encodeBatch, encodeMessage } from '../../../../src/net/peers/message-co
 import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
-import { callAsStranger, portOf, startMonitor, strangerOn } from './link-bed.js';
+import { connectRawPeer, portOf, startMonitor, rawPeerOn } from './link-bed.js';
 
 const SECRET = 'open sesame';
 
@@ -31,7 +31,7 @@ describe('peers/links under attack', () => {
     for (const end of ends.splice(0).toReversed()) await end();
   });
 
-  it('refuse the recorded bytes of an earlier link', async () => {
+  it('refuse a replay of an earlier link', async () => {
     const recorded: Buffer[] = [];
     const { dialler, acceptor } = await linkedThrough((bytes) => {
       recorded.push(bytes);
@@ -42,7 +42,7 @@ describe('peers/links under attack', () => {
     await dialler.close();
     await waitFor('unlinked', () => acceptor.events.length === 2);
 
-    const attacker = await callAsStranger(acceptor.listensAt);
+    const attacker = await connectRawPeer(acceptor.listensAt);
     attacker.socket.write(Buffer.concat(recorded));
     expect((await attacker.next())?.[1]).to.equal('CHALLENGE');
     expect((await attacker.next())?.[1]).to.equal('REFUSED');
@@ -51,11 +51,11 @@ describe('peers/links under attack', () => {
     expect(acceptor.logged[0]?.fields['reason']).to.equal('wrong-secret');
   });
 
-  it('refuse their own proof, sent back by a program that pretends to be the peer', async () => {
+  it('refuse their own proof, reflected by a program that impersonates the peer', async () => {
     const dialler = await start('127.0.66.1');
     const answers: string[][] = [];
     const pretender = await listen('127.0.66.2', (socket) => {
-      const seen = strangerOn(socket);
+      const seen = rawPeerOn(socket);
       const play = async () => {
         const opening = await seen.next();
         const challenge = { ...GREETING, chosen: 0, monitor: pretender, peer: dialler.id };
@@ -72,16 +72,16 @@ describe('peers/links under attack', () => {
     expect(dialler.events).to.deep.equal([]);
   });
 
-  const MEDDLING: readonly [string, (bytes: Buffer) => Buffer][] = [
+  const TAMPERING: readonly [string, (bytes: Buffer) => Buffer][] = [
     ['changed', (bytes) => Buffer.from(bytes.toString('latin1').replace('10.0.0.5', '10.0.0.6'), 'latin1')],
     ['repeated', (bytes) => Buffer.concat([bytes, bytes])],
     ['sent without its mac', () => encodeCommand(['FRAME', encodeBatch([encodeMessage('g', PROBE_REQUEST)])])],
   ];
-  for (const [what, meddle] of MEDDLING) {
-    it(`are closed when a frame is ${what} on the way`, async () => {
-      let isMeddling = false;
-      const { dialler, acceptor } = await linkedThrough((bytes) => (isMeddling ? meddle(bytes) : bytes));
-      isMeddling = true;
+  for (const [what, meddle] of TAMPERING) {
+    it(`are closed when a frame is ${what} in transit`, async () => {
+      let isTampering = false;
+      const { dialler, acceptor } = await linkedThrough((bytes) => (isTampering ? meddle(bytes) : bytes));
+      isTampering = true;
       dialler.links.send(acceptor.id, 'g', PROBE_REQUEST);
       await waitFor('dropped', () => acceptor.events.length >= 2);
       expect(acceptor.events[1]).to.contain('frame authentication failed');
@@ -89,7 +89,7 @@ describe('peers/links under attack', () => {
     });
   }
 
-  /** A linked pair with an attacker in the middle, who sees and can change the data of the dialler. */
+  /** A linked pair with a man in the middle, who can read and modify the dialler's data. */
   async function linkedThrough(pass: (bytes: Buffer) => Buffer) {
     const sockets: Socket[] = [];
     let target: Address | null = null;

@@ -38,7 +38,7 @@ export type BedOptions = Partial<Omit<PeerLinksOptions, 'self' | 'secrets' | 'tl
   as?: MonitorId;
 };
 
-/** Listens at a free port of `host`, or at `at`. With a proxy in front, its id is `as`. */
+/** Listens on a free port of `host`, or on `at`. Behind a proxy, its ID is `as`. */
 export async function startMonitor(host: string, options: BedOptions = {}): Promise<BedMonitor> {
   const server = createServer();
   const accepted: Socket[] = [];
@@ -119,22 +119,22 @@ export const portOf = (server: Server): number => {
 export const runIdOf = (host: string): string => Buffer.from(host).toString('hex').padEnd(40, '0').slice(0, 40);
 
 /** An unknown program that sends commands to a monitor. */
-export interface Stranger {
+export interface RawPeer {
   readonly socket: Socket;
   send(...args: (string | Buffer)[]): void;
   /** The next command of the monitor, as text. Null when it has closed the connection. */
   next(): Promise<string[] | null>;
 }
 
-export async function callAsStranger(target: MonitorId): Promise<Stranger> {
+export async function connectRawPeer(target: MonitorId): Promise<RawPeer> {
   const address = readAddress(target);
   if (address === null) throw new Error(`not an address: ${target}`);
   const socket = connect(address);
   await once(socket, 'connect');
-  return strangerOn(socket);
+  return rawPeerOn(socket);
 }
 
-export function strangerOn(socket: Socket): Stranger {
+export function rawPeerOn(socket: Socket): RawPeer {
   const decoder = new RequestDecoder({ ...UNAUTHENTICATED_LIMITS, maxBulkBytes: 2_000_000 });
   const arrived: (string[] | null)[] = [];
   const waiting: ((args: string[] | null) => void)[] = [];

@@ -4,17 +4,17 @@ import { LINK_PROTOCOL } from '../../../../src/net/peers/handshake/greeting.js';
 import { systemTimers } from '../../../../src/platform/timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
-import { callAsStranger, startMonitor, type BedMonitor, type BedOptions } from './link-bed.js';
+import { connectRawPeer, startMonitor, type BedMonitor, type BedOptions } from './link-bed.js';
 
 const ACCEPTOR = '127.0.66.5';
-const STRANGER = monitorId('127.0.66.1:1');
+const RAW_PEER = monitorId('127.0.66.1:1');
 const probeRequestFor = (number: number): Message => ({ kind: 'probeRequest', server: serverId(`s:${number}`) });
 
 describe('peers/links, tested by a program at the other end', () => {
   const started: BedMonitor[] = [];
   const start = async (host: string, options: BedOptions = {}) => {
     const monitor = await startMonitor(host, options);
-    monitor.links.add(STRANGER);
+    monitor.links.add(RAW_PEER);
     started.push(monitor);
     return monitor;
   };
@@ -25,9 +25,9 @@ describe('peers/links, tested by a program at the other end', () => {
 
   it('send the messages of one turn as one frame', async () => {
     const acceptor = await start(ACCEPTOR);
-    const stranger = await shakeHands(acceptor, STRANGER);
-    for (let number = 0; number < 3; number += 1) acceptor.links.send(STRANGER, 'g', probeRequestFor(number));
-    const frame = await stranger.next();
+    const rawPeer = await shakeHands(acceptor, RAW_PEER);
+    for (let number = 0; number < 3; number += 1) acceptor.links.send(RAW_PEER, 'g', probeRequestFor(number));
+    const frame = await rawPeer.next();
     expect(frame?.[0]).to.equal('FRAME');
     expect(JSON.parse(frame?.[1] ?? '')).to.deep.equal(
       [0, 1, 2].map((number) => ({ g: 'g', m: probeRequestFor(number) })),
@@ -36,9 +36,9 @@ describe('peers/links, tested by a program at the other end', () => {
 
   it('use a second connection only when its handshake is complete', async () => {
     const acceptor = await start(ACCEPTOR);
-    const first = await shakeHands(acceptor, STRANGER);
-    const second = await callAsStranger(acceptor.id);
-    second.send('QUORATE', 'LINK', greeting(acceptor, STRANGER, 'e'.repeat(32)));
+    const first = await shakeHands(acceptor, RAW_PEER);
+    const second = await connectRawPeer(acceptor.id);
+    second.send('QUORATE', 'LINK', greeting(acceptor, RAW_PEER, 'e'.repeat(32)));
     expect((await second.next())?.[1]).to.equal('CHALLENGE');
     expect(acceptor.events).to.deep.equal(['+127.0.66.1:1']);
     second.send('QUORATE', 'PROOF', '');
@@ -52,9 +52,9 @@ describe('peers/links, tested by a program at the other end', () => {
 
   it('do not report a link as lost if the same process replaces it, and read both until the old one is closed', async () => {
     const acceptor = await start(ACCEPTOR);
-    const first = await shakeHands(acceptor, STRANGER);
-    const second = await shakeHands(acceptor, STRANGER);
-    for (const stranger of [second, first]) stranger.send('FRAME', JSON.stringify([{ g: 'g', m: PROBE_REQUEST }]));
+    const first = await shakeHands(acceptor, RAW_PEER);
+    const second = await shakeHands(acceptor, RAW_PEER);
+    for (const rawPeer of [second, first]) rawPeer.send('FRAME', JSON.stringify([{ g: 'g', m: PROBE_REQUEST }]));
     await waitFor('both were heard', () => acceptor.received.length === 2);
     first.socket.end();
     expect(await first.next()).to.equal(null);
@@ -65,9 +65,9 @@ describe('peers/links, tested by a program at the other end', () => {
 
   it('report two processes with the identity of one monitor, but not a restart', async () => {
     const acceptor = await start(ACCEPTOR);
-    for (const instance of ['a', 'b', 'c']) await shakeHands(acceptor, STRANGER, instance.repeat(32));
+    for (const instance of ['a', 'b', 'c']) await shakeHands(acceptor, RAW_PEER, instance.repeat(32));
     expect(acceptor.events.filter((event) => event.startsWith('double'))).to.deep.equal([]);
-    await shakeHands(acceptor, STRANGER, 'b'.repeat(32));
+    await shakeHands(acceptor, RAW_PEER, 'b'.repeat(32));
     const name = `stranger, run id ${'a'.repeat(40)}`;
     expect(acceptor.events.filter((event) => event.startsWith('double'))).to.deep.equal([
       `double 127.0.66.1:1: ${name}; ${name}`,
@@ -76,20 +76,20 @@ describe('peers/links, tested by a program at the other end', () => {
 
   it('close the link of a peer that does not read', async () => {
     const acceptor = await start(ACCEPTOR);
-    const stranger = await shakeHands(acceptor, STRANGER);
-    stranger.socket.pause();
+    const rawPeer = await shakeHands(acceptor, RAW_PEER);
+    rawPeer.socket.pause();
     const change = { kind: 'failover', acceptLossBytes: 0 } as const;
     const message: Message = { kind: 'request', id: 'x'.repeat(4000), change };
     await waitFor('dropped', () => {
-      for (let number = 0; number < 200; number += 1) acceptor.links.send(STRANGER, 'g', message);
+      for (let number = 0; number < 200; number += 1) acceptor.links.send(RAW_PEER, 'g', message);
       return acceptor.events.length === 2;
     });
     expect(acceptor.events[1]).to.equal('-127.0.66.1:1 the peer is not reading');
-    stranger.socket.destroy();
+    rawPeer.socket.destroy();
   });
 
   const DAMAGED: readonly [string, string, RegExp][] = [
-    ['a frame that is no list', '*2\r\n$5\r\nFRAME\r\n$2\r\n{}\r\n', /malformed frame/],
+    ['a frame that is not a list', '*2\r\n$5\r\nFRAME\r\n$2\r\n{}\r\n', /malformed frame/],
     ['another command', '*1\r\n$4\r\nPING\r\n', /authentication failed/],
     ['a frame of more than 1 MiB', '*2\r\n$5\r\nFRAME\r\n$1048577\r\n', /Protocol error/],
     ['garbage', '*9999999999\r\n', /Protocol error/],
@@ -97,18 +97,18 @@ describe('peers/links, tested by a program at the other end', () => {
   for (const [what, bytes, reason] of DAMAGED) {
     it(`close a link that carries ${what}`, async () => {
       const acceptor = await start(ACCEPTOR);
-      const stranger = await shakeHands(acceptor, STRANGER);
-      stranger.socket.write(bytes);
+      const rawPeer = await shakeHands(acceptor, RAW_PEER);
+      rawPeer.socket.write(bytes);
       await waitFor('dropped', () => acceptor.events.length === 2);
       expect(acceptor.events[1]).to.match(reason);
-      stranger.socket.destroy();
+      rawPeer.socket.destroy();
     });
   }
 
   it('ignore a message that they do not understand, and keep the link', async () => {
     const acceptor = await start(ACCEPTOR);
-    const stranger = await shakeHands(acceptor, STRANGER);
-    stranger.send(
+    const rawPeer = await shakeHands(acceptor, RAW_PEER);
+    rawPeer.send(
       'FRAME',
       JSON.stringify([
         { g: 'g', m: { kind: 'dance' } },
@@ -118,45 +118,45 @@ describe('peers/links, tested by a program at the other end', () => {
     await waitFor('the good one came', () => acceptor.received.length === 1);
     expect(acceptor.events).to.deep.equal(['+127.0.66.1:1']);
     expect(acceptor.logged[0]?.text).to.equal('invalid message from a peer');
-    stranger.socket.destroy();
+    rawPeer.socket.destroy();
   });
 
   it('accept frames that are split at any byte', async () => {
     const acceptor = await start(ACCEPTOR);
-    const stranger = await shakeHands(acceptor, STRANGER);
+    const rawPeer = await shakeHands(acceptor, RAW_PEER);
     const body = JSON.stringify([{ g: 'grüße', m: PROBE_REQUEST }]);
     for (const byte of Buffer.from(`*2\r\n$5\r\nFRAME\r\n$${Buffer.byteLength(body)}\r\n${body}\r\n`)) {
-      stranger.socket.write(Buffer.of(byte));
+      rawPeer.socket.write(Buffer.of(byte));
       await new Promise((resolve) => setImmediate(resolve));
     }
     await waitFor('it came', () => acceptor.received.length === 1);
     expect(acceptor.received[0]?.group).to.equal('grüße');
-    stranger.socket.destroy();
+    rawPeer.socket.destroy();
   });
 
   it('end a handshake that takes longer than a minute', async () => {
-    const acceptor = await start(ACCEPTOR, { timers: hurried(600) });
-    const stranger = await callAsStranger(acceptor.id);
-    stranger.send('QUORATE', 'LINK', greeting(acceptor, STRANGER));
-    expect((await stranger.next())?.[1]).to.equal('CHALLENGE');
-    expect(await stranger.next()).to.equal(null);
+    const acceptor = await start(ACCEPTOR, { timers: accelerated(600) });
+    const rawPeer = await connectRawPeer(acceptor.id);
+    rawPeer.send('QUORATE', 'LINK', greeting(acceptor, RAW_PEER));
+    expect((await rawPeer.next())?.[1]).to.equal('CHALLENGE');
+    expect(await rawPeer.next()).to.equal(null);
     expect(acceptor.logged.map((line) => line.fields['reason'])).to.deep.equal(['timeout']);
   });
 
   it('refuse another protocol version, and log both versions', async () => {
     const acceptor = await start(ACCEPTOR);
-    const stranger = await callAsStranger(acceptor.id);
-    stranger.send('QUORATE', 'LINK', JSON.stringify({ protocol: LINK_PROTOCOL + 1 }));
-    const answer = await stranger.next();
+    const rawPeer = await connectRawPeer(acceptor.id);
+    rawPeer.send('QUORATE', 'LINK', JSON.stringify({ protocol: LINK_PROTOCOL + 1 }));
+    const answer = await rawPeer.next();
     expect(answer?.slice(0, 2)).to.deep.equal(['QUORATE', 'REFUSED']);
     expect(JSON.parse(answer?.[2] ?? '')).to.deep.equal({ protocol: LINK_PROTOCOL, reason: 'other-protocol' });
-    expect(await stranger.next()).to.equal(null);
+    expect(await rawPeer.next()).to.equal(null);
     expect(acceptor.logged[0]?.fields).to.include({ ourProtocol: LINK_PROTOCOL, theirProtocol: LINK_PROTOCOL + 1 });
   });
 });
 
-/** Time passes faster by this factor. */
-const hurried = (factor: number) => ({
+/** The factor by which time is accelerated. */
+const accelerated = (factor: number) => ({
   nowMs: () => systemTimers.nowMs() * factor,
   after: (ms: number, run: () => void) => systemTimers.after(ms / factor, run),
 });
@@ -175,10 +175,10 @@ const greeting = (acceptor: BedMonitor, monitor: string, instance = 'd'.repeat(3
   });
 
 async function shakeHands(acceptor: BedMonitor, monitor: string, instance?: string) {
-  const stranger = await callAsStranger(acceptor.id);
-  stranger.send('QUORATE', 'LINK', greeting(acceptor, monitor, instance));
-  await stranger.next();
-  stranger.send('QUORATE', 'PROOF', '');
-  await stranger.next();
-  return stranger;
+  const rawPeer = await connectRawPeer(acceptor.id);
+  rawPeer.send('QUORATE', 'LINK', greeting(acceptor, monitor, instance));
+  await rawPeer.next();
+  rawPeer.send('QUORATE', 'PROOF', '');
+  await rawPeer.next();
+  return rawPeer;
 }

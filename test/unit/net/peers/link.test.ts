@@ -57,7 +57,7 @@ describe('peers/link', () => {
     expect(timers.waiting()).to.deep.equal([]);
   });
 
-  it('stays if this process was paused, and the waiting data are read within the 50 ms', () => {
+  it('stays open if this process was suspended and the pending data is read within the 50 ms', () => {
     const { timers, seen, state } = setUp();
     timers.advance(3000);
     state.lastReadAtMs = 3010;
@@ -75,7 +75,7 @@ describe('peers/link', () => {
     expect(seen.frames.map((frame) => JSON.parse(frame.toString()).length)).to.deep.equal([3]);
   });
 
-  it('keeps every frame within its limit, and the order', async () => {
+  it('keeps every frame within the size limit, and preserves the order', async () => {
     const { seen, link } = setUp();
     const ids = Array.from({ length: 50 }, (_, number) => `${number} ${'é'.repeat(30_000)}`);
     for (const id of ids) link.send(encodeMessage('g', ask(id)));
@@ -95,7 +95,7 @@ describe('peers/link', () => {
     expect(seen.frames).to.deep.equal([]);
   });
 
-  it('ends when more than 4 MiB wait, and sends nothing more', async () => {
+  it('ends when more than 4 MiB is queued, and sends nothing more', async () => {
     const { seen, state, link } = setUp();
     state.waitingBytes = 4 * 1_048_576 + 1;
     link.send(encodeMessage('g', PROBE_REQUEST));
@@ -107,7 +107,7 @@ describe('peers/link', () => {
     expect(seen.frames).to.have.length(1);
   });
 
-  it('sends waiting messages when it is finished, and then calls no listener', () => {
+  it('flushes queued messages when it is finished, and then calls no listener', () => {
     const { timers, seen, state, link } = setUp();
     link.send(encodeMessage('g', PROBE_REQUEST));
     link.finish();

@@ -51,9 +51,9 @@ describe('peers/links', () => {
   it('notify a monitor of an unknown one that connects with the secret, whichever of them would dial', async () => {
     const contacted: MonitorId[] = [];
     const forgetful = await start('127.0.66.2', { secret: 's', onContacted: (peer) => void contacted.push(peer) });
-    const stranger = await start('127.0.66.4', { secret: 'other' });
+    const outsider = await start('127.0.66.4', { secret: 'other' });
     const callers = [await start('127.0.66.1', { secret: 's' }), await start('127.0.66.3', { secret: 's' })];
-    for (const { links } of [stranger, ...callers]) {
+    for (const { links } of [outsider, ...callers]) {
       links.add(forgetful.id);
       links.contact(forgetful.id);
     }
@@ -61,7 +61,7 @@ describe('peers/links', () => {
       forgetful.logged.some(({ fields }) => fields['reason'] === 'wrong-secret'),
     );
     await waitFor('both contacts', () => callers.every(({ id }) => contacted.includes(id)));
-    expect(contacted).not.to.include(stranger.id);
+    expect(contacted).not.to.include(outsider.id);
     expect(callers.map(({ id }) => forgetful.links.isLinked(id))).to.deep.equal([false, false]);
   });
 
@@ -86,7 +86,7 @@ describe('peers/links', () => {
         expect(acceptor.infos[0]?.runId).to.equal(runIdOf(DIALLER));
       });
 
-      it('carry messages of many groups in both directions, in their order', async () => {
+      it('carry the messages of many groups in both directions, in order', async () => {
         const { dialler, acceptor } = await linked({ secret }, { secret });
         for (let number = 0; number < 500; number += 1) {
           dialler.links.send(acceptor.id, `g${number % 3}`, probeRequestFor(number));
@@ -121,7 +121,7 @@ describe('peers/links', () => {
     expect(dialler.events).to.have.length(1);
   });
 
-  it('warns once of a link that is dropped at its own limit, names the peer, and gives a hint', async () => {
+  it('warn once of a link that is dropped at its own limit, name the peer, and give a hint', async () => {
     const { dialler, acceptor } = await linked();
     for (const attempt of [1, 2]) {
       await waitFor('a link', () => dialler.links.isLinked(acceptor.id));
@@ -160,7 +160,7 @@ describe('peers/links', () => {
     expect(dialler.logged.map((line) => line.fields['reason'])).to.deep.equal(['wrong-secret']);
   });
 
-  it('report since when a peer is linked, and otherwise why not and what to do', async () => {
+  it('report how long a peer has been linked, or else why it is not and what to do', async () => {
     const { dialler, acceptor } = await linked();
     expect(dialler.links.stateOf(acceptor.id)).to.deep.include({ isCaller: true, failure: null });
     expect(acceptor.links.stateOf(dialler.id).linkedForMs).to.be.within(0, 10_000);
@@ -168,9 +168,9 @@ describe('peers/links', () => {
     const failureOf = (peer: MonitorId) => JSON.stringify(dialler.links.stateOf(peer).failure);
     await waitFor('a new attempt', () => failureOf(acceptor.id).includes('ECONNREFUSED'));
     expect(failureOf(acceptor.id)).to.include('start quorated on that host');
-    const stranger = await start(ACCEPTOR, { secret: 'another' });
-    dialler.links.add(stranger.id);
-    await waitFor('a refusal', () => failureOf(stranger.id).includes('secret_file'));
+    const outsider = await start(ACCEPTOR, { secret: 'another' });
+    dialler.links.add(outsider.id);
+    await waitFor('a refusal', () => failureOf(outsider.id).includes('secret_file'));
     expect(failureOf(monitorId('10.9.9.9:1'))).to.include('has not connected yet');
   });
 
@@ -198,9 +198,9 @@ describe('peers/links', () => {
     const port = Number(monitor.id.split(':')[1]);
     const visits = Array.from({ length: 300 }, async (_, n) => {
       const localAddress = `127.0.${67 + Math.floor(n / 200)}.${1 + (n % 200)}`;
-      const stranger = connect({ host: DIALLER, port, localAddress }).resume();
-      stranger.write('QUORATE LINK nonsense\r\n');
-      await once(stranger, 'close');
+      const outsider = connect({ host: DIALLER, port, localAddress }).resume();
+      outsider.write('QUORATE LINK nonsense\r\n');
+      await once(outsider, 'close');
     });
     await Promise.all(visits);
     expect(monitor.logged.filter(({ text }) => text.startsWith('link refused'))).to.have.length(256);
@@ -229,14 +229,14 @@ describe('peers/links', () => {
 
   it('call no listener after close, and end all attempts', async () => {
     const { dialler, acceptor } = await linked();
-    const stranger = connect({ host: ACCEPTOR, port: Number(acceptor.id.split(':')[1]) });
-    stranger.on('error', () => undefined);
+    const outsider = connect({ host: ACCEPTOR, port: Number(acceptor.id.split(':')[1]) });
+    outsider.on('error', () => undefined);
     dialler.links.send(acceptor.id, 'g', PROBE_REQUEST);
     await dialler.links.close();
     await waitFor('the last message came', () => acceptor.received.length === 1);
     expect(dialler.events).to.deep.equal([`+${acceptor.id}`]);
     expect(dialler.links.isLinked(acceptor.id)).to.equal(false);
-    stranger.destroy();
+    outsider.destroy();
   });
 
   it('ignore their own id, a repeated id, and a message to an unknown peer', async () => {

@@ -111,15 +111,15 @@ describe('peers/message-codec', () => {
       { g: 'g', m: { kind: 'probeRequest', server: 'x'.repeat(257) } },
       'probeRequest: server:',
     ],
-    ['an epoch with a fraction', { g: 'g', m: { ...HEARTBEAT, promised: 1.5 } }, 'heartbeat: promised:'],
+    ['a fractional epoch', { g: 'g', m: { ...HEARTBEAT, promised: 1.5 } }, 'heartbeat: promised:'],
     ['a negative epoch', { g: 'g', m: { ...HEARTBEAT, leads: -1 } }, 'heartbeat: leads:'],
     ['an epoch above 2^53', { g: 'g', m: { ...HEARTBEAT, promised: 2 ** 53 } }, 'heartbeat: promised:'],
     [
-      'a server that is no address',
+      'a server that is not an address',
       { g: 'g', m: { kind: 'probeRequest', server: 'x y:7000' } },
       'probeRequest: server:',
     ],
-    ['a lease for a year', { g: 'g', m: { ...HEARTBEAT, lease: { lengthMs: 3e10 } } }, 'heartbeat: lease.'],
+    ['a one-year lease', { g: 'g', m: { ...HEARTBEAT, lease: { lengthMs: 3e10 } } }, 'heartbeat: lease.'],
     ['a missing field', { g: 'g', m: { ...HEARTBEAT, muted: undefined } }, 'heartbeat: muted:'],
   ];
   for (const [what, entry, reason] of WRONG) {
@@ -131,14 +131,14 @@ describe('peers/message-codec', () => {
     });
   }
 
-  const STRANGE: readonly [string, object, string][] = [
+  const INVALID_VIEWS: readonly [string, object, string][] = [
     ['a negative priority', { priority: -1 }, 'heartbeat: views.1.priority:'],
     ['a negative offset', { position: { ...VIEW.position, offset: -1 } }, 'heartbeat: views.1.position.offset:'],
     ['a lineage of 257 characters', { position: { ...VIEW.position, lineage: 'x'.repeat(257) } }, 'position.lineage:'],
-    ['a master that is no address', { follows: 'x'.repeat(300) }, 'heartbeat: views.1.follows:'],
-    ['an unknown evidence', { evidence: 'mood' }, 'heartbeat: views.1'],
+    ['a master that is not an address', { follows: 'x'.repeat(300) }, 'heartbeat: views.1.follows:'],
+    ['an unknown kind of evidence', { evidence: 'mood' }, 'heartbeat: views.1'],
   ];
-  for (const [what, change, reason] of STRANGE) {
+  for (const [what, change, reason] of INVALID_VIEWS) {
     it(`omits a view with ${what}, and keeps the other views and the lease`, () => {
       const lease = { lengthMs: 5000 };
       const views = [VIEW, { ...VIEW, ...change }, VIEW];

@@ -4,10 +4,10 @@ import { waitFor } from '../../../kit/wait-for.js';
 import { startMonitor, type BedMonitor } from './link-bed.js';
 
 /** Makes a minute last a tenth of a second. */
-const HASTE = 600;
-const hurried = {
+const SPEEDUP = 600;
+const accelerated = {
   nowMs: () => systemTimers.nowMs(),
-  after: (ms: number, run: () => void) => systemTimers.after(ms > 10_000 ? ms / HASTE : ms, run),
+  after: (ms: number, run: () => void) => systemTimers.after(ms > 10_000 ? ms / SPEEDUP : ms, run),
 };
 
 describe('peers/links whose secrets change', () => {
@@ -19,8 +19,8 @@ describe('peers/links whose secrets change', () => {
 
   const pair = async () => {
     const secrets = { dialler: ['old secret'], acceptor: ['old secret'] };
-    const dialler = await startMonitor('127.72.2.11', { secret: secrets.dialler, timers: hurried });
-    const acceptor = await startMonitor('127.72.2.12', { secret: secrets.acceptor, timers: hurried });
+    const dialler = await startMonitor('127.72.2.11', { secret: secrets.dialler, timers: accelerated });
+    const acceptor = await startMonitor('127.72.2.12', { secret: secrets.acceptor, timers: accelerated });
     started.push(dialler, acceptor);
     dialler.links.add(acceptor.id);
     acceptor.links.add(dialler.id);

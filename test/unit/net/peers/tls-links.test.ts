@@ -82,7 +82,7 @@ describe('peers/links inside TLS', () => {
     [() => ({}), tls],
   ] as const) {
     const which = first === tls ? 'the dialler' : 'the acceptor';
-    it(`are established without TLS if only ${which} has it and also accepts plain text, and otherwise refused`, async () => {
+    it(`fall back to plaintext if only ${which} has TLS and it also accepts plaintext, and are otherwise refused`, async () => {
       const acceptor = await start(ACCEPTOR, second(true));
       const dialler = await start(DIALLER, first(true));
       acceptor.links.add(dialler.id);

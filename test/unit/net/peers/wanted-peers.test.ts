@@ -4,7 +4,7 @@ import { createWantedPeers } from '../../../../src/net/peers/wanted-peers.js';
 
 const PEER = monitorId('10.0.0.7:26379');
 
-describe('the peers that groups want', () => {
+describe('the peers that groups need', () => {
   const begin = () => {
     const calls: string[] = [];
     const wanted = createWantedPeers({

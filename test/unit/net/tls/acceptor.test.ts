@@ -104,7 +104,7 @@ describe('TlsAcceptor', () => {
   });
 
   for (const [how, leave] of [
-    ['ends its side', (socket: Socket) => socket.end()],
+    ['half-closes', (socket: Socket) => socket.end()],
     ['resets the connection', (socket: Socket) => socket.resetAndDestroy()],
   ] as const) {
     it(`drops a client that ${how} while queued`, async () => {

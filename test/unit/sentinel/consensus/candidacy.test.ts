@@ -27,7 +27,7 @@ describe('the candidates for a failover', () => {
   }
 });
 
-describe('the turn of a candidate', () => {
+describe("a candidate's turn", () => {
   it('does not come while only its own side reaches the best server, until the others have had time to probe it', () => {
     const views = [6, 7].map((n) => viewOf(S(n), { isDown: true, evidence: 'silent' }));
     const lab = Lab.healthy({ self: 6 })
@@ -61,10 +61,10 @@ describe('an election that cannot succeed', () => {
   const alone = (): Lab => Lab.healthy({ self: 6 }).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
 
   for (const [why, said] of [
-    ['abstains after its restart', { abstainsMs: 5000 }],
+    ['abstains after a restart', { abstainsMs: 5000 }],
     ['knows that every replica lacks too many writes', { highWaterMark: at(9000) }],
   ] as const) {
-    it(`is not started while a voter that is needed ${why}`, () => {
+    it(`is not started while a required voter ${why}`, () => {
       const lab = withVoter(alone(), said);
       expect(lab.sent('voteRequest')).to.have.length(0);
       expect(withVoter(lab, {}).sent('voteRequest')).not.to.have.length(0);

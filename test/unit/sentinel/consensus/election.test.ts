@@ -7,7 +7,7 @@ import { voteRefusalText } from '../../../../src/texts/voting-text.js';
 const REFUSED: ProbeResult = { kind: 'refused' };
 
 /** A voter that considers the master down. */
-function mourning(): Lab {
+function withMasterDown(): Lab {
   const lab = Lab.healthy();
   lab.see(5, REFUSED);
   lab.pass(100);
@@ -21,7 +21,7 @@ function request(change: Partial<VoteRequest> = {}): VoteRequest {
 }
 
 function muted(): Lab {
-  return mourning().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
+  return withMasterDown().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
 }
 
 function busy(): Lab {
@@ -33,37 +33,43 @@ function busy(): Lab {
 
 describe('a vote', () => {
   const rows: readonly [string, () => Lab, number, VoteRequest, string | null][] = [
-    ['a higher epoch, and the master is down', mourning, 7, request(), null],
-    ['an epoch far above, after a long absence', mourning, 7, request({ epoch: E(100_000) }), null],
-    ['a lower epoch', mourning, 7, request({ epoch: E(0) }), 'promised epoch 1 to 10.0.0.5:26379'],
-    ['the same epoch, the same candidate again', () => mourning().hear(7, request()), 7, request(), null],
+    ['a higher epoch, and the master is down', withMasterDown, 7, request(), null],
+    ['a much higher epoch, after a long absence', withMasterDown, 7, request({ epoch: E(100_000) }), null],
+    ['a lower epoch', withMasterDown, 7, request({ epoch: E(0) }), 'promised epoch 1 to 10.0.0.5:26379'],
+    ['the same epoch, the same candidate again', () => withMasterDown().hear(7, request()), 7, request(), null],
     [
       'the same epoch, another candidate',
-      () => mourning().hear(7, request()),
+      () => withMasterDown().hear(7, request()),
       5,
       request(),
       'promised epoch 2 to 10.0.0.7:26379',
     ],
     [
       'an epoch whose leader has already written a group state',
-      mourning,
+      withMasterDown,
       7,
       request({ epoch: E(1) }),
       'promised epoch 1 to 10.0.0.5:26379',
     ],
     ['the master is not down', () => Lab.healthy(), 7, request(), 'does not consider 10.0.0.5:6379 down'],
     ['a change while the master is not down', () => Lab.healthy(), 7, request({ purpose: 'change' }), null],
-    ['a change while only this monitor finds the master down', mourning, 7, request({ purpose: 'change' }), null],
-    ['the disk of the voter fails', muted, 7, request(), 'cannot vote: ENOSPC'],
     [
-      'the voter has no memory',
+      'a change while only this monitor considers the master down',
+      withMasterDown,
+      7,
+      request({ purpose: 'change' }),
+      null,
+    ],
+    ["the voter's disk is failing", muted, 7, request(), 'cannot vote: ENOSPC'],
+    [
+      'the voter has no persistent state',
       () => new Lab({ record: null }),
       7,
       request({ purpose: 'change' }),
       'cannot vote: it has no state for this group yet',
     ],
     [
-      'a change while the voter works on another one',
+      'a change while the voter is working on another one',
       busy,
       7,
       request({ epoch: E(5), purpose: 'change' }),
@@ -90,7 +96,7 @@ describe('a vote', () => {
   }
 
   it('is neither granted nor refused when the candidate is not a member, and its epoch is ignored', () => {
-    const lab = mourning();
+    const lab = withMasterDown();
     lab.take();
     lab.hear(9, request({ epoch: E(7) }));
     expect(lab.sent('vote')).to.deep.equal([]);
@@ -98,7 +104,7 @@ describe('a vote', () => {
   });
 
   it('is on disk before it is sent', () => {
-    const lab = mourning();
+    const lab = withMasterDown();
     lab.take();
     lab.hear(7, request());
     const kinds = lab.take().map((effect) => (effect.kind === 'send' ? effect.message.kind : effect.kind));
@@ -106,7 +112,7 @@ describe('a vote', () => {
   });
 
   it('is neither granted nor refused in an impossible epoch, and this is reported', () => {
-    const lab = mourning();
+    const lab = withMasterDown();
     lab.hear(7, request({ epoch: E(1_000_002) }));
     expect(lab.sent('vote')).to.have.length(0);
     expect(lab.emitted()).to.include('epochIgnored');
@@ -133,11 +139,11 @@ describe('an election', () => {
     expect(lab.leadership).to.equal('recording');
   });
 
-  it('counts no vote of another epoch or of a non-member', () => {
+  it('counts no vote from another epoch or from a non-member', () => {
     const lab = campaigning();
     const epoch = lab.state.record.promised;
     lab.hear(7, voteOf({ epoch: E(epoch - 1) }));
-    for (const stranger of [8, 9, 10, 11]) lab.hear(stranger, voteOf({ epoch }));
+    for (const nonMember of [8, 9, 10, 11]) lab.hear(nonMember, voteOf({ epoch }));
     expect(lab.leadership).to.equal('campaigning');
   });
 
@@ -150,7 +156,7 @@ describe('an election', () => {
     expect(lab.state.pace.backoffUntilMs - lab.now).to.be.within(400, 550);
   });
 
-  it('is not repeated while the votes for another candidate are on their way to slow disks', () => {
+  it('is not repeated while votes for another candidate are still being written to slow disks', () => {
     const lab = campaigning();
     const { promised } = lab.state.record;
     for (const n of [5, 7])
@@ -196,7 +202,7 @@ describe('an election', () => {
 });
 
 describe('epochs far above all known ones', () => {
-  it('are believed when all other monitors report them', () => {
+  it('are accepted when all other monitors report them', () => {
     const lab = Lab.healthy();
     lab.hear(5, heartbeatOf({ promised: E(5_000_000) }));
     expect(lab.emitted()).to.deep.equal(['epochIgnored']);
@@ -207,7 +213,7 @@ describe('epochs far above all known ones', () => {
     expect(lab.state.peers.get(M(5))?.heartbeat?.promised).to.equal(5_000_004);
   });
 
-  it('are reported once while they are not believed', () => {
+  it('are reported once while they are rejected', () => {
     const lab = Lab.healthy();
     for (let n = 0; n < 5; n++) lab.hear(5, heartbeatOf({ promised: E(5_000_000) }));
     expect(lab.emitted()).to.deep.equal(['epochIgnored']);
@@ -238,7 +244,7 @@ function voteOf(change: object) {
 
 /** A monitor that has just asked for votes, because the quorum considers the master down. */
 function campaigning(): Lab {
-  const lab = mourning();
+  const lab = withMasterDown();
   lab.meet({ views: down() }, { views: down() }).seeReplicas().pass(10);
   for (let n = 0; n < 20 && lab.leadership !== 'campaigning'; n++) lab.seeReplicas().pass(10);
   expect(lab.leadership).to.equal('campaigning');

@@ -41,15 +41,15 @@ describe('a write of the group state', () => {
     expect(kinds.indexOf('persist')).to.be.within(0, kinds.indexOf('written') - 1);
   });
 
-  const unsound: readonly [string, Partial<GroupState>][] = [
+  const malformed: readonly [string, Partial<GroupState>][] = [
     ['a target in a stable group state', { target: S(6) }],
     ['no target in a change', { phase: 'promoting' }],
-    ['a server twice', { order: [S(5), S(5), S(6)] }],
+    ['a duplicate server', { order: [S(5), S(5), S(6)] }],
     ['a master that is not in the order', { master: S(9) }],
     ['a target that is not in the order', { phase: 'promoting', target: S(9) }],
     ['no voters', { voters: [] }],
   ];
-  for (const [what, change] of unsound) {
+  for (const [what, change] of malformed) {
     it(`with ${what} is ignored in every kind of message`, () => {
       const groupState = groupStateOf({ epoch: E(3), version: 9, ...change });
       expect(isWellFormed(groupState)).to.equal(false);
@@ -101,7 +101,7 @@ describe('the responses to a write', () => {
 });
 
 describe('a group state that a peer sends without a write', () => {
-  it('is taken over when it is newer, and the record has its epoch from then on', () => {
+  it('is adopted when it is newer, and the record then has its epoch', () => {
     const lab = new Lab();
     lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(4), version: 2 }) });
     expect(lab.state.record).to.include({ promised: 4, votedFor: null });
@@ -113,7 +113,7 @@ describe('a group state that a peer sends without a write', () => {
     expect(lab.state.record).to.include({ promised: 4, votedFor: M(7) });
   });
 
-  it('is not taken over when it is older', () => {
+  it('is not adopted when it is older', () => {
     const lab = new Lab({ record: recordOf({ groupState: groupStateOf({ version: 5 }) }) });
     lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 4, master: S(6) }) });
     expect(lab.state.record.groupState?.version).to.equal(5);
@@ -166,14 +166,14 @@ describe('a group state that a peer sends without a write', () => {
   });
 });
 
-describe('the highest known position of the master', () => {
+describe('the high-water mark', () => {
   const highWaterMark = at(700);
   const rows: readonly [string, Partial<GroupState>, Partial<GroupState>, boolean][] = [
     ['is kept with the next version if the master is the same', {}, { version: 2 }, true],
     ['is kept while its successor is being promoted', {}, { version: 2, phase: 'promoting', target: S(6) }, true],
     ['is forgotten with another master', {}, { version: 2, master: S(6) }, false],
     [
-      'is forgotten when a switchover went back to the same master',
+      'is forgotten when a switchover was rolled back to the same master',
       { phase: 'switchover', target: S(6) },
       { version: 2 },
       false,
@@ -198,8 +198,8 @@ describe('the highest known position of the master', () => {
   }
 });
 
-describe('groupStates', () => {
-  it('are ordered by epoch, then by version; no group state counts as the oldest', () => {
+describe('group states', () => {
+  it('are ordered by epoch, then by version; a missing group state counts as the oldest', () => {
     const [a, b, c] = [
       groupStateOf({ version: 9 }),
       groupStateOf({ epoch: E(2), version: 1 }),

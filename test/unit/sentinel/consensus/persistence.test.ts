@@ -2,9 +2,9 @@ import { expect } from 'chai';
 import { E, Lab, M, S, heartbeatOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 describe('a monitor without persistent state', () => {
-  const blankBeat = { promised: E(0), version: null, muted: { kind: 'noState' } } as const;
+  const noStateBeat = { promised: E(0), version: null, muted: { kind: 'noState' } } as const;
 
-  it('votes again after it has heard enough monitors and earlier elections have ended, and promises their highest epoch', () => {
+  it('votes again once it has heard from enough monitors and earlier elections have ended, and promises their highest epoch', () => {
     const lab = new Lab({ record: null });
     lab.feed({ kind: 'linked', peer: M(5) }).hear(5, heartbeatOf({ promised: E(4) }));
     lab.hear(5, { kind: 'groupState', groupState: groupStateOf() });
@@ -20,7 +20,7 @@ describe('a monitor without persistent state', () => {
     expect(lab.wanted('persist').at(-1)?.record.promised).to.equal(9);
   });
 
-  it('does not vote again when it has heard only former voters, which may not know its last vote', () => {
+  it('does not vote again when it has heard only from former voters, which may not know its last vote', () => {
     const lab = new Lab({ record: null, self: 7, settings: { quorum: null } });
     const version = { epoch: E(4), version: 11 };
     for (const n of [5, 6]) lab.feed({ kind: 'linked', peer: M(n) });
@@ -35,7 +35,7 @@ describe('a monitor without persistent state', () => {
 
   it('starts a new group when the other monitors have no persistent state either', () => {
     const lab = new Lab({ record: null });
-    lab.meet(blankBeat, blankBeat);
+    lab.meet(noStateBeat, noStateBeat);
     expect(lab.state.isRecovering).to.equal(false);
   });
 
@@ -121,7 +121,7 @@ describe('a monitor whose disk fails', () => {
     expect(lab.leadership).to.equal('idle');
   });
 
-  it('hands requests to a monitor that can vote', () => {
+  it('forwards requests to a monitor that can vote', () => {
     const lab = Lab.healthy({ self: 5 }).feed({ kind: 'persistFailed', reason: 'EROFS' });
     lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
     expect(lab.sent('request')).to.have.length(1);

@@ -5,7 +5,7 @@ import { Lab, S, at, reportOf, type LabOptions } from '../../../kit/worlds/lab.j
 import { reportMasterDown } from '../../../kit/worlds/leadership-lab.js';
 
 describe('the server that is suggested for a forced promotion', () => {
-  /** All servers were restarted from their logs. The last master, 5, came back as a replica. */
+  /** All servers were restarted from their append-only files. The last master, 5, came back as a replica. */
   function afterRestart(hasData: boolean): Lab {
     const lab = Lab.healthy({ self: 7 });
     const on = (lineage: string, offset: number) => ({ lineage, offset, ancestors: [] });
@@ -39,7 +39,7 @@ describe('a forced promotion', () => {
     expect(previewOf(afterLoss().state, { kind: 'force', server: S(6) })).to.include({ missingBytes: 176 });
   });
 
-  it('is suggested for a barred server last, and reports that it is barred', () => {
+  it('is suggested last for a server in never_promote, and reports that the server is barred', () => {
     const { state } = afterLoss({ neverPromoted: [S(7)] });
     expect(bestForcible(state)).to.equal(S(6));
     expect(previewOf(state, { kind: 'force', server: S(7) })).to.include({ neverPromote: true });

@@ -16,8 +16,8 @@ describe('a successor whose stream ends in an incomplete record', () => {
       world.write(world.server(5), COMPLETE + bytes);
       world.run(3000);
       const successor = world.server(6);
-      forkWhenOpened(successor);
-      // The other standby is slow to change over to the new lineage.
+      forkWhenUnfenced(successor);
+      // The other standby is slow to switch to the new lineage.
       const replicate = world.server(7).replicate.bind(world.server(7));
       world.server(7).replicate = () => replicate(null);
       world.killServer(5);
@@ -30,8 +30,8 @@ describe('a successor whose stream ends in an incomplete record', () => {
   }
 });
 
-/** As PostgreSQL: a promoted standby stays in the old lineage until it is unfenced. */
-function forkWhenOpened(server: ModelServer): void {
+/** As in PostgreSQL, a promoted standby stays in the old lineage until it is unfenced. */
+function forkWhenUnfenced(server: ModelServer): void {
   const [promote, fence] = [server.promote.bind(server), server.fence.bind(server)];
   server.promote = () => {
     Object.assign(server, { role: 'master', master: null, isFenced: true });

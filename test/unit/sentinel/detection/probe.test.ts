@@ -5,7 +5,7 @@ import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf
 const REFUSED = { kind: 'refused' } as const;
 
 describe('probing the servers', () => {
-  it('happens four times in down_after, ten times for the local server, and never while a probe is unanswered', () => {
+  it('happens four times per down_after, ten times for the local server, and never while a probe is outstanding', () => {
     const lab = Lab.healthy().passHealthy(1000);
     const count = (n: number): number => lab.wanted('probe').filter(({ server }) => server === S(n)).length;
     expect(count(5)).to.be.within(4, 6);
@@ -14,7 +14,7 @@ describe('probing the servers', () => {
     expect(waiting.wanted('probe')).to.have.length(3);
   });
 
-  it('asks a healthy server for a report once a second, and otherwise only for a sign of life', () => {
+  it('asks a healthy server for a report once a second, and otherwise only pings it', () => {
     const lab = Lab.healthy({ self: 5 }).passHealthy(3000);
     const asked = (n: number, depth: string): number =>
       lab.wanted('probe').filter((effect) => effect.server === S(n) && effect.depth === depth).length;
@@ -23,7 +23,7 @@ describe('probing the servers', () => {
     expect(asked(6, 'report')).to.be.within(2, 4);
   });
 
-  it('accepts a sign of life as a response, but not as a new report', () => {
+  it('accepts a reply to a ping as a response, but not as a new report', () => {
     const lab = Lab.healthy().pass(150);
     const before = lab.state.serverHealth.get(S(6))?.reportedAtMs;
     lab.see(6, { kind: 'silent' });
@@ -34,8 +34,8 @@ describe('probing the servers', () => {
 
   const NEEDS_REPORT: readonly (readonly [string, (lab: Lab) => void])[] = [
     ['a lost connection', (lab) => lab.feed({ kind: 'connectionLost', server: S(6) })],
-    ['the request of a peer', (lab) => lab.hear(7, { kind: 'probeRequest', server: S(6) })],
-    ['a missing answer', (lab) => lab.see(6, { kind: 'silent' })],
+    ['a request from a peer', (lab) => lab.hear(7, { kind: 'probeRequest', server: S(6) })],
+    ['a missing response', (lab) => lab.see(6, { kind: 'silent' })],
     [
       'a replica whose link is down',
       (lab) =>
@@ -106,7 +106,7 @@ describe('probing the servers', () => {
   }
 });
 
-describe('the highest known position of the master', () => {
+describe('the high-water mark', () => {
   it('is remembered, and written to disk at most once a second', () => {
     const lab = Lab.healthy({ record: recordOf({ highWaterMark: at(10) }) });
     lab.take();
@@ -126,7 +126,7 @@ describe('the highest known position of the master', () => {
     expect(lab.state.record.highWaterMark).to.deep.equal(at(1000));
   });
 
-  it('ignores a large step that the next report does not confirm, and no server counts as down because of it', () => {
+  it('ignores a large jump that the next report does not confirm, and marks no server down because of it', () => {
     const lab = Lab.healthy().see(5, reportOf('master', { position: at(2000) }));
     lab.see(5, reportOf('master', { position: at(10 ** 15) }));
     expect(lab.state.record.highWaterMark).to.deep.equal(at(2000));
@@ -135,7 +135,7 @@ describe('the highest known position of the master', () => {
     expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(false);
   });
 
-  it('takes a large step when two reports in a row confirm it, and the next probe asks for the second one', () => {
+  it('accepts a large jump that two consecutive reports confirm, and requests the second with the next probe', () => {
     const lab = Lab.healthy({ self: 5 }).passHealthy(300);
     lab.see(5, reportOf('master', { position: at(50_000) })).take();
     lab.pass(150);
@@ -154,7 +154,7 @@ describe('the highest known position of the master', () => {
     expect(lab.state.serverHealth.get(S(5))).to.include({ isDown: true, evidence: 'refused' });
   });
 
-  it('is abandoned after the time for a reboot when no server can replace a master that has lost its data', () => {
+  it('is abandoned after reboot_after when no server can replace a master that has lost its data', () => {
     const lab = Lab.healthy({ self: 5, settings: { servers: [S(5)], voters: [M(5)], quorum: 1 }, record: null });
     const alone = recordOf({ groupState: groupStateOf({ order: [S(5)], voters: [M(5)] }), highWaterMark: at(90_000) });
     lab.state.record = alone;
@@ -179,14 +179,14 @@ describe('the verdict of the quorum', () => {
     expect(own.emitted()).to.include('masterUp');
   });
 
-  it('does not count a monitor that is no longer heard', () => {
+  it('does not count a monitor that has gone silent', () => {
     const lab = Lab.healthy({ self: 5 }).see(5, REFUSED).meet({ views: down }, {});
     expect(lab.state.isOdown).to.equal(true);
     lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
     expect(lab.state.isOdown).to.equal(false);
   });
 
-  it('only the local monitor is believed immediately when it reports that the process has exited', () => {
+  it('only the local monitor is trusted immediately when it reports that the process has exited', () => {
     const gone = [viewOf(S(5), { isDown: true, evidence: 'refused' })];
     const localMonitor = Lab.healthy()
       .pass(5)

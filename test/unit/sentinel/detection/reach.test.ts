@@ -2,22 +2,22 @@ import { expect } from 'chai';
 import { isAbandoned, soleObserver } from '../../../../sentinel/detection/reach.js';
 import { Lab, M, S, heartbeatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
 
-const OUT_OF_REACH = { isDown: true, evidence: 'silent' } as const;
-const master = viewOf(S(5), { role: 'master', follows: null, ...OUT_OF_REACH });
+const UNREACHABLE = { isDown: true, evidence: 'silent' } as const;
+const master = viewOf(S(5), { role: 'master', follows: null, ...UNREACHABLE });
 
 /** The local monitor of a master that only the local monitor reaches. The other monitors reach both replicas. */
-function lonely(): Lab {
+function isolatedMaster(): Lab {
   const views = [master, viewOf(S(6)), viewOf(S(7))];
   return Lab.healthy({ self: 5 }).passHealthy(1100).meet({ views }, { views });
 }
 
 describe('a master that a majority cannot reach', () => {
-  it('is abandoned, and its local monitor is the only one that still finds it healthy', () => {
-    const { state } = lonely();
+  it('is abandoned, and only its local monitor still considers it healthy', () => {
+    const { state } = isolatedMaster();
     expect([isAbandoned(state, S(5)), soleObserver(state, S(5))]).to.deep.equal([true, M(5)]);
   });
 
-  it('gets no promise of a lease any more, although its local monitor asks for one', () => {
+  it('is no longer granted a lease, although its local monitor requests one', () => {
     const lab = Lab.healthy({
       settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } },
     }).passHealthy(1100);
@@ -28,20 +28,20 @@ describe('a master that a majority cannot reach', () => {
     expect(lab.sent('leased')).to.have.length(1);
   });
 
-  it('stays where each monitor reaches only the server of its own host: another master would be no better', () => {
-    const only = (n: number) => [master, ...[6, 7].map((each) => viewOf(S(each), each === n ? {} : OUT_OF_REACH))];
-    const lab = lonely().see(6, { kind: 'refused' }).see(7, { kind: 'refused' });
+  it('stays the master if each monitor reaches only its local server, since another master would be no better', () => {
+    const only = (n: number) => [master, ...[6, 7].map((each) => viewOf(S(each), each === n ? {} : UNREACHABLE))];
+    const lab = isolatedMaster().see(6, { kind: 'refused' }).see(7, { kind: 'refused' });
     expect(isAbandoned(lab.meet({ views: only(6) }, { views: only(7) }).state, S(5))).to.equal(false);
   });
 
-  it('stays if no replica could be promoted: its own local monitor may have blocked it, and must unfence it again', () => {
-    const lab = lonely();
+  it('stays the master if no replica could be promoted: its local monitor may have blocked it, and must unfence it again', () => {
+    const lab = isolatedMaster();
     for (const n of [6, 7]) lab.see(n, reportOf('replica', { isUnpromotable: true }));
     expect(isAbandoned(lab.state, S(5))).to.equal(false);
   });
 
-  it('may be found again by a monitor whose link has just come back', () => {
-    const lab = lonely().feed({ kind: 'unlinked', peer: M(7), isClosed: false });
+  it('may be reachable again for a monitor whose link has just recovered', () => {
+    const lab = isolatedMaster().feed({ kind: 'unlinked', peer: M(7), isClosed: false });
     const views = [master, viewOf(S(6)), viewOf(S(7))];
     const { state } = lab.meet({ views }, { views });
     expect([isAbandoned(state, S(5)), soleObserver(state, S(5))]).to.deep.equal([true, null]);

@@ -37,13 +37,13 @@ describe('a replica with a backlog', () => {
 describe('selection', () => {
   const rows: readonly [string, Candidate, Rules, string | null][] = [
     ['a healthy replica', candidate(6), rules, null],
-    ['one that does not answer', candidate(6, { isReachable: false }), rules, 'unreachable'],
-    ['one that never answered', candidate(6, { report: null }), rules, 'unreachable'],
+    ['one that does not respond', candidate(6, { isReachable: false }), rules, 'unreachable'],
+    ['one that has never responded', candidate(6, { report: null }), rules, 'unreachable'],
     ['one without a monitor that could promote it', candidate(6, { isControllable: false }), rules, 'no-monitor'],
     ['one with priority 0', replicaWith({ priority: 0 }), rules, 'priority-0'],
     ['one whose promotion would fail', replicaWith({ isUnpromotable: true }), rules, 'unpromotable'],
-    ['one that is still receiving its first copy', replicaWith(upstream({ isSyncing: true })), rules, 'never-synced'],
-    ['one with another history', replicaWith({ position: at(1000, 'x') }), rules, 'unknown-age'],
+    ['one whose initial sync is still in progress', replicaWith(upstream({ isSyncing: true })), rules, 'never-synced'],
+    ['one with another lineage', replicaWith({ position: at(1000, 'x') }), rules, 'unknown-age'],
     ['an empty one', replicaWith({ position: at(0, 'x'), hasData: false }), rules, 'never-synced'],
     [
       'one that was never linked, while the position of the master is unknown',
@@ -71,10 +71,10 @@ describe('selection', () => {
     ['an engine without positions', replicaWith({ position: null }), rules, null],
   ];
   for (const [what, who, given, expected] of rows) {
-    it(`${what}: ${expected ?? 'fit'}`, () => expect(unfitness(who, given)).to.equal(expected));
+    it(`${what}: ${expected ?? 'eligible'}`, () => expect(unfitness(who, given)).to.equal(expected));
   }
 
-  it('prefers the lower priority, then more data, then the place in the order, then the lower id', () => {
+  it('prefers the lower priority, then more data, then the rank in the order, then the lower ID', () => {
     const free = { ...rules, maxLagBytes: 10_000 };
     const ranked = rank(
       [
@@ -95,7 +95,7 @@ describe('selection', () => {
     expect(ranked.map(({ server }) => server)).to.deep.equal([S(7), S(6)]);
   });
 
-  it('compares the writes that the master took after a restart, which the high-water mark does not know', () => {
+  it('compares the writes that the master accepted after a restart, which the high-water mark does not cover', () => {
     const restarted = (offset: number) => ({ position: at(offset, 'h1', { lineage: 'h0', forkOffset: 1200 }) });
     const ranked = rank(
       [replicaWith(restarted(1500)), candidate(7, { report: reportOf('replica', restarted(1700)) })],
@@ -104,7 +104,7 @@ describe('selection', () => {
     expect(ranked.map(({ server }) => server)).to.deep.equal([S(7), S(6)]);
   });
 
-  it('gives the same ranking as a slow and simple version, in whatever order the candidates are listed', () => {
+  it('gives the same ranking as a naive implementation, regardless of the order of the candidates', () => {
     fc.assert(
       fc.property(someRules, fc.array(someCandidate, { maxLength: 6 }), fc.nat(), (given, listed, turn) => {
         const candidates = listed.map((each, place) => ({ ...each, server: S(place + 5) }));
@@ -117,7 +117,7 @@ describe('selection', () => {
     );
   });
 
-  it('never ranks an unfit server', () => {
+  it('never ranks an ineligible server', () => {
     fc.assert(
       fc.property(someRules, fc.array(someCandidate, { maxLength: 6 }), (given, listed) => {
         for (const { report, isReachable } of rank(listed, given)) {

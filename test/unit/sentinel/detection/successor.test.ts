@@ -10,7 +10,7 @@ const withoutMaster = (): Lab =>
     .see(6, reportOf('replica', { position: at(1100) }));
 const views = [viewOf(S(6), { evidence: 'silent', isDown: true }), viewOf(S(7))];
 
-describe('the successor of a lost master', () => {
+describe('the successor of a failed master', () => {
   it('is a server that a majority reaches, although another one has more data', () => {
     const lab = withoutMaster().hear(7, heartbeatOf({ views }));
     expect(successors(lab.state)).to.deep.equal([S(7), S(6)]);
@@ -23,8 +23,8 @@ describe('the successor of a lost master', () => {
   });
 });
 
-describe('the server that relieves a master', () => {
-  it('is not one whose own monitor cannot keep up', () => {
+describe('the successor in an automatic switchover', () => {
+  it('is not a server whose local monitor is overloaded', () => {
     const { state } = Lab.healthy({ self: 5 });
     expect(healthierSuccessor(state)).to.equal(S(6));
     expect(healthierSuccessor(Lab.healthy({ self: 5 }).meet({ lateMs: 100 }).state)).to.equal(S(7));

@@ -8,7 +8,7 @@ import { failed, inSwitchover, vote } from '../../../kit/worlds/leadership-lab.j
 const settings = { acknowledgements: 1 };
 const REFUSED = { kind: 'refused' } as const;
 
-/** Monitor 6 after the end of master 5. It has started an election if it finds a successor. */
+/** Monitor 6 after master 5 has failed. It has started an election if there is a successor. */
 function withoutMaster(seventh: ProbeResult, acknowledgements = 1): Lab {
   const lab = Lab.healthy({ self: 6, settings: { acknowledgements } });
   const down = { isDown: true, evidence: 'refused' } as const;
@@ -20,7 +20,7 @@ function withoutMaster(seventh: ProbeResult, acknowledgements = 1): Lab {
   return lab;
 }
 
-/** Lets the monitor win its election and store its plan. @returns its orders to promote */
+/** Lets the monitor win its election and store its plan. @returns its `promote` effects */
 function promotions(lab: Lab) {
   vote(lab, true);
   const { epoch, version } = lab.state.record.groupState ?? expect.fail('there is no group state');
@@ -28,7 +28,7 @@ function promotions(lab: Lab) {
 }
 
 describe('the number of witnesses', () => {
-  it('is the least with which every set of replicas that may have acknowledged a write is met', () => {
+  it('is the minimum that intersects every set of replicas that may have acknowledged a write', () => {
     for (const count of [2, 3, 4, 5]) {
       const servers = Array.from({ length: count }, (_, place) => S(5 + place));
       for (let acknowledgements = 1; acknowledgements < count; acknowledgements += 1) {
@@ -45,7 +45,7 @@ describe('the number of witnesses', () => {
 });
 
 describe('a failover with acknowledgements: 1', () => {
-  it('orders the successor to get the writes of one witness', () => {
+  it('instructs the successor to fetch the writes of one witness', () => {
     expect(promotions(withoutMaster(reportOf('replica')))[0]).to.include({ server: S(6), witnesses: 1 });
   });
 
@@ -53,7 +53,7 @@ describe('a failover with acknowledgements: 1', () => {
     ['is down', REFUSED],
     ['has no data', reportOf('replica', { position: null, hasData: false })],
   ] as const) {
-    it(`promotes nobody while the other replica ${what}, and says what the operator can do`, () => {
+    it(`promotes no server while the other replica ${what}, and explains what the operator can do`, () => {
       const lab = withoutMaster(seventh);
       expect([whyUnfit(lab.state, S(6)), successors(lab.state)]).to.deep.equal(['unconfirmed', []]);
       expect(lab.sent('voteRequest')).to.deep.equal([]);
@@ -70,7 +70,7 @@ describe('a failover with acknowledgements: 1', () => {
       .and.not.have.property('witnesses');
   });
 
-  it('does not take a successor for promoted that says it is master, but has failed to get the writes', () => {
+  it('does not consider a successor promoted if it claims to be master but failed to fetch the writes', () => {
     const lab = withoutMaster(reportOf('replica'));
     promotions(lab);
     lab.see(6, reportOf('master', { isFenced: true })).take();
@@ -85,7 +85,7 @@ describe('the detachment of witnesses', () => {
   const during = (self: number, acknowledgements = 1) =>
     new Lab({ self, record: recordOf({ promised: E(2), groupState }), settings: { acknowledgements } });
 
-  it('is for the servers that are neither master nor successor, and only if witnesses are needed', () => {
+  it('applies to servers that are neither master nor successor, and only if witnesses are needed', () => {
     const labs = [during(5), during(6), during(7), during(7, 0), Lab.healthy({ self: 7, settings })];
     const expected = [null, null, { master: S(5), epoch: 2 }, null, null];
     expect(labs.map(({ state }) => detachmentHere(state))).to.deep.equal(expected);
@@ -105,10 +105,10 @@ describe('the detachment of witnesses', () => {
     expect([isConfirmed(2, {}), isConfirmed(1, fenced), isConfirmed(2, fenced)]).to.deep.equal([false, false, true]);
   });
 
-  it('is not needed either when a third monitor has heard that, which is passed on no further', () => {
+  it('is not needed either when a third monitor has heard that confirmation, which is relayed no further', () => {
     const version = { epoch: E(2), version: 2 };
-    const told = during(7).meet({ version, masterFence: 'own' }).pass(1000);
-    expect(told.sent('heartbeat').at(-1)).to.include({ masterFence: 'heard' });
+    const notified = during(7).meet({ version, masterFence: 'own' }).pass(1000);
+    expect(notified.sent('heartbeat').at(-1)).to.include({ masterFence: 'heard' });
     const lab = during(6).meet({}, { version, masterFence: 'heard' }).pass(1000);
     expect(isFenceConfirmed(lab.state, E(2))).to.equal(true);
     expect(lab.sent('heartbeat').at(-1)).not.to.have.property('masterFence');
@@ -121,7 +121,7 @@ describe('the detachment of witnesses', () => {
   });
 });
 
-describe('replicas that lack more than max_lag of a lost master', () => {
+describe('replicas that are more than max_lag behind a failed master', () => {
   function whyNot(last: Partial<ServerReport>) {
     const lab = Lab.healthy({ self: 6, settings });
     const position = lab.state.record.highWaterMark ?? expect.fail('there is no high-water mark');
@@ -139,7 +139,7 @@ describe('replicas that lack more than max_lag of a lost master', () => {
     expect(whyNot({ isSyncAssured: true })).to.equal(null);
   });
 
-  it('cannot if it may have gone on without them', () => {
+  it('cannot replace it if it may have committed without them', () => {
     expect(whyNot({})).to.equal('too-far-behind');
   });
 });

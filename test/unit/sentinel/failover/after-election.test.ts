@@ -6,7 +6,7 @@ describe('a new leader', () => {
     [1500, S(6)],
     [9000, null],
   ] as const) {
-    it(`chooses ${target ?? 'nobody'} if the replicas are at 1000, and a voter saw the master at ${offset}`, () => {
+    it(`chooses ${target ?? 'no server'} if the replicas are at 1000, and a voter saw the master at ${offset}`, () => {
       const lab = Lab.healthy({ self: 6 });
       const views = [viewOf(S(5), { role: 'master', isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
       lab.pass(10).meet({ views }, { views }).pass(1).seeReplicas();

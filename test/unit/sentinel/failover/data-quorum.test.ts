@@ -9,7 +9,7 @@ import { World } from '../../../../src/simulator/world/world.js';
 const FAR_BEHIND = 1_000_000;
 
 describe('the removal of a host from a synchronous group', () => {
-  it('is refused before anything changes while the other replica is behind, and done when that has caught up', () => {
+  it('is refused before anything changes while the other replica is behind, and succeeds once it has caught up', () => {
     const world = syncWorld();
     const { groupState } = world.state(5).record;
     world.server(6).lagBytes = FAR_BEHIND;
@@ -21,7 +21,7 @@ describe('the removal of a host from a synchronous group', () => {
     loseMaster(world);
   });
 
-  it('is withdrawn if the other replica falls behind while the leaving one still acknowledges', () => {
+  it('is rolled back if the other replica falls behind while the departing one still acknowledges', () => {
     const world = syncWorld();
     const answer = remove(world, 7, () => {
       if (world.state(5).record.groupState?.next === null) return;
@@ -34,7 +34,7 @@ describe('the removal of a host from a synchronous group', () => {
     loseMaster(world);
   });
 
-  it('is withdrawn if the master continues counting the leaving replica', () => {
+  it('is rolled back if the master keeps counting the departing replica', () => {
     const world = syncWorld();
     const { acknowledgers } = world.server(5);
     Object.defineProperty(world.server(5), 'acknowledgers', { get: () => acknowledgers, set: () => {} });
@@ -42,7 +42,7 @@ describe('the removal of a host from a synchronous group', () => {
     expect(world.state(5).record.groupState).to.include({ next: null });
   });
 
-  it('is done if that host is dead, and refused if too few replicas would be left', () => {
+  it('succeeds if that host is dead, and is refused if too few replicas would remain', () => {
     const world = syncWorld();
     world.kill(7);
     world.killServer(7);
@@ -64,7 +64,7 @@ function syncWorld(without: readonly BreakableRule[] = []): World {
   const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
   const settings = { lease, quorum: null, acknowledgements: 1, actsFrom: 'own-host' } as const;
   const world = new World({ monitors: 4, settings, sabotage: new Set(without), watch: [watchCommits] });
-  world.runUntil('all is well', () => isHealthy(world));
+  world.runUntil('a healthy group', () => isHealthy(world));
   startAgents(world, 1);
   startClients(world, 30);
   world.run(1200);
@@ -82,7 +82,7 @@ function remove(world: World, n: number, meanwhile = (): void => undefined): str
   return world.answers.get(id)?.text ?? '';
 }
 
-/** The checker throws when the new master takes a write and is missing a commit. */
+/** The checker throws when the new master accepts a write while it is missing a commit. */
 function loseMaster(world: World): void {
   world.killServer(5);
   world.runUntil('there is a new master', () => ![null, world.server(5).id].includes(agreedMaster(world)));

@@ -28,13 +28,13 @@ describe('a master in a crash loop', () => {
     expect(writableServers(world)).to.deep.equal([S(6)]);
   });
 
-  it('gets the whole delay again when it has been healthy for a while', () => {
+  it('gets the full delay again once it has been healthy for a while', () => {
     const world = begin({ confirmDelayMs: 3000 });
     for (const upMs of [1000, 31_000, 1000, 1000]) crash(world, 5, { downMs: 1000, upMs });
     expect(writableServers(world)).to.deep.equal([S(5)]);
   });
 
-  it('is replaced at its third crash although it is never found down', () => {
+  it('is replaced at its third crash although it is never detected as down', () => {
     const world = begin();
     for (let n = 0; n < 2; n++) recover(world, 5);
     expect(writableServers(world)).to.deep.equal([S(5)]);
@@ -61,7 +61,7 @@ describe('a master in a crash loop', () => {
 });
 
 describe('failovers that do not help', () => {
-  it('wait longer and longer after the third', () => {
+  it('back off increasingly after the third', () => {
     const world = begin({}, 2);
     const seconds = Array.from({ length: 6 }, () => Math.round(killMaster(world) / 1000));
     expect(seconds).to.deep.equal([0, 0, 0, 0, 9, 19]);
@@ -82,10 +82,10 @@ describe('failovers that do not help', () => {
     const world = begin({}, 2);
     for (let n = 0; n < 4; n++) killMaster(world);
     world.request(7, 'r', { kind: 'failover', acceptLossBytes: 0 });
-    world.runUntil('the move', () => writableServers(world).includes(S(6)), 500);
+    world.runUntil('the switchover', () => writableServers(world).includes(S(6)), 500);
   });
 
-  it('lead immediately to a server that has not failed', () => {
+  it('do not delay a failover to a server that has not failed', () => {
     const world = begin();
     for (let n = 0; n < 5; n++) expect(killMaster(world)).to.be.below(500);
     expect(writableServers(world)).to.deep.equal([S(7)]);
@@ -102,13 +102,13 @@ describe('failovers that do not help', () => {
 });
 
 describe('a successor that cannot be unfenced', () => {
-  it('says why, releases its lease, and is chosen last', () => {
+  it('reports why, releases its lease, and is ranked last', () => {
     const world = begin();
-    spoil(world, 6);
+    breakUnfence(world, 6);
     crash(world, 5, { downMs: 100, upMs: 600 });
     for (const n of [5, 6, 7]) expect(notesOn(world, n)).to.include('cannot unfence it (ENOSPC)');
     world.runUntil('another master', () => writableServers(world).length > 0, 1000);
-    world.runUntil('everything is well', () => isHealthy(world));
+    world.runUntil('a healthy group', () => isHealthy(world));
     world.run(2000);
     for (const n of [5, 6, 7]) {
       expect(forecast(world.state(n)).servers.map(prospectText)[1]).to.match(
@@ -119,9 +119,9 @@ describe('a successor that cannot be unfenced', () => {
     expect(writableServers(world)).to.have.length(1).and.not.include(S(6));
   });
 
-  it('is unfenced when the cause is gone, if no server could do better', () => {
+  it('is unfenced once the cause is fixed, if there is no better server', () => {
     const world = begin({}, 2);
-    const repair = spoil(world, 6);
+    const repair = breakUnfence(world, 6);
     world.killServer(5);
     world.run(8000);
     repair();
@@ -154,13 +154,13 @@ function recover(world: World, n: number): void {
   world.run(1500);
 }
 
-/** Kills the master, starts it again when it is replaced, and returns how long nobody could write. */
+/** Kills the master, restarts it once it is replaced, and returns the duration of the write outage. */
 function killMaster(world: World): number {
   const old = [...world.servers.values()].find(({ isWritable }) => isWritable)?.n ?? 0;
   world.killServer(old);
   const tookMs = world.runUntil('another master', () => writableServers(world).length > 0, 30_000);
   world.server(old).restart();
-  world.runUntil('everything is well', () => isHealthy(world));
+  world.runUntil('a healthy group', () => isHealthy(world));
   world.run(300);
   return tookMs;
 }
@@ -170,8 +170,8 @@ function pause(world: World): void {
   world.run(100);
 }
 
-/** Makes every attempt to unfence the server fail, and returns the cure. */
-function spoil(world: World, n: number): () => void {
+/** Makes every attempt to unfence the server fail, and returns a function that undoes this. */
+function breakUnfence(world: World, n: number): () => void {
   const server = world.server(n);
   const fence = server.fence.bind(server);
   server.fence = (isFenced) => (isFenced ? fence(true) : { isDone: false, reason: 'ENOSPC' });

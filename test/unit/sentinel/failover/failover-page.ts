@@ -1,6 +1,6 @@
 import { TRANSITIONS, type Transition } from '../../../../sentinel/failover/transitions.js';
 
-/** The page docs/internals/failover.md, made from the transition table. */
+/** The page docs/internals/failover.md, generated from the transition table. */
 export function failoverPage(): string {
   return [HEAD, diagram(), TABLE_HEAD, ...TRANSITIONS.map(tableRow), ''].join('\n');
 }

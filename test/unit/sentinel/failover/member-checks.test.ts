@@ -19,7 +19,7 @@ function newcomer(lab: Lab, { muted = null as MuteCause | null, version = 1, rep
 describe('a request to change members', () => {
   const early: readonly [string, Change, string][] = [
     ['a host that is already a member', add(6), 'done'],
-    ['the removal of a stranger', remove(9), 'E_UNKNOWN_SERVER'],
+    ['the removal of a non-member', remove(9), 'E_UNKNOWN_SERVER'],
     ['the removal of the master', remove(5), 'E_IS_MASTER'],
     ['a second monitor on a host', { kind: 'add', monitor: M(6), server: null, before: null }, 'done'],
     ['neither a monitor nor a server', { kind: 'add', monitor: null, server: null, before: null }, 'E_MISSING_SERVER'],
@@ -33,13 +33,13 @@ describe('a request to change members', () => {
     });
   }
 
-  it('names the command that moves the master away', () => {
+  it('suggests the command that switches the master over first', () => {
     expect(localMonitor().ask(remove(5)).passHealthy(100).answer()?.text).to.include(
       'ts add server 10.0.0.6 10.0.0.7 10.0.0.5',
     );
   });
 
-  it('asks all monitors to link with the newcomer, and probes its server', () => {
+  it('asks all monitors to link with the new member, and probes its server', () => {
     const lab = localMonitor().ask(add(8));
     expect(lab.sent('invite')).to.deep.equal([
       { kind: 'invite', monitor: M(8) },
@@ -49,18 +49,18 @@ describe('a request to change members', () => {
     expect(lab.wanted('link').map(({ peer }) => peer)).to.include(M(8));
   });
 
-  it('starts when the newcomer could vote and its server responds', () => {
+  it('starts once the new member can vote and its server responds', () => {
     const lab = newcomer(localMonitor().ask(add(8)).passHealthy(100)).passHealthy(100);
     expect(lab.sent('voteRequest')).not.to.deep.equal([]);
   });
 
   const unready: readonly [string, Parameters<typeof newcomer>[1], string][] = [
-    ['has no memory yet', { muted: { kind: 'noState' } }, 'cannot vote'],
+    ['has no persistent state yet', { muted: { kind: 'noState' } }, 'cannot vote'],
     ['has the group state of another group', { version: 9 }, 'group state of another group'],
     ['has replicas of its own', { replicas: [S(9)] }, 'replicas of its own'],
   ];
   for (const [what, how, text] of unready) {
-    it(`is refused after five seconds when the newcomer ${what}`, () => {
+    it(`is refused after five seconds when the new member ${what}`, () => {
       const lab = localMonitor().ask(add(8)).passHealthy(100);
       for (let passedMs = 0; passedMs < 6000 && lab.answer() === undefined; passedMs += 50)
         newcomer(lab.passHealthy(50), how);
@@ -70,7 +70,7 @@ describe('a request to change members', () => {
     });
   }
 
-  it('is refused when the newcomer never links', () => {
+  it('is refused when the new member never links', () => {
     const lab = localMonitor().ask(add(8)).passHealthy(5300);
     expect(lab.answer()?.text).to.include('is not connected to').and.to.include('start quorated there');
   });
@@ -79,7 +79,7 @@ describe('a request to change members', () => {
     expect(localMonitor({ quorum: 3 }).ask(remove(7)).passHealthy(100).answer()?.text).to.include('the quorum is 3');
   });
 
-  it('is refused when fewer replicas would be left than the master must have', () => {
+  it('is refused when fewer replicas would remain than the master requires', () => {
     const lab = localMonitor({ minHealthyReplicas: 2 }).ask(remove(7)).passHealthy(100);
     expect(lab.answer()?.text).to.include('min_healthy_replicas is 2, and 1 would be left');
   });

@@ -4,7 +4,7 @@ import { S } from '../../../kit/worlds/lab.js';
 import { heartbeatUnderPlan, ended, failed, inConfirming, inFencing } from '../../../kit/worlds/leadership-lab.js';
 
 describe('a failover with power fencing', () => {
-  it('promotes only after the host of the lost master is off', () => {
+  it("promotes only after the failed master's host is powered off", () => {
     const lab = inFencing();
     expect(lab.wanted('powerOff')).to.deep.equal([{ kind: 'powerOff', server: S(5) }]);
     expect(lab.wanted('promote')).to.deep.equal([]);
@@ -32,7 +32,7 @@ describe('a failover with power fencing', () => {
     });
   }
 
-  it('waits longer for a local monitor that is still heard, and then switches its host off', () => {
+  it('waits longer for a local monitor that is still responding, and then powers its host off', () => {
     const lab = inConfirming();
     const hearBoth = (ms: number): void => {
       for (let n = 0; n < ms / 50; n++) lab.pass(50).hear(5, heartbeatUnderPlan(lab)).hear(7, heartbeatUnderPlan(lab));

@@ -5,7 +5,7 @@ import { answerOf } from '../../../../src/texts/refusals.js';
 import { S } from '../../../kit/worlds/lab.js';
 
 const order = (...list: readonly number[]): PreviewedChange => ({ kind: 'order', order: list.map(S) });
-const move = (acceptLossBytes = 0): PreviewedChange => ({ kind: 'failover', acceptLossBytes });
+const failover = (acceptLossBytes = 0): PreviewedChange => ({ kind: 'failover', acceptLossBytes });
 
 /** The master is lost, and every replica is missing 3000 bytes. */
 function stuck(world: World): void {
@@ -17,15 +17,15 @@ function stuck(world: World): void {
 
 const SITUATIONS: readonly (readonly [what: string, trouble: (world: World) => void])[] = [
   ['a healthy group', () => undefined],
-  ['a lost master, and replicas that lack too much', stuck],
+  ['a failed master, and replicas that are too far behind', stuck],
   ['a dead replica', (world) => world.killServer(6)],
   ['a replica that cannot save', (world) => Object.assign(world.server(6), { refusal: 'cannot-save' })],
   ['no quorum', (world) => [6, 7].forEach((n) => world.kill(n))],
 ];
 
 const CHANGES: readonly PreviewedChange[] = [
-  move(),
-  move(5000),
+  failover(),
+  failover(5000),
   order(6, 5, 7),
   order(5, 6, 7),
   order(5, 7, 6),
@@ -35,14 +35,14 @@ const CHANGES: readonly PreviewedChange[] = [
 
 describe('the preview of a request', () => {
   for (const [what, trouble] of SITUATIONS) {
-    it(`says what the request then does: ${what}`, () => {
+    it(`predicts the outcome of the request: ${what}`, () => {
       for (const change of CHANGES) check(change, trouble);
     });
   }
 
   it('counts the writes that a promotion would lose', () => {
     const world = begin(stuck);
-    expect(previewOf(world.state(5), move(5000))).to.deep.equal({
+    expect(previewOf(world.state(5), failover(5000))).to.deep.equal({
       kind: 'promotion',
       former: S(5),
       master: S(6),

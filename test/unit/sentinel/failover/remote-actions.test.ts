@@ -7,12 +7,12 @@ import { inSwitchover, vote } from '../../../kit/worlds/leadership-lab.js';
 
 const OWN_HOST = { actsFrom: 'own-host' } as const;
 const PROMOTE: DelegatedAction = { kind: 'promote', server: S(6), unfences: true, isReturn: false };
-/** Server 6 is to take the place of 5, and the leader of that switchover is lost. */
-const MOVING = groupStateOf({ phase: 'switchover', target: S(6) });
+/** Server 6 is to replace server 5, and the leader of that switchover is lost. */
+const SWITCHOVER = groupStateOf({ phase: 'switchover', target: S(6) });
 const DONE: ActionResult = { isDone: true, position: at(1000) };
 
-describe('a leader where servers can be changed only on their own hosts', () => {
-  it('acts on its own server, and asks the local monitor of another one', () => {
+describe('a leader of a group whose servers can be controlled only locally', () => {
+  it('acts on its local server, and delegates to the local monitor of any other', () => {
     expect(inSwitchover('holding', OWN_HOST).wanted('hold')).to.have.length(1);
     const lab = inSwitchover('promoting', OWN_HOST);
     expect(lab.wanted('promote')).to.deep.equal([]);
@@ -29,7 +29,7 @@ describe('a leader where servers can be changed only on their own hosts', () => 
     expect(answer(lab, { isDone: false, reason: 'no' }).leadership).to.equal('reverting');
   });
 
-  it('ignores answers of other monitors, of an earlier epoch, and to other questions', () => {
+  it('ignores results from other monitors, from an earlier epoch, and for other requests', () => {
     const lab = inSwitchover('promoting', OWN_HOST);
     const { epoch, seq } = question(lab);
     lab.hear(7, { kind: 'actionResult', epoch, seq, result: DONE });
@@ -46,7 +46,7 @@ describe('a leader where servers can be changed only on their own hosts', () => 
     expect(lab.passHealthy(20).leadership).to.not.equal('promoting');
   });
 
-  it('repeats its request while the local monitor may still start, with the time that is left', () => {
+  it('retransmits its request, with the remaining time, while the local monitor may still start', () => {
     const lab = inSwitchover('promoting', { ...OWN_HOST, actionTimeoutMs: 5000 });
     const { seq, withinMs } = question(lab);
     lab.take();
@@ -74,7 +74,7 @@ describe('a leader where servers can be changed only on their own hosts', () => 
   });
 
   it('leaves a master in its role when it never lost that role and its local monitor is gone', () => {
-    const lab = new Lab({ self: 7, record: recordOf({ groupState: MOVING }), settings: OWN_HOST });
+    const lab = new Lab({ self: 7, record: recordOf({ groupState: SWITCHOVER }), settings: OWN_HOST });
     lab.meet(sameAs(lab), sameAs(lab)).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
     for (let n = 0; n < 60 && lab.leadership !== 'campaigning'; n++) lab.hear(6, sameAs(lab)).seeAll().pass(20);
     vote(lab, true);
@@ -115,23 +115,23 @@ describe('a local monitor that a leader asks for an action', () => {
     expect(lab.sent('actionResult')).to.deep.equal([{ kind: 'actionResult', epoch: E(1), seq: 3, result: DONE }]);
   });
 
-  it('keeps to its refusal when a repetition comes in time: the leader may have gone on', () => {
+  it('keeps refusing even if a retransmission arrives in time, since the leader may have moved on', () => {
     const lab = localMonitor();
     expect(refusal(ask(lab, tooLate(lab)))).to.include('arrived too late');
     expect(ask(lab.passHealthy(100)).wanted('performFor')).to.deep.equal([]);
   });
 
-  it('has promised the epoch of that leader from then on', () => {
+  it("promises that leader's epoch", () => {
     const lab = ask(localMonitor(), { epoch: E(4) });
     expect(lab.state.record.promised).to.equal(4);
     expect(refusal(ask(lab, { epoch: E(3) }))).to.equal('promised epoch 4');
   });
 
   const refused: readonly (readonly [string, (lab: Lab) => Partial<ActionRequest>, string])[] = [
-    ['server of another host', () => ({ action: { ...PROMOTE, server: S(7) } }), 'is not its local monitor'],
+    ['server on another host', () => ({ action: { ...PROMOTE, server: S(7) } }), 'is not its local monitor'],
     ['leader of an impossible epoch', () => ({ epoch: E(900_000_000) }), 'is implausible'],
     [
-      'leader that has heard it only before its restart',
+      'leader that last heard from it before its restart',
       () => ({ heard: { seq: 4711, agoMs: 0 } }),
       'arrived too late',
     ],
@@ -151,7 +151,7 @@ describe('a local monitor that a leader asks for an action', () => {
     expect(ask(lab, { heard: { ...heard, agoMs: 100 } }).wanted('performFor')).to.have.length(1);
   });
 
-  it('does nothing that was asked before a pause of its process', () => {
+  it('performs no action that was requested before its process was suspended', () => {
     const lab = localMonitor();
     const heard = latest(lab);
     lab.feed({ kind: 'connectionLost', server: S(7) }, 5000);

@@ -3,11 +3,11 @@ import type { Change } from '../../../../sentinel/model/request.js';
 import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const order = (...list: readonly number[]): Change => ({ kind: 'order', order: list.map(S) });
-const move: Change = { kind: 'failover', acceptLossBytes: 0 };
+const failover: Change = { kind: 'failover', acceptLossBytes: 0 };
 const REFUSED = { kind: 'refused' } as const;
 const CANNOT_SAVE = reportOf('replica', { refusal: 'cannot-save' });
 
-const well = (): Lab => Lab.healthy({ self: 5 });
+const healthy = (): Lab => Lab.healthy({ self: 5 });
 const down = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
 
 /** The quorum considers the master down, and no server can replace it. */
@@ -19,10 +19,16 @@ function stuck(): Lab {
 
 describe('an operator’s request', () => {
   const rows: readonly [string, () => Lab, Change, string, string][] = [
-    ['a server twice', well, order(6, 6, 7), 'E_DUPLICATE_SERVER', '10.0.0.6:6379 is listed twice'],
-    ['a server of no group', well, order(6, 5, 9), 'E_UNKNOWN_SERVER', '10.0.0.9:6379 is not a server of this group'],
-    ['a server left out', well, order(6, 5), 'E_MISSING_SERVER', 'missing: 10.0.0.7:6379'],
-    ['no order at all', well, order(), 'E_MISSING_SERVER', 'missing: 10.0.0.5:6379, 10.0.0.6:6379'],
+    ['a duplicate server', healthy, order(6, 6, 7), 'E_DUPLICATE_SERVER', '10.0.0.6:6379 is listed twice'],
+    [
+      'a server outside the group',
+      healthy,
+      order(6, 5, 9),
+      'E_UNKNOWN_SERVER',
+      '10.0.0.9:6379 is not a server of this group',
+    ],
+    ['an omitted server', healthy, order(6, 5), 'E_MISSING_SERVER', 'missing: 10.0.0.7:6379'],
+    ['an empty order', healthy, order(), 'E_MISSING_SERVER', 'missing: 10.0.0.5:6379, 10.0.0.6:6379'],
     [
       'no quorum',
       () => new Lab({ self: 5 }).seeAll(),
@@ -31,60 +37,60 @@ describe('an operator’s request', () => {
       '1 of 3 monitors are reachable, 2 are needed',
     ],
     [
-      'a successor that does not answer',
-      () => well().see(6, REFUSED),
+      'a successor that does not respond',
+      () => healthy().see(6, REFUSED),
       order(6, 5, 7),
       'E_NOT_ELIGIBLE',
       'cannot be master: it is unreachable',
     ],
     [
       'a successor that may not be master',
-      () => well().see(6, reportOf('replica', { priority: 0 })),
+      () => healthy().see(6, reportOf('replica', { priority: 0 })),
       order(6, 5, 7),
       'E_NOT_ELIGIBLE',
       'its priority is 0',
     ],
     [
-      'a successor that would refuse the writes that the master takes',
-      () => well().see(6, reportOf('replica', { refusal: 'cannot-save' })),
+      'a successor that would refuse writes that the master accepts',
+      () => healthy().see(6, reportOf('replica', { refusal: 'cannot-save' })),
       order(6, 5, 7),
       'E_NOT_ELIGIBLE',
       '10.0.0.6:6379 (cannot save) would refuse writes as master: free disk space, or check the server log. Nothing was',
     ],
     [
       'a failover while no replica can save',
-      () => well().see(6, CANNOT_SAVE).see(7, CANNOT_SAVE),
-      move,
+      () => healthy().see(6, CANNOT_SAVE).see(7, CANNOT_SAVE),
+      failover,
       'E_NOT_ELIGIBLE',
       '10.0.0.6:6379 (cannot save) and 10.0.0.7:6379 (cannot save) would refuse writes as master: free disk space',
     ],
     [
-      'another order while the master does not answer',
-      () => well().see(5, { kind: 'silent' }),
+      'a new order while the master does not respond',
+      () => healthy().see(5, { kind: 'silent' }),
       order(5, 7, 6),
       'E_NOT_ELIGIBLE',
       'is unreachable',
     ],
     [
       'another master while the master is down',
-      () => well().see(5, REFUSED),
+      () => healthy().see(5, REFUSED),
       order(6, 5, 7),
       'E_BUSY',
       'try again after the failover',
     ],
     [
       'a failover before the quorum agreed',
-      () => well().see(5, REFUSED),
-      move,
+      () => healthy().see(5, REFUSED),
+      failover,
       'E_BUSY',
       'no quorum has declared it down yet',
     ],
-    ['a failover without a replica', () => noReplica(), move, 'E_NO_REPLICA', '10.0.0.6:6379 (its priority is 0)'],
-    ['a failover without a group state', () => noGroupState(), move, 'E_NO_MASTER', 'has no master yet'],
-    ['a failover that is stuck', () => stuck(), move, 'E_NO_REPLICA', 'its lag exceeds'],
+    ['a failover without a replica', () => noReplica(), failover, 'E_NO_REPLICA', '10.0.0.6:6379 (its priority is 0)'],
+    ['a failover without a group state', () => noGroupState(), failover, 'E_NO_MASTER', 'has no master yet'],
+    ['a failover that is stuck', () => stuck(), failover, 'E_NO_REPLICA', 'its lag exceeds'],
     [
-      'another change under way',
-      () => well().ask(order(6, 5, 7), 'first'),
+      'another change in progress',
+      () => healthy().ask(order(6, 5, 7), 'first'),
       order(7, 5, 6),
       'E_BUSY',
       'the order 10.0.0.6:6379',
@@ -108,30 +114,30 @@ describe('an operator’s request', () => {
   }
 
   it('succeeds immediately when nothing has to change', () => {
-    const lab = well().ask(order(5, 6, 7));
+    const lab = healthy().ask(order(5, 6, 7));
     expect(lab.answer()).to.deep.include({ isDone: true });
     expect(lab.leadership).to.equal('idle');
   });
 
   it('for a failover chooses a replica that can save', () => {
-    expect(well().see(6, CANNOT_SAVE).ask(move).leadership).to.equal('campaigning');
+    expect(healthy().see(6, CANNOT_SAVE).ask(failover).leadership).to.equal('campaigning');
   });
 
   it('for a successor that refuses writes is executed if the master refuses them, too', () => {
-    const lab = well()
+    const lab = healthy()
       .seeAll({ refusal: 'memory-full' })
       .ask(order(6, 5, 7));
     expect(lab.leadership).to.equal('campaigning');
   });
 
-  it('is passed to the master’s local monitor, and the response is passed back', () => {
+  it('is forwarded to the master’s local monitor, and the response is relayed back', () => {
     const lab = Lab.healthy({ self: 6 }).ask(order(6, 5, 7));
     expect(lab.sent('request')).to.deep.equal([{ kind: 'request', id: 'r', change: order(6, 5, 7) }]);
     lab.hear(5, { kind: 'response', id: 'r', outcome: { kind: 'onlyServer', server: S(5) } });
     expect(lab.answer()).to.include({ code: 'E_NO_REPLICA', text: '10.0.0.5:6379 is the only server of the group' });
   });
 
-  it('that was passed to the master’s local monitor is answered when that local monitor is lost', () => {
+  it('that was forwarded to the master’s local monitor is answered when that monitor is lost', () => {
     const lab = Lab.healthy({ self: 6 })
       .ask(order(6, 5, 7))
       .feed({ kind: 'unlinked', peer: M(5), isClosed: true });
@@ -149,7 +155,7 @@ describe('an operator’s request', () => {
 
   it('that fails because the master’s local monitor is silent gets a response that names it and says what to do', () => {
     const lab = Lab.healthy({ self: 6 }).feed({ kind: 'unlinked', peer: M(5), isClosed: false });
-    lab.ask(move);
+    lab.ask(failover);
     for (let passedMs = 0; passedMs < 10_100; passedMs += 50) {
       lab.pass(50).hear(7, heartbeatOf()).answerProbes();
       if (lab.leadership === 'campaigning') lab.hear(7, { ...refusalOf(lab), freeInMs: 500 });
@@ -161,7 +167,7 @@ describe('an operator’s request', () => {
     expect(lab.answer()?.text).to.include('repair the network between the two, or use another monitor');
   });
 
-  it('that still waits is refused as soon as a new master’s local monitor has the lease', () => {
+  it('that is still pending is refused as soon as a new master’s local monitor has the lease', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } } });
     lab
       .passHealthy(1200)
@@ -176,12 +182,12 @@ describe('an operator’s request', () => {
   });
 
   it('a response to an unknown request is ignored', () => {
-    const lab = well().hear(6, { kind: 'response', id: 'x', outcome: { kind: 'late' } });
+    const lab = healthy().hear(6, { kind: 'response', id: 'x', outcome: { kind: 'late' } });
     expect(lab.wanted('answer')).to.have.length(0);
   });
 
   it('the same request twice is executed once, and answered twice', () => {
-    const lab = well()
+    const lab = healthy()
       .ask(order(6, 5, 7), 'a')
       .ask(order(6, 5, 7), 'b');
     expect(lab.sent('voteRequest')).to.have.length(2);
@@ -195,7 +201,7 @@ describe('an operator’s request', () => {
   });
 
   it('is refused when its leader had to finish another change instead', () => {
-    const lab = well().ask(order(6, 5, 7));
+    const lab = healthy().ask(order(6, 5, 7));
     const groupState = groupStateOf({ version: 2, phase: 'promoting', target: S(7) });
     const vote = {
       kind: 'vote',
@@ -216,7 +222,7 @@ describe('an operator’s request', () => {
       [2, 'write', 2],
       [4, 'voteRequest', 5],
     ] as const) {
-      const lab = well().ask(order(5, 7, 6), 'first');
+      const lab = healthy().ask(order(5, 7, 6), 'first');
       for (const n of [6, 7]) lab.hear(n, { ...refusalOf(lab), isGranted: true });
       finishStep(lab, 'recorded');
       lab.pass(10);
@@ -240,7 +246,7 @@ function noGroupState(): Lab {
 
 /** Another monitor was working on a change a moment ago. */
 function resuming(): Lab {
-  const lab = well();
+  const lab = healthy();
   return lab.hear(6, {
     kind: 'groupState',
     groupState: groupStateOf({ version: 2, phase: 'switchover', target: S(6) }),

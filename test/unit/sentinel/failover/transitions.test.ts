@@ -9,7 +9,7 @@ import { Lab, S, at, reportOf } from '../../../kit/worlds/lab.js';
 import { play, readScenarios } from '../../../kit/worlds/scenario.js';
 import { plans, runPlan } from '../../../kit/worlds/random-faults.js';
 import { nameOf, watchTransitions } from './transition-watch.js';
-import { WAYS } from './transition-ways.js';
+import { DRIVERS } from './transition-drivers.js';
 
 const SCENARIOS = fileURLToPath(new URL('../scenarios', import.meta.url));
 const PAGE = new URL('../../../../docs/internals/failover.md', import.meta.url);
@@ -23,7 +23,7 @@ describe('the transition table', () => {
   for (const row of TRANSITIONS) {
     it(`${nameOf(row)}: can be taken, and leads to a state that the row lists`, () => {
       const watch = watchTransitions();
-      WAYS[nameOf(row)]?.();
+      DRIVERS[nameOf(row)]?.();
       watch.close();
       const led = watch.taken.get(nameOf(row));
       expect(led, 'states it led to').not.to.equal(undefined);
@@ -43,14 +43,14 @@ describe('the transition table', () => {
     expect(watch.taken.size).to.be.greaterThan(20);
   });
 
-  it('gives every state a way out, and every state but idle a way in', () => {
+  it('gives every state an exit, and every state but idle an entry', () => {
     const states = new Set(TRANSITIONS.map(({ from }) => from));
     const reached = new Set(TRANSITIONS.flatMap(({ to }) => to));
     for (const state of states) if (state !== 'idle') expect(reached).to.include(state);
     for (const state of reached) expect(states).to.include(state);
   });
 
-  it('is what docs/internals/failover.md shows', () => {
+  it('matches docs/internals/failover.md', () => {
     if (process.env['UPDATE_DOCS'] === '1') writeFileSync(PAGE, failoverPage());
     expect(readFileSync(PAGE, 'utf8')).to.equal(failoverPage());
   });
@@ -83,7 +83,7 @@ describe('an event without a row', () => {
   }
 });
 
-describe('the end of an action', () => {
+describe('the result of an action', () => {
   const done = { isDone: true, position: at(1000) } as const;
 
   it('is ignored when the leader waits for another server or another action', () => {

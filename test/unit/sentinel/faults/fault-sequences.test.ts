@@ -30,9 +30,9 @@ describe('a local monitor that has voted for another monitor', () => {
     world.runUntil('a master', () => writableServers(world).length === 1);
   });
 
-  /** Monitor 7 is away. Monitor 6 has the vote of 5, and is still writing its own. */
+  /** Monitor 7 is absent. Monitor 6 has the vote of 5, and is still writing its own. */
   function afterVoteOfLocalMonitor(): World {
-    const world = wellWorld();
+    const world = healthyWorld();
     world.kill(7);
     world.run(100);
     world.host(6).diskMs = 600;
@@ -43,15 +43,15 @@ describe('a local monitor that has voted for another monitor', () => {
   }
 });
 
-describe('a local monitor that reaches one voter, and no majority', () => {
-  it('lets that voter go, so that the majority can replace the master', () => {
-    const world = wellWorld(4);
+describe('a local monitor that reaches one voter, but not a majority', () => {
+  it('stops binding that voter, so that the majority can replace the master', () => {
+    const world = healthyWorld(4);
     for (const n of [7, 8]) world.network.breakLink(5, n);
     world.runUntil('another master', () => world.server(6).isWritable, 30_000);
   });
 
-  it('makes the others spend no epoch while that voter is bound', () => {
-    const world = wellWorld(4);
+  it('does not make the others waste epochs while that voter is bound', () => {
+    const world = healthyWorld(4);
     world.network.cut(5, [7, 8]);
     world.runUntil('another master', () => world.server(6).isWritable, 30_000);
     expect(world.state(6).record.promised).to.equal(2);
@@ -59,8 +59,8 @@ describe('a local monitor that reaches one voter, and no majority', () => {
 });
 
 describe('a monitor that has lost its disk', () => {
-  it('still has no persistent state after a restart, if it has heard only the local monitor of a former master', () => {
-    const world = wellWorld();
+  it('still has no persistent state after a restart, if it has heard only from the local monitor of a former master', () => {
+    const world = healthyWorld();
     world.network.cut(5);
     world.runUntil('another master', () => world.server(6).isWritable);
     world.run(1000);
@@ -78,23 +78,23 @@ describe('a monitor that has lost its disk', () => {
   });
 });
 
-describe('a switchover whose leader ends during the rollback, and whose successor is promoted late', () => {
-  it('is not finished when the old master has accepted writes again', () => {
-    const world = afterUndoneMove();
+describe('a switchover whose leader exits during the rollback, and whose successor is promoted late', () => {
+  it('is not completed once the old master has accepted writes again', () => {
+    const world = afterRollback();
     world.server(5).slowMs = 300;
     world.run(9000);
     expect(writableServers(world)).to.deep.equal([S(5)]);
   });
 
-  it('ends with the replica that has those writes, if the old master is lost then', () => {
-    const world = afterUndoneMove();
+  it('ends with the replica that has those writes, if the old master then fails', () => {
+    const world = afterRollback();
     world.killServer(5);
     world.run(9000);
     expect(writableServers(world)).to.deep.equal([S(7)]);
   });
 
-  function afterUndoneMove(): World {
-    const world = wellWorld();
+  function afterRollback(): World {
+    const world = healthyWorld();
     world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map(S) });
     world.runUntil('the demotion', () => world.state(5).leadership.state === 'demoting');
     world.server(6).slowMs = 700;
@@ -114,8 +114,8 @@ describe('a switchover whose leader ends during the rollback, and whose successo
 describe('a successor that comes back empty', () => {
   for (const step of ['recording', 'promoting', 'committing']) {
     for (const isLeaderLost of [false, true]) {
-      it(`while the leader is ${step}${isLeaderLost ? ', and ends,' : ''} gives way to the replica with the data`, () => {
-        const world = wellWorld();
+      it(`while the leader is ${step}${isLeaderLost ? ', and exits,' : ''} is replaced by the replica with the data`, () => {
+        const world = healthyWorld();
         world.write(world.server(5), 50_000);
         world.run(5000);
         world.killServer(5);
@@ -133,9 +133,9 @@ describe('a successor that comes back empty', () => {
   }
 });
 
-describe('an emptied successor beside a replica that cannot be promoted', () => {
-  it('leaves the data of that replica alone for reboot_after, and becomes the master then', () => {
-    const world = wellWorld();
+describe('an empty successor alongside a replica that cannot be promoted', () => {
+  it("leaves that replica's data alone for reboot_after, and then becomes the master", () => {
+    const world = healthyWorld();
     world.server(7).priority = 0;
     world.killServer(5);
     world.runUntil('the plan', () => world.state(6).leadership.state === 'recording');
@@ -149,7 +149,7 @@ describe('an emptied successor beside a replica that cannot be promoted', () => 
 
 describe('a switchover whose final group state reached no disk', () => {
   it('is finished if the successor has accepted writes, although the old master restarts as a master', () => {
-    const world = wellWorld();
+    const world = healthyWorld();
     world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map(S) });
     world.runUntil('the promotion', () => world.state(5).leadership.state === 'promoting');
     for (const host of world.hosts.values()) host.diskMs = 400;
@@ -165,8 +165,8 @@ describe('a switchover whose final group state reached no disk', () => {
 });
 
 describe('broken links between monitors', () => {
-  it('do not let a new local monitor take over the promises to an old one that has not heard of the switchover', () => {
-    const world = wellWorld();
+  it('do not let a new local monitor inherit promises made to an old one that is unaware of the switchover', () => {
+    const world = healthyWorld();
     world.request(5, 'first', { kind: 'order', order: [6, 5, 7].map(S) });
     world.run(8000);
     world.network.breakLink(5, 6);
@@ -181,7 +181,7 @@ describe('broken links between monitors', () => {
   });
 
   it('lead to a master whose local monitor reaches a majority', () => {
-    const world = wellWorld(4);
+    const world = healthyWorld(4);
     for (const n of [6, 8]) world.network.breakLink(5, n);
     world.network.breakLink(6, 7);
     world.run(30_000);
@@ -190,8 +190,8 @@ describe('broken links between monitors', () => {
 });
 
 describe('the local monitor of a master that was replaced while it was partitioned', () => {
-  it('spends no epoch when it returns', () => {
-    const world = wellWorld();
+  it('wastes no epoch when it returns', () => {
+    const world = healthyWorld();
     world.network.cut(5);
     world.run(15_000);
     world.heal();
@@ -200,9 +200,9 @@ describe('the local monitor of a master that was replaced while it was partition
   });
 });
 
-describe('a master that was fenced for long, and has no successor', () => {
+describe('a master that has long been fenced and has no successor', () => {
   it('is confirmed and unfenced again, although the voters have promised a later epoch', () => {
-    const world = wellWorld();
+    const world = healthyWorld();
     for (const n of [6, 7]) {
       world.server(n).priority = 0;
       world.kill(n);
@@ -216,7 +216,7 @@ describe('a master that was fenced for long, and has no successor', () => {
 
 describe('a master that is busy while all monitors restart', () => {
   it('is not stopped, although its local monitor gets the lease late', () => {
-    const world = wellWorld();
+    const world = healthyWorld();
     for (const n of [5, 6, 7]) world.kill(n);
     injectFault(world, { kind: 'hangServer', n: 5 }, 0);
     world.start(5);
@@ -229,9 +229,9 @@ describe('a master that is busy while all monitors restart', () => {
   });
 });
 
-describe('a switchover on disks that need six seconds', () => {
-  it('is answered when it is done, and not abandoned before', () => {
-    const world = wellWorld();
+describe('a switchover on disks that take six seconds per write', () => {
+  it('is answered when it completes, and is not abandoned earlier', () => {
+    const world = healthyWorld();
     for (const n of [5, 6, 7]) world.host(n).diskMs = 6000;
     world.request(7, 'move', { kind: 'order', order: [6, 5, 7].map(S) });
     world.runUntil('the answer', () => world.answers.has('move'), 60_000);
@@ -239,8 +239,8 @@ describe('a switchover on disks that need six seconds', () => {
   });
 });
 
-/** Healthy hosts with the default times. The world throws as soon as a server accepts writes without a lease. */
-function wellWorld(hosts = 3): World {
+/** Healthy hosts with the default timeouts. The world throws as soon as a server accepts writes without a lease. */
+function healthyWorld(hosts = 3): World {
   const settings = {
     quorum: null,
     maxLagBytes: 1_048_576,

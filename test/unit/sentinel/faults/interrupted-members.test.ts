@@ -14,8 +14,8 @@ import { World } from '../../../../src/simulator/world/world.js';
 import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
 
 /**
- * Timeout from the interruption until the remaining monitors have one writable master and a stable group state, virtual
- * ms.
+ * Timeout from the interruption until the remaining monitors have one writable master and a stable group state, in
+ * virtual ms.
  */
 const BOUND_MS = 9000;
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
@@ -48,15 +48,15 @@ describe('a membership change interrupted before each of its effects', () => {
   }
 });
 
-interface Fate {
+interface FaultCase {
   readonly lost: number;
   readonly leases: boolean;
 }
 
 /**
- * Plays the change with the fault before effect `step`. Returns how many effects that monitor had during the change.
+ * Runs the change with the fault before effect `step`. Returns how many effects that monitor emitted during the change.
  */
-function play(change: Change, { lost, leases }: Fate, step: number | null): number {
+function play(change: Change, { lost, leases }: FaultCase, step: number | null): number {
   let [isArmed, count] = [false, 0];
   const world: World = new World({
     monitors: 4,
@@ -88,7 +88,7 @@ function play(change: Change, { lost, leases }: Fate, step: number | null): numb
   return count;
 }
 
-/** Sends the same request again. It must end with the requested members, however far the first one came. */
+/** Resends the request. It must end with the requested members, however far the first attempt got. */
 function repeat(world: World, change: Change, what: string): void {
   world.answers.clear();
   world.runUntil(`${what}: the request is taken again`, () => {

@@ -6,8 +6,8 @@ import { World } from '../../../../src/simulator/world/world.js';
 import { hasNoChangeUnderway, hasOneMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
 
 /**
- * Timeout from the interruption until the remaining monitors have one writable master and a stable group state, virtual
- * ms.
+ * Timeout from the interruption until the remaining monitors have one writable master and a stable group state, in
+ * virtual ms.
  */
 const BOUND_MS = 4000;
 /** Timeout from the repair of all faults until the group is healthy, virtual ms. */
@@ -47,7 +47,7 @@ describe('a change interrupted before each of its effects', () => {
   }
 });
 
-/** Plays the change with the fault before effect `step`. Returns how many effects there were during the change. */
+/** Runs the change with the fault before effect `step`. Returns how many effects were emitted during the change. */
 function play(change: Change, fault: Fault, step: number | null): number {
   const place = Number(fault.split(' ')[1]);
   let [isArmed, count] = [false, 0];

@@ -4,7 +4,7 @@ import { injectFault } from '../../../../src/simulator/scenario/faults.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
 describe('a master that has been dead for a minute', () => {
-  it('is never said to be up, and is still replaced, after all monitors were paused', () => {
+  it('is never reported as up, and is still replaced, after all monitors were suspended', () => {
     const world = afterAllMonitors('pauseMonitor', 'wakeMonitor');
     expect(world.log.join('\n'))
       .to.include('master-down')

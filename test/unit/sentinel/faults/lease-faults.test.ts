@@ -17,14 +17,14 @@ const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: REPLICA_TIMEOUT_MS
 describe('under random faults, with leases', () => {
   it('three monitors never let two servers accept writes, and end with one master', () => {
     fc.assert(
-      fc.property(plans(3, 14), (leadership) => endsWell(runPlan(leadership, options()))),
+      fc.property(plans(3, 14), (leadership) => expectRecovery(runPlan(leadership, options()))),
       runs(1),
     );
   });
 
   it('five monitors never let two servers accept writes, and end with one master', () => {
     const property = fc.property(plans(5, 14), (leadership) =>
-      endsWell(runPlan(leadership, { ...options(), monitors: 5, servers: 5 })),
+      expectRecovery(runPlan(leadership, { ...options(), monitors: 5, servers: 5 })),
     );
     fc.assert(property, runs(1 / 3));
   });
@@ -56,7 +56,7 @@ function options() {
   };
 }
 
-function endsWell(world: World): void {
+function expectRecovery(world: World): void {
   const isExplained = (): boolean => snapshotsOf(world).every(({ notes }) => notes.length > 0);
   for (let passedMs = 0; passedMs < BOUND_MS && !isHealthy(world); passedMs += 50) {
     // A server that was stopped, because it could not be fenced in time, is started again, as systemd does.

@@ -23,14 +23,14 @@ const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: REPLICA_TIMEOUT_MS
 describe('under random faults, while the members change', () => {
   it('two servers never accept writes at the same time, and the group ends with one master', () => {
     fc.assert(
-      fc.property(changing(), (leadership) => endsWell(runPlan(leadership, options()))),
+      fc.property(changing(), (leadership) => expectRecovery(runPlan(leadership, options()))),
       runs(1),
     );
   });
 
   it('without leases the monitors agree in the end, although a removed server may still accept writes', () => {
     const property = fc.property(changing(), (leadership) =>
-      endsWell(
+      expectRecovery(
         runPlan(leadership, { monitors: HOSTS, servers: HOSTS, members: 3, settings: { quorum: null } }),
         agrees,
       ),
@@ -76,7 +76,7 @@ function agrees(world: World): boolean {
   return agreedMaster(world) !== null && hasNoChangeUnderway(world) && isFine;
 }
 
-function endsWell(world: World, isFine: (world: World) => boolean = isHealthy): void {
+function expectRecovery(world: World, isFine: (world: World) => boolean = isHealthy): void {
   const isExplained = (): boolean => snapshotsOf(world).every(({ notes }) => notes.length > 0);
   for (let passedMs = 0; passedMs < BOUND_MS && !isFine(world); passedMs += 50) world.run(50);
   if (!isFine(world) && isExplained()) return;

@@ -6,7 +6,7 @@ const lease = { lengthMs: 2000, marginMs: 200, unfenceableMs: 2500 };
 /** Timeout from the return of the power until clients can write, virtual ms. */
 const BOUND_MS = 10_000;
 
-describe('a power cut of the whole site in the middle of a change', () => {
+describe('a site-wide power failure in the middle of a change', () => {
   for (const [what, begin] of [
     ['failover', (world: World) => world.killServer(5)],
     [

@@ -17,26 +17,26 @@ const BOUND_MS = 5000;
 describe('under random faults', () => {
   it('three monitors never contradict each other and end with one master', () => {
     fc.assert(
-      fc.property(plans(3, 16), (leadership) => endsWell(runPlan(leadership, {}))),
+      fc.property(plans(3, 16), (leadership) => expectRecovery(runPlan(leadership, {}))),
       runs(1),
     );
   });
 
   it('five monitors never contradict each other and end with one master', () => {
     const property = fc.property(plans(5, 16), (leadership) =>
-      endsWell(runPlan(leadership, { monitors: 5, servers: 5 })),
+      expectRecovery(runPlan(leadership, { monitors: 5, servers: 5 })),
     );
     fc.assert(property, runs(1 / 3));
   });
 
   it('two servers and an arbiter never contradict each other and end with one master', () => {
     const property = fc.property(plans(2, 16), (leadership) =>
-      endsWell(runPlan(leadership, { monitors: 3, servers: 2 })),
+      expectRecovery(runPlan(leadership, { monitors: 3, servers: 2 })),
     );
     fc.assert(property, runs(1 / 3));
   });
 
-  it('the same seed gives the same effects, byte by byte', () => {
+  it('the same seed gives the same effects, byte for byte', () => {
     const property = fc.property(plans(3, 8), (leadership) => {
       const [first, second] = [runPlan(leadership, {}, true), runPlan(leadership, {}, true)];
       expect(second.trace).to.deep.equal(first.trace);
@@ -46,7 +46,7 @@ describe('under random faults', () => {
   });
 });
 
-function endsWell(world: World): void {
+function expectRecovery(world: World): void {
   const isExplained = (): boolean => snapshotsOf(world).every(({ notes }) => notes.length > 0);
   for (let passedMs = 0; passedMs < BOUND_MS; passedMs += 50) {
     world.run(50);

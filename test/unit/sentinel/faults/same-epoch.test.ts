@@ -9,12 +9,12 @@ import { failed, inSwitchover, inRollback } from '../../../kit/worlds/leadership
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 2500 };
 
-/** Longer than the timeout of an action: the server does what it is told, but its response comes too late. */
+/** Longer than the action timeout: the server executes the command, but its response arrives too late. */
 const TOO_SLOW_MS = 350;
 
-describe('the leader of an epoch in which leases were given', () => {
-  it('does not replace a master that is only too slow to confirm its role', () => {
-    const world = wellWorld(3);
+describe('the leader of an epoch in which leases were granted', () => {
+  it('does not replace a master that is merely slow to confirm its role', () => {
+    const world = healthyWorld(3);
     Object.assign(world.server(5), { slowMs: TOO_SLOW_MS, failsToHold: true });
     world.request(5, 'r', { kind: 'failover', acceptLossBytes: 0 });
     world.run(1500);
@@ -26,7 +26,7 @@ describe('the leader of an epoch in which leases were given', () => {
   });
 
   it('asks the voters before it replaces a master that only the leader cannot reach, even if an operator asks for it', () => {
-    const world = wellWorld(1);
+    const world = healthyWorld(1);
     world.server(7).priority = 0;
     world.kill(6);
     world.killServer(5);
@@ -44,7 +44,7 @@ describe('the leader of an epoch in which leases were given', () => {
   });
 
   it('waits until its own hung server is fenced, even if an operator asks for a failover', () => {
-    const world = wellWorld(3);
+    const world = healthyWorld(3);
     world.server(5).isHung = true;
     world.runUntil('the verdict of the quorum', () => world.state(5).isOdown);
     world.request(5, 'r', { kind: 'failover', acceptLossBytes: 0 });
@@ -52,7 +52,7 @@ describe('the leader of an epoch in which leases were given', () => {
     expect(world.server(5).isUp).to.equal(false);
   });
 
-  it('accepts a successor that answered too late, when its report shows that it is a master', () => {
+  it('accepts a successor that responded too late, once its report shows that it is a master', () => {
     const lab = inSwitchover('promoting');
     lab.see(6, reportOf('master'));
     failed(lab, 'promote', 6);
@@ -60,7 +60,7 @@ describe('the leader of an epoch in which leases were given', () => {
     expect(lab.state.record.groupState).to.include({ phase: 'stable', master: S(6) });
   });
 
-  it('asks the old master three times to take its role back, and then gives up', () => {
+  it('tries three times to restore the old master, and then gives up', () => {
     const lab = inSwitchover('holding', { lease });
     failed(lab, 'hold', 5);
     lab.take();
@@ -81,7 +81,7 @@ describe('the leader of an epoch in which leases were given', () => {
 });
 
 /** Three healthy hosts. The world throws as soon as two servers accept writes. */
-function wellWorld(quorum: number): World {
+function healthyWorld(quorum: number): World {
   const world = new World({ settings: { lease, quorum }, watch: [...CORE_CHECKERS, watchWriters, watchLeases] });
   for (const server of world.servers.values())
     Object.assign(server, { startsFenced: true, replicaRule: { minReplicas: 1, withinMs: 2000 } });

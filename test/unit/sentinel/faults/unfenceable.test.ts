@@ -16,7 +16,7 @@ const KNOWN_MS = 3000;
 
 describe('a master whose local monitor is dead', () => {
   it('is replaced only after its own limit has stopped its writes', () => {
-    const world = wellWorld();
+    const world = healthyWorld();
     world.kill(5);
     world.run(KNOWN_MS);
     world.network.cut(5);
@@ -24,8 +24,8 @@ describe('a master whose local monitor is dead', () => {
     expect(tookMs).to.be.at.least(UNFENCEABLE_MS);
   });
 
-  it('is replaced no earlier by voters that were restarted and have never heard its local monitor', () => {
-    const world = wellWorld();
+  it('is replaced no earlier by voters that were restarted and have never heard from its local monitor', () => {
+    const world = healthyWorld();
     world.kill(5);
     world.run(KNOWN_MS);
     world.network.cut(5);
@@ -36,7 +36,7 @@ describe('a master whose local monitor is dead', () => {
   });
 
   it('is replaced no earlier when its local monitor restarts without persistent state and is partitioned', () => {
-    const world = wellWorld();
+    const world = healthyWorld();
     world.processes.loseDisk(world.host(5));
     world.network.cut(5);
     world.start(5);
@@ -47,7 +47,7 @@ describe('a master whose local monitor is dead', () => {
   });
 
   it('stops accepting writes by itself, even when it is partitioned together with a replica', () => {
-    const world = wellWorld(() => true, 5);
+    const world = healthyWorld(() => true, 5);
     const replicaRule = { minReplicas: minReplicas(world.state(5)), withinMs: REPLICA_TIMEOUT_MS };
     for (const server of world.servers.values()) server.replicaRule = replicaRule;
     world.kill(5);
@@ -59,7 +59,7 @@ describe('a master whose local monitor is dead', () => {
   });
 
   it('is stopped by its restarted local monitor when it hangs, and cannot wake up as a second master', () => {
-    const world = wellWorld();
+    const world = healthyWorld();
     world.kill(5);
     world.server(5).isHung = true;
     world.run(100);
@@ -72,12 +72,12 @@ describe('a master whose local monitor is dead', () => {
 
 describe('a successor whose local monitor is dead', () => {
   it('is promoted fenced, and unfenced by the leader when a majority has the new group state on disk', () => {
-    const opened: string[] = [];
-    const world = wellWorld((_, effect) => {
-      if (effect.kind === 'promote') opened.push(`promote, unfences: ${effect.unfences}`);
+    const unfenced: string[] = [];
+    const world = healthyWorld((_, effect) => {
+      if (effect.kind === 'promote') unfenced.push(`promote, unfences: ${effect.unfences}`);
       if (effect.kind === 'unfence' && effect.server === S(6)) {
         const holders = [5, 7].filter((n) => world.host(n).disk?.groupState?.master === S(6));
-        opened.push(`unfence, known to ${holders.length}`);
+        unfenced.push(`unfence, known to ${holders.length}`);
       }
       return true;
     });
@@ -86,12 +86,12 @@ describe('a successor whose local monitor is dead', () => {
     world.run(KNOWN_MS);
     world.killServer(5);
     world.runUntil('the successor takes writes', () => world.server(6).isWritable, 2000);
-    expect(opened).to.deep.equal(['promote, unfences: false', 'unfence, known to 2']);
+    expect(unfenced).to.deep.equal(['promote, unfences: false', 'unfence, known to 2']);
     world.runUntil('a leader at rest', () => world.log.some((line) => line.includes('failover-ended')), 100);
   });
 
   it('refuses writes when it is promoted late, after another server', () => {
-    const world = wellWorld((_, effect) => {
+    const world = healthyWorld((_, effect) => {
       if (effect.kind !== 'promote' || effect.server !== S(6)) return true;
       world.server(6).isHung = true;
       world.scheduler.later(5, () => {
@@ -123,7 +123,7 @@ describe('a request that was accepted before the disk failed', () => {
 });
 
 /** A healthy group. The world throws as soon as two servers accept writes. */
-function wellWorld(onEffect: NonNullable<WorldOptions['onEffect']> = () => true, hosts = 3): World {
+function healthyWorld(onEffect: NonNullable<WorldOptions['onEffect']> = () => true, hosts = 3): World {
   const world: World = new World({
     monitors: hosts,
     servers: hosts,
@@ -135,7 +135,7 @@ function wellWorld(onEffect: NonNullable<WorldOptions['onEffect']> = () => true,
         Object.assign(server, { startsFenced: true, replicaRule: { minReplicas: 1, withinMs: REPLICA_TIMEOUT_MS } });
     },
   });
-  world.runUntil('everything is well', () => isHealthy(world));
+  world.runUntil('a healthy group', () => isHealthy(world));
   world.run(1000);
   return world;
 }

@@ -7,7 +7,7 @@ import { E, Lab, M, S, at, reportOf, groupStateOf } from '../../../kit/worlds/la
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
 /** The master's local monitor. It has a lease, and its server is unfenced. */
-function open(): Lab {
+function unfencedMaster(): Lab {
   const lab = Lab.healthy({ self: 5, settings: { lease, minHealthyReplicas: null } }).passHealthy(300);
   grant(lab);
   done(lab, 'unfence');
@@ -25,7 +25,7 @@ function done(lab: Lab, action: 'fence' | 'unfence', isDone = true): void {
 }
 
 /** Time passes and the server responds, but no voter does. */
-function lonely(lab: Lab, ms: number): void {
+function passWithoutVoters(lab: Lab, ms: number): void {
   for (let left = ms; left > 0; left -= 50) lab.pass(50).answerProbes();
 }
 
@@ -37,11 +37,11 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('unfence')).to.deep.equal([{ kind: 'unfence', server: S(5) }]);
   });
 
-  it('fences before the lease expires, and unfences again when it comes back', () => {
-    const lab = open();
-    lonely(lab, 500);
+  it('fences before the lease expires, and unfences again once the lease is regained', () => {
+    const lab = unfencedMaster();
+    passWithoutVoters(lab, 500);
     expect(lab.wanted('fence')).to.have.length(0);
-    lonely(lab, 300);
+    passWithoutVoters(lab, 300);
     const [fence] = lab.wanted('fence');
     expect(fence).to.deep.equal({ kind: 'fence', server: S(5), askMs: 90, timeoutMs: 200, keepsClients: false });
     expect(lab.now).to.be.below(lab.state.lease.heldUntilMs);
@@ -51,9 +51,9 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('unfence')).to.have.length(1);
   });
 
-  it('gives a master that started fenced as long to respond as any server, but not one that it has unfenced', () => {
-    const lab = open();
-    lonely(lab, 800);
+  it('gives a master that started fenced the usual time to respond, but not one that it has unfenced', () => {
+    const lab = unfencedMaster();
+    passWithoutVoters(lab, 800);
     expect(lab.wanted('fence')[0]?.askMs).to.equal(90);
     done(lab, 'fence');
     lab.take();
@@ -62,8 +62,8 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('fence').map(({ askMs }) => askMs)).to.deep.equal([lab.state.config.downAfterMs]);
   });
 
-  it('allows twice the time for each further attempt to stop a server that hangs', () => {
-    const lab = open().see(5, { kind: 'silent' }).pass(1100);
+  it('doubles the timeout for each further attempt to stop a hung server', () => {
+    const lab = unfencedMaster().see(5, { kind: 'silent' }).pass(1100);
     for (let n = 0; n < 6; n++) {
       done(lab, 'fence', false);
       lab.pass(60);
@@ -88,15 +88,15 @@ describe('the guard of the local server', () => {
   });
 
   it('keeps the lease of a server that is down until a command to unfence it has failed', () => {
-    for (const isOpened of [false, true]) {
+    for (const isUnfenced of [false, true]) {
       const lab = Lab.healthy({ self: 5, settings: { lease } });
       grant(lab);
       lab.see(5, { kind: 'refused' });
       expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(true);
       expect(lab.sent('release')).to.deep.equal([]);
-      done(lab, 'unfence', isOpened);
-      expect(lab.state.guard.state).to.equal(isOpened ? 'unfenced' : 'fenced');
-      expect(lab.sent('release').length > 0).to.equal(!isOpened);
+      done(lab, 'unfence', isUnfenced);
+      expect(lab.state.guard.state).to.equal(isUnfenced ? 'unfenced' : 'fenced');
+      expect(lab.sent('release').length > 0).to.equal(!isUnfenced);
     }
   });
 
@@ -108,8 +108,8 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('unfence')).to.have.length(1);
   });
 
-  it('does not fence a server after a pause that was shorter than the lease', () => {
-    const lab = open();
+  it('does not fence a server after a suspension that was shorter than the lease', () => {
+    const lab = unfencedMaster();
     grant(lab);
     tick(lab.state, lab.now + 600);
     expect(lab.emitted()).to.include('monitorPaused');
@@ -117,22 +117,22 @@ describe('the guard of the local server', () => {
   });
 
   it('assumes that a restarted server accepts writes, and fences it', () => {
-    const lab = open();
-    lonely(lab, 800);
+    const lab = unfencedMaster();
+    passWithoutVoters(lab, 800);
     done(lab, 'fence');
     lab.take();
     lab.pass(10).see(5, reportOf('master', { instance: 'another process', isFenced: false }));
     expect(lab.state.guard.state).to.equal('unknown');
-    lonely(lab, 150);
+    passWithoutVoters(lab, 150);
     expect(lab.wanted('fence')).to.have.length(1);
   });
 
   it('repeats a fence that has failed', () => {
-    const lab = open();
-    lonely(lab, 800);
+    const lab = unfencedMaster();
+    passWithoutVoters(lab, 800);
     done(lab, 'fence', false);
     lab.take();
-    lonely(lab, 100);
+    passWithoutVoters(lab, 100);
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
@@ -148,37 +148,37 @@ describe('the guard of the local server', () => {
   });
 
   it('fences immediately when another server is master', () => {
-    const lab = open().hear(6, {
+    const lab = unfencedMaster().hear(6, {
       kind: 'groupState',
       groupState: groupStateOf({ epoch: E(2), version: 2, master: S(6) }),
     });
     expect(lab.wanted('fence')).to.have.length(1);
   });
 
-  it('fences immediately after a pause', () => {
-    const lab = open();
+  it('fences immediately after a suspension', () => {
+    const lab = unfencedMaster();
     lab.feed({ kind: 'linked', peer: M(6) }, 5000);
     expect(lab.wanted('fence')).to.have.length(1);
   });
 
   it('does not fence the master while a restarted local monitor may still get its lease back', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease } });
-    lonely(lab, 400);
+    passWithoutVoters(lab, 400);
     expect(lab.wanted('fence')).to.have.length(0);
-    lonely(lab, 200);
+    passWithoutVoters(lab, 200);
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
   it('gives a restarted local monitor more time to get its lease back when leases are long', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease: { ...lease, lengthMs: 15_000 } } });
-    lonely(lab, 1400);
+    passWithoutVoters(lab, 1400);
     expect(lab.wanted('fence')).to.have.length(0);
-    lonely(lab, 200);
+    passWithoutVoters(lab, 200);
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
   it('does not stop a server that responds, although it came back without its data', () => {
-    const lab = open();
+    const lab = unfencedMaster();
     for (let n = 0; n < 10; n++)
       lab.pass(20).see(5, reportOf('master', { instance: 'new', position: at(1000, 'new') }));
     expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(true);
@@ -205,17 +205,17 @@ describe('the guard of the local server', () => {
     const lab = new Lab({ self: 5, record: null, settings: { lease } });
     for (let n = 0; n < 100; n++) lab.pass(50).seeAll();
     lab.hear(6, { kind: 'groupState', groupState: groupStateOf() });
-    lonely(lab, 400);
+    passWithoutVoters(lab, 400);
     expect(lab.wanted('fence')).to.deep.equal([]);
-    lonely(lab, 200);
+    passWithoutVoters(lab, 200);
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
   it('does not wait for a first lease twice when the monitor lost its disk and others have the group state', () => {
     const lab = new Lab({ self: 5, record: null, settings: { lease } }).meet().seeAll();
-    lonely(lab, 400);
+    passWithoutVoters(lab, 400);
     lab.hear(6, { kind: 'groupState', groupState: groupStateOf() }).take();
-    lonely(lab, 200);
+    passWithoutVoters(lab, 200);
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
@@ -229,8 +229,8 @@ describe('the guard of the local server', () => {
     const change = (lab: Lab, version: number, ...servers: number[]): void =>
       void lab.hear(6, { kind: 'groupState', groupState: groupStateOf({ version, order: servers.map(S) }) });
 
-    it('sets the number of replicas that an unfenced master needs, once for each new number', () => {
-      const lab = open();
+    it('sets the number of replicas that an unfenced master requires, once per change', () => {
+      const lab = unfencedMaster();
       serve(lab);
       expect(lab.wanted('unfence')).to.deep.equal([]);
       for (const [version, servers] of [
@@ -250,8 +250,8 @@ describe('the guard of the local server', () => {
       expect(lab.wanted('fence')).to.deep.equal([]);
     });
 
-    it('does not require more replicas than are linked, and raises the number when they are', () => {
-      const lab = open().see(7, reportOf('replica', copying));
+    it('does not require more replicas than are linked, and raises the number as they link', () => {
+      const lab = unfencedMaster().see(7, reportOf('replica', copying));
       change(lab, 2, 5, 6, 7, 8);
       serve(lab);
       expect(lab.wanted('unfence')).to.deep.equal([]);
@@ -261,7 +261,7 @@ describe('the guard of the local server', () => {
     });
 
     it('tries again when the server did not accept the number', () => {
-      const lab = open();
+      const lab = unfencedMaster();
       change(lab, 2, 5, 6, 7, 8);
       serve(lab);
       done(lab, 'unfence', false);
@@ -282,8 +282,8 @@ describe('the guard of the local server', () => {
   });
 
   it('fences its server again when another program has unfenced it', () => {
-    const lab = open();
-    lonely(lab, 800);
+    const lab = unfencedMaster();
+    passWithoutVoters(lab, 800);
     done(lab, 'fence');
     lab.take();
     for (let n = 0; n < 8; n++) lab.pass(50).see(5, reportOf('master', { isFenced: false }));
@@ -304,12 +304,12 @@ describe('the watchdog of the local server', () => {
   });
 
   it('is left to expire without a lease, until the fence is proven', () => {
-    const lab = open();
-    lonely(lab, 800);
+    const lab = unfencedMaster();
+    passWithoutVoters(lab, 800);
     expect(watchdogCommand(lab.state)).to.deep.equal({ kind: 'expire', server });
     done(lab, 'fence', false);
     expect(watchdogCommand(lab.state)).to.deep.equal({ kind: 'expire', server });
-    lonely(lab, 100);
+    passWithoutVoters(lab, 100);
     done(lab, 'fence');
     expect(watchdogCommand(lab.state)).to.deep.equal({ kind: 'disarm', server });
   });
@@ -323,7 +323,7 @@ describe('the watchdog of the local server', () => {
   });
 
   it('stays armed when the monitor is stopped, unless failovers are paused and it has the lease', () => {
-    const lab = open();
+    const lab = unfencedMaster();
     expect(finalWatchdogCommand(lab.state)?.kind).to.equal('renew');
     const pause = { forMs: 60_000, untilUnixMs: lab.now + 60_000, reason: 'work' };
     lab.state.record = { ...lab.state.record, groupState: { ...lab.state.record.groupState!, pause } };
@@ -331,7 +331,7 @@ describe('the watchdog of the local server', () => {
       'renew',
       'disarm',
     ]);
-    lonely(lab, 800);
+    passWithoutVoters(lab, 800);
     expect(finalWatchdogCommand(lab.state)?.kind).to.equal('expire');
   });
 });

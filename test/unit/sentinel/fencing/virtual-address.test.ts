@@ -16,13 +16,13 @@ function localMonitor(): Lab {
 
 /** The same local monitor with an unfenced server and the addresses on its host. */
 function holder(): Lab {
-  const lab = opened(localMonitor());
+  const lab = unfenced(localMonitor());
   addressed(lab, 'claimVirtualAddress');
   lab.take();
   return lab;
 }
 
-function opened(lab: Lab): Lab {
+function unfenced(lab: Lab): Lab {
   return lab.feed({ kind: 'performed', action: 'unfence', server: S(5), result: { isDone: true, position: null } });
 }
 
@@ -35,7 +35,7 @@ function addressed(lab: Lab, action: AddressAction, isDone = true): void {
 }
 
 /** Time passes and the server responds, but no voter does. */
-function lonely(lab: Lab, ms: number): void {
+function passWithoutVoters(lab: Lab, ms: number): void {
   for (let left = ms; left > 0; left -= 50) lab.pass(50).answerProbes();
 }
 
@@ -43,7 +43,7 @@ describe('the virtual addresses of a group', () => {
   it('are claimed when the server of the local monitor is unfenced, and not before', () => {
     const lab = localMonitor();
     expect(lab.wanted('claimVirtualAddress')).to.deep.equal([]);
-    opened(lab);
+    unfenced(lab);
     const [claim, ...more] = lab.wanted('claimVirtualAddress');
     expect(more).to.deep.equal([]);
     expect(claim?.untilMs).to.equal(lab.state.lease.heldUntilMs - 200);
@@ -60,7 +60,7 @@ describe('the virtual addresses of a group', () => {
   it('are prepared again when a fenced server is unfenced', () => {
     expect(localMonitor().wanted('prepareVirtualAddress')).to.have.length(1);
     const lab = holder();
-    lonely(lab, 800);
+    passWithoutVoters(lab, 800);
     addressed(lab, 'releaseVirtualAddress');
     lab.feed({ kind: 'performed', action: 'fence', server: S(5), result: { isDone: true, position: null } });
     lab.take();
@@ -69,17 +69,17 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('are reported when they are on the host', () => {
-    const lab = opened(localMonitor());
+    const lab = unfenced(localMonitor());
     expect(inspect(lab.state).virtualAddress).to.equal('claiming');
     addressed(lab, 'claimVirtualAddress');
     expect(inspect(lab.state).virtualAddress).to.equal('held');
     expect(lab.emitted()).to.include('addressAcquired');
   });
 
-  it('are claimed for a longer time whenever the lease is renewed', () => {
+  it('are extended whenever the lease is renewed', () => {
     const lab = holder();
     const before = lab.state.virtualAddress.untilMs;
-    lonely(lab, 250);
+    passWithoutVoters(lab, 250);
     expect(lab.wanted('claimVirtualAddress')).to.deep.equal([]);
     grant(lab);
     expect(lab.wanted('claimVirtualAddress').at(-1)?.untilMs).to.be.greaterThan(before + 100);
@@ -88,9 +88,9 @@ describe('the virtual addresses of a group', () => {
 
   it('are released together with the fence, before the lease expires', () => {
     const lab = holder();
-    lonely(lab, 500);
+    passWithoutVoters(lab, 500);
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
-    lonely(lab, 300);
+    passWithoutVoters(lab, 300);
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([{ kind: 'releaseVirtualAddress', timeoutMs: 200 }]);
     expect(lab.now).to.be.below(lab.state.lease.heldUntilMs);
     addressed(lab, 'releaseVirtualAddress');
@@ -98,7 +98,7 @@ describe('the virtual addresses of a group', () => {
     expect(inspect(lab.state).virtualAddress).to.equal('free');
   });
 
-  it('are released immediately after a pause', () => {
+  it('are released immediately after a suspension', () => {
     const lab = holder().feed({ kind: 'linked', peer: M(6) }, 5000);
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
   });
@@ -133,12 +133,12 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('that could not be claimed are claimed again with the next lease, and the master stays unfenced', () => {
-    const lab = opened(localMonitor());
+    const lab = unfenced(localMonitor());
     addressed(lab, 'claimVirtualAddress', false);
     expect(lab.notes().join()).to.include('no permission');
     expect(lab.wanted('fence')).to.deep.equal([]);
     lab.take();
-    lonely(lab, 250);
+    passWithoutVoters(lab, 250);
     grant(lab);
     expect(lab.wanted('claimVirtualAddress')).to.have.length(1);
     addressed(lab, 'claimVirtualAddress');
@@ -147,13 +147,13 @@ describe('the virtual addresses of a group', () => {
 
   it('stay while a restarted local monitor asks for its lease, and are released if it gets none', () => {
     const lab = Lab.healthy({ self: 5, settings });
-    lonely(lab, 400);
+    passWithoutVoters(lab, 400);
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
-    lonely(lab, 200);
+    passWithoutVoters(lab, 200);
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
   });
 
-  it('are released at the start by every monitor that is not the master’s local monitor', () => {
+  it('are released at startup by every monitor other than the master’s local monitor', () => {
     const lab = Lab.healthy({ self: 6, settings }).passHealthy(600);
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
     addressed(lab, 'releaseVirtualAddress');
@@ -165,8 +165,8 @@ describe('the virtual addresses of a group', () => {
   it('are neither claimed nor released in a group that has none', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease } }).passHealthy(300);
     grant(lab);
-    opened(lab);
-    lonely(lab, 800);
+    unfenced(lab);
+    passWithoutVoters(lab, 800);
     expect([...lab.wanted('claimVirtualAddress'), ...lab.wanted('releaseVirtualAddress')]).to.deep.equal([]);
     expect(inspect(lab.state).virtualAddress).to.equal(null);
   });
@@ -229,7 +229,7 @@ describe('the virtual addresses of a group', () => {
     expect(lab.state.record.groupState?.master).to.equal(S(6));
   });
 
-  it('make a switchover go back when they cannot be removed', () => {
+  it('cause a switchover to roll back when they cannot be removed', () => {
     const lab = holder();
     demoting(lab);
     ended(lab, 'follow', 5);
@@ -247,7 +247,7 @@ describe('the virtual addresses of a group', () => {
   });
 });
 
-/** Plays a switchover to server 6 until the old master is told to follow. */
+/** Runs a switchover to server 6 until the old master is told to follow. */
 function demoting(lab: Lab): void {
   lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
   for (const n of [6, 7]) vote(lab, n);

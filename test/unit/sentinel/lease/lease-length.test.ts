@@ -5,7 +5,7 @@ import { Lab, M, heartbeatOf, recordOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
-/** A voter that has just started. With `ask` the master's local monitor asks it for a lease several times. */
+/** A voter that has just started. `ask` makes the master's local monitor request a lease from it several times. */
 function voter(longestLeaseMs = 1000): { lab: Lab; ask: (lengthMs: number, forMs: number) => void } {
   const lab = Lab.healthy({ self: 6, record: recordOf({ longestLeaseMs }), settings: { lease } });
   const ask = (lengthMs: number, forMs: number): void => {
@@ -34,7 +34,7 @@ describe('the longest lease on record', () => {
     expect(lab.state.record.longestLeaseMs).to.equal(1000);
   });
 
-  it('never falls below the time for which a promise still runs', () => {
+  it('never falls below the remaining time of a promise', () => {
     const { lab, ask } = voter(20_000);
     for (const lengthMs of [20_000, 9000, 1000, 4000, 1000, 1000, 1000, 1000, 1000, 1000, 1000, 1000])
       for (let n = 0; n < 50; n++) {
@@ -45,7 +45,7 @@ describe('the longest lease on record', () => {
     expect(lab.state.record.longestLeaseMs).to.be.below(20_000);
   });
 
-  it('stays when only a little less would be enough, so that requests seldom wait for the disk', () => {
+  it('is not reduced by a small amount, so that requests rarely wait for the disk', () => {
     const { lab, ask } = voter(1900);
     ask(1000, 10_000);
     expect(lab.state.record.longestLeaseMs).to.equal(1900);

@@ -29,7 +29,7 @@ describe('a voter and the lease', () => {
     });
   }
 
-  it('votes for no other monitor until the promise has expired, and tells the candidate how long that takes', () => {
+  it('votes for no other monitor until the promise has expired, and sends the candidate the remaining time', () => {
     const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' });
     lab.hear(7, candidacy);
     const refused = lab.sent('vote').at(-1);
@@ -39,7 +39,7 @@ describe('a voter and the lease', () => {
     expect(lab.sent('vote').at(-1)?.isGranted).to.equal(true);
   });
 
-  it('lets a candidate wait for its response when the promise ends soon', () => {
+  it('defers its response to a candidate when the promise is about to expire', () => {
     const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).pass(850);
     lab.hear(7, candidacy);
     expect(lab.sent('vote')).to.deep.equal([]);
@@ -95,7 +95,7 @@ describe('a voter and the lease', () => {
     expect(lab.state.lease.given?.untilMs).to.equal(untilMs);
   });
 
-  it('keeps a longer promise also when the group state has changed since, and the master has not', () => {
+  it('keeps a longer promise even if the group state has since changed, provided that the master has not', () => {
     const lab = voter();
     for (let times = 0; times < 2; times++) lab.hear(5, asks({ lease: { lengthMs: 1500 } }));
     const untilMs = lab.now + 1500;
@@ -124,7 +124,7 @@ describe('a local monitor and the lease', () => {
     expect(present.state.lease.promisedUntilMs.size).to.equal(0);
   });
 
-  it('counts its lease from the moment when it sent the request, and takes off the margin', () => {
+  it('counts its lease from when it sent the request, and subtracts the margin', () => {
     const lab = localMonitor();
     lab.meet();
     const { seq } = lab.state.pace;
@@ -147,7 +147,7 @@ describe('a local monitor and the lease', () => {
     expect(lab.sent('vote').at(-1)).to.include({ isGranted: true });
   });
 
-  it('ignores acknowledgements of a monitor without a vote, and of a request that it did not send', () => {
+  it('ignores acknowledgements from a non-voter, and for a request that it did not send', () => {
     const lab = localMonitor();
     lab.hear(9, { kind: 'leased', seq: lab.state.pace.seq }).hear(6, { kind: 'leased', seq: 9999 });
     expect(lab.state.lease.heldUntilMs).to.be.below(lab.now);
@@ -166,7 +166,7 @@ describe('a local monitor and the lease', () => {
     expect(lab.sent('heartbeat').at(-1)?.lease).to.not.equal(null);
   });
 
-  it('releases its lease when its server is down, and asks for no other', () => {
+  it('releases its lease when its server is down, and does not request another', () => {
     const lab = localMonitor().see(5, { kind: 'refused' });
     expect(lab.sent('release').length).to.be.greaterThan(0);
     lab.take();
@@ -188,15 +188,19 @@ function elect(lab: Lab): Lab {
   return lab.hear(7, candidacy);
 }
 
-describe('a local monitor that is not heard', () => {
+describe('a silent local monitor', () => {
   const silent = (ms: number): Lab => Lab.healthy({ self: 6, settings: { lease } }).pass(ms);
   for (const [what, lab, isGone] of [
-    ['is not gone when it was heard recently', silent(600), false],
+    ['is not gone if it was heard from recently', silent(600), false],
     ['is not gone before two leases have passed', silent(1950), false],
     ['is gone after two leases', silent(2000), true],
-    ['is gone when its process ended', silent(0).feed({ kind: 'unlinked', peer: M(5), isClosed: true }), true],
-    ['is not gone when only its link ended', silent(0).feed({ kind: 'unlinked', peer: M(5), isClosed: false }), false],
-    ['is not gone when a new link began', silent(2000).feed({ kind: 'linked', peer: M(5) }), false],
+    ['is gone when its process has exited', silent(0).feed({ kind: 'unlinked', peer: M(5), isClosed: true }), true],
+    [
+      'is not gone when only its link has closed',
+      silent(0).feed({ kind: 'unlinked', peer: M(5), isClosed: false }),
+      false,
+    ],
+    ['is not gone when a new link was established', silent(2000).feed({ kind: 'linked', peer: M(5) }), false],
   ] as const) {
     it(what, () => {
       expect(isLocalMonitorGone(lab.state, S(5))).to.equal(isGone);

@@ -12,7 +12,7 @@ describe('fencing tokens', () => {
     const before = tokens.length;
     what();
     world.runUntil('the next token', () => tokens.length > before, 10_000);
-    world.runUntil('everything is well', () => isHealthy(world), 10_000);
+    world.runUntil('a healthy group', () => isHealthy(world), 10_000);
     world.run(1000);
     return tokens.at(-1)?.by;
   };
@@ -37,14 +37,14 @@ describe('fencing tokens', () => {
     expect(given).to.deep.equal([...new Set(given)].toSorted((a, b) => a - b));
   });
 
-  it('rise with each unfence on the same host, without an election', () => {
+  it('increase with each unfence on the same host, without an election', () => {
     const before = epoch();
     expect([reopen(), reopen()]).to.deep.equal([M(5), M(5)]);
     expect(epoch()).to.equal(before);
   });
 
   for (const disk of ['kept', 'lost', 'restored from a copy'] as const) {
-    it(`rise after a restart of the local monitor whose disk was ${disk}`, () => {
+    it(`increase after a restart of the local monitor whose disk was ${disk}`, () => {
       const copy = world.host(5).disk;
       reopen();
       reopen();
@@ -65,17 +65,17 @@ describe('fencing tokens', () => {
   });
 
   it('need no further election for a switchover to a host that was restarted', () => {
-    const moveTo = (n: number, ...rest: number[]) =>
+    const switchOverTo = (n: number, ...rest: number[]) =>
       untilNextToken(() => world.request(5, `to ${n}`, { kind: 'order', order: [n, ...rest].map((each) => S(each)) }));
     world.kill(6);
     world.start(6);
     world.run(2000);
     const before = epoch();
-    expect(moveTo(6, 5, 7)).to.equal(M(6));
+    expect(switchOverTo(6, 5, 7)).to.equal(M(6));
     expect(epoch()).to.equal(before);
   });
 
-  it('are given by a successor whose disk is full', () => {
+  it('are issued by a successor whose disk is full', () => {
     world.host(6).isDiskFull = true;
     world.killServer(7);
     const before = tokens.length;

@@ -29,14 +29,14 @@ describe('members', () => {
     expect([areEnough(5, 6), areEnough(5, 6, 8)]).to.deep.equal([false, true]);
   });
 
-  it('the master must have half of the servers as healthy replicas, unless it is configured', () => {
-    const least = (count: number, minHealthyReplicas: number | null): number => {
+  it('the master requires half of the servers as healthy replicas, unless configured otherwise', () => {
+    const minimum = (count: number, minHealthyReplicas: number | null): number => {
       const order = Array.from({ length: count }, (_, place) => S(5 + place));
       const record = recordOf({ groupState: groupStateOf({ order }) });
       return minReplicas(new Lab({ record, settings: { minHealthyReplicas } }).state);
     };
-    expect([1, 2, 3, 4, 5, 7].map((count) => least(count, null))).to.deep.equal([0, 0, 1, 2, 2, 3]);
-    expect([2, 3, 5].map((count) => least(count, 1))).to.deep.equal([1, 1, 1]);
+    expect([1, 2, 3, 4, 5, 7].map((count) => minimum(count, null))).to.deep.equal([0, 0, 1, 2, 2, 3]);
+    expect([2, 3, 5].map((count) => minimum(count, 1))).to.deep.equal([1, 1, 1]);
   });
 
   it('a host with two servers or two monitors has no local monitor', () => {
@@ -64,7 +64,7 @@ describe('members', () => {
     ]);
   });
 
-  it('a voter that was not heard for three heartbeats is not present', () => {
+  it('a voter that has missed three heartbeats is not present', () => {
     const lab = Lab.healthy();
     lab.pass(749);
     expect(usableVoters(lab.state)).to.deep.equal([M(5), M(6), M(7)]);

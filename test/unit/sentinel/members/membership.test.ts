@@ -38,10 +38,10 @@ describe('a group state with next members', () => {
       false,
     ],
     ['no next voters', joint({ voters: [M(5)], next: { order: [S(5)], voters: [], former: [] } }), false],
-    ['a voter twice', joint({ voters: [M(5), M(5), M(6)] }), false],
+    ['a duplicate voter', joint({ voters: [M(5), M(5), M(6)] }), false],
   ];
   for (const [what, groupState, isRight] of rows) {
-    it(`is ${isRight ? 'sound' : 'not sound'} with ${what}`, () => expect(isWellFormed(groupState)).to.equal(isRight));
+    it(`is ${isRight ? 'valid' : 'invalid'} with ${what}`, () => expect(isWellFormed(groupState)).to.equal(isRight));
   }
 
   it('has old and new majorities that share a voter, for every number of voters', () => {
@@ -80,7 +80,7 @@ describe('a monitor, while the voters change,', () => {
   });
 });
 
-describe('a group state from a monitor that is no member', () => {
+describe('a group state from a non-member', () => {
   /** The group state of 6 has only 5 and 6 as voters. */
   const versionAfter = (from: number, voters: readonly number[]) => {
     const groupState = groupStateOf({ version: 9, voters: voters.map(M) });
@@ -89,7 +89,7 @@ describe('a group state from a monitor that is no member', () => {
       .hear(from, { kind: 'groupState', groupState }).state.record.groupState?.version;
   };
 
-  it('is taken if it names both: this monitor may have learned an old one after it had lost its disk', () => {
+  it('is adopted if it names both monitors, since this one may have learned an old state after losing its disk', () => {
     expect(versionAfter(7, [5, 6, 7])).to.equal(9);
   });
 
@@ -122,7 +122,7 @@ describe('a candidate that learns of other voters', () => {
   });
 });
 
-describe('a newcomer that is the only monitor with the change that adds it', () => {
+describe('a new member that is the only monitor to have stored the change that adds it', () => {
   const ask = (groupState: GroupState): Lab =>
     Lab.healthy().hear(8, { kind: 'voteRequest', epoch: E(2), purpose: 'change', groupState });
 
@@ -147,7 +147,7 @@ describe('a newcomer that is the only monitor with the change that adds it', () 
 });
 
 describe('a leader that changes the members', () => {
-  it('withdraws the change when a voter does not store it in time, because an old promise binds that voter', () => {
+  it('cancels the change when a voter that is bound by an old promise does not store it in time', () => {
     const lab = Lab.healthy({ self: 5, settings: { quorum: null } });
     lab.ask({ kind: 'remove', monitor: M(7), server: S(7) }).passHealthy(50);
     vote(lab, true);
@@ -172,12 +172,12 @@ describe('a voter that promised a lease', () => {
       .passHealthy(1100)
       .hear(5, heartbeatOf({ lease: { lengthMs: 1000 } }));
 
-  it('stores a change of the voters that it had when it promised', () => {
+  it('stores a change to the voter set under which it promised', () => {
     const lab = promised().hear(5, { kind: 'write', epoch: E(1), groupState: joint() });
     expect(lab.sent('written').at(-1)?.isStored).to.equal(true);
   });
 
-  it('stores a change of other voters only when the promise has expired', () => {
+  it('stores a change to any other voter set only after the promise has expired', () => {
     const later = joint({
       version: 4,
       voters: [M(5), M(6), M(7), M(8)],
@@ -217,16 +217,16 @@ describe('a removed host', () => {
   it('reports its removal, and the command that adds it again', () => {
     const lab = removed();
     expect(lab.emitted().filter((name) => name === 'hostRemoved')).to.have.length(1);
-    const [told] = lab
+    const [reported] = lab
       .wanted('event')
       .flatMap(({ event }) => (event.kind === 'hostRemoved' ? [eventDetail(event)] : []));
-    expect(told)
+    expect(reported)
       .to.include('removed from group telemetry at 2026-01-01T00:00:00Z')
       .and.to.include('ts add host 10.0.0.7');
   });
 
   for (const actsFrom of ['anywhere', 'own-host'] as const) {
-    it(`fences its server when it comes back as a master, if servers can be changed from ${actsFrom}`, () => {
+    it(`fences its server when it comes back as a master, with actsFrom: ${actsFrom}`, () => {
       const lab = removed({ actsFrom }).feed({ kind: 'performed', action: 'fence', server: S(7), result: DONE });
       lab.take();
       lab

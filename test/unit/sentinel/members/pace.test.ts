@@ -9,7 +9,7 @@ import { healthOf } from '../../../../sentinel/state/server-health.js';
 import { E, Lab, M, S, heartbeatOf } from '../../../kit/worlds/lab.js';
 
 describe('the pace of a monitor', () => {
-  it('is slower after each failed attempt to lead, up to a limit, and as quick as before after a success', () => {
+  it('slows after each failed attempt to lead, up to a limit, and recovers after a success', () => {
     const lab = Lab.healthy();
     const failed = (): number => {
       backOffAfterFailure(lab.state, 100);
@@ -23,14 +23,14 @@ describe('the pace of a monitor', () => {
     expect(failed()).to.equal(100);
   });
 
-  it('leaves a slow disk free for promises: the position of the master is written more seldom', () => {
+  it('keeps a slow disk free for promises by writing the high-water mark less often', () => {
     const { state } = Lab.healthy();
     const usualMs = highWaterMarkPeriodMs(state);
     state.pace.diskMs = usualMs;
     expect(highWaterMarkPeriodMs(state)).to.equal(10 * usualMs);
   });
 
-  it('does not take the pause of a peer for a slow network', () => {
+  it('does not mistake a suspended peer for a slow network', () => {
     const lab = Lab.healthy().pass(15_000);
     const waited = [...lab.state.pace.sentAtMs.keys()].slice(0, 6);
     for (const seq of waited)
@@ -39,7 +39,7 @@ describe('the pace of a monitor', () => {
     expect(lab.state.peers.get(M(5))?.trips).to.deep.equal([]);
   });
 
-  it('gives an action more time where the responses of the server take longer', () => {
+  it('gives an action more time when the server responds slowly', () => {
     const { state } = Lab.healthy();
     const usualMs = actionTimeoutMs(state, S(5));
     healthOf(state, S(5)).took = [500, 500, 500];

@@ -8,27 +8,27 @@ const twice = at(250, 'h2', { lineage: 'h1', forkOffset: 200 }, { lineage: 'h0',
 
 describe('position', () => {
   const reaches = [
-    ['the same history', at(100), at(80), 80],
-    ['the same history, further', at(100), at(120), 120],
-    ['a fork of the reference: to the place of the fork', at(120), forked, 100],
+    ['the same lineage', at(100), at(80), 80],
+    ['the same lineage, further ahead', at(100), at(120), 120],
+    ['a fork of the reference: up to the fork point', at(120), forked, 100],
     ['a fork that the position has not reached', at(120), at(90, 'h1', { lineage: 'h0', forkOffset: 100 }), 90],
-    ['a reference that forked behind the position', forked, at(90), 90],
+    ['a reference that forked after the position', forked, at(90), 90],
     ['a reference that forked at the position', forked, at(100), 100],
     ['a reference that forked before the position', forked, at(101), null],
     [
-      'another fork than that of the reference, made earlier',
+      "a different fork from the reference's, made earlier",
       forked,
       at(95, 'h2', { lineage: 'h0', forkOffset: 90 }),
       90,
     ],
     [
-      'another fork than that of the reference, made later',
+      "a different fork from the reference's, made later",
       forked,
       at(120, 'h2', { lineage: 'h0', forkOffset: 110 }),
       null,
     ],
-    ['a line of forks: to the first of them', at(120), twice, 100],
-    ['a reference that forked twice behind the position', twice, at(90), 90],
+    ['a chain of forks: up to the first', at(120), twice, 100],
+    ['a reference that forked twice after the position', twice, at(90), 90],
     ['a reference that forked twice, first before the position', twice, at(101), null],
     ['another lineage', at(100), at(100, 'x'), null],
     ['a fork of another lineage', at(100), at(100, 'h2', { lineage: 'x', forkOffset: 50 }), null],
@@ -74,7 +74,7 @@ describe('position', () => {
     expect(next.ancestors).to.deep.equal([{ lineage: 'h1', forkOffset: 120 }, ...line.slice(0, -1)]);
   });
 
-  it('is confirmed when it is not far ahead of the one before, or cannot be compared with it', () => {
+  it('is confirmed when it is not far ahead of the previous one, or cannot be compared with it', () => {
     expect(confirmedPosition(at(100), at(150), 50)).to.deep.equal(at(150));
     expect(confirmedPosition(at(100), at(151), 50)).to.deep.equal(at(100));
     expect(confirmedPosition(at(900), at(150), 50), 'the one before was wrong').to.deep.equal(at(150));

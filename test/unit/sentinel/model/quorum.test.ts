@@ -30,7 +30,7 @@ describe('quorum', () => {
     for (const [voters, quorum, needed] of groupState) expect(votesNeeded(voters, quorum)).to.equal(needed);
   });
 
-  it('a monitor without persistent state must hear at least one member of every majority that it may have been in', () => {
+  it('a monitor without persistent state must hear from at least one member of every majority that it may have been in', () => {
     for (let voters = 2; voters <= 5; voters++) {
       const others = subsets(voters - 1);
       const companions = others.filter((set) => sizeOf(set) === majorityOf(voters) - 1);
@@ -39,7 +39,7 @@ describe('quorum', () => {
     }
   });
 
-  it('a single monitor needs to hear no other', () => {
+  it('a sole monitor need not hear from any other', () => {
     expect(peersNeededToRecover(1)).to.equal(0);
   });
 });

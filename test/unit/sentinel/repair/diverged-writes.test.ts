@@ -10,7 +10,7 @@ const returned = (position: Position | null, change: Partial<ServerReport> = {})
   reportOf('master', { position, isFenced: true, ...change });
 
 /** Monitor `self` sees server 6 come back. If it is the local monitor of that server, it has fenced it. */
-function comeback(report: ServerReport, self = 6): Lab {
+function afterReturn(report: ServerReport, self = 6): Lab {
   const lab = Lab.healthy({ self, settings: LEASE });
   lab.see(5, MASTER).passHealthy(600);
   if (self === 6)
@@ -31,7 +31,7 @@ const FULL = { isDone: false, reason: 'the disk is full' } as const;
 
 describe('saving the diverged writes of a returning server', () => {
   it('the local monitor saves the writes that only this server has, and then makes it follow the master', () => {
-    const lab = comeback(returned(at(1017)));
+    const lab = afterReturn(returned(at(1017)));
     const [wanted] = lab.wanted('saveDivergedWrites');
     expect(wanted).to.deep.equal({
       kind: 'saveDivergedWrites',
@@ -53,15 +53,15 @@ describe('saving the diverged writes of a returning server', () => {
     ['that stopped at the fork', returned(at(1000)), false],
     ['that stopped before the fork', returned(at(900)), false],
     ['one byte after the fork', returned(at(1001)), true],
-    ['with an unknown history', returned(at(0, 'fresh')), true],
+    ['with an unknown lineage', returned(at(0, 'fresh')), true],
     ['that reports no position', returned(null), true],
-    ['that follows a stranger, and is not ahead', strayed(at(1000)), false],
-    ['that follows a stranger, and is ahead', strayed(at(1001)), true],
-    ['that follows a stranger and has its history', strayed(at(5000, 'other')), false],
+    ['that follows a non-member, and is not ahead', strayed(at(1000)), false],
+    ['that follows a non-member, and is ahead', strayed(at(1001)), true],
+    ['that follows a non-member and has its lineage', strayed(at(5000, 'other')), false],
   ];
   for (const [what, report, isSaved] of positions) {
     it(`a server ${what} ${isSaved ? 'follows only when its diverged writes are saved' : 'follows immediately'}`, () => {
-      const lab = comeback(report);
+      const lab = afterReturn(report);
       expect(lab.wanted('saveDivergedWrites')).to.have.length(isSaved ? 1 : 0);
       expect(lab.wanted('follow')).to.have.length(isSaved ? 0 : 1);
     });
@@ -100,12 +100,12 @@ describe('saving the diverged writes of a returning server', () => {
   });
 
   it('the other monitors leave a returned master to its local monitor while the local monitor is present', () => {
-    const lab = comeback(returned(at(900)), 5);
+    const lab = afterReturn(returned(at(900)), 5);
     expect([...lab.wanted('saveDivergedWrites'), ...lab.wanted('follow')]).to.deep.equal([]);
   });
 
   it('the master’s local monitor saves the diverged writes of a fenced server only when its local monitor stays absent', () => {
-    const lab = comeback(returned(at(1017)), 5);
+    const lab = afterReturn(returned(at(1017)), 5);
     lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
     const passWithoutLocalMonitor = (ms: number, seen: Parameters<Lab['see']>[1] = returned(at(1017))): void => {
       for (let passedMs = 0; passedMs < ms; passedMs += 50) {
@@ -127,7 +127,7 @@ describe('saving the diverged writes of a returning server', () => {
 
   for (const isFenced of [true, false]) {
     it(`without its local monitor ${isFenced ? 'a fenced server follows' : 'an unfenced server has its diverged writes saved'}, if it seems to have no writes of its own`, () => {
-      const lab = comeback(returned(at(900)), 5);
+      const lab = afterReturn(returned(at(900)), 5);
       lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
       for (let n = 0; n < 20; n++) {
         lab
@@ -149,7 +149,7 @@ describe('saving the diverged writes of a returning server', () => {
   });
 
   it('a failure is reported once and shown in the status, and the copy is repeated after ten seconds', () => {
-    const lab = comeback(returned(at(1017)))
+    const lab = afterReturn(returned(at(1017)))
       .feed(ended(FULL))
       .passHealthy(9000);
     expect(lab.status(6)).to.equal('diverged writes not saved');
@@ -164,7 +164,7 @@ describe('saving the diverged writes of a returning server', () => {
   });
 
   it('the server follows when its diverged writes are discarded, which is possible only after a failure', () => {
-    const lab = comeback(returned(at(1017)))
+    const lab = afterReturn(returned(at(1017)))
       .feed({ kind: 'divergedWritesDiscarded', server: S(6) })
       .passHealthy(500);
     expect(lab.wanted('follow')).to.deep.equal([]);
@@ -177,7 +177,7 @@ describe('saving the diverged writes of a returning server', () => {
   });
 
   it('the diverged writes are saved again when the server has been restarted', () => {
-    const lab = comeback(returned(at(1017)))
+    const lab = afterReturn(returned(at(1017)))
       .feed(ended(FULL))
       .feed({ kind: 'divergedWritesDiscarded', server: S(6) });
     lab.see(6, returned(at(1018), { instance: 'i2' })).passHealthy(100);
@@ -186,8 +186,8 @@ describe('saving the diverged writes of a returning server', () => {
     expect(lab.wanted('saveDivergedWrites')).to.have.length(2);
   });
 
-  it('the status shows the progress, and the peers hear of it', () => {
-    const lab = comeback(returned(at(1017)));
+  it('the status shows the progress, and the peers learn of it', () => {
+    const lab = afterReturn(returned(at(1017)));
     expect(lab.status(6)).to.equal('saving diverged writes');
     lab.take();
     lab.feed({ kind: 'saveProgress', server: S(6), percent: 43 });
@@ -197,14 +197,14 @@ describe('saving the diverged writes of a returning server', () => {
   });
 
   it('a failure is forgotten when the server follows the master', () => {
-    const lab = comeback(returned(at(1017))).feed(ended(FULL));
+    const lab = afterReturn(returned(at(1017))).feed(ended(FULL));
     lab.see(6, reportOf('replica')).passHealthy(50);
     expect(lab.state.divergences.size).to.equal(0);
     expect(lab.status(6)).to.equal('ok');
   });
 
-  it('a failure is forgotten when another monitor made the server follow during a pause of this one', () => {
-    const lab = comeback(returned(at(1017))).feed(ended(FULL));
+  it('a failure is forgotten when another monitor repointed the server while this one was suspended', () => {
+    const lab = afterReturn(returned(at(1017))).feed(ended(FULL));
     lab.feed({ kind: 'probed', server: S(6), result: reportOf('replica') }, 5000);
     lab.meet().see(5, MASTER).see(6, reportOf('replica')).passHealthy(600);
     expect(lab.state.corrections.size).to.equal(0);

@@ -2,17 +2,17 @@ import { expect } from 'chai';
 import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 import type { ServerReport } from '../../../../sentinel/model/report.js';
 
-const astray: Partial<ServerReport> = { upstream: { master: S(9), isLinked: true, downMs: 0, isSyncing: false } };
+const misdirected: Partial<ServerReport> = { upstream: { master: S(9), isLinked: true, downMs: 0, isSyncing: false } };
 
 /** Replica 6 follows a non-member. */
-function stray(self: number, change: Partial<ServerReport> = astray): Lab {
+function stray(self: number, change: Partial<ServerReport> = misdirected): Lab {
   const lab = Lab.healthy({ self });
   lab.see(6, reportOf('replica', change));
   lab.take();
   return lab;
 }
 
-describe('correcting servers', () => {
+describe('reconciling servers', () => {
   it('the local monitor makes a replica of a non-member follow the master after a delay, and disconnects its clients', () => {
     const lab = stray(6).passHealthy(490);
     expect(lab.wanted('follow')).to.have.length(0);
@@ -39,7 +39,7 @@ describe('correcting servers', () => {
       lab
         .hear(7, { ...beat(), views: [] })
         .see(5, reportOf('master'))
-        .see(6, reportOf('replica', astray))
+        .see(6, reportOf('replica', misdirected))
         .pass(50);
     }
     expect(lab.wanted('follow')).to.have.length(1);
@@ -59,7 +59,7 @@ describe('correcting servers', () => {
     expect(lab.state.corrections.size).to.equal(0);
   });
 
-  it('corrects no more replicas at a time than may copy from the master', () => {
+  it('repoints no more replicas at a time than may sync from the master', () => {
     const self = 5;
     const settings = { parallelSyncs: 1 };
     const lab = Lab.healthy({ self, settings, record: recordOf({ promised: E(1) }) });
@@ -72,16 +72,16 @@ describe('correcting servers', () => {
         heardAtMs: lab.now,
         heartbeat: { ...beat(), views: [] },
       });
-      for (const server of [6, 7]) lab.see(server, reportOf('replica', astray));
+      for (const server of [6, 7]) lab.see(server, reportOf('replica', misdirected));
       lab.see(5, reportOf('master')).pass(50);
     }
-    const told = lab.wanted('follow').map(({ server }) => server);
-    expect(new Set(told).size).to.equal(1);
+    const repointed = lab.wanted('follow').map(({ server }) => server);
+    expect(new Set(repointed).size).to.equal(1);
   });
 
   it('waits while a change is in progress, and without a quorum', () => {
     const changing = new Lab({ record: recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(7) }) }) });
-    changing.meet().see(6, reportOf('replica', astray));
+    changing.meet().see(6, reportOf('replica', misdirected));
     const alone = stray(6)
       .feed({ kind: 'unlinked', peer: M(5), isClosed: true })
       .feed({ kind: 'unlinked', peer: M(7), isClosed: true })

@@ -21,7 +21,7 @@ const GROUPS: readonly (readonly [what: string, options: WorldOptions, trouble: 
   ['a group with a pause', {}, (world) => world.request(5, 'pause', { kind: 'pause', pause })],
 ];
 
-/** Groups whose master takes more than `maxLagBytes` between two reports, and who would take over. */
+/** Groups whose master writes more than `maxLagBytes` between two reports, and the server that would take over. */
 const BUSY_GROUPS: readonly (readonly [what: string, trouble: (world: World) => void, successor: number])[] = [
   ['that is healthy', () => undefined, 6],
   ['with a drained host', (world) => world.feed(6, { kind: 'drained', isDrained: true }), 7],
@@ -29,13 +29,13 @@ const BUSY_GROUPS: readonly (readonly [what: string, trouble: (world: World) => 
 
 describe('the forecast', () => {
   for (const [what, options, trouble] of GROUPS) {
-    it(`comes true when a host is lost, for ${what}`, () => {
+    it(`is accurate when a host is lost, for ${what}`, () => {
       for (const lost of [5, 6, 7])
         for (const asked of [lost, lost === 7 ? 6 : 7]) check(begin(options, trouble), lost, asked);
     }).timeout(10_000);
   }
 
-  it('says of each server whether it would be promoted, and which limit it breaks', () => {
+  it('states whether each server would be promoted, and which limit it exceeds', () => {
     const lab = Lab.healthy({ record: recordOf({ highWaterMark: at(9000) }) });
     const isCutOff = {
       position: at(9000),
@@ -64,12 +64,12 @@ describe('the forecast', () => {
     });
   }
 
-  it('has nothing to say before the first group state', () => {
+  it('predicts nothing before the first group state', () => {
     const lab = new Lab({ record: recordOf({ groupState: null }) });
     expect(forecast(lab.state)).to.deep.equal({ servers: [], hosts: [], budget: null });
   });
 
-  it('leaves the state as it is', () => {
+  it('does not modify the state', () => {
     const { state } = Lab.healthy();
     const before = structuredClone({ ...state, config: null });
     forecast(state);
@@ -96,16 +96,16 @@ function begin(options: WorldOptions, trouble: (world: World) => void): World {
 function check(world: World, lost: number, asked: number): void {
   if (world.host(asked).state === null) return;
   const { hosts, budget } = forecast(world.state(asked));
-  const told = hosts.find(({ host }) => host === `10.0.0.${lost}`);
-  const expected = told === undefined ? [] : writableAfter(told);
+  const predicted = hosts.find(({ host }) => host === `10.0.0.${lost}`);
+  const expected = predicted === undefined ? [] : writableAfter(predicted);
   const writable = (): readonly ServerId[] => writableServers(world).filter((server) => server !== S(lost));
   world.network.cut(lost);
-  if (told?.kind === 'masterReplaced' && told.stop === null) {
+  if (predicted?.kind === 'masterReplaced' && predicted.stop === null) {
     const maxMs = Object.values(budget ?? {}).reduce((sum: number, ms) => sum + (ms ?? 0), 0);
-    world.runUntil('a new master within the budget', () => writable().includes(told.master), maxMs);
+    world.runUntil('a new master within the budget', () => writable().includes(predicted.master), maxMs);
   }
   world.run(6000);
-  expect(writable(), `${lost} is lost, ${asked} said ${JSON.stringify(told)}`).to.deep.equal(expected);
+  expect(writable(), `${lost} is lost, ${asked} said ${JSON.stringify(predicted)}`).to.deep.equal(expected);
 }
 
 function writableAfter(loss: HostLoss): readonly ServerId[] {

@@ -4,7 +4,7 @@ import { World } from '../../../../src/simulator/world/world.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
-describe('events about what lasts', () => {
+describe('events about persistent conditions', () => {
   let world: World;
   beforeEach(() => {
     world = new World({ settings: { lease } });
@@ -14,7 +14,7 @@ describe('events about what lasts', () => {
   const reportedBy = (n: number): readonly string[] =>
     world.log.flatMap((line) => new RegExp(`^\\d+ 10.0.0.${n} (writes-\\w+|pause-ended)`).exec(line)?.[1] ?? []);
 
-  it('say once that the master refuses writes without a majority, and once that it takes them again', () => {
+  it('report once that the master refuses writes without a majority, and once that it accepts them again', () => {
     for (const n of [6, 7]) world.kill(n);
     world.run(10_000);
     expect(reportedBy(5)).to.deep.equal(['writes-refused']);
@@ -23,14 +23,14 @@ describe('events about what lasts', () => {
     expect(reportedBy(5)).to.deep.equal(['writes-refused', 'writes-resumed']);
   });
 
-  it('say that the master has too few replicas', () => {
+  it('report that the master has too few replicas', () => {
     world.server(5).replicaRule = { minReplicas: 1, withinMs: 500 };
     for (const n of [6, 7]) world.killServer(n);
     world.run(5000);
     expect(reportedBy(6)).to.deep.equal(['writes-refused']);
   });
 
-  it('say nothing in a switchover or a failover', () => {
+  it('are not emitted during a switchover or a failover', () => {
     world.request(5, 'move', { kind: 'failover', acceptLossBytes: 0 });
     world.run(3000);
     world.killServer(6);
@@ -38,7 +38,7 @@ describe('events about what lasts', () => {
     expect([5, 6, 7].flatMap(reportedBy)).to.deep.equal([]);
   });
 
-  it('say that a pause has run out, but not that an operator has ended one', () => {
+  it('report that a pause has expired, but not that an operator has ended one', () => {
     const pause = (forMs: number) => ({ forMs, untilUnixMs: world.now + forMs, reason: 'new disks' });
     world.request(5, 'long', { kind: 'pause', pause: pause(60_000) });
     world.run(1000);

@@ -9,15 +9,15 @@ const noGroupState = recordOf({ groupState: null, votedFor: null });
 const start = (): Lab => new Lab({ record: noGroupState }).meet({ version: null }, { version: null });
 
 /** The master is lost, and both replicas lack too many writes. */
-function despairing(): Lab {
+function withoutSuccessor(): Lab {
   const lab = Lab.healthy({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
   reportMasterDown(lab);
   return lab.pass(10).seeReplicas();
 }
 
-describe('the notes below the group state', () => {
+describe('the notes below the table', () => {
   const rows: readonly [string, () => Lab, readonly string[]][] = [
-    ['nothing, when all is well', () => Lab.healthy(), []],
+    ['nothing, when the group is healthy', () => Lab.healthy(), []],
     [
       'no quorum, and the missing monitors',
       () => new Lab().seeAll(),
@@ -30,39 +30,39 @@ describe('the notes below the group state', () => {
     ],
     ['no lease', () => refusing(null), ['refuses writes: too few monitors grant a lease']],
     [
-      'no right to open the master',
+      'no permission to unfence the master',
       () => refusing('NOPERM'),
       ['its local monitor is not permitted to unfence it (NOPERM)'],
     ],
     [
       'a master that cannot save, and the server that will replace it soon',
-      () => told({ refusal: 'cannot-save' }),
+      () => peersReport({ refusal: 'cannot-save' }),
       ['cannot save its data to disk. 10.0.0.6:6379 is about to take over.'],
     ],
     [
       'a master that cannot save, and no replica that can replace it',
-      () => repliedBy(told({ refusal: 'cannot-save' }), reportOf('replica', { refusal: 'cannot-save' })),
+      () => repliedBy(peersReport({ refusal: 'cannot-save' }), reportOf('replica', { refusal: 'cannot-save' })),
       ['cannot save its data to disk. No replica can take over.'],
     ],
-    ['a full memory', () => told({ refusal: 'memory-full' }), ['has reached its memory limit']],
+    ['a master that is out of memory', () => peersReport({ refusal: 'memory-full' }), ['has reached its memory limit']],
     [
       'too few replicas, without counting dead ones',
-      () => repliedBy(told({ refusal: 'few-replicas' }, { minHealthyReplicas: 1 }), { kind: 'refused' }),
+      () => repliedBy(peersReport({ refusal: 'few-replicas' }, { minHealthyReplicas: 1 }), { kind: 'refused' }),
       ['0 of its replicas are connected, but it needs 1 (min_healthy_replicas'],
     ],
     [
-      'too few replicas for the limit that the server itself has',
-      () => told({ refusal: 'few-replicas' }).see(5, reportOf('master', { shortage: { linked: 2, needed: 3 } })),
+      "too few replicas for the server's own limit",
+      () => peersReport({ refusal: 'few-replicas' }).see(5, reportOf('master', { shortage: { linked: 2, needed: 3 } })),
       ['2 of its replicas are connected, but it needs 3 ('],
     ],
     [
       'nothing about the writes of a master that is down',
-      () => told({ role: 'master', refusal: 'cannot-save', isDown: true, evidence: 'refused' }),
+      () => peersReport({ role: 'master', refusal: 'cannot-save', isDown: true, evidence: 'refused' }),
       [],
     ],
-    ['a master that was fenced by hand', () => told({ evidence: 'fenced' }), ['it was fenced manually']],
+    ['a master that was fenced by hand', () => peersReport({ evidence: 'fenced' }), ['it was fenced manually']],
     [
-      'only that this host is not a member, if that is so',
+      'only that this host is not a member, if it is not',
       () => Lab.healthy({ self: 9 }).feed({ kind: 'unlinked', peer: M(7), isClosed: true }),
       ['This monitor is not a member of group telemetry yet. On a member: ts add host 10.0.0.9.'],
     ],
@@ -113,8 +113,8 @@ describe('the notes below the group state', () => {
     ],
     ['nothing, when the first group state can be written', () => start().seeAll(), []],
     [
-      'a lost master without a successor',
-      despairing,
+      'a failed master without a successor',
+      withoutSuccessor,
       [
         'The master 10.0.0.5:6379 is down and no replica can be promoted: 10.0.0.6:6379 (its lag exceeds max_lag), 10.0.0.7:6379 (its lag exceeds max_lag).',
       ],
@@ -131,14 +131,14 @@ describe('the notes below the group state', () => {
     ],
   ];
   for (const [what, build, expected] of rows) {
-    it(`say: ${what}`, () => {
+    it(`report: ${what}`, () => {
       const notes = build().notes();
       expect(notes, notes.join('\n')).to.have.length(expected.length);
       for (const [place, text] of expected.entries()) expect(notes[place]).to.contain(text);
     });
   }
 
-  it('say that the only server of a group must be started again', () => {
+  it('report that the only server of a group must be restarted', () => {
     const record = recordOf({ groupState: groupStateOf({ order: [S(5)], voters: [M(5)] }) });
     const lab = new Lab({ self: 5, record, settings: { servers: [S(5)], voters: [M(5)], quorum: 1 } });
     lab.see(5, reportOf('master')).see(5, { kind: 'refused' });
@@ -153,20 +153,20 @@ function newcomer(): Lab {
   return lab.pass(10).seeAll().see(8, reportOf('master'));
 }
 
-/** The monitor beside the master has no lease, and says why. */
+/** The master's local monitor has no lease, and reports why. */
 function refusing(obstacle: string | null): Lab {
   return Lab.healthy({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 } } }).meet({
     obstacle,
   });
 }
 
-/** Both peers say this of the master. */
-function told(change: Partial<View>, settings: Partial<CoreConfig> = {}): Lab {
+/** Both peers report this view of the master. */
+function peersReport(change: Partial<View>, settings: Partial<CoreConfig> = {}): Lab {
   const views = [viewOf(S(5), { role: 'master', ...change }), viewOf(S(6)), viewOf(S(7))];
   return Lab.healthy({ settings }).meet({ views }, { views });
 }
 
-/** Both replicas give this answer. */
+/** Both replicas give this response. */
 function repliedBy(lab: Lab, answer: ProbeResult): Lab {
   return lab.see(6, answer).see(7, answer);
 }

@@ -18,8 +18,8 @@ const syncing = { upstream: { master: S(5), isLinked: false, downMs: 100, isSync
 const noGroupState = recordOf({ groupState: null, votedFor: null });
 const promoting = recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(6) }) });
 
-/** Both peers say this of server 5. */
-function told(change: Partial<View>): Lab {
+/** Both peers report this view of server 5. */
+function peersReport(change: Partial<View>): Lab {
   const views = [viewOf(S(5), change), viewOf(S(6)), viewOf(S(7))];
   return Lab.healthy().meet({ views }, { views });
 }
@@ -30,14 +30,14 @@ const unanswered = (): Lab => new Lab().meet({ views: [] }, { views: [] });
 /** The last change was long ago, although its leader's clock was an hour ahead. */
 const settled = (): Lab => Lab.healthy({ record: recordOf({ groupState: groupStateOf({ sinceUnixMs: 3_600_000 }) }) });
 
-/** The master wants two replicas, and one has lost its link. */
+/** The master requires two replicas, and one has lost its link. */
 function fewReplicas(): Lab {
   const views = [viewOf(S(5), { role: 'master', refusal: 'few-replicas' }), viewOf(S(6)), viewOf(S(7))];
   const lab = Lab.healthy({ settings: { minHealthyReplicas: 2 } }).see(7, reportOf('replica', linkDown));
   return lab.meet({ views }, { views });
 }
 
-/** Server 6 has taken the place of server 5, which still reports that it is a master. */
+/** Server 6 has replaced server 5, which still reports that it is a master. */
 function replaced(): Lab {
   const failed = { server: S(5), by: M(6), atUnixMs: 0 };
   const lab = new Lab({
@@ -56,7 +56,7 @@ const TS_STARTS_MS = 150;
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
 describe('the status of a server', () => {
-  it('is the word of its engine in place of ok, on every monitor that hears its local monitor', () => {
+  it("is the engine's own status instead of ok, on every monitor that hears from its local monitor", () => {
     const concerns = [{ word: 'replay paused', text: 'Resume it.' }];
     const views = [viewOf(S(5), { role: 'master', follows: null }), viewOf(S(6)), viewOf(S(7), { concerns })];
     expect(Lab.healthy().meet({}, { views }).status(7)).to.equal('replay paused');
@@ -65,18 +65,18 @@ describe('the status of a server', () => {
   const rows: readonly [string, number, () => Lab][] = [
     ['ok', 5, () => Lab.healthy()],
     ['ok', 6, () => Lab.healthy()],
-    ['down (refused)', 5, () => told({ isDown: true, evidence: 'refused' })],
-    ['down (silent)', 5, () => told({ isDown: true, evidence: 'silent' })],
-    ['down (loading)', 5, () => told({ isDown: true, evidence: 'loading' })],
-    ['down (role-mismatch)', 5, () => told({ isDown: true, evidence: 'role-mismatch' })],
-    ['down (crash-loop)', 5, () => told({ isDown: true, evidence: 'crash-loop' })],
+    ['down (refused)', 5, () => peersReport({ isDown: true, evidence: 'refused' })],
+    ['down (silent)', 5, () => peersReport({ isDown: true, evidence: 'silent' })],
+    ['down (loading)', 5, () => peersReport({ isDown: true, evidence: 'loading' })],
+    ['down (role-mismatch)', 5, () => peersReport({ isDown: true, evidence: 'role-mismatch' })],
+    ['down (crash-loop)', 5, () => peersReport({ isDown: true, evidence: 'crash-loop' })],
     ['suspect (crash-loop)', 5, () => Lab.healthy().meet({ abandonment: 'crash-loop' })],
     [
       'refuses writes (unfence failed)',
       5,
       () => Lab.healthy({ settings: { lease } }).meet({ unfenceFailure: 'ENOSPC' }),
     ],
-    ['refuses writes (fenced)', 5, () => told({ role: 'master', evidence: 'fenced' })],
+    ['refuses writes (fenced)', 5, () => peersReport({ role: 'master', evidence: 'fenced' })],
     ['refuses writes (no lease)', 5, () => Lab.healthy({ settings: { lease } })],
     [
       'refuses writes (loading)',
@@ -85,12 +85,12 @@ describe('the status of a server', () => {
         Lab.healthy({ settings: { lease } }).meet({ views: [viewOf(S(5), { role: 'master', evidence: 'loading' })] }),
     ],
     ['refuses writes (no permission)', 5, () => Lab.healthy({ settings: { lease } }).meet({ obstacle: 'NOPERM' })],
-    ['refuses writes (cannot save)', 5, () => told({ role: 'master', refusal: 'cannot-save' })],
-    ['refuses writes (locked)', 5, () => told({ role: 'master', refusal: 'locked' })],
-    ['refuses writes (stalled)', 5, () => told({ role: 'master', refusal: 'stalled' })],
-    ['refuses writes (no connections)', 5, () => told({ role: 'master', refusal: 'no-connections' })],
-    ['refuses writes (misconfigured)', 5, () => told({ role: 'master', refusal: 'misconfigured' })],
-    ['refuses writes (memory full)', 5, () => told({ role: 'master', refusal: 'memory-full' })],
+    ['refuses writes (cannot save)', 5, () => peersReport({ role: 'master', refusal: 'cannot-save' })],
+    ['refuses writes (locked)', 5, () => peersReport({ role: 'master', refusal: 'locked' })],
+    ['refuses writes (stalled)', 5, () => peersReport({ role: 'master', refusal: 'stalled' })],
+    ['refuses writes (no connections)', 5, () => peersReport({ role: 'master', refusal: 'no-connections' })],
+    ['refuses writes (misconfigured)', 5, () => peersReport({ role: 'master', refusal: 'misconfigured' })],
+    ['refuses writes (memory full)', 5, () => peersReport({ role: 'master', refusal: 'memory-full' })],
     ['refuses writes (1 of 2 replicas)', 5, fewReplicas],
     [
       'unfenceable',
@@ -114,7 +114,7 @@ describe('the status of a server', () => {
     ['cloning 40 %', 7, () => copying('cloning')],
     ['rewinding 40 %', 7, () => copying('rewinding')],
     ['suspect (refused)', 6, () => Lab.healthy().see(6, REFUSED)],
-    ['suspect (silent)', 5, () => told({ evidence: 'silent' })],
+    ['suspect (silent)', 5, () => peersReport({ evidence: 'silent' })],
     ['suspect (loading)', 7, () => Lab.healthy().see(7, { kind: 'loading' })],
     ['suspect (role-mismatch)', 5, () => Lab.healthy().see(5, reportOf('replica'))],
     ['wrong password', 7, () => faulty('wrong-password')],
@@ -127,12 +127,12 @@ describe('the status of a server', () => {
     ['waiting', 6, () => new Lab({ record: noGroupState }).meet().see(6, reportOf('replica'))],
     ['claims master', 6, () => new Lab({ record: noGroupState }).meet().see(6, reportOf('master'))],
     ['claims master', 6, () => Lab.healthy().see(6, reportOf('master'))],
-    ['saving diverged writes', 5, () => told({ divergence: { kind: 'underway', percent: null } })],
-    ['saving diverged writes 43 %', 5, () => told({ divergence: { kind: 'underway', percent: 43 } })],
-    ['diverged writes not saved', 5, () => told({ divergence: { kind: 'failed', reason: 'the disk is full' } })],
+    ['saving diverged writes', 5, () => peersReport({ divergence: { kind: 'underway', percent: null } })],
+    ['saving diverged writes 43 %', 5, () => peersReport({ divergence: { kind: 'underway', percent: 43 } })],
+    ['diverged writes not saved', 5, () => peersReport({ divergence: { kind: 'failed', reason: 'the disk is full' } })],
     ['being promoted', 6, () => new Lab({ record: promoting }).meet().see(6, reportOf('replica'))],
     ['waiting', 7, () => new Lab({ record: promoting }).meet().see(7, reportOf('replica'))],
-    ['not master', 5, () => told({ role: 'replica' })],
+    ['not master', 5, () => peersReport({ role: 'replica' })],
     ['wrong master', 6, () => Lab.healthy().see(6, reportOf('replica', elsewhere))],
     ['link down', 6, () => Lab.healthy().see(6, reportOf('replica', linkDown))],
     ['data of unknown age', 6, () => withoutMaster().see(6, reportOf('replica', restarted))],
@@ -152,7 +152,7 @@ describe('the status of a server', () => {
     expect(lab.status(5)).to.equal('down (silent)');
   });
 
-  it('is ok on every monitor when ts can ask for it after a switchover', () => {
+  it('is ok on every monitor by the time ts can query it after a switchover', () => {
     const world = new World({ settings: { downAfterMs: 5000 } });
     world.run(10_000);
     world.request(5, 'r', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });
@@ -162,7 +162,7 @@ describe('the status of a server', () => {
     expect(new Set(kinds)).to.deep.equal(new Set(['ok']));
   });
 
-  it('has a row in the reference, and in the group state above, for every possible text', () => {
+  it('has a row in the reference, and in the table above, for every possible text', () => {
     const page = readFileSync(new URL('../../../../docs/reference/status.md', import.meta.url), 'utf8');
     const documented = [...page.matchAll(/^\| `([^`]+)` \|/gm)].map(([, word]) => word);
     const words = EVERY_STATUS.map(statusText);

@@ -41,38 +41,38 @@ const ANSWERS: Readonly<Record<string, ProbeResult>> = {
 
 describe('detector', () => {
   const rows: readonly [string, HealthContext, string, string | null, boolean][] = [
-    ['a server that answers is not suspect', far, '0? 1:master 900', null, false],
-    ['the local monitor’s refusal is proof at once', near, '0? 1:refused', 'refused', true],
-    ['one refusal by a server on another host is no proof', far, '0? 1:refused 500', 'refused', false],
-    ['two refusals 99 ms apart are no proof', far, '0? 1:refused 99? 100:refused', 'refused', false],
+    ['a server that responds is not suspect', far, '0? 1:master 900', null, false],
+    ['a refusal seen by the local monitor is immediate proof', near, '0? 1:refused', 'refused', true],
+    ['one refusal by a server on another host is not proof', far, '0? 1:refused 500', 'refused', false],
+    ['two refusals 99 ms apart are not proof', far, '0? 1:refused 99? 100:refused', 'refused', false],
     ['two refusals 100 ms apart are proof', far, '0? 1:refused 100? 101:refused', 'refused', true],
     [
-      'two refusals with silence between them are no proof',
+      'two refusals with silence between them are not proof',
       far,
       '0? 1:refused 100? 300:silent 301? 302:refused',
       'refused',
       false,
     ],
     ['a refusal that lasts for down_after is proof', far, '0? 1:refused 1001', 'refused', true],
-    ['a probe unanswered for 100 ms makes no server suspect', far, '0? 100', null, false],
+    ['a probe unanswered for 100 ms does not make a server suspect', far, '0? 100', null, false],
     ['a probe unanswered for longer does', far, '0? 101', 'silent', false],
     ['silence is a failure after down_after', far, '0? 1001', 'silent', true],
-    ['silence is no failure at exactly down_after', far, '0? 1000', 'silent', false],
+    ['silence is not a failure at exactly down_after', far, '0? 1000', 'silent', false],
     ['silence counts from the oldest unanswered probe', far, '0? 600:silent 700? 1001', 'silent', true],
-    ['an answer ends the silence', far, '0? 600:silent 700? 701:master 1500? 1550', null, false],
+    ['a response ends the silence', far, '0? 600:silent 700? 701:master 1500? 1550', null, false],
     ['silence is a failure after down_after for the local monitor, too', near, '0? 1001', 'silent', true],
-    ['loading is no failure', far, '0? 1:loading 9000? 9001:loading', 'loading', false],
+    ['loading is not a failure', far, '0? 1:loading 9000? 9001:loading', 'loading', false],
     ['loading is a failure after reboot_after', far, '0? 1:loading 10001? 10002:loading', 'loading', true],
-    ['a master that says it is a replica is suspect', far, '0? 1:replica 900', 'role-mismatch', false],
+    ['a master that reports being a replica is suspect', far, '0? 1:replica 900', 'role-mismatch', false],
     [
-      'a master that still says so after down_after is down',
+      'a master that still reports that after down_after is down',
       far,
       '0? 1:replica 1000? 1002:replica',
       'role-mismatch',
       true,
     ],
-    ['a replica may say that it is a replica', replica, '0? 1:replica 900? 2001:replica', null, false],
-    ['a fault of the configuration is no failure', far, '0? 1:faulty 5000', null, false],
+    ['a replica may report being a replica', replica, '0? 1:replica 900? 2001:replica', null, false],
+    ['a configuration fault is not a failure', far, '0? 1:faulty 5000', null, false],
     ['a master that stays fenced is down after down_after', far, '0? 1:fenced 1000? 1002:fenced', 'fenced', true],
     ['a fenced master gets the time that the disks need', slowDisks, '0? 1:fenced 1000? 1002:fenced', 'fenced', false],
     [
@@ -82,16 +82,16 @@ describe('detector', () => {
       null,
       false,
     ],
-    ['a master that has lost its data is down at once', lost, '0? 1:master', 'refused', true],
+    ['a master that has lost its data is down immediately', lost, '0? 1:master', 'refused', true],
     [
-      'the local monitor is believed at once when it reports that the process has ended',
+      'the local monitor is trusted immediately when it reports that the process has exited',
       proven,
       '0? 1:master 51',
       'refused',
       true,
     ],
-    ['an answer of the server after that report counts more', proven, '0? 60:master', null, false],
-    ['a monitor that has never seen the server believes the local monitor', proven, '51', 'refused', true],
+    ['a response from the server after that report overrides it', proven, '0? 60:master', null, false],
+    ['a monitor that has never seen the server trusts the local monitor', proven, '51', 'refused', true],
   ];
   for (const [what, from, steps, evidence, isDown] of rows) {
     it(what, () => {
@@ -101,7 +101,7 @@ describe('detector', () => {
     });
   }
 
-  it('says when something changed, and only then', () => {
+  it('reports changes, and only changes', () => {
     const health = newHealth(S(5), 0);
     const moment = (now: number) => ({ config, periods: periodsOf(config), now });
     expect(evaluateHealth(health, near, moment(0))).to.equal(false);
@@ -114,7 +114,7 @@ describe('detector', () => {
     expect(health.downSinceMs).to.equal(null);
   });
 
-  it('a paused monitor does not count the silence during its pause', () => {
+  it('a suspended monitor does not count the silence during its suspension', () => {
     const health = watch(far, '0? 400:silent 500?');
     forgetSilence(health, 5000);
     expect(missingMs(health, 5000)).to.equal(0);

@@ -14,7 +14,7 @@ describe('a pause of automatic failovers', () => {
     ['most clocks are an hour ahead', [0, HOUR_MS, HOUR_MS]],
     ['all clocks are set back by an hour', [-HOUR_MS, -HOUR_MS, -HOUR_MS]],
   ] as const) {
-    it(`lasts as long as it was asked for when ${what}`, () => {
+    it(`lasts for the requested duration when ${what}`, () => {
       const world = paused();
       for (const n of HOSTS) world.feed(n, { kind: 'clockSet', unixOffsetMs: offsets[n - 5] ?? 0 });
       world.killServer(5);
@@ -40,14 +40,14 @@ describe('a pause of automatic failovers', () => {
     expect(untilFailover(world)).to.be.within(9000, 10_500);
   });
 
-  it('does not start again at a restart of all monitors', () => {
+  it('does not start over when all monitors restart', () => {
     const world = paused();
     world.run(31_000);
     restartAll(world);
     expect(pausedOn(world)).to.deep.equal([]);
   });
 
-  it('is shown with its end by the host’s clock', () => {
+  it("is shown with its end time according to the host's clock", () => {
     const lab = Lab.healthy({
       record: recordOf({ groupState: groupStateOf({ pause }) }),
       settings: { unixOffsetMs: HOUR_MS },
@@ -67,7 +67,7 @@ describe('a pause of automatic failovers', () => {
 
 function paused(before?: (world: World) => void): World {
   const world = new World();
-  world.runUntil('everything is well', () => isHealthy(world));
+  world.runUntil('a healthy group', () => isHealthy(world));
   before?.(world);
   world.request(5, 'pause', { kind: 'pause', pause });
   world.run(100);

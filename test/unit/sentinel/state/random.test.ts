@@ -8,7 +8,7 @@ describe('random', () => {
     expect(rolled).to.deep.equal(PINNED);
   });
 
-  it('keeps its whole state in the word', () => {
+  it('keeps its entire state in one word', () => {
     const random = { word: 77 };
     roll(random, 1);
     const copy = { ...random };

@@ -22,23 +22,23 @@ const known = (n: number, version: number): ElectedMaster => ({ server: S(n), ve
 describe('the master of a watched group', () => {
   const first = { server: S(5), version: 1, sinceUnixMs: NOW };
   const rows: readonly (readonly [string, readonly Observation[], ElectedMaster | null, ElectedMaster | null])[] = [
-    ['is the server that a majority hears', [sees('Mrr'), sees('Mrr'), sees('xrr')], null, first],
-    ['is unknown before a majority hears one', [sees('Mrr'), sees('xrr'), sees('xrr')], null, null],
+    ['is the server that a majority sees as master', [sees('Mrr'), sees('Mrr'), sees('xrr')], null, first],
+    ['is unknown until a majority sees one', [sees('Mrr'), sees('xrr'), sees('xrr')], null, null],
     [
-      'is found by the monitors that reach a server, if others are cut off',
+      'is determined by the monitors that reach a server, if the others are partitioned',
       [sees('Mrr'), sees('xxx'), sees('xxx')],
       null,
       first,
     ],
     ['is unknown when no monitor reaches a server', [sees('xxx'), sees('xxx')], null, null],
     [
-      'stays while no server says that it is master',
+      'is unchanged while no server claims to be master',
       [sees('xrr', known(5, 3)), sees('xrr', known(5, 3))],
       known(5, 3),
       known(5, 3),
     ],
     [
-      'changes when a majority hears another',
+      'changes when a majority sees another',
       [sees('xMr', known(5, 3)), sees('xMr', known(5, 3)), sees('Mrr', known(5, 3))],
       known(5, 3),
       { server: S(6), version: 4, sinceUnixMs: NOW },
@@ -70,12 +70,12 @@ describe('the master of a watched group', () => {
     });
   }
 
-  it('has a rival when another server says to a single monitor that it is master', () => {
+  it('has a rival as soon as one monitor sees another server claim to be master', () => {
     expect(claimants([sees('Mrr'), sees('MMr')])).to.deep.equal([S(5), S(6)]);
     expect(claimants([sees('xrr'), sees('xrr')])).to.deep.equal([]);
   });
 
-  it('is down when most monitors that reach any server find it down, or when no monitor reaches any server', () => {
+  it('is down when most monitors that reach any server consider it down, or when no monitor reaches any server', () => {
     expect(isAgreedDown([sees('xrr'), sees('xrr'), sees('Mrr')], S(5))).to.equal(true);
     expect(isAgreedDown([sees('xxx'), sees('xxx'), sees('Mrr')], S(5))).to.equal(false);
     expect(isAgreedDown([sees('xxx'), sees('xxx')], S(5))).to.equal(true);

@@ -11,12 +11,12 @@ describe('a watched group', () => {
     site.run(5000);
   });
 
-  const well = ['10.0.0.5 master ok', '10.0.0.6 replica ok', '10.0.0.7 replica ok'];
+  const healthy = ['10.0.0.5 master ok', '10.0.0.6 replica ok', '10.0.0.7 replica ok'];
   const notes = (n: number) => site.snapshot(n).notes.map((note) => noteText(note));
   const states = () => [5, 6, 7].map((n) => groupStatus(site.snapshot(n)));
 
   it('looks the same on every monitor, and causes no event while it is healthy', () => {
-    for (const n of [5, 6, 7]) expect(site.rows(n)).to.deep.equal(well);
+    for (const n of [5, 6, 7]) expect(site.rows(n)).to.deep.equal(healthy);
     expect(states()).to.deep.equal(['ok', 'ok', 'ok']);
     expect(site.events).to.deep.equal([]);
   });
@@ -44,7 +44,7 @@ describe('a watched group', () => {
     expect(new Set([5, 6, 7].map((n) => site.snapshot(n).sinceUnixMs)).size).to.equal(1);
   });
 
-  it('has a note when two servers say that they are master, and shows the one elected last', () => {
+  it('has a note when two servers claim to be master, and shows the one elected last', () => {
     site.servers
       .set(S(5), 'silent')
       .set(S(6), 'master')
@@ -56,7 +56,7 @@ describe('a watched group', () => {
     expect(notes(7)[0]).to.include('10.0.0.5:6379 and 10.0.0.6:6379 claim to be master.');
   });
 
-  it('counts no monitor that was not heard recently', () => {
+  it('counts no monitor that has not been heard from recently', () => {
     site.paused.add(M(6)).add(M(7));
     site.run(4000);
     expect(notes(5)).to.deep.equal([
@@ -72,12 +72,12 @@ describe('a watched group', () => {
     expect(groupStatus(site.snapshot(5))).to.equal('degraded');
   });
 
-  it('is not down for a monitor that was paused itself', () => {
+  it('is not down for a monitor that was itself suspended', () => {
     site.paused.add(M(5));
     site.run(20_000);
     site.paused.clear();
     site.run(2000);
-    expect(site.rows(5)).to.deep.equal(well);
+    expect(site.rows(5)).to.deep.equal(healthy);
     expect(site.events).to.deep.equal([]);
   });
 

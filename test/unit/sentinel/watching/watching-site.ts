@@ -24,7 +24,7 @@ export class WatchingSite {
   readonly events: { readonly by: MonitorId; readonly event: GroupEvent }[] = [];
   readonly answers: WatchEffect[] = [];
   readonly #watches = new Map<MonitorId, Watch>();
-  /** Monitors whose process is paused. */
+  /** Monitors whose process is suspended. */
   readonly paused = new Set<MonitorId>();
   #now = 0;
 

@@ -4,7 +4,7 @@ import { sampleCheck } from '../../../../kit/monitor/sample-diagnosis.js';
 
 const START_MS = Date.UTC(2027, 0, 15);
 
-/** A monitor whose clock is ahead by `aheadMs`. The request and the response take these times, the work 2 s. */
+/** A monitor whose clock is ahead by `aheadMs`. Request and response take the given times; processing takes 2 s. */
 function answer(host: string, { aheadMs = 0, thereMs = 1, backMs = 1 }) {
   const askedAtMs = START_MS + aheadMs + thereMs;
   const document = {
@@ -20,8 +20,8 @@ describe('the clocks of the monitors', () => {
     ['the same time', {}, 'pass'],
     ['nearly the same time', { aheadMs: 900 }, 'pass'],
     ['another time', { aheadMs: -1100 }, 'warn'],
-    ['another time, over a slow line', { aheadMs: 60_000, thereMs: 1500, backMs: 10 }, 'warn'],
-    ['a time that a slow line hides', { thereMs: 3000, backMs: 10 }, 'unverified'],
+    ['different times over a slow link', { aheadMs: 60_000, thereMs: 1500, backMs: 10 }, 'warn'],
+    ['an offset that a slow link could hide', { thereMs: 3000, backMs: 10 }, 'unverified'],
   ] as const) {
     it(`that show ${what} give the result ${result}`, () => {
       const results = clockResults([answer('10.0.0.5', {}), answer('10.0.0.6', other)]);
@@ -29,7 +29,7 @@ describe('the clocks of the monitors', () => {
     });
   }
 
-  it('are not compared when there is only one', () => {
+  it('are not compared when there is only one monitor', () => {
     expect(clockResults([answer('10.0.0.5', {})])).to.deep.equal([]);
   });
 });

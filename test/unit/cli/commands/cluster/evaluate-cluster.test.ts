@@ -8,8 +8,8 @@ type Change = Partial<CheckDocument> | AppError;
 const [A, B, C] = ['10.0.0.5', '10.0.0.6', '10.0.0.7'] as const;
 const SILENT = new AppError('E_UNREACHABLE', 'no response within 2s');
 
-/** A healthy cluster with these changes: its results but `pass`, each as one text, or all results. */
-function judge(changes: Readonly<Record<string, Change>>, { isWhole = false } = {}): readonly string[] {
+/** Checks a healthy cluster with these changes. Returns one line per result; `pass` only if requested. */
+function evaluate(changes: Readonly<Record<string, Change>>, { isWhole = false } = {}): readonly string[] {
   const responses = [A, B, C].map((monitor) => {
     const change = changes[monitor] ?? {};
     const timed = { sentAtMs: 0, receivedAtMs: 0 };
@@ -22,7 +22,7 @@ function judge(changes: Readonly<Record<string, Change>>, { isWhole = false } = 
     .map(({ result, hosts, text }) => `${result} ${hosts.join(' ')}: ${text}`);
 }
 
-/** Without the link between these hosts. */
+/** Removes the link between these hosts. */
 function unlinked(host: string, other: string, problem: string): Partial<CheckDocument> {
   const links = sampleCheck(host).links.map((link) =>
     link.monitor.startsWith(other) ? { ...link, connected_seconds: null, problem } : link,
@@ -32,9 +32,9 @@ function unlinked(host: string, other: string, problem: string): Partial<CheckDo
 
 const at = (time: string) => ({ received_at: `2027-01-15T${time}Z`, responded_at: `2027-01-15T${time}Z` });
 
-describe('the check of a cluster', () => {
+describe('the cluster check', () => {
   it('passes when every monitor finds nothing wrong and all agree', () => {
-    expect(judge({}, { isWhole: true })).to.deep.equal([
+    expect(evaluate({}, { isWhole: true })).to.deep.equal([
       `pass ${A} ${B} ${C}: linked with all other monitors`,
       `pass ${A} ${B} ${C}: reaches every server`,
       `pass ${A} ${B} ${C}: secrets match`,
@@ -46,48 +46,48 @@ describe('the check of a cluster', () => {
   });
 
   it('never passes a host that did not respond', () => {
-    const results = judge({ [C]: SILENT }, { isWhole: true });
+    const results = evaluate({ [C]: SILENT }, { isWhole: true });
     expect(results[0]).to.equal(`unverified ${C}: not checked: no response within 2s`);
     expect(results.slice(1).join()).to.not.include(C);
-    expect(judge({ [A]: SILENT, [B]: SILENT, [C]: SILENT }, { isWhole: true })).to.have.length(1);
+    expect(evaluate({ [A]: SILENT, [B]: SILENT, [C]: SILENT }, { isWhole: true })).to.have.length(1);
   });
 
-  it('names a missing link once, with the reason of the monitor that opens it', () => {
+  it('reports a missing link once, with the reason given by the monitor that dials it', () => {
     const caller = unlinked(A, C, 'the secrets differ');
     const called = unlinked(C, A, 'has not connected yet');
     const secret = `unverified ${A} ${B} ${C}: secrets cannot be compared without a link`;
-    expect(judge({ [A]: caller, [C]: called })).to.deep.equal([
+    expect(evaluate({ [A]: caller, [C]: called })).to.deep.equal([
       `fail ${A}: no link to the monitor ${C}:26379: the secrets differ`,
       secret,
     ]);
-    expect(judge({ [A]: SILENT, [C]: called })[0]).to.equal(
+    expect(evaluate({ [A]: SILENT, [C]: called })[0]).to.equal(
       `fail ${C}: no link to the monitor ${A}:26379: has not connected yet`,
     );
   });
 
-  it('puts together what several hosts have in common', () => {
+  it('merges a finding that several hosts share', () => {
     const servers = [{ server: `${C}:6379`, problem: 'does not answer', hint: null }];
-    expect(judge({ [A]: { servers }, [B]: { servers } })).to.deep.equal([
+    expect(evaluate({ [A]: { servers }, [B]: { servers } })).to.deep.equal([
       `fail ${A} ${B}: cannot reach the server ${C}:6379: does not answer`,
     ]);
   });
 
   it('warns of different versions and settings', () => {
-    expect(judge({ [B]: { version: '0.2.0', settings: { down_after: 8, lease: 5 } } })).to.deep.equal([
+    expect(evaluate({ [B]: { version: '0.2.0', settings: { down_after: 8, lease: 5 } } })).to.deep.equal([
       `warn ${A} ${B} ${C}: different versions of Quorate: 0.1.0 on ${A}, ${C}; 0.2.0 on ${B}`,
       `warn ${A} ${B} ${C}: down_after differs: 5 on ${A}, ${C}; 8 on ${B}`,
     ]);
   });
 
-  it('warns of clocks that show different times', () => {
+  it('warns of clock skew', () => {
     const clocks = { [A]: at('08:00:01.000'), [B]: at('08:00:00.000'), [C]: at('08:00:03.200') };
-    expect(judge(clocks)).to.deep.equal([`warn ${B} ${C}: the clock of ${C} is 3.2 s ahead of that of ${B}`]);
+    expect(evaluate(clocks)).to.deep.equal([`warn ${B} ${C}: the clock of ${C} is 3.2 s ahead of that of ${B}`]);
   });
 
-  it('fails for an obstacle on a host, warns of a mistake, and reports when a host was not checked', () => {
+  it('passes on the errors and warnings of a host, and reports a host that was not checked', () => {
     const finding = (text: string, is_blocking: boolean) => ({ text, hint: '', is_blocking });
     const findings = [finding('no such interface', true), finding('is slow', false)];
-    expect(judge({ [A]: { findings }, [B]: { findings: null } })).to.deep.equal([
+    expect(evaluate({ [A]: { findings }, [B]: { findings: null } })).to.deep.equal([
       `fail ${A}: no such interface`,
       `unverified ${B}: the server and privilege checks timed out`,
       `warn ${A}: is slow`,

@@ -5,8 +5,8 @@ import { expect } from 'chai';
 import { archiveOf } from '../../../../../src/cli/commands/cluster/report.js';
 import { runCommand } from '../../../../kit/run-command.js';
 
-describe('an archive of ts', () => {
-  it('is unpacked by tar, with files of every size', async () => {
+describe('an archive created by ts', () => {
+  it('can be unpacked by tar, whatever the file sizes', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'quorate-tar-'));
     const texts = ['', 'a', 'ä'.repeat(256), 'x'.repeat(513), `${'line\n'.repeat(5000)}`];
     const files = texts.map((text, place) => ({ name: `10.0.0.5/${place}.txt`, text }));

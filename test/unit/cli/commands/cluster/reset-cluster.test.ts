@@ -5,7 +5,7 @@ import { sampleMonitor, sampleSnapshot, sampleView } from '../../../../kit/monit
 import { M, S } from '../../../../kit/worlds/lab.js';
 import { ts } from '../../ts-bed.js';
 
-/** The group while these monitors and these servers do not respond. */
+/** The group's snapshot while these monitors and servers are unresponsive. */
 function snapshotWithout(monitors: readonly string[], servers: readonly string[]): GroupSnapshot {
   const snapshot = sampleSnapshot();
   const isIn = (hosts: readonly string[], id: string) => hosts.some((host) => id.startsWith(host));

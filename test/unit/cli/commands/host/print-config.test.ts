@@ -105,7 +105,7 @@ groups:
       'sentinel monitor billing 10.0.1.5 6379 9',
       /the quorum of billing was 9/,
     ],
-    ['a bind that begins with loopback', 'bind 127.0.0.1 -::1 10.0.0.4', /address: 10.0.0.4\n/],
+    ['a bind directive that starts with a loopback address', 'bind 127.0.0.1 -::1 10.0.0.4', /address: 10.0.0.4\n/],
     ['an announced address', 'SENTINEL Announce-IP "10.0.0.3"\r', /address: 10.0.0.3\n/],
     ['another port', 'port 26380', /resp_port: 26380\n {2}peers: \[10.0.0.6:26379,/],
     ['a log level', 'loglevel warning', /log_level: warn\n/],
@@ -124,7 +124,7 @@ groups:
       /reboot_after: 60s\n/,
     ],
   ] as const) {
-    it(`makes a correct file from ${what}`, async () => {
+    it(`generates a valid file from ${what}`, async () => {
       const { stdout } = await print(`${SENTINEL_CONF}${line}\n`);
       expect(stdout).to.match(expected);
       expect(await check(stdout)).to.have.property('exitCode', 0);

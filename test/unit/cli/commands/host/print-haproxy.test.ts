@@ -34,7 +34,7 @@ describe('ts print haproxy', () => {
     await runCommand('/usr/sbin/haproxy', ['-c', '-dW', '-f', file]);
   }
 
-  it('makes a file that HAProxy accepts, with two listeners for each group', async () => {
+  it('generates a file that HAProxy accepts, with two listeners per group', async () => {
     const { exitCode, stdout } = await print();
     expect(exitCode).to.equal(0);
     await expectAccepted(stdout);
@@ -52,7 +52,7 @@ describe('ts print haproxy', () => {
     ]);
   });
 
-  it('checks a group by name, at the HTTP port of the monitors', async () => {
+  it("checks a group by name on the monitors' HTTP port", async () => {
     const { stdout } = await print(['--group', 'telemetry']);
     expect(stdout).to.include('option httpchk OPTIONS /primary?group=telemetry\n');
     expect(stdout).to.include('option httpchk OPTIONS /replica?group=telemetry\n');
@@ -70,7 +70,7 @@ describe('ts print haproxy', () => {
     expect(stdout.match(/^ +bind .*/gm)).to.deep.equal(['    bind 127.0.0.1:5004', '    bind 127.0.0.1:5005']);
   });
 
-  it('names the servers for which no monitor can respond', async () => {
+  it('lists the servers that have no monitor to answer health checks', async () => {
     const { stdout } = await print(['--group', 'events']);
     const marked = [...stdout.matchAll(/# Check: the next server gets no connections.*\n +server \S+ (\S+)/g)];
     expect(marked.slice(0, 3).map(([, server]) => server)).to.deep.equal([
@@ -92,7 +92,7 @@ describe('ts print haproxy', () => {
     await certificates.remove();
   });
 
-  it('refuses a group that is not there', async () => {
+  it('refuses an unknown group', async () => {
     const { exitCode, stdout, stderr } = await print(['--group', 'nope']);
     expect([exitCode, stdout]).to.deep.equal([64, '']);
     expect(stderr).to.include('there is no group "nope" [E_UNKNOWN_GROUP]').and.include('telemetry, reports, events');

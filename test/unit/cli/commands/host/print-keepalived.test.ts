@@ -17,9 +17,9 @@ import { expect } from 'chai';
 import { findBlocks, getField, parse, validate } from 'keepalived-conf';
 import { ts } from '../../ts-bed.js';
 
-/** Programs that replace keepalived: the first accepts every file, the second refuses it. */
+/** Stand-ins for keepalived: the first accepts every file, and the second rejects it. */
 const CONTENT = '#!/bin/sh\nexit 0\n';
-const DISCONTENT = '#!/bin/sh\necho "$3: (Line 9) WARNING - interface eth0 does not exist" >&2\nexit 5\n';
+const REJECTING = '#!/bin/sh\necho "$3: (Line 9) WARNING - interface eth0 does not exist" >&2\nexit 5\n';
 
 describe('ts print keepalived', () => {
   let dir: string;
@@ -132,9 +132,9 @@ groups:
   it('reports whether keepalived accepts the local file, and does not check the files of other hosts', async () => {
     configure();
     expect((await print([], program(CONTENT))).stderr).to.include('keepalived -t accepts the local file for 10.0.0.5');
-    expect((await print(['--host', '10.0.0.6'], program(DISCONTENT))).stderr).to.equal('');
+    expect((await print(['--host', '10.0.0.6'], program(REJECTING))).stderr).to.equal('');
     expect((await print([], null)).stderr).to.include('keepalived is not installed');
-    const { exitCode, stderr } = await print([], program(DISCONTENT));
+    const { exitCode, stderr } = await print([], program(REJECTING));
     expect(exitCode).to.equal(1);
     expect(stderr).to.include('(Line 9) WARNING - interface eth0 does not exist [E_KEEPALIVED]');
     expect(stderr).not.to.include(tmpdir());
@@ -155,7 +155,7 @@ groups:
     configure();
     await print(['--write']);
     const { ino } = statSync(at('keepalived.conf'));
-    const { exitCode, stdout } = await print(['--write'], program(DISCONTENT));
+    const { exitCode, stdout } = await print(['--write'], program(REJECTING));
     expect([exitCode, stdout]).to.deep.equal([0, `${at('keepalived.conf')} is up to date\n`]);
     expect(statSync(at('keepalived.conf')).ino).to.equal(ino);
   });
@@ -180,13 +180,13 @@ groups:
   it('does not write a file that keepalived refuses', async () => {
     configure();
     writeFileSync(at('keepalived.conf'), 'global_defs {\n}\n');
-    const { exitCode, stderr } = await print(['--write'], program(DISCONTENT));
+    const { exitCode, stderr } = await print(['--write'], program(REJECTING));
     expect(exitCode).to.equal(1);
     expect(stderr).to.include('Nothing was written');
     expect(readFileSync(at('keepalived.conf'), 'utf8')).to.equal('global_defs {\n}\n');
   });
 
-  it('makes a new file with a password unreadable for other users', async () => {
+  it('makes a new file that contains a password unreadable to other users', async () => {
     configure({ password: 'telem8ry' });
     await print(['--write']);
     expect(readFileSync(at('keepalived.conf'), 'utf8')).to.include('auth_pass telem8ry');

@@ -31,7 +31,7 @@ describe('the files of a server', () => {
     return next;
   };
 
-  it('give no two servers the same timeline, from whichever they are promoted', () => {
+  it('never give two servers the same timeline, whichever timeline they are promoted from', () => {
     const taken = [1, 2, 3].map((server) => [1, 2, 3, 4].map((from) => promote(onTimeline(server, from), from)));
     expect(taken).to.deep.equal([
       [3, 3, 6, 6],
@@ -40,25 +40,25 @@ describe('the files of a server', () => {
     ]);
   });
 
-  it('skip a later timeline that the server knows, and keep its history', () => {
+  it('skip a later timeline that the server knows, and keep its history file', () => {
     const site = onTimeline(1, 1, [4]);
     expect([promote(site, 1), readFileSync(historyFile(site, 4), 'utf8')]).to.deep.equal([6, 'true']);
   });
 
-  it('lose the histories of timelines that the server has not reached', () => {
+  it('are cleared of history files for timelines that the server has not reached', () => {
     const site = onTimeline(1, 2, [2, 3, 4]);
     forgetLaterTimelines(site, 3);
     expect(timelinesIn(site).withHistory).to.have.members([2, 3]);
   });
 
-  it('lose the WAL of a timeline whose history was never written, and the numbers skipped for it', () => {
+  it('are cleared of the WAL of a timeline without a history file, and of the numbers skipped for it', () => {
     const site = onTimeline(1, 1, [2, 3]);
     writeFileSync(join(site.dataDir, 'pg_wal', segmentName(4, 0, 1)), '');
     forgetLaterTimelines(site, 1);
     expect(timelinesIn(site)).to.deep.equal({ withWal: [1], withHistory: [] });
   });
 
-  it('get each setting once, in quotes', async () => {
+  it('contain each setting once, in quotes', async () => {
     const site = siteOf();
     const file = join(site.dataDir, 'postgresql.auto.conf');
     writeFileSync(file, "# comment\nport = '1'\nport_more = '2'\n");
@@ -66,7 +66,7 @@ describe('the files of a server', () => {
     expect(readFileSync(file, 'utf8')).to.equal("# comment\nport_more = '2'\nport = 'a''b\\\\'\n");
   });
 
-  it('have the password in the form of libpq, and the connection string has none', async () => {
+  it("contain the password in libpq's format, and keep it out of the connection string", async () => {
     const login = { user: "o' host=evil", password: 'a:b\\', tls: null };
     const site = siteOf({ login });
     await writeLogin(site);

@@ -44,12 +44,12 @@ describe('a line of pg_waldump', () => {
 });
 
 describe('a lost row', () => {
-  it('is a line of CSV that tells NULL from an empty text, and never ends the data', () => {
+  it('is a CSV line that distinguishes NULL from an empty string, and never acts as an end-of-data marker', () => {
     expect(csvLine([null, '', 'a b', 'a,b', 'say "a"', 'a\nb'])).to.equal(',"",a b,"a,b","say ""a""","a\nb"\n');
     expect(csvLine(['\\.'])).to.equal('"\\."\n');
   });
 
-  it('is a statement that no value and no column can break out of', () => {
+  it('is a statement that is safe from injection through values and column names', () => {
     const table = { name: 'public."T"', columns: ['a"b', 'c'] };
     expect(insertLine(table, ["\\'); drop table t; --", null])).to.equal(
       `INSERT INTO public."T" ("a""b", "c") OVERRIDING SYSTEM VALUE VALUES ('\\''); drop table t; --', NULL) ON CONFLICT DO NOTHING;\n`,
@@ -61,7 +61,7 @@ describe('a lost row', () => {
     ["host=evil o'x", `'"dbname=''host=evil o\\\\''x''"'`],
     ['a\n\\! id', `'"dbname=''a\\n\\\\\\\\! id''"'`],
   ] as const) {
-    it(`goes into the database ${JSON.stringify(database)}, whose name psql takes for nothing else`, () => {
+    it(`is restored to the database ${JSON.stringify(database)}, whose name psql cannot misinterpret`, () => {
       expect(connectLines(database).split('\n')[0]).to.equal(`\\connect -reuse-previous=on ${argument}`);
     });
   }

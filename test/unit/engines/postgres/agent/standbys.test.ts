@@ -11,11 +11,17 @@ describe('synchronous_standby_names', () => {
     ['is set on a standby, before any promotion', WAIT, { is_standby: true }, false, NAMES],
     ['is not set during the first clone', WAIT, { standbys: [standbyOf('quorate-copy')] }, false, ''],
     ['is set when a standby streams', WAIT, { standbys: [standbyOf(P(2))] }, false, NAMES],
-    ['stays on a master that waits', WAIT, { sync_names: NAMES }, true, NAMES],
-    ['stays on a master that may only be partitioned', CONTINUE, { sync_names: NAMES }, false, NAMES],
-    ['is emptied on a master that is long alone and may continue', CONTINUE, { sync_names: NAMES }, true, ''],
-    ['is emptied when it is no longer asked for', {}, { sync_names: NAMES }, false, ''],
-    ['stays if the operator has set it', {}, { sync_names: 'barman' }, false, 'barman'],
+    ['is kept on a master configured to wait', WAIT, { sync_names: NAMES }, true, NAMES],
+    ['is kept on a master that may merely be partitioned', CONTINUE, { sync_names: NAMES }, false, NAMES],
+    [
+      'is cleared on a master that has long been alone and is allowed to continue',
+      CONTINUE,
+      { sync_names: NAMES },
+      true,
+      '',
+    ],
+    ['is cleared when synchronous replication is no longer configured', {}, { sync_names: NAMES }, false, ''],
+    ['is kept if the operator set it', {}, { sync_names: 'barman' }, false, 'barman'],
   ] as const) {
     it(what, () => {
       const site = sampleSite({ settings: settingsOf(keys) });
@@ -37,7 +43,7 @@ describe('synchronous_standby_names', () => {
     expect([WAIT, CONTINUE].map(namesWith)).to.deep.equal([NAMES, '']);
   });
 
-  it('leaves out a server that is being removed', () => {
+  it('omits a server that is being removed', () => {
     const site = sampleSite({ settings: settingsOf(WAIT) });
     const group = () => ({ servers, voters: [], master: null, leaving: P(3) });
     expect(

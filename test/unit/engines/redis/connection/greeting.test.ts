@@ -27,25 +27,35 @@ describe('Redis greeting', () => {
     ['Redis 6.2.6 is too old', { 'INFO server': serverInfo({ redis_version: '6.2.6' }) }, 'too-old', '6.2.6'],
     ['Redis 5 is too old', { 'INFO server': serverInfo({ redis_version: '5.0.14' }) }, 'too-old', '5.0.14'],
     [
-      'a Sentinel is another engine',
+      'a Sentinel is the wrong engine',
       { 'INFO server': serverInfo({ redis_mode: 'sentinel' }) },
       'other-engine',
       'Sentinel',
     ],
     [
-      'a cluster node is another engine',
+      'a cluster node is the wrong engine',
       { 'INFO server': serverInfo({ redis_mode: 'cluster' }) },
       'other-engine',
       'Cluster',
     ],
-    ['INFO without a version is another engine', { 'INFO server': bulk('x:1\r\n') }, 'other-engine', 'Redis'],
-    ['INFO without a role is another engine', { 'INFO replication': bulk('x:1\r\n') }, 'other-engine', 'role'],
-    ['unknown INFO is another engine', { 'INFO server': '-ERR unknown command\r\n' }, 'other-engine', 'unknown'],
-    ['a number for INFO is another engine', { 'INFO server': ':1\r\n' }, 'other-engine', 'Redis'],
-    ['no login is a wrong password', { 'INFO server': '-NOAUTH Authentication required.\r\n' }, 'wrong-password', ''],
+    ['INFO without a version means the wrong engine', { 'INFO server': bulk('x:1\r\n') }, 'other-engine', 'Redis'],
+    ['INFO without a role means the wrong engine', { 'INFO replication': bulk('x:1\r\n') }, 'other-engine', 'role'],
+    [
+      'an unknown INFO command means the wrong engine',
+      { 'INFO server': '-ERR unknown command\r\n' },
+      'other-engine',
+      'unknown',
+    ],
+    ['a numeric reply to INFO means the wrong engine', { 'INFO server': ':1\r\n' }, 'other-engine', 'Redis'],
+    [
+      'a missing login counts as a wrong password',
+      { 'INFO server': '-NOAUTH Authentication required.\r\n' },
+      'wrong-password',
+      '',
+    ],
     ['a forbidden INFO is named', { 'INFO server': '-NOPERM no\r\n' }, 'no-permission', 'INFO'],
     ['a forbidden PING is named', { PING: '-NOPERM no\r\n' }, 'no-permission', 'PING'],
-    ['no RESP is another engine', { 'INFO replication': 'HTTP/1.1 400\r\n' }, 'other-engine', 'protocol'],
+    ['a non-RESP reply means the wrong engine', { 'INFO replication': 'HTTP/1.1 400\r\n' }, 'other-engine', 'protocol'],
   ];
   for (const [what, changes, fault, detail] of cases) {
     it(`finds that ${what}`, async () => {
@@ -81,7 +91,7 @@ describe('Redis greeting', () => {
     expect(await probeStub({ replies }, 'secret')).to.deep.include({ kind: 'faulty', fault: 'wrong-password' });
   });
 
-  it('recognises a loading server by its reply to PING', async () => {
+  it('recognizes a loading server by its reply to PING', async () => {
     const replies = masterReplies({ PING: '-LOADING Redis is loading the dataset in memory\r\n' });
     expect(await probeStub({ replies })).to.deep.equal({ kind: 'loading' });
   });
@@ -121,7 +131,7 @@ describe('Redis greeting', () => {
     '\x00\x00\x00\n',
     '-DENIED protected mode\r\n',
   ]) {
-    it(`works with a server that sends something first: ${JSON.stringify(banner)}`, async () => {
+    it(`works with a server that sends a banner first: ${JSON.stringify(banner)}`, async () => {
       stub = await listenAs((socket) => socket.end(banner, 'latin1'));
       expect((await attach(stub.id).probe(TIMEOUT_MS)).kind).to.equal('faulty');
     });

@@ -4,12 +4,12 @@ import { parseInfo, parsePairs, parseWhole } from '../../../../../src/engines/re
 describe('INFO fields', () => {
   const cases: readonly (readonly [what: string, text: string, fields: Record<string, string>])[] = [
     ['reads name and value', 'role:master\r\n', { role: 'master' }],
-    ['skips titles and empty lines', '# Server\r\n\r\nrun_id:ab\r\n', { run_id: 'ab' }],
+    ['skips section headers and empty lines', '# Server\r\n\r\nrun_id:ab\r\n', { run_id: 'ab' }],
     ['keeps colons in the value', 'master_host:2001:db8::1\r\n', { master_host: '2001:db8::1' }],
     ['keeps an empty value', 'config_file:\r\n', { config_file: '' }],
     ['skips lines without a name', 'nonsense\r\n:x\r\n', {}],
     ['reads lines without carriage returns', 'a:1\nb:2', { a: '1', b: '2' }],
-    ['reads nothing in nothing', '', {}],
+    ['reads no fields from empty input', '', {}],
   ];
   for (const [what, text, fields] of cases) {
     it(what, () => expect(Object.fromEntries(parseInfo(text))).to.deep.equal(fields));

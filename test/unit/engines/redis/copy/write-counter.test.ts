@@ -14,15 +14,15 @@ const NOISE = ['SELECT 0', 'MULTI', 'EXEC', 'REPLCONF GETACK *'].map((line) => e
 describe('counting the writes of a stream', () => {
   const rows: readonly (readonly [what: string, pieces: readonly Buffer[], expected: number | null])[] = [
     ['nothing', [], 0],
-    ['pings and other commands that are no writes', [PING, ...NOISE, PING], 0],
+    ['pings and other non-write commands', [PING, ...NOISE, PING], 0],
     ['writes between such commands', [PING, SET, ...NOISE, SET, encodeCommand(['DEL', 'a', 'b'])], 3],
     ['a command with a long, unknown name', [encodeCommand(['x'.repeat(100), 'PING'])], 1],
     ['an empty argument', [encodeCommand(['APPEND', 'k', '']), SET], 2],
     ['empty lines between commands', [Buffer.from('\r\n'), SET, Buffer.from('\n'), SET], 2],
     ['text that is not a stream of commands', [Buffer.from('HTTP/1.1 400 Bad Request\r\n')], null],
-    ['a line without end', [Buffer.alloc(100, 0x2a)], null],
+    ['an unterminated line', [Buffer.alloc(100, 0x2a)], null],
     ['an invalid number', [Buffer.from('*x\r\n')], null],
-    ['a word instead of a command', [Buffer.from('$3\r\nSET\r\n')], null],
+    ['a bulk string instead of a command', [Buffer.from('$3\r\nSET\r\n')], null],
   ];
   for (const [what, pieces, expected] of rows) {
     it(`${what}: ${expected === null ? 'unknown' : expected}`, () => {

@@ -25,7 +25,7 @@ describe('the limits file', () => {
   const open = (group = 'telemetry', fs = nodeFileSystem) =>
     createLimitsFile({ directory, group, fs, log: listLog(lines) });
 
-  it('keeps its content over a restart, and does not exist before the first write', async () => {
+  it('survives a restart, and does not exist before the first write', async () => {
     const first = await open();
     expect(first.own.of(SERVER)).to.equal(null);
     expect(await readdir(directory)).to.deep.equal([]);
@@ -114,7 +114,7 @@ describe('the limits file', () => {
     expect(text).to.include('"min_replicas_to_write": 3').and.to.include('"min_replicas_max_lag": 7');
   });
 
-  it('has the same content after writing and reading', () => {
+  it('survives a round trip', () => {
     const limit = fc.integer({ min: 0, max: 2_147_483_647 });
     const entry = fc.tuple(
       fc.nat(65_535).map((port) => serverId(`10.0.0.5:${port}`)),

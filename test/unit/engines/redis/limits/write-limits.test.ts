@@ -3,15 +3,15 @@ import type { RedisReply } from '../../../../../src/engines/redis/connection/rep
 import { fenceOver, isFence, limitsIn, commandsToSet } from '../../../../../src/engines/redis/limits/write-limits.js';
 
 describe('the limits of Redis', () => {
-  const told = (...value: unknown[]): RedisReply => ({ kind: 'value', value });
+  const replyOf = (...value: unknown[]): RedisReply => ({ kind: 'value', value });
   const both = { min_replicas_to_write: 3, min_replicas_max_lag: 7 };
 
   const replies: readonly [string, RedisReply, typeof both | null][] = [
-    ['with both limits', told('min-replicas-to-write', '3', 'min-replicas-max-lag', '7'), both],
-    ['with both limits in the other order', told('min-replicas-max-lag', '7', 'min-replicas-to-write', '3'), both],
-    ['with one limit', told('min-replicas-max-lag', '7'), null],
-    ['without a value', told('min-replicas-max-lag', '7', 'min-replicas-to-write'), null],
-    ['with a value that is not a number', told('min-replicas-max-lag', '7', 'min-replicas-to-write', 'x'), null],
+    ['with both limits', replyOf('min-replicas-to-write', '3', 'min-replicas-max-lag', '7'), both],
+    ['with both limits in the other order', replyOf('min-replicas-max-lag', '7', 'min-replicas-to-write', '3'), both],
+    ['with one limit', replyOf('min-replicas-max-lag', '7'), null],
+    ['without a value', replyOf('min-replicas-max-lag', '7', 'min-replicas-to-write'), null],
+    ['with a value that is not a number', replyOf('min-replicas-max-lag', '7', 'min-replicas-to-write', 'x'), null],
     ['of another type', { kind: 'value', value: 'OK' }, null],
     ['with an error', { kind: 'error', code: 'NOPERM', text: 'NOPERM no' }, null],
   ];
@@ -34,14 +34,14 @@ describe('the limits of Redis', () => {
     });
   }
 
-  it("keep the operator's maximum lag in a fence, unless that value switches the rule off", () => {
+  it("keep the operator's maximum lag in a fence, unless that value disables the rule", () => {
     expect(fenceOver(both)).to.deep.equal({ min_replicas_to_write: 1_000_000, min_replicas_max_lag: 7 });
     for (const limits of [null, { min_replicas_to_write: 3, min_replicas_max_lag: 0 }]) {
       expect(isFence(fenceOver(limits))).to.equal(true);
     }
   });
 
-  it('are set one after the other, the lag first', () => {
+  it('are set one at a time, starting with the lag', () => {
     expect(commandsToSet(both)).to.deep.equal([
       ['CONFIG', 'SET', 'min-replicas-max-lag', '7'],
       ['CONFIG', 'SET', 'min-replicas-to-write', '3'],

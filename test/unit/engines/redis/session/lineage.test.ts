@@ -23,7 +23,7 @@ describe('the lineages of a Redis server', () => {
     ...change,
   });
 
-  it('records a new lineage of the same process as a fork of the one before', () => {
+  it('records a new lineage of the same process as a fork of the previous one', () => {
     const lineages = createLineage();
     expect(lineages(report(at('a', 10))).position).to.deep.equal(at('a', 10));
     expect(lineages(report(at('b', 12))).position).to.deep.equal(at('b', 12, { lineage: 'a', forkOffset: 10 }));
@@ -32,7 +32,7 @@ describe('the lineages of a Redis server', () => {
     expect(lineages(report(at('c', 91))).position).to.deep.equal(third);
   });
 
-  it('remembers the older ancestors of a master, also after its process restarted', () => {
+  it('remembers the older ancestors of a master, even after its process restarts', () => {
     const lineages = createLineage();
     lineages(report(at('b', 20, { lineage: 'a', forkOffset: 10 })));
     const restarted = report(at('c', 30, { lineage: 'b', forkOffset: 25 }), { instance: 'run 2' });

@@ -74,7 +74,7 @@ describe('Redis report', () => {
     });
   }
 
-  it('recognises the first sync in progress', () => {
+  it('recognizes an initial sync in progress', () => {
     expect(report([...REPLICA, 'master_sync_in_progress:1'])?.upstream?.isSyncing).to.equal(true);
   });
 
@@ -105,7 +105,7 @@ describe('Redis report', () => {
     expect(report(['role:master'])?.position).to.equal(null);
   });
 
-  const strange = [
+  const malformed = [
     'slave_priority:-01',
     'slave_priority:x',
     'master_repl_offset:-5',
@@ -115,7 +115,7 @@ describe('Redis report', () => {
     'master_replid2:x y',
     'second_repl_offset:0x1',
   ];
-  for (const line of strange) {
+  for (const line of malformed) {
     it(`reports a fault for a server that reports ${line.slice(0, 40)}`, () => {
       const { result } = failure([...REPLICA, line]);
       expect(result.kind === 'faulty' && result.detail).to.match(
@@ -126,7 +126,7 @@ describe('Redis report', () => {
   }
 
   for (const host of ['x'.repeat(300), 'no address', '', 'fe80::1%eth0']) {
-    it(`recognises a replica of another server when it follows "${host.slice(0, 20)}"`, () => {
+    it(`recognizes a replica of another server when it follows "${host.slice(0, 20)}"`, () => {
       expect(report([...REPLICA, `master_host:${host}`])?.upstream?.master).to.equal('not-an-address.invalid:6379');
     });
   }

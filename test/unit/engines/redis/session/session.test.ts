@@ -39,7 +39,7 @@ describe('Redis session', () => {
     expect(names.filter((name) => name === 'CLIENT SETNAME quorate-test')).to.have.length(2);
   });
 
-  it('tries once more when the connection is closed during a probe', async () => {
+  it('retries once when the connection is closed during a probe', async () => {
     let connections = 0;
     stub = await startRedisStub({
       replies: (command) => (command === 'PING' && ++connections === 1 ? 'close' : masterReplies()(command)),
@@ -75,10 +75,10 @@ describe('Redis session', () => {
     second.onConnectionLost(() => (lost += 1));
     await second.probe(TIMEOUT_MS);
     sockets.at(-1)?.destroy();
-    await waitFor('the loss is told', () => lost === 1);
+    await waitFor('the loss is reported', () => lost === 1);
   });
 
-  it('sends no command if this process was paused since the action began, even before a timer notices that', async () => {
+  it('sends no command if this process was suspended since the action began, even before a timer detects it', async () => {
     const asked: string[] = [];
     let pausedMs = 0;
     const replies = masterReplies();
@@ -120,7 +120,7 @@ describe('Redis session', () => {
     expect((await promoted).isDone).to.equal(true);
   });
 
-  it('is silent for a host name, and does not use DNS', async () => {
+  it('reports a host name as silent, and does not use DNS', async () => {
     const server = attach(serverId('redis.example:6379'));
     expect(await server.probe(TIMEOUT_MS)).to.deep.equal({ kind: 'silent' });
     const result = await server.promote(PROMOTE);

@@ -53,7 +53,7 @@ describe('mail', () => {
       .send(events)
       .then(() => null, problemText);
 
-  it('lists the events, and has the new master as its subject', async () => {
+  it('lists the events, and names the new master in the subject', async () => {
     await listen();
     expect(await send([SERVER_UP, NEW_MASTER])).to.equal(null);
     expect(recipients).to.deep.equal(['ops@example.org', 'boss@example.org']);
@@ -66,14 +66,14 @@ describe('mail', () => {
     );
   });
 
-  it('only counts most events of a flood', async () => {
+  it('summarizes most events of a flood as a count', async () => {
     await listen();
     await send([SERVER_UP, ...Array.from({ length: 999 }, () => SERVER_UP)]);
     expect(received[0]).to.contain('800 earlier events are not listed here.');
     expect(received[0]?.match(/a server is up/g)).to.have.length(201);
   });
 
-  it('logs in, over TLS if the server has it', async () => {
+  it('logs in, over TLS if the server supports it', async () => {
     let login: unknown;
     await listen({
       authOptional: false,

@@ -8,7 +8,7 @@ describe('the message about an event', () => {
   const changed = entry(6, 2, { event: 'master-changed', version: 2, data: { former: '10.0.0.5:6379' } });
   const events = [down.event, changed.event];
 
-  it('says why there is a new master', () => {
+  it('explains why there is a new master', () => {
     expect(messageOf(changed.event, () => events)).to.deep.equal({
       schema: 1,
       ...changed.event,

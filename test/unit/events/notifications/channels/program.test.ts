@@ -8,7 +8,7 @@ import { createRunCommand } from '../../../../../src/platform/processes/run-comm
 import { systemTimers as timers } from '../../../../../src/platform/timers.js';
 import { NEW_MASTER, SERVER_UP } from './messages.js';
 
-describe('a program that gets events', () => {
+describe('a program that receives events', () => {
   let directory = '';
   before(() => {
     directory = mkdtempSync(join(tmpdir(), 'quorate-program-'));
@@ -21,13 +21,13 @@ describe('a program that gets events', () => {
     return createProgram({ command: [file, 'own'], run: createRunCommand({ timers }) });
   };
 
-  it('is run also for an event with control characters in its text', async () => {
+  it('is run even for an event whose text contains control characters', async () => {
     const output = join(directory, 'strange');
     await programOf(`echo "$7" > ${output}`).send([messageOf({ ...SERVER_UP, text: 'a\0b\nc' }, () => [])]);
     expect(readFileSync(output, 'utf8')).to.equal('a?b?c\n');
   });
 
-  it('has the old and the new master and the reasons in its arguments', async () => {
+  it('receives the old master, the new master and the reasons as arguments', async () => {
     const output = join(directory, 'output');
     const program = programOf(`for word; do echo "$word"; done >> ${output}`);
     await program.send([NEW_MASTER]);

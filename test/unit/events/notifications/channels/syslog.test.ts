@@ -9,7 +9,7 @@ describe('a syslog server', () => {
     ['udp4', '127.0.0.1', '127.0.0.1'],
     ['udp6', '::1', '[::1]'],
   ] as const) {
-    it(`gets each event in one line at ${shown}`, async () => {
+    it(`receives each event as one line at ${shown}`, async () => {
       const socket = createSocket(family);
       socket.bind(0, host);
       await once(socket, 'listening');

@@ -36,7 +36,7 @@ describe('a webhook', () => {
       .send([NEW_MASTER])
       .then(() => null, problemText);
 
-  it('gets each event as JSON', async () => {
+  it('receives each event as JSON', async () => {
     status = 204;
     expect(await send()).to.equal(null);
     expect(received).to.have.length(1);
@@ -59,7 +59,7 @@ describe('a webhook', () => {
     expect(received).to.have.length(4);
   });
 
-  it('is known by its host, because the rest of the URL may be secret', async () => {
+  it('is identified by its host, because the rest of the URL may be secret', async () => {
     expect(createWebhook({ url, secret: () => null, nowUnixMs: () => 0 }).name).to.equal(
       `webhook ${new URL(url).host}`,
     );

@@ -4,7 +4,7 @@ import { createManualTimers } from '../../../../kit/manual-timers.js';
 
 function watched(wanted: { file: string; text: string } | null = { file: '/k.conf', text: 'right\n' }) {
   const timers = createManualTimers();
-  const told: (string | null)[] = [];
+  const reported: (string | null)[] = [];
   const disk = { text: 'right\n' as string | null, code: 'EACCES', reads: 0 };
   const host = { runs: true };
   const readText = async (): Promise<string> => {
@@ -13,43 +13,43 @@ function watched(wanted: { file: string; text: string } | null = { file: '/k.con
     return disk.text;
   };
   const isRunning = async (file: string): Promise<boolean> => file === '/k.pid' && host.runs;
-  const onChange = (problem: string | null) => void told.push(problem);
+  const onChange = (problem: string | null) => void reported.push(problem);
   const checker = createKeepalivedCheck({ wanted, pidFile: '/k.pid', isRunning, readText, timers, onChange });
   const wait = async (): Promise<void> => {
     timers.advance(5000);
     for (let turns = 0; turns < 10; turns++) await Promise.resolve();
   };
-  return { checker, disk, host, told, wait, timers };
+  return { checker, disk, host, reported, wait, timers };
 }
 
 describe('the file that keepalived reads', () => {
-  it('causes no report while it is the generated file', async () => {
-    const { checker, told, wait, disk } = watched();
+  it('is not reported while it matches the generated file', async () => {
+    const { checker, reported, wait, disk } = watched();
     await checker.start();
     await wait();
-    expect([told, checker.problem(), disk.reads]).to.deep.equal([[], null, 2]);
+    expect([reported, checker.problem(), disk.reads]).to.deep.equal([[], null, 2]);
   });
 
-  it('causes one report when somebody edits it, and one when it is correct again', async () => {
-    const { checker, disk, told, wait } = watched();
+  it('is reported once when it is edited, and once when it is correct again', async () => {
+    const { checker, disk, reported, wait } = watched();
     await checker.start();
     disk.text = 'right\n# by hand\n';
     await wait();
     await wait();
-    expect(told).to.have.length(1);
-    expect(told[0]).to.include('/k.conf differs from the generated configuration').and.equal(checker.problem());
+    expect(reported).to.have.length(1);
+    expect(reported[0]).to.include('/k.conf differs from the generated configuration').and.equal(checker.problem());
     disk.text = 'right\n';
     await wait();
-    expect(told[1]).to.equal(null);
+    expect(reported[1]).to.equal(null);
     expect(checker.problem()).to.equal(null);
   });
 
-  it('causes a report at the start if it cannot be read', async () => {
-    const { checker, disk, told } = watched();
+  it('is reported at startup if it cannot be read', async () => {
+    const { checker, disk, reported } = watched();
     disk.text = null;
     await checker.start();
-    expect(told).to.have.length(1);
-    expect(told[0]).to.include('(no permission)').and.include('make it readable by the monitor');
+    expect(reported).to.have.length(1);
+    expect(reported[0]).to.include('(no permission)').and.include('make it readable by the monitor');
   });
 
   it('is reported as missing', async () => {
@@ -59,23 +59,23 @@ describe('the file that keepalived reads', () => {
     expect(checker.problem()).to.equal('/k.conf is missing: run ts print keepalived --write');
   });
 
-  it('is not checked while keepalived does not run, which is reported instead', async () => {
-    const { checker, disk, host, told, wait } = watched();
+  it('is not checked while keepalived is not running, which is reported instead', async () => {
+    const { checker, disk, host, reported, wait } = watched();
     await checker.start();
     host.runs = false;
     disk.text = 'by hand\n';
     await wait();
-    expect(told).to.have.length(1);
-    expect(told[0]).to.include('keepalived is not running, according to /k.pid').and.equal(checker.problem());
+    expect(reported).to.have.length(1);
+    expect(reported[0]).to.include('keepalived is not running, according to /k.pid').and.equal(checker.problem());
     host.runs = true;
     await wait();
-    expect(told[1]).to.include('differs from the generated configuration');
+    expect(reported[1]).to.include('differs from the generated configuration');
     disk.text = 'right\n';
     await wait();
-    expect(told.slice(2)).to.deep.equal([null]);
+    expect(reported.slice(2)).to.deep.equal([null]);
   });
 
-  it('is not checked on a host without such a file, nor after the end', async () => {
+  it('is not checked on a host without such a file, or after close', async () => {
     const none = watched(null);
     await none.checker.start();
     expect([none.disk.reads, none.timers.waiting()]).to.deep.equal([0, []]);

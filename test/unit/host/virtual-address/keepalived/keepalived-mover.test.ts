@@ -10,7 +10,7 @@ const ADDRESSES = [
 ];
 const ALL = ADDRESSES.map(({ address }) => address);
 
-/** Lets all work finish that needs no time. */
+/** Flushes all work that does not wait for a timer. */
 const settled = () => new Promise((resolve) => setImmediate(resolve));
 
 interface Given {
@@ -55,7 +55,7 @@ function moverWith({ number = false, here = [], watchProblem }: Given = {}) {
     timers,
     onFinding: (finding) => findings.push(finding),
   });
-  /** Lets time pass until the promise is settled, and returns how long that took. */
+  /** Advances time until the promise settles, and returns how long that took. */
   const end = async <T>(work: Promise<T>): Promise<{ readonly result: T; readonly afterMs: number }> => {
     let isOver = false;
     const begin = timers.nowMs();
@@ -72,7 +72,7 @@ function moverWith({ number = false, here = [], watchProblem }: Given = {}) {
 }
 
 describe('addresses that keepalived moves', () => {
-  it('are forbidden at the start if the track file has no number; otherwise its number stays', async () => {
+  it('are forbidden at startup if the track file has no value; an existing value is kept', async () => {
     const silent = moverWith({ number: null });
     await silent.mover.start();
     expect(silent.host.number).to.equal(false);
@@ -81,7 +81,7 @@ describe('addresses that keepalived moves', () => {
     expect(allowed.host.number).to.equal(true);
   });
 
-  it('are claimed by the number 1, and are held when the kernel has all of them', async () => {
+  it('are claimed by writing 1, and are held once the kernel has all of them', async () => {
     const { mover, host, timers, end } = moverWith({ here: ['10.0.0.100'] });
     const claiming = mover.claim(60_000, 10);
     let isDone = false;
@@ -116,7 +116,7 @@ describe('addresses that keepalived moves', () => {
     expect(mover.claim(60_000, 10)).to.equal(mover.claim(70_000, 10));
   });
 
-  it('are released by the number 0, and are gone when the kernel has none of them', async () => {
+  it('are released by writing 0, and are gone once the kernel has none of them', async () => {
     const { mover, host, timers, end } = moverWith({ here: ALL });
     await end(mover.claim(60_000, 10));
     const releasing = mover.release(1000);
@@ -129,7 +129,7 @@ describe('addresses that keepalived moves', () => {
     expect(afterMs).to.be.at.most(10);
   });
 
-  it('are reported as still there if keepalived does not remove them within the timeout', async () => {
+  it('are reported as still present if keepalived does not remove them within the timeout', async () => {
     const { mover, end } = moverWith({ here: ALL });
     const { result, afterMs } = await end(mover.release(300));
     expect(afterMs).to.be.within(300, 310);
@@ -165,7 +165,7 @@ describe('addresses that keepalived moves', () => {
     expect(host.number).to.equal(false);
   });
 
-  it('get their number again at the next renewal if somebody has changed it', async () => {
+  it('have their track file value restored at the next renewal if it was changed externally', async () => {
     const { mover, host, end } = moverWith({ here: ALL });
     await end(mover.claim(60_000, 10));
     host.number = false;
@@ -173,7 +173,7 @@ describe('addresses that keepalived moves', () => {
     expect(host.number).to.equal(true);
   });
 
-  it('do not count as released while the number cannot be written, even if the kernel has none of them', async () => {
+  it('do not count as released while the track file cannot be written, even if the kernel has none of them', async () => {
     const { mover, host, findings, end } = moverWith({ number: null });
     host.failure = 'no permission';
     await mover.start();
@@ -224,7 +224,7 @@ describe('addresses that keepalived moves', () => {
     expect(host.number).to.equal(false);
   });
 
-  it('are extended at the watchdog even before keepalived has added them', async () => {
+  it('have their watchdog deadline extended even before keepalived has added them', async () => {
     const { mover, watchdog, timers } = moverWith();
     void mover.claim(1000, 10);
     await settled();
@@ -251,7 +251,7 @@ describe('addresses that keepalived moves', () => {
     expect(timers.waiting()).to.deep.equal([]);
   });
 
-  it('are reported with a problem if somebody edited the file of keepalived', async () => {
+  it('are reported with a problem if keepalived.conf was edited', async () => {
     expect((await moverWith({ watchProblem: 'edited' }).mover.report())[0]?.problem).to.equal('edited');
   });
 });

@@ -11,8 +11,8 @@ import { waitFor } from '../../../../kit/wait-for.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
 
 const ECHO = "process.stdin.on('data', (bytes) => process.stdout.write(bytes));";
-const MUTE = 'process.stdin.resume();';
-const MORTAL = "process.stdin.once('data', () => { process.stderr.write('by ' + process.pid); process.exit(3); });";
+const SILENT = 'process.stdin.resume();';
+const CRASHING = "process.stdin.once('data', () => { process.stderr.write('by ' + process.pid); process.exit(3); });";
 /** Works for a moment after its input has ended, and then writes its file. */
 const BUSY = `
 process.stdin.resume();
@@ -39,7 +39,7 @@ describe('the watchdog of a track file', () => {
   });
 
   it('is replaced when it does not respond', async () => {
-    const { watchdog, timers } = open(MUTE);
+    const { watchdog, timers } = open(SILENT);
     const orders = [watchdog.arm(100), watchdog.arm(200)];
     timers.advance(500);
     const text = 'quorate-hold does not answer';
@@ -48,7 +48,7 @@ describe('the watchdog of a track file', () => {
   });
 
   it('has not accepted a deadline if it exits before echoing it, and is restarted for the next one', async () => {
-    const { watchdog, timers } = open(MORTAL);
+    const { watchdog, timers } = open(CRASHING);
     const first = await watchdog.arm(100);
     expect(first).to.match(/^quorate-hold: by \d+$/);
     expect(await watchdog.arm(100)).to.equal(first);

@@ -16,7 +16,7 @@ describe('a track file', () => {
   });
   afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
-  it('is always replaced by a complete file, and no other file is left', async () => {
+  it('is replaced atomically, and no temporary file is left', async () => {
     const steps: string[] = [];
     const file = track({
       writeDurably: async (name, text) => {

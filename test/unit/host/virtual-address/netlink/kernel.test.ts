@@ -28,7 +28,7 @@ function kernelWith(canSend = true) {
   return { timers, sent, kernel, sequence, answer, changes };
 }
 
-/** Lets all waiting promises finish. */
+/** Flushes all pending promises. */
 async function turns(): Promise<void> {
   for (let turn = 0; turn < 10; turn++) await Promise.resolve();
 }
@@ -101,7 +101,7 @@ describe('a request to the kernel', () => {
     expect(changes[1]).to.include({ address: COPY.address, isRemoved: true });
   });
 
-  it('for a list waits for the end of the list before it on its socket, within its own timeout', async () => {
+  it('for a dump waits for the previous dump on its socket to finish, within its own timeout', async () => {
     const { kernel, sent, sequence, timers } = kernelWith();
     const end = async (own: number): Promise<void> => {
       kernel.receive(netlinkRequest({ type: NETLINK.done, flags: 0, sequence: own }, Buffer.alloc(4)));
@@ -124,7 +124,7 @@ describe('a request to the kernel', () => {
     expect(await third).to.have.property('isDone', false);
   });
 
-  it('for a list answers all callers that asked before it was sent, but no later ones', async () => {
+  it('for a dump serves all callers that asked before it was sent, but no later ones', async () => {
     const { kernel, sent, sequence } = kernelWith();
     const early = [kernel.list(100), kernel.list(100)];
     await turns();

@@ -9,7 +9,7 @@ const FRAMES = [
 const ALL = Buffer.concat(FRAMES);
 
 describe('the messages of quorate-wire', () => {
-  it('are the same whole, byte by byte, and split at each offset', () => {
+  it('decode identically whole, byte by byte, and split at each offset', () => {
     const whole = new WireDecoder().push(ALL);
     expect(whole?.map(({ channel, bytes }) => `${channel}${bytes.length}`)).to.deep.equal(['S5', 'R0', 'F60']);
     const decoder = new WireDecoder();
@@ -22,7 +22,7 @@ describe('the messages of quorate-wire', () => {
     }
   });
 
-  it('end if a length is impossible', () => {
+  it('stop being decoded after an invalid length', () => {
     expect(new WireDecoder().push(Buffer.from([0, 0, 0, 0, 0]))).to.equal(null);
     expect(new WireDecoder().push(Buffer.from([0xff, 0, 0, 0, 0]))).to.equal(null);
   });

@@ -4,7 +4,7 @@ import { WireProgram, type WireMessage } from '../../../../../src/host/virtual-a
 import { waitFor } from '../../../../kit/wait-for.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
 
-/** Prints the name of its interface, and sends each message back. A message on channel G ends it. */
+/** Prints the name of its interface and echoes each message. Exits on a message on channel G. */
 const ECHO = `
 process.stdin.once('data', (bytes) => process.stderr.write('said ' + bytes.subarray(5, 9)));
 process.stdin.on('data', (bytes) => (bytes.at(-1) === 71 ? process.exit(3) : process.stdout.write(bytes)));

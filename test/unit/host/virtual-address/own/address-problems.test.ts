@@ -1,19 +1,19 @@
 import { expect } from 'chai';
-import { ADDRESS, STRANGER, frameOf, moverWith } from './mover-bed.js';
+import { ADDRESS, FOREIGN_MAC, frameOf, moverWith } from './mover-bed.js';
 
 describe('a virtual address with a problem', () => {
   it('is reported if it is outside the subnets of its interface', async () => {
-    const { mover, settled, doubts, link } = moverWith([{ address: '192.0.2.9', prefix: 32, interfaceName: 'eth0' }]);
+    const { mover, settled, warnings, link } = moverWith([{ address: '192.0.2.9', prefix: 32, interfaceName: 'eth0' }]);
     link.addresses.push({ address: 'fd00::5', prefix: 64, interfaceIndex: 7, validSeconds: null });
     await settled(mover.start());
-    expect(doubts.join()).to.include(
+    expect(warnings.join()).to.include(
       '192.0.2.9/32: it is outside the subnets of eth0 (10.0.0.5/24), so clients may be unable',
     );
     expect((await settled(mover.report()))[0]?.problem).to.include('outside the subnets');
   });
 
-  it('is reported once while its interface does not work, whether this host holds the address or not', async () => {
-    const { mover, settled, doubts, link, timers } = moverWith();
+  it('is reported once while its interface is not working, whether or not this host holds the address', async () => {
+    const { mover, settled, warnings, link, timers } = moverWith();
     await settled(mover.start());
     const state = link.state;
     link.state = state && { ...state, hasCarrier: false };
@@ -24,19 +24,22 @@ describe('a virtual address with a problem', () => {
     link.state = state;
     timers.advance(5000);
     await settled(Promise.resolve());
-    expect(doubts).to.deep.equal([`${ADDRESS}/32: the interface eth0 has no carrier: check its cable or switch`, null]);
+    expect(warnings).to.deep.equal([
+      `${ADDRESS}/32: the interface eth0 has no carrier: check its cable or switch`,
+      null,
+    ]);
   });
 
   it('is reported immediately if its interface fails while this host holds it', async () => {
-    const { claim, settled, doubts, link } = moverWith();
+    const { claim, settled, warnings, link } = moverWith();
     await claim(3900);
     link.state = link.state && { ...link.state, isUp: false };
     await claim(4900);
     await settled(Promise.resolve());
-    expect(doubts.join()).to.include('the interface eth0 is down');
+    expect(warnings.join()).to.include('the interface eth0 is down');
   });
 
-  it('is removed if somebody adds it with a wrong prefix, and gets a lifetime if somebody adds it without one', async () => {
+  it('is removed if it is added externally with the wrong prefix, and gets a lifetime if it is added without one', async () => {
     const { claim, link, here, settled, findings } = moverWith();
     await claim(3900);
     const lasting = { address: ADDRESS, interfaceIndex: 7, validSeconds: null, isRemoved: false };
@@ -54,7 +57,7 @@ describe('a virtual address with a problem', () => {
       .and.include('remove it from the network configuration');
   });
 
-  it('is added and announced again if somebody removes it too early, with one report', async () => {
+  it('is re-added and announced if it is removed externally, with one report', async () => {
     const { claim, release, link, here, settled, findings, announced, timers } = moverWith();
     const gone = { address: ADDRESS, prefix: 32, interfaceIndex: 7, validSeconds: 3, isRemoved: true };
     const takeAway = async (): Promise<void> => {
@@ -90,7 +93,7 @@ describe('a virtual address with a problem', () => {
   it('is reported for a minute if another machine announces it', async () => {
     const { claim, link, mover, settled, timers } = moverWith();
     await claim(3900);
-    link.hear(frameOf(STRANGER));
+    link.hear(frameOf(FOREIGN_MAC));
     await settled(Promise.resolve());
     expect((await settled(mover.report()))[0]?.problem).to.include(
       'it is claimed by another machine (02:00:00:00:00:09)',
@@ -99,7 +102,7 @@ describe('a virtual address with a problem', () => {
     expect((await settled(mover.report()))[0]?.problem).to.equal(null);
   });
 
-  it('is announced again when its interface has a carrier again', async () => {
+  it('is announced again when its interface regains carrier', async () => {
     const { claim, link, timers, announced } = moverWith();
     await claim(3900);
     timers.advance(20_000);
@@ -114,7 +117,7 @@ describe('a virtual address with a problem', () => {
     expect(announced()).to.equal(before + 2);
   });
 
-  it('is removed at the start if the system has configured it without a lifetime, and otherwise stays', async () => {
+  it('is removed at startup if the system configured it without a lifetime, and is otherwise kept', async () => {
     const { mover, settled, link, findings, here } = moverWith();
     link.addresses.push({ address: ADDRESS, prefix: 32, interfaceIndex: 7, validSeconds: 3 });
     await settled(mover.start());

@@ -17,7 +17,7 @@ export interface FakeLink extends NetworkLink {
   /** The requests to the kernel, in order. */
   readonly asked: string[];
   state: ReturnType<NetworkLink['readState']>;
-  /** The error of the kernel when an address is added or removed. Null if it succeeds. */
+  /** The kernel's error when an address is added or removed, or null on success. */
   refusal: string | null;
   /** Whether the kernel does not respond. */
   isSilent: boolean;

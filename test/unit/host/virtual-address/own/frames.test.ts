@@ -29,7 +29,7 @@ describe('the bytes of an address', () => {
     });
   }
 
-  it('of a network interface have one written form', () => {
+  it('of a network interface have one canonical form', () => {
     expect(macText(MAC)).to.equal('02:00:00:00:00:05');
     expect(macBytes('02:00:00:00:00:05')).to.deep.equal(MAC);
     expect(macBytes('02:00:00:00:05')).to.equal(null);
@@ -71,8 +71,8 @@ describe('ARP frames', () => {
   });
 });
 
-describe('neighbour messages of IPv6', () => {
-  it('announce to all nodes, with the flag that overrides what was known', () => {
+describe('IPv6 neighbor discovery messages', () => {
+  it('announce to all nodes with the override flag', () => {
     const frame = advertisement(MAC, IP6);
     expect(frame.subarray(0, 6).toString('hex')).to.equal('333300000001');
     expect(frame.subarray(54).toString('hex')).to.match(/^8800.{4}20000000fd00.*0201020000000005$/);
@@ -109,7 +109,7 @@ describe('neighbour messages of IPv6', () => {
     }
   });
 
-  it('are ignored if they have passed a router', () => {
+  it('are ignored if they have passed through a router', () => {
     const frame = advertisement(MAC, IP6);
     frame[21] = 254;
     expect(readNeighbour(frame)).to.equal(null);
@@ -118,7 +118,7 @@ describe('neighbour messages of IPv6', () => {
 
 describe('the holder of an address', () => {
   const table: readonly (readonly [what: string, frame: Buffer, address: string, isOne: boolean])[] = [
-    ['a request in the name of the address', arpAnnouncements(MAC, IP)[0] ?? Buffer.alloc(0), OWN, true],
+    ['a request sent from the address', arpAnnouncements(MAC, IP)[0] ?? Buffer.alloc(0), OWN, true],
     ['a reply', arpAnnouncements(MAC, IP)[1] ?? Buffer.alloc(0), OWN, true],
     ['a probe for it', arpProbe(MAC, IP), OWN, false],
     ['a reply for another address', arpAnnouncements(MAC, bytesOf('10.0.0.101'))[1] ?? Buffer.alloc(0), OWN, false],

@@ -8,9 +8,9 @@ import { fakeLink } from './fake-link.js';
 
 export const ADDRESS = '10.0.0.100';
 /** The MAC address of a machine outside the group. */
-export const STRANGER = Buffer.from('020000000009', 'hex');
+export const FOREIGN_MAC = Buffer.from('020000000009', 'hex');
 
-/** A mover on an interface that exists only in memory, with functions that let time pass. */
+/** A mover on an in-memory interface, with functions that advance time. */
 export function moverWith(
   addresses = [{ address: ADDRESS, prefix: 32, interfaceName: 'eth0' }],
   { overridesConflicts = false } = {},
@@ -18,7 +18,7 @@ export function moverWith(
   const timers = createManualTimers();
   const link = fakeLink('eth0');
   const findings: string[] = [];
-  const doubts: (string | null)[] = [];
+  const warnings: (string | null)[] = [];
   const { log } = createLog({ level: 'error', name: 'test', onFault: () => undefined });
   const mover = new QuorateMover({
     addresses,
@@ -27,10 +27,10 @@ export function moverWith(
     timers,
     log,
     onFinding: ({ kind, text }) => findings.push(`${kind}: ${text}`),
-    onWarning: (text) => doubts.push(text),
+    onWarning: (text) => warnings.push(text),
     open: () => link,
   });
-  /** Lets time pass until the promise is settled. */
+  /** Advances time until the promise settles. */
   const settled = async <T>(work: Promise<T>): Promise<T> => {
     let isOver = false;
     const over = work.finally(() => (isOver = true));
@@ -44,7 +44,7 @@ export function moverWith(
   const release = () => settled(mover.release(1000));
   const here = () => link.addresses.filter(({ address }) => address === ADDRESS);
   const announced = () => link.frames.filter((frame) => holderIn(frame, ADDRESS) !== null).length;
-  return { timers, link, findings, doubts, mover, settled, claim, release, here, announced };
+  return { timers, link, findings, warnings, mover, settled, claim, release, here, announced };
 }
 
 /** An announcement of the address by this machine. */

@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import { arpAnnouncements, readArp } from '../../../../../src/host/virtual-address/own/arp.js';
 import { bytesOf } from '../../../../../src/platform/endpoint/ip-bytes.js';
 import { OWN_MAC } from './fake-link.js';
-import { ADDRESS, STRANGER, frameOf, moverWith } from './mover-bed.js';
+import { ADDRESS, FOREIGN_MAC, frameOf, moverWith } from './mover-bed.js';
 
 describe('a virtual address that Quorate moves itself', () => {
-  it('gets the whole seconds that are left as its lifetime, and is announced', async () => {
+  it('gets the remaining whole seconds as its lifetime, and is announced', async () => {
     const { claim, here, announced } = moverWith();
     expect(await claim(3900)).to.deep.equal({ isDone: true });
     expect(here()).to.deep.equal([{ address: ADDRESS, prefix: 32, interfaceIndex: 7, validSeconds: 3 }]);
@@ -59,7 +59,7 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(link.armed?.copies).to.deep.equal([]);
   });
 
-  it('is added again if an earlier release stopped in the middle', async () => {
+  it('is added again if an earlier release was interrupted', async () => {
     const { claim, release, link } = moverWith();
     await claim(3900);
     link.refusal = 'no permission';
@@ -106,7 +106,7 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(announced()).to.equal(before);
   });
 
-  it('stays with the watchdog if it cannot be removed', async () => {
+  it('is left to the watchdog if it cannot be removed', async () => {
     const { claim, release, link } = moverWith();
     await claim(3900);
     link.refusal = 'no permission';
@@ -114,7 +114,7 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(link.armed?.copies).to.have.length(1);
   });
 
-  it('counts as released without a reply from the kernel only if it cannot be there', async () => {
+  it('counts as released without a reply from the kernel only if it cannot be present', async () => {
     for (const isWithout of [true, false]) {
       const { release, link } = moverWith();
       link.isSilent = true;
@@ -147,11 +147,11 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(here().map(({ prefix }) => prefix)).to.deep.equal([32]);
   });
 
-  it('is not taken from an unknown machine, and the reason has the MAC address of that machine', async () => {
+  it("is not taken from an unknown machine, and the reason gives that machine's MAC address", async () => {
     const { mover, settled, link, here, timers } = moverWith();
     mover.prepare();
     timers.advance(5);
-    link.hear(frameOf(STRANGER));
+    link.hear(frameOf(FOREIGN_MAC));
     const result = await settled(mover.claim(3900, 1000));
     expect(result).to.have.property('reason').that.includes('02:00:00:00:00:09');
     expect(here()).to.deep.equal([]);
@@ -161,10 +161,10 @@ describe('a virtual address that Quorate moves itself', () => {
     const { mover, settled, link, timers, announced, findings } = moverWith(undefined, { overridesConflicts: true });
     mover.prepare();
     timers.advance(5);
-    link.hear(frameOf(STRANGER));
+    link.hear(frameOf(FOREIGN_MAC));
     expect(await settled(mover.claim(3900, 1000))).to.deep.equal({ isDone: true });
     const before = announced();
-    link.hear(frameOf(STRANGER));
+    link.hear(frameOf(FOREIGN_MAC));
     await settled(Promise.resolve());
     expect(announced()).to.equal(before + 2);
     expect(findings.join())
@@ -177,18 +177,18 @@ describe('a virtual address that Quorate moves itself', () => {
     link.neighbours.push({ address: '10.0.0.6', mac: '02:00:00:00:00:09' });
     mover.prepare();
     timers.advance(5);
-    link.hear(frameOf(STRANGER));
+    link.hear(frameOf(FOREIGN_MAC));
     expect(await settled(mover.claim(3900, 1000))).to.deep.equal({ isDone: true });
     expect(here()).to.have.length(1);
   });
 
-  it('is reported with its holder, also if a busy host reads the reply late', async () => {
+  it('is reported with its holder, even if a busy host reads the reply late', async () => {
     const { mover, settled, link, timers } = moverWith();
-    timers.after(100, () => link.hear(frameOf(STRANGER)));
+    timers.after(100, () => link.hear(frameOf(FOREIGN_MAC)));
     expect((await settled(mover.report()))[0]?.seenAt).to.equal('02:00:00:00:00:09');
   });
 
-  it('causes a report if another machine announces it, once in ten seconds, and is announced again for a host of the group', async () => {
+  it('is reported at most once every ten seconds if another machine announces it, and is re-announced if that is a group member', async () => {
     for (const [host, more] of [
       ['10.0.0.6', 2],
       ['10.0.0.77', 0],
@@ -197,7 +197,7 @@ describe('a virtual address that Quorate moves itself', () => {
       await claim(3900);
       const before = announced();
       link.neighbours.push({ address: host, mac: '02:00:00:00:00:09' });
-      for (let n = 0; n < 3; n++) link.hear(frameOf(STRANGER));
+      for (let n = 0; n < 3; n++) link.hear(frameOf(FOREIGN_MAC));
       link.hear(frameOf(OWN_MAC));
       for (let turn = 0; turn < 20; turn++) await Promise.resolve();
       expect(findings).to.have.length(1);
@@ -226,7 +226,7 @@ describe('a virtual address that Quorate moves itself', () => {
     const { mover, settled, link, here, timers } = moverWith(two);
     mover.prepare();
     timers.advance(5);
-    link.hear(arpAnnouncements(STRANGER, bytesOf('10.0.0.101'))[1] ?? Buffer.alloc(0));
+    link.hear(arpAnnouncements(FOREIGN_MAC, bytesOf('10.0.0.101'))[1] ?? Buffer.alloc(0));
     const result = await settled(mover.claim(3900, 1000));
     expect(result)
       .to.have.property('reason')

@@ -14,13 +14,13 @@ const ASKER = { mac: MAC, address6: 'fd00::4' };
 describe('the form of a frame', () => {
   const [request = Buffer.alloc(0), reply = Buffer.alloc(0)] = arpAnnouncements(MAC, bytesOf(A));
   const answer = changed(reply, 38, 10, 0, 0, 4);
-  const speech = changed(request, 38, 10, 0, 0, 4);
+  const requestForOther = changed(request, 38, 10, 0, 0, 4);
   const answer6 = changed(advertisement(MAC, bytesOf(A6)), 58, 0x60);
   const table: readonly (readonly [what: string, frame: Buffer, address: string, form: FrameForm | null])[] = [
     ['a request that names the address twice', request, A, 'announce-request'],
     ['a reply that names it twice', reply, A, 'announce-reply'],
     ['a reply to a host that asked', answer, A, 'answer'],
-    ['a request from the address for another one', speech, A, 'speech'],
+    ['a request from the address for another one', requestForOther, A, 'speech'],
     ['a request for it without a sender address', arpProbe(MAC, bytesOf(A)), A, 'probe'],
     ['a request for it with a sender address', changed(arpProbe(MAC, bytesOf(A)), 28, 10, 0, 0, 4), A, 'ask'],
     ['a reply to it from another address', changed(answer, 28, 10, 0, 0, 4, 0, 0, 0, 0, 0, 0, 10, 0, 0, 100), A, null],
@@ -44,7 +44,7 @@ describe('the form of a frame', () => {
   });
 });
 
-describe('a frame that asks', () => {
+describe('a query frame', () => {
   it('is an ARP probe for IPv4, and for IPv6 a solicitation with a sender address and the right checksum', () => {
     expect(queryFrame(A, ASKER)).to.deep.equal(arpProbe(MAC, bytesOf(A)));
     const frame = queryFrame(A6, ASKER);
@@ -57,7 +57,7 @@ describe('a frame that asks', () => {
   });
 });
 
-describe('times in which a host had an address', () => {
+describe('the periods in which a host held an address', () => {
   it('are found for each address separately, with the checks before and after them', () => {
     const lines = ['5 a here 0', '10 b here 5', '100 a away 95', '200 a here 195'].map(watched);
     expect(holdingsOf(1, lines)).to.deep.equal([
@@ -68,26 +68,30 @@ describe('times in which a host had an address', () => {
   });
 });
 
-describe('wrong frames about an address', () => {
+describe('illegitimate frames for an address', () => {
   const HOLDINGS = [
     ...holdingsOf(1, ['100 a here 95', '1000 a away 995', '3000 a here 2995'].map(watched)),
     ...holdingsOf(2, ['1200 a here 1195', '2500 a away 2495'].map(watched)),
   ];
   const table: readonly (readonly [what: string, frames: readonly string[], wrong: readonly string[]])[] = [
-    ['are none while the sender has the address', ['1 100 announce-na', '1 990 answer'], []],
-    ['are none up to 25 ms later, because frames may be logged late', ['1 1024 answer'], []],
-    ['are all later frames', ['1 1026 answer', '1 1100 speech'], ['1 1026 answer', '1 1100 speech']],
-    ['are all frames before the sender had the address', ['2 1190 announce-request'], ['2 1190 announce-request']],
-    ['are all frames of an unknown MAC address', ['null 500 announce-reply'], ['null 500 announce-reply']],
-    ['are not those that only ask', ['2 500 probe', 'null 500 ask'], []],
+    ['exclude frames sent while the sender holds the address', ['1 100 announce-na', '1 990 answer'], []],
+    ['exclude frames up to 25 ms later, because frames may be logged late', ['1 1024 answer'], []],
+    ['include all later frames', ['1 1026 answer', '1 1100 speech'], ['1 1026 answer', '1 1100 speech']],
     [
-      'are those of the former host after another one has begun to answer',
+      'include all frames sent before the sender held the address',
+      ['2 1190 announce-request'],
+      ['2 1190 announce-request'],
+    ],
+    ['include all frames from an unknown MAC address', ['null 500 announce-reply'], ['null 500 announce-reply']],
+    ['exclude queries', ['2 500 probe', 'null 500 ask'], []],
+    [
+      'include frames from the former holder once another host has started to respond',
       ['1 900 answer', '2 1196 answer', '1 1010 answer'],
       ['1 1010 answer'],
     ],
-    ['are none when only the listener was late', ['1 1100 answer since 1020'], []],
+    ['exclude frames for which only the listener was late', ['1 1100 answer since 1020'], []],
     [
-      'are none when the sender has the address again',
+      'exclude frames sent once the sender holds the address again',
       ['1 900 answer', '2 1300 answer', '2 2510 answer', '1 3000 announce-na'],
       [],
     ],
@@ -98,7 +102,7 @@ describe('wrong frames about an address', () => {
     });
   }
 
-  it('are none when a busy machine was late to check the address', () => {
+  it('exclude frames for which a busy machine was late to check the address', () => {
     const lines = ['5 a here 0', '1080 a away 1076'].map(watched);
     const holdings = [...holdingsOf(1, lines), ...holdingsOf(2, [watched('1139 a here 1040')])];
     expect(wrongFrames(['1 1075 answer', '2 1130 announce-na', '2 1140 answer'].map(frameOf), holdings)).to.be.empty;

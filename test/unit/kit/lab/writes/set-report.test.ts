@@ -11,7 +11,7 @@ const LOG = [
   'acknowledged 5 410.000 4',
 ].join('\n');
 
-describe('the report of the lab', () => {
+describe('the lab report', () => {
   const writes = readHistory('c', LOG);
 
   it('reads the log of a client, except for an incomplete line', () => {

@@ -87,11 +87,11 @@ describe('peers/handshake/admission', () => {
     const admission = build();
     const { link } = await visit();
     admission.accept(link);
-    const strangers = await visits(100, (n) => `127.72.3.${1 + (n % 20)}`);
-    for (const stranger of strangers) admission.accept(stranger);
+    const outsiders = await visits(100, (n) => `127.72.3.${1 + (n % 20)}`);
+    for (const outsider of outsiders) admission.accept(outsider);
     expect(link.socket.destroyed).to.equal(false);
-    expect(gone(strangers)).to.equal(36);
-    expect(gone(strangers.slice(0, 36))).to.equal(36);
+    expect(gone(outsiders)).to.equal(36);
+    expect(gone(outsiders.slice(0, 36))).to.equal(36);
     expect(crowded.slice(0, 2)).to.deep.equal(['127.72.3.1', '127.72.3.2']);
   });
 
@@ -104,7 +104,7 @@ describe('peers/handshake/admission', () => {
     }
   });
 
-  it('closes a connection with a valid greeting only for others with a valid greeting', async () => {
+  it('evicts a connection with a valid greeting only in favor of another with a valid greeting', async () => {
     const admission = build();
     for (const from of [PEER, '127.72.3.1']) {
       const links = await visits(30, () => from);

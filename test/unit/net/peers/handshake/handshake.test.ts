@@ -103,7 +103,7 @@ describe('peers/handshake', () => {
     expect(reasonOf(later.receive(argsOf(proof)))).to.equal('wrong-secret');
   });
 
-  it('makes the dialler refuse its own proof, sent back', () => {
+  it('makes the dialler refuse its own reflected proof', () => {
     const from = dialler('s');
     const proof = from.receive(argsOf(acceptor('s').receive(bytes(from.opening))));
     const reflected = bytes(['QUORATE', 'READY', proof.args?.[2] ?? '']);
@@ -150,7 +150,7 @@ describe('peers/handshake', () => {
   const REFUSED: readonly [string, () => HandshakeStep, string][] = [
     ['an unknown monitor', () => acceptor(null, () => false).receive(bytes(dialler(null).opening)), 'unknown-here'],
     [
-      'a monitor that looks for another one',
+      'a monitor that expects a different peer',
       () => acceptor(null).receive(bytes(dialler(null, A, A).opening)),
       'meant-for-another',
     ],
@@ -167,7 +167,7 @@ describe('peers/handshake', () => {
     ],
     ['a missing secret', () => acceptor('s').receive(bytes(dialler(null).opening)), 'secret-missing-there'],
     ['a proof before the greeting', () => acceptor('s').receive(bytes(['QUORATE', 'PROOF', ''])), 'malformed'],
-    ['a greeting that is no JSON', () => acceptor(null).receive(bytes(['QUORATE', 'LINK', '{'])), 'malformed'],
+    ['a greeting that is not JSON', () => acceptor(null).receive(bytes(['QUORATE', 'LINK', '{'])), 'malformed'],
     [
       'a greeting without fields',
       () => acceptor(null).receive(bytes(['QUORATE', 'LINK', `{"protocol":${LINK_PROTOCOL}}`])),

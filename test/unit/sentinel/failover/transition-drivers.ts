@@ -16,9 +16,9 @@ import {
 import { Lab, S, at, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 /**
- * For every row of the transition table, by its name: brings a monitor to take it, and returns the lab of that monitor.
+ * For each row of the transition table, by name: drives a monitor through that transition and returns its lab.
  */
-export const WAYS: Readonly<Record<string, () => Lab>> = {
+export const DRIVERS: Readonly<Record<string, () => Lab>> = {
   'idle on leaderNeeded': () => after(Lab.healthy(), (lab) => losing(lab)),
   'leading on leaderNeeded': () => after(inSwitchover('leading'), (lab) => losingSix(lab)),
   'looking on leaderNeeded': () => after(inBootstrap(), (lab) => learnAndLose(lab)),
@@ -32,7 +32,7 @@ export const WAYS: Readonly<Record<string, () => Lab>> = {
       lab.hear(6, { kind: 'request', id: 'x', change: { kind: 'order', order: [S(6), S(7), S(5)] } }).answerProbes(),
     ),
   'campaigning on elected': () => inSwitchover('recording'),
-  'campaigning on resendDue': () => after(inSwitchover('campaigning'), (lab) => hesitate(lab)),
+  'campaigning on resendDue': () => after(inSwitchover('campaigning'), (lab) => delayVotes(lab)),
   'campaigning on notElected': () => after(inSwitchover('campaigning'), (lab) => vote(lab, false)),
   'recording on resendDue': () => after(inSwitchover('recording'), (lab) => lab.pass(300)),
   'recording on recorded': () => inSwitchover('preparing'),
@@ -97,7 +97,7 @@ function after(lab: Lab, act: (lab: Lab) => void): Lab {
 }
 
 /** The voters have promised the epoch, but their votes are not on disk yet. */
-function hesitate(lab: Lab): void {
+function delayVotes(lab: Lab): void {
   const promised = lab.state.record.promised;
   for (let n = 0; n < 10; n++) lab.pass(50).meet({ promised }, { promised });
 }
@@ -115,7 +115,7 @@ function losingSix(lab: Lab): void {
   for (let n = 0; n < 12; n++) lab.pass(50).meet({ views }, { views }).see(6, { kind: 'refused' });
 }
 
-/** Another monitor sends the first group state. Every monitor finds the master in it down. */
+/** Another monitor sends the first group state. Every monitor considers its master down. */
 function learnAndLose(lab: Lab): void {
   const views = [viewOf(S(7), { isDown: true, evidence: 'refused' })];
   lab.pass(5).see(7, { kind: 'refused' }).meet({ version: null, views }, { version: null, views });

@@ -3,7 +3,7 @@ import { World } from '../../../../src/simulator/world/world.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
-describe('a group whose data no longer fit into memory', () => {
+describe('a group whose data no longer fits in memory', () => {
   it('tries each server as the master once, and then stops', () => {
     const world = new World({ settings: { lease } });
     world.run(4000);

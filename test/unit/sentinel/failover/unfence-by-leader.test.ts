@@ -13,7 +13,7 @@ function hang(lab: Lab, ms: number): Lab {
   return lab;
 }
 
-describe('a new master that hangs when its local monitor ends', () => {
+describe('a new master that hangs when its local monitor exits', () => {
   let lab: Lab;
   const unfenceFailures = () => lab.wanted('unfence').filter(({ server }) => server === S(6));
 
@@ -29,7 +29,7 @@ describe('a new master that hangs when its local monitor ends', () => {
     expect(unfenceFailures()).to.have.length(1);
   });
 
-  it('is abandoned when it is down, and has got no command that would unfence it later', () => {
+  it('is abandoned once it is down, and is sent no command that could unfence it later', () => {
     expect(hang(lab, 2000).leadership).not.to.equal('activating');
     expect(unfenceFailures()).to.have.length(0);
   });

@@ -40,11 +40,11 @@ describe('ts history --follow', () => {
       .map((line) => (JSON.parse(line) as EventDocument).text);
   };
 
-  it('prints every new event, however few old ones were wanted', async () => {
+  it('prints every new event, however few old ones were requested', async () => {
     expect(await follow([5, 5, 8, 10], '1')).to.deep.equal(['5', '6', '7', '8', '9', '10']);
   });
 
-  it('prints them all when there are many at once', async () => {
+  it('prints every event of a burst', async () => {
     expect(await follow([150, 500], '2')).to.deep.equal(
       until(500)
         .slice(148)
@@ -52,7 +52,7 @@ describe('ts history --follow', () => {
     );
   });
 
-  it('prints the first ones of a group without events', async () => {
+  it('prints the first events of a group with an empty history', async () => {
     expect(await follow([0, 2], '3')).to.deep.equal(['1', '2']);
   });
 });
@@ -66,7 +66,7 @@ describe('ts history --all', () => {
 
   const ask = (...words: readonly string[]) => ts([...words, '--monitor', `127.0.0.1:${bed.server.port}`]);
 
-  it('has milliseconds, because the steps of a failover follow each other quickly', async () => {
+  it('shows milliseconds, because failover steps occur in quick succession', async () => {
     const { event } = entry(5, 1, { text: 'It happened.' });
     bed.supervisor.events = () => [{ ...event, at: '2027-01-15T08:00:00.042Z' }];
     expect((await ask('history', '--all')).stdout).to.match(

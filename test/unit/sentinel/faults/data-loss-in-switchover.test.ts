@@ -8,13 +8,13 @@ const BYTES = 5000;
 describe('a master that restarts without its data during a switchover', () => {
   for (const [what, settings, diskMs, isUndone] of [
     ['with leases', { lease }, 1, false],
-    ['with leases, if the move goes back', { lease }, 1, true],
+    ['with leases, if the switchover is rolled back', { lease }, 1, true],
     ['without leases', {}, 1, false],
-    ['without leases, if the move goes back', {}, 1, true],
-    ['with 35 ms for a record, if the move goes back', { lease }, 35, true],
-    ['with 100 ms for a record', { lease }, 100, false],
+    ['without leases, if the switchover is rolled back', {}, 1, true],
+    ['with 35 ms per disk write, if the switchover is rolled back', { lease }, 35, true],
+    ['with 100 ms per disk write', { lease }, 100, false],
   ] as const) {
-    it(`is replaced by a server that has them, ${what}`, () => {
+    it(`is replaced by a server that has the data, ${what}`, () => {
       for (let afterMs = diskMs - 1; afterMs < diskMs + 20; afterMs++) {
         const world = new World({ settings });
         world.runUntil('first group state', () => isHealthy(world));

@@ -5,7 +5,7 @@ import { inFailover } from '../../../kit/worlds/leadership-lab.js';
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
 describe('a monitor whose peers were restored from a backup, copied or misconfigured', () => {
-  it('does not take over the group state of another group, and notifies the operator', () => {
+  it('does not adopt the group state of another group, and notifies the operator', () => {
     const lab = Lab.healthy({ self: 6 });
     const [order, voters] = [[101, 102, 103].map(S), [101, 102, 103].map(M)];
     lab.hear(7, {
@@ -72,16 +72,16 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     expect(lab.emitted()).to.deep.equal(['epochIgnored']);
   });
 
-  it('says which peer it ignores because of an impossible epoch', () => {
+  it('reports which peer it ignores because of an impossible epoch', () => {
     const lab = Lab.healthy({ self: 6 });
     for (let n = 0; n < 10; n++) lab.meet({}, { promised: E(9e14) }).pass(500);
     expect(lab.notes().join()).to.include(`${M(7)} is ignored: it reported the implausible epoch 900000000000000`);
   });
 
   it('asks for no lease when it cannot log in to its server, and the others treat that master as unfenceable', () => {
-    const blind = new Lab({ self: 5, settings: { lease } }).meet();
-    blind.see(5, { kind: 'faulty', fault: 'wrong-password', detail: 'WRONGPASS' }).pass(2000);
-    expect(blind.sent('heartbeat').at(-1)?.lease).to.equal(null);
+    const lockedOut = new Lab({ self: 5, settings: { lease } }).meet();
+    lockedOut.see(5, { kind: 'faulty', fault: 'wrong-password', detail: 'WRONGPASS' }).pass(2000);
+    expect(lockedOut.sent('heartbeat').at(-1)?.lease).to.equal(null);
     const views = [viewOf(S(5), { role: null, fault: 'wrong-password' })];
     const other = Lab.healthy({ self: 6, settings: { lease } });
     expect(other.state.unfenceableSinceMs).to.equal(null);

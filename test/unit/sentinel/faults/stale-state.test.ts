@@ -5,7 +5,7 @@ import { E, Lab, M, S, heartbeatOf } from '../../../kit/worlds/lab.js';
 import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
 
 describe('a monitor whose state file was replaced by an old copy', () => {
-  it('hears what it had promised in the first heartbeat on a new link', () => {
+  it('learns what it had promised from the first heartbeat on a new link', () => {
     const lab = Lab.healthy({ self: 6 }).hear(7, heartbeatOf({ promised: E(9), durableEpoch: E(9) }));
     lab.feed({ kind: 'unlinked', peer: M(7), isClosed: true });
     lab.take();
@@ -14,7 +14,7 @@ describe('a monitor whose state file was replaced by an old copy', () => {
     expect(first?.echoes).to.deep.include({ monitor: M(7), seq: 0, heldMs: 0, durableEpoch: 9 });
   });
 
-  it('starts without persistent state before it can vote, and votes again when it has heard the others', () => {
+  it('restarts without persistent state before it can vote, and votes again once it has heard from the others', () => {
     const world = new World({ watch: CORE_CHECKERS });
     world.runUntil('rest', () => isHealthy(world));
     const old = world.host(7).disk;

@@ -5,7 +5,7 @@ import type { Position } from '../../../../sentinel/model/report.js';
 import { at } from '../../../kit/worlds/lab.js';
 
 /**
- * Related lineages. Each one forks from an older one (`from` is its index), `bytes` after the beginning of that one.
+ * Related lineages. Each forks from an older one (`from` is its index), `bytes` after that one's start.
  */
 const aFamily = fc
   .array(fc.record({ from: fc.nat({ max: 7 }), bytes: fc.nat({ max: 4 }) }), { minLength: 1, maxLength: 7 })
@@ -54,14 +54,16 @@ describe('two positions in a family of lineages', () => {
       fc.property(aPair, ([reference, position]) => {
         const offset = firstForeign(reference, position);
         const line = [reference, ...reference.ancestors].map(({ lineage }) => lineage);
-        const isAstray = offset < position.offset && line.includes(writerOf(position, offset));
-        expect(reachIn(reference, position)).to.equal(isAstray ? null : offset);
-        expect(lagBehind(reference, position)).to.equal(isAstray ? null : Math.max(0, reference.offset - offset));
+        const isOnAbandonedLineage = offset < position.offset && line.includes(writerOf(position, offset));
+        expect(reachIn(reference, position)).to.equal(isOnAbandonedLineage ? null : offset);
+        expect(lagBehind(reference, position)).to.equal(
+          isOnAbandonedLineage ? null : Math.max(0, reference.offset - offset),
+        );
       }),
     );
   });
 
-  it('have the same furthest one in either order, if one of them contains the other', () => {
+  it('have the same furthest position in either order, if one contains the other', () => {
     fc.assert(
       fc.property(aPair, ([a, b]) => {
         if (firstForeign(a, b) < b.offset || a.lineage === b.lineage) return;

@@ -9,7 +9,7 @@ const SAVED = 5000;
 /** Less than `maxLagBytes`. */
 const UNSAVED = 100;
 
-describe('a master that crashes and is back from its snapshot immediately', () => {
+describe('a master that crashes and immediately restarts from an RDB snapshot', () => {
   let losses: (number | null)[] = [];
 
   function started(settings: { lease?: typeof lease }): World {
@@ -34,7 +34,7 @@ describe('a master that crashes and is back from its snapshot immediately', () =
     ['with leases', { lease }, 1, 3000],
     ['without leases', {}, 1, 3000],
     ['if the restart is faster than the disks of the voters', { lease }, 30, 3000],
-    ['also if no monitor has seen these writes', { lease }, 1, 15],
+    ['even if no monitor has seen these writes', { lease }, 1, 15],
   ] as const) {
     it(`is replaced by a replica that has its later writes, ${what}`, () => {
       for (let downMs = 0; downMs < 40; downMs += 3) {
@@ -49,7 +49,7 @@ describe('a master that crashes and is back from its snapshot immediately', () =
     });
   }
 
-  it('is replaced if it has no snapshot, also in the first moments of a group', () => {
+  it('is replaced if it has no snapshot, even just after the group was created', () => {
     for (let afterMs = 5; afterMs < 300; afterMs += 10) {
       const world = new World({ settings: { lease }, prepare: (made) => made.server(5).write(SAVED) });
       world.runUntil('first group state', () => [5, 6, 7].every((n) => world.state(n).record.groupState !== null));
@@ -82,7 +82,7 @@ describe('a master that crashes and is back from its snapshot immediately', () =
   for (const [what, hinder] of [
     ['no replica may be promoted', (world: World) => [6, 7].map((n) => (world.server(n).priority = 0))],
     ['failovers are paused', pauseFailovers],
-    ['no replica has had a link for long', (world: World) => world.run(12_000)],
+    ['all replicas have long been disconnected', (world: World) => world.run(12_000)],
   ] as const) {
     it(`is unfenced only after reboot_after, and the loss is reported, if ${what}`, () => {
       const world = started({ lease });
@@ -102,7 +102,11 @@ describe('a master that crashes and is back from its snapshot immediately', () =
 
   for (const [what, settings, hinder] of [
     ['failovers are paused, and nothing can fence it', {}, pauseFailovers],
-    ['it has taken more writes before most monitors see it', {}, (world: World) => [6, 7].map((n) => world.pause(n))],
+    [
+      'it has accepted more writes before most monitors see it',
+      {},
+      (world: World) => [6, 7].map((n) => world.pause(n)),
+    ],
   ] as const) {
     it(`continues accepting writes if ${what}`, () => {
       const world = started(settings);
@@ -130,7 +134,7 @@ describe('a master that crashes and is back from its snapshot immediately', () =
     expect(writableServers(world)).to.deep.equal([world.server(7).id]);
   });
 
-  it('stays the master if the only replica that has more than it hangs', () => {
+  it('stays the master if the only replica that is ahead of it hangs', () => {
     const world = started({ lease });
     world.server(7).lagBytes = 2 * UNSAVED;
     world.write(world.server(5), 2 * UNSAVED);
@@ -144,7 +148,7 @@ describe('a master that crashes and is back from its snapshot immediately', () =
     expect(writableServers(world)).to.deep.equal([world.server(5).id]);
   });
 
-  it('accepts writes immediately after two restarts without a loss, while its replicas are away', () => {
+  it('accepts writes immediately after two lossless restarts while its replicas are down', () => {
     const world = started({ lease });
     const master = world.server(5);
     for (const n of [6, 7]) world.killServer(n);
@@ -173,7 +177,7 @@ describe('a master that crashes and is back from its snapshot immediately', () =
     expect(writableServers(world)).to.deep.equal([world.server(6).id]);
   });
 
-  it('can still be replaced by replicas that were away, if it then ends permanently', () => {
+  it('can still be replaced by replicas that were down, if it then fails permanently', () => {
     const world = started({ lease });
     world.write(world.server(5), UNSAVED);
     world.run(2000);
@@ -186,7 +190,7 @@ describe('a master that crashes and is back from its snapshot immediately', () =
     world.runUntil('a successor', () => world.server(6).isWritable, 3000);
   });
 
-  it('has its new position remembered, also if the snapshot is older than its promotion', () => {
+  it('has its new position remembered, even if the snapshot predates its promotion', () => {
     const world = started({ lease });
     world.write(world.server(5), UNSAVED);
     world.run(1000);
@@ -210,7 +214,7 @@ function restart(world: World, server: ModelServer, downMs = 0): void {
   server.restart();
 }
 
-/** The replica gets nothing from the first master any more, as while Redis delays a full copy. */
+/** The replica receives nothing more from the first master, as when Redis delays a full sync. */
 function holdBackCopy(replica: ModelServer): void {
   const replicate = replica.replicate.bind(replica);
   replica.replicate = (upstream) => replicate(upstream?.n === 5 ? null : upstream);
