@@ -34,7 +34,7 @@ export interface CopyContext extends ReplicationSocketOptions {
 const PROGRESS_INTERVAL_MS = 1000;
 
 /**
- * Copies over the replication protocol (docs/internals/adr/0017-lost-histories.md): only the stream after the fork if
+ * Copies over the replication protocol (docs/internals/adr/0017-diverged-writes.md): only the stream after the fork if
  * the backlog still has it, otherwise the whole dataset. Throws errors from the output files.
  */
 export async function copyDivergedWrites(context: CopyContext): Promise<CopyResult> {
