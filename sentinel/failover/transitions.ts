@@ -163,7 +163,7 @@ export const TRANSITIONS: readonly Transition[] = [
   row('demoting', 'failed', ['reverting'], { why: 'the old master could not be demoted', act: rollBack }),
   row('promoting', 'done', ['committing'], { why: 'the successor reports that it is the master', act: onPromoted }),
   row('promoting', 'failed', ['promoting', 'committing', 'recording', 'reverting', 'idle'], {
-    why: 'the promotion is retried, or the next replica is promoted; or the server is master already, and only answered late',
+    why: 'the promotion is retried, or the next replica is promoted; or the promotion timed out but succeeded',
     act: onPromotionFailed,
   }),
   row('promoting', 'timeout', ['reverting'], {

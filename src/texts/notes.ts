@@ -7,7 +7,7 @@ import { orderCommand, acceptLossText, forceText, replicasText } from './exclusi
 import { muteText, voterCountText } from './voting-text.js';
 import { writeStopText } from './status-text.js';
 import { isoTime, zonedTime } from '../platform/values/times.js';
-import { durationText } from '../platform/values/measure-text.js';
+import { countText, durationText } from '../platform/values/measure-text.js';
 
 type NoteOf<K extends Note['kind']> = Extract<Note, { readonly kind: K }>;
 
@@ -72,7 +72,7 @@ function addText(monitor: MonitorId): string {
 function quorumAdvice(start: FirstStart | null): string {
   if (start === null) return 'No failover is possible until enough monitors are running and connected.';
   const { othersNeeded, isAlone, monitor } = start;
-  const others = `${othersNeeded} other${othersNeeded === 1 ? '' : 's'}`;
+  const others = countText(othersNeeded, 'other');
   const text = `A new monitor votes only after contacting ${others}: start the missing monitors.`;
   // A new host is a member in its own configuration file, but no member talks to it until it has been added.
   return isAlone ? `${text} If they already form a group, this monitor is not a member yet. ${addText(monitor)}` : text;

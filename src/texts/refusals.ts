@@ -3,7 +3,7 @@
 import type { ActionRefusal, Change, Outcome, ServerOutlook, AbortCause } from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { ErrorCode } from '../platform/errors.js';
-import { durationText } from '../platform/values/measure-text.js';
+import { countText, durationText } from '../platform/values/measure-text.js';
 import { acceptLossText, forceText, replicasText, unfitText, orderCommand } from './exclusion-text.js';
 import { pauseText } from './maintenance-text.js';
 import { muteText, refusedVotesText, voterCountText } from './voting-text.js';
@@ -257,9 +257,8 @@ function switchedText({ master, former, followers }: OutcomeOf<'masterSwitched'>
 }
 
 function membersText({ servers, voters }: OutcomeOf<'membersSet'>): string {
-  const count = `${servers.length} server${servers.length === 1 ? '' : 's'}`;
   const warning = evenText(voters.length);
-  return `The group has ${count} (${servers.join(', ')}) and ${voters.length} voters now.${warning === null ? '' : ` ${warning}`} ${FILES}`;
+  return `The group now has ${countText(servers.length, 'server')} (${servers.join(', ')}) and ${countText(voters.length, 'voter')}.${warning === null ? '' : ` ${warning}`} ${FILES}`;
 }
 
 /** The warning about an even number of voters; null for an odd number. */

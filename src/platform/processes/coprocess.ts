@@ -160,7 +160,7 @@ export type CoprocessPool = (name: ProgramName) => LineCoprocess;
 export function createCoprocessPool({ timers, log }: { readonly timers: Timers; readonly log: Log }): CoprocessPool {
   const opened = new Map<ProgramName, LineCoprocess>();
   return (name) => {
-    const onEnd = (reason: string): void => log.warn({ program: name, reason }, 'a privileged program ended');
+    const onEnd = (reason: string): void => log.warn({ program: name, reason }, 'privileged program exited');
     const program = opened.get(name) ?? openLineCoprocess({ launcher: launcherFor(name), timers, onEnd });
     opened.set(name, program);
     return program;

@@ -1,4 +1,4 @@
-// Human-readable sizes and durations. Values are rounded up, so that one above a limit never appears to be within it.
+// Human-readable counts, sizes and durations. Values are rounded up, so that one above a limit never appears to be within it.
 
 /** For example `800 B` or `3.2 MB`. */
 export function sizeText(bytes: number): string {
@@ -9,6 +9,11 @@ export function sizeText(bytes: number): string {
 /** For example `250 ms` or `6.3 s`. */
 export function durationText(ms: number): string {
   return ms < 1000 ? `${Math.ceil(ms)} ms` : `${shortened(ms / 1000)} s`;
+}
+
+/** For example `1 voter` or `3 voters`. */
+export function countText(count: number, one: string, many = `${one}s`): string {
+  return count === 1 ? `1 ${one}` : `${count} ${many}`;
 }
 
 const SIZES: readonly (readonly [unit: string, factor: number])[] = [

@@ -6,6 +6,7 @@ import type { MonitorConfig } from '../../../config/config.js';
 import { readDrift } from '../../../config/drift.js';
 import { readConfig } from '../../../config/read.js';
 import { AppError, EXIT, errorCode } from '../../../platform/errors.js';
+import { countText } from '../../../platform/values/measure-text.js';
 import type { Io } from '../../terminal/io.js';
 import { printable } from '../../../platform/values/printable.js';
 import { readFileSync } from 'node:fs';
@@ -76,10 +77,6 @@ async function printHostCheck(io: Io, config: MonitorConfig, file: string): Prom
     io.stdout.write(`this host is ready for ${countText(check.addresses, 'virtual address', 'virtual addresses')}\n`);
   }
   return EXIT.ok;
-}
-
-function countText(count: number, one: string, many = `${one}s`): string {
-  return count === 1 ? `1 ${one}` : `${count} ${many}`;
 }
 
 interface HostCheck {
