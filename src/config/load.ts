@@ -70,10 +70,12 @@ function inOrder(issues: readonly Issue[], source: Source): Problem[] {
   return problems.sort((a, b) => a.line - b.line || a.column - b.column);
 }
 
+export const NOT_STARTED_HINT = 'Nothing was started. Fix the file and try again.';
+
 function configError(file: string, problems: readonly Problem[], cause: unknown = null): AppError {
   const lines = problems.map(({ line, column, text }) => `${file}:${line}:${column}  ${text}`);
   return new AppError('E_CONFIG', lines.join('\n'), {
-    hint: 'Nothing was started. Fix the file and try again.',
+    hint: NOT_STARTED_HINT,
     cause,
   });
 }

@@ -104,12 +104,16 @@ const eventName: Kind<string> = {
     const value = names.find((name) => name === input);
     if (value !== undefined) return { value };
     const [renamed] = eventNames(({ formerName }) => formerName !== undefined && formerName === input);
-    return {
-      problem: 'is not an event',
-      hint: renamed === undefined ? 'see docs/reference/events.md' : `it was renamed to ${renamed}`,
-    };
+    const hint = renamed === undefined ? REMOVED_EVENTS.get(input) : `it was renamed to ${renamed}`;
+    return { problem: 'is not an event', hint: hint ?? 'see docs/reference/events.md' };
   },
 };
+
+const REMOVED_EVENTS = new Map<unknown, string>([
+  ['group-reset', 'it was removed with discovery; use member-removed'],
+  ['monitor-found', 'it was removed with discovery; use member-added'],
+  ['replica-found', 'it was removed with discovery; use member-added'],
+]);
 
 const events = optionalList(
   eventName,

@@ -1,5 +1,6 @@
 // Reads the settings of a sentinel.conf that have a counterpart in quorate.yaml, and reports those that have none.
 
+import { isUtf8 } from 'node:buffer';
 import { monitorId, serverId, type MonitorId, type ServerId } from '../../../sentinel/index.js';
 import { splitWords } from '../../net/resp-codec/words.js';
 import { RESP_PORT, canonicalHost, joinAddress } from '../../platform/endpoint/host-port.js';
@@ -55,7 +56,7 @@ export async function readSentinelConf(file: string, host: SentinelConfHost): Pr
   const rank = ({ name }: Directive) => (name === 'sentinel monitor' ? 0 : 1);
   for (const { location, name, args } of readDirectives(file, host).toSorted((a, b) => rank(a) - rank(b))) {
     try {
-      await apply(conf, { name, args: args ?? omit('unbalanced quotes') }, host);
+      await apply(conf, { name, args: args ?? omit('unbalanced quotes, or text that is not UTF-8') }, host);
     } catch (error) {
       if (!(error instanceof Omission)) throw error;
       conf.omitted.push(`${name} (${location}): ${error.message}`);
@@ -68,7 +69,7 @@ interface Directive {
   readonly location: string;
   /** In lower case, such as `port` or `sentinel monitor`. */
   readonly name: string;
-  /** Null if the line cannot be split into words. */
+  /** Null if the line cannot be split into words, or a word is not UTF-8. */
   readonly args: readonly string[] | null;
 }
 
@@ -84,11 +85,17 @@ function readDirectives(file: string, host: SentinelConfHost, parents: readonly 
     const head = /^\s*(sentinel\s+)?([^#\s]\S*)(.*)/is.exec(line);
     if (head === null) return [];
     const name = `${head[1] === undefined ? '' : 'sentinel '}${head[2]}`.toLowerCase();
-    const args = splitWords(head[3] ?? '');
+    const args = readWords(head[3] ?? '');
     const included = name === 'include' ? args?.[0] : undefined;
     if (included !== undefined && !/[*?[]/.test(included)) return readDirectives(included, host, [...parents, file]);
     return [{ location: `line ${index + 1}${parents.length === 0 ? '' : ` of ${file}`}`, name, args }];
   });
+}
+
+/** Sentinel rewrites each byte of a non-ASCII character as an escape, so words are split as bytes and then decoded. */
+function readWords(text: string): readonly string[] | null {
+  const words = splitWords(Buffer.from(text).toString('latin1'))?.map((word) => Buffer.from(word, 'latin1'));
+  return words?.every((word) => isUtf8(word)) === true ? words.map(String) : null;
 }
 
 async function apply(conf: SentinelConf, { name, args }: Setting, host: SentinelConfHost): Promise<void> {

@@ -134,6 +134,11 @@ describe('loadConfig', () => {
       '10:14  notifications.webhook.events[0]: is not an event (found "server-opened"); it was renamed to server-unfenced',
     ],
     [
+      'a removed event',
+      `${MINIMAL}notifications:\n  webhook:\n    url: https://example.org/\n    events: [replica-found]\n`,
+      '10:14  notifications.webhook.events[0]: is not an event (found "replica-found"); it was removed with discovery; use member-added',
+    ],
+    [
       'a misspelled key',
       groupWith('down_afer: 5s'),
       '7:5  groups[0]: unknown key "down_afer"; did you mean "down_after"?',

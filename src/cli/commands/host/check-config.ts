@@ -4,6 +4,7 @@ import { hostname } from 'node:os';
 import { hasExpired } from '../../../config/checks/certificate-checks.js';
 import type { MonitorConfig } from '../../../config/config.js';
 import { readDrift } from '../../../config/drift.js';
+import { NOT_STARTED_HINT } from '../../../config/load.js';
 import { readConfig } from '../../../config/read.js';
 import { AppError, EXIT, errorCode } from '../../../platform/errors.js';
 import { countText } from '../../../platform/values/measure-text.js';
@@ -39,7 +40,7 @@ async function printFindings(io: Io, config: MonitorConfig, file: string, option
   return EXIT.degraded;
 }
 
-/** Replaces the error's hint, which refers to starting the daemon. */
+/** Replaces hints that refer to starting the daemon. */
 function readGiven(file: string): MonitorConfig {
   try {
     return readConfig(file, { hostName: hostname() });
@@ -49,13 +50,14 @@ function readGiven(file: string): MonitorConfig {
   }
 }
 
-function hintFor({ code, cause }: AppError): string {
+function hintFor({ code, cause, hint }: AppError): string {
   const isForbidden = errorCode(cause) === 'EACCES';
   if (code === 'E_CONFIG_FILE') {
     return isForbidden
       ? 'Run this command as root.'
       : 'Specify the file, for example: ts check config /etc/quorate/quorate.yaml';
   }
+  if (hint !== NOT_STARTED_HINT) return hint;
   return isForbidden
     ? 'Run this command as root: the configuration refers to a file that you cannot read. Fix any other errors.'
     : 'Fix these errors.';

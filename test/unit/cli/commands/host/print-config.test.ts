@@ -48,6 +48,22 @@ describe('ts print config', () => {
     return { exitCode, said: `${stdout}${stderr}`.replaceAll(`${dir}/`, '') };
   };
 
+  for (const written of ['sésame', String.raw`"s\xc3\xa9same"`]) {
+    it(`preserves the password ${written}`, async () => {
+      const { stdout } = await print(SENTINEL_CONF.replace(/"for-clients"|for-servers/g, written));
+      expect(stdout.match(/(?<= password: ).*/g)).to.deep.equal(['sésame', 'sésame']);
+    });
+  }
+
+  it('reports a password that is not UTF-8, instead of changing it', async () => {
+    const { stdout } = await print(SENTINEL_CONF.replace('for-clients', String.raw`s\xe9same`));
+    expect(stdout).to.match(/Not converted: requirepass \(line 5\): .*not UTF-8/);
+  });
+
+  it('is what ts check config suggests for a sentinel.conf', async () => {
+    expect((await check(SENTINEL_CONF)).said).to.include('Convert it: ts print config quorate.yaml');
+  });
+
   it('converts all settings that it can, and lists the others', async () => {
     const { exitCode, stdout, stderr } = await print(SENTINEL_CONF);
     expect([exitCode, stderr]).to.deep.equal([0, '']);
@@ -112,7 +128,11 @@ groups:
     ['an invalid number', 'port 99999', /port \(line 22\): a number is missing or out of range/],
     ['an unknown directive', 'constructor 1', /constructor \(line 22\): Quorate has no equivalent/],
     ['an unknown group', 'sentinel auth-pass other x', /auth-pass \(line 22\): no `sentinel monitor` line/],
-    ['unbalanced quotes', 'requirepass "open', /requirepass \(line 22\): unbalanced quotes\n/],
+    [
+      'unbalanced quotes',
+      'requirepass "open',
+      /requirepass \(line 22\): unbalanced quotes, or text that is not UTF-8\n/,
+    ],
     ['an ACL user', 'user bob on >x +@all', /user \(line 22\): any client may read/],
     ['a client-reconfig-script', 'sentinel client-reconfig-script telemetry /x', /with the event master-changed/],
     ['an include with a pattern', 'include /x/*.conf', /patterns are not expanded/],
