@@ -254,7 +254,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     detailGauge(
       'quorate_server_retained_wal_bytes',
       "PostgreSQL: WAL retained by the server's replication slots.",
-      'kept_wal_bytes',
+      'retained_wal_bytes',
     ),
     serverGauge(
       'quorate_server_sync_lost',

@@ -28,14 +28,14 @@ const RECOVERY_TARGET_IN_FORCE = `case ${Object.entries(NO_RECOVERY_TARGET)
 export const AGENT_NAME = 'quorate-postgres';
 
 /**
- * State that only the agent knows. `open`, `opening` and `closed` stand for unfenced, unfencing and fenced. Flags must
+ * State that only the agent knows. `as-found`: no monitor has unfenced the server yet. Flags must
  * be short: PostgreSQL truncates `application_name` to 63 bytes.
  */
 export type AgentFlag =
-  | 'open'
-  | 'opening'
-  | 'closed'
-  | 'never-opened'
+  | 'unfenced'
+  | 'unfencing'
+  | 'fenced'
+  | 'as-found'
   | 'disk-full'
   | 'replayed'
   | 'unfit'

@@ -124,7 +124,7 @@ export class Prober {
     const { server, acknowledgements, waitsWhenAlone, timers } = this.#options;
     const facts = await link.reader.facts();
     if (facts.version < OLDEST_VERSION) return faulty('too-old', 'it is older than PostgreSQL 13');
-    if (hasAgentFlag(facts, 'opening')) return { kind: 'loading' };
+    if (hasAgentFlag(facts, 'unfencing')) return { kind: 'loading' };
     if (link.location === null && !hasReplayedLocalWal(facts)) {
       // A master that makes no progress must eventually count as down.
       const concern = followedBy(facts) === null ? null : replayConcern(server, facts);

@@ -45,7 +45,7 @@ export function reportOf(reading: Reading): ServerReport {
   const isSync = reading.acknowledgements > 0 && !facts.is_standby && shortage === null;
   const isLinked = isStreaming(facts);
   const replicas = facts.standbys.filter(({ name }) => readAddress(name) !== null);
-  const isFenced = facts.is_standby || hasFlag('closed') ? true : hasFlag('open') ? false : null;
+  const isFenced = facts.is_standby || hasFlag('fenced') ? true : hasFlag('unfenced') ? false : null;
   const detached = isDetached(facts) ? ({ isDetached: true } as const) : {};
   return {
     ...healthyReport(facts.started, master),
@@ -58,7 +58,7 @@ export function reportOf(reading: Reading): ServerReport {
     upstream: master && { master, isLinked, downMs: isLinked ? 0 : downMs, isSyncing: false, ...detached },
     replicas: master === null ? replicas.map(({ name }) => serverId(name)) : [],
     details: detailsOf(reading),
-    ...(hasFlag('never-opened') ? { isNeverUnfenced: true } : {}),
+    ...(hasFlag('as-found') ? { isNeverUnfenced: true } : {}),
     ...(isSync && reading.waitsWhenAlone ? { isSyncAssured: true } : {}),
     ...(reading.acknowledgements > 0 && !facts.is_standby ? { acknowledgers: acknowledgersOf(facts) } : {}),
     ...failoverFactsOf(reading),
@@ -104,7 +104,7 @@ function detailsOf({ facts, location }: Reading): Details {
     timeline: location.ancestry[0].number,
     ...ofRole,
     slots: slots.join(', ') || '-',
-    kept_wal_bytes: Math.max(0, ...facts.slots.map(({ restart }) => retainedBy(restart))),
+    retained_wal_bytes: Math.max(0, ...facts.slots.map(({ restart }) => retainedBy(restart))),
   };
 }
 

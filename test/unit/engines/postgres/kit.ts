@@ -48,7 +48,7 @@ export function factsOf(change: Partial<Facts> = {}): Facts {
     has_apply_delay: false,
     sender: null,
   };
-  const primary = { is_standby: false, sync_names: '', agent: 'quorate-postgres open', standbys: [], slots: [] };
+  const primary = { is_standby: false, sync_names: '', agent: 'quorate-postgres unfenced', standbys: [], slots: [] };
   return { version: 150_018, started: '17.5', wal_end: null, ...ofStandby, ...primary, ...change };
 }
 

@@ -25,11 +25,11 @@ describe('the report of a PostgreSQL server', () => {
 
   for (const [what, facts, expected] of [
     ['an unfenced primary', {}, { role: 'master', isFenced: false, refusal: null }],
-    ['a fenced primary', { agent: 'quorate-postgres closed' }, { role: 'master', isFenced: true }],
+    ['a fenced primary', { agent: 'quorate-postgres fenced' }, { role: 'master', isFenced: true }],
     ['a primary without an agent', { agent: null }, { role: 'master', isFenced: null }],
-    ['a primary that is being unfenced', { agent: 'quorate-postgres opening' }, { isFenced: null }],
-    ['a first primary', { agent: 'quorate-postgres open never-opened' }, { isNeverUnfenced: true }],
-    ['a full disk', { agent: 'quorate-postgres open disk-full' }, { refusal: 'cannot-save' }],
+    ['a primary that is being unfenced', { agent: 'quorate-postgres unfencing' }, { isFenced: null }],
+    ['a first primary', { agent: 'quorate-postgres unfenced as-found' }, { isNeverUnfenced: true }],
+    ['a full disk', { agent: 'quorate-postgres unfenced disk-full' }, { refusal: 'cannot-save' }],
     ['a standby without an upstream', { is_standby: true }, { role: 'master', isFenced: true, upstream: null }],
     ['a primary that names a former master', { conninfo: FOLLOWING.conninfo }, { role: 'master' }],
     ['a standby', FOLLOWING, { role: 'replica', isFenced: null }],
@@ -77,7 +77,7 @@ describe('the report of a PostgreSQL server', () => {
   it('shows how much WAL the slots retain', () => {
     const slot = { name: 'a', type: 'physical', active: false, restart: '0/F00', status: 'reserved' };
     const { details } = report({ slots: [slot, { ...slot, name: 'b', restart: null, status: 'lost' }] });
-    expect(details?.['kept_wal_bytes']).to.equal(256);
+    expect(details?.['retained_wal_bytes']).to.equal(256);
     expect(details?.['slots']).to.match(/^a \(idle, retains 256.*b \(lost/);
   });
 

@@ -124,7 +124,7 @@ export class Reconciler {
       log.info({ role: site.login.user }, 'role prepared');
     }
     const pending = await this.#writeSettings(facts);
-    const isNew = writes.flags().includes('never-opened');
+    const isNew = writes.flags().includes('as-found');
     // A master with a recovery target cannot be unfenced.
     const mayRestart =
       (facts.recovery_target !== null && followedBy(facts) === null) ||

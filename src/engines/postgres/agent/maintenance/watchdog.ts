@@ -151,11 +151,7 @@ export class Watchdog {
     const min = minStandbys ?? Math.floor(servers.length / 2);
     if (!this.isMonitorSilent() || nowMs - this.standbys.lastEnoughAtMs(servers, min) < STANDBY_SILENCE_MS) return;
     if (this.facts !== null && !writes.isPrimary(this.facts)) return;
-    if (
-      writes.fencedMs() !== null ||
-      writes.flags().includes('never-opened') ||
-      postmaster.running()?.status !== 'ready'
-    )
+    if (writes.fencedMs() !== null || writes.flags().includes('as-found') || postmaster.running()?.status !== 'ready')
       return;
     const work = writes.fence().then(
       () => true,

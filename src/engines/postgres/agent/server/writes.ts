@@ -92,11 +92,11 @@ export class Writes {
   /** A hold is not reported as a fence, because the monitors would unfence the server. */
   flags(): readonly AgentFlag[] {
     const { hbaFence, site } = this.#options;
-    if (this.fencedMs() !== null) return ['closed'];
+    if (this.fencedMs() !== null) return ['fenced'];
     if (this.#unfencesInProgress > 0 && site.timers.nowMs() - (this.#unfencingSinceMs ?? 0) > SLOW_UNFENCE_MS)
-      return ['opening'];
+      return ['unfencing'];
     if (hbaFence.isEnabled && this.#cancelHold === null) return [];
-    return existsSync(asFoundMarker(site)) ? ['open', 'never-opened'] : ['open'];
+    return existsSync(asFoundMarker(site)) ? ['unfenced', 'as-found'] : ['unfenced'];
   }
 
   /** Resolves when writes can no longer be acknowledged. */
