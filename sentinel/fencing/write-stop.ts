@@ -72,12 +72,12 @@ export function localUnfenceDenial({ guard: { obstacle } }: State): string | nul
 /** The master's own count of replicas; if that is unknown, the replicas that respond and report a link to it. */
 function shortageOf(state: State, master: ServerId): Shortage {
   const reported = healthOf(state, master).report?.shortage ?? null;
-  const strangers = unmanagedReplicasOf(state).length;
+  const unmanaged = unmanagedReplicasOf(state).length;
   if (reported !== null)
     return {
       ...reported,
-      linked: Math.max(0, reported.linked - strangers),
-      needed: Math.max(1, reported.needed - strangers),
+      linked: Math.max(0, reported.linked - unmanaged),
+      needed: Math.max(1, reported.needed - unmanaged),
     };
   // The master reported too few replicas, but the replicas' reports may be newer.
   const needed = minReplicas(state);

@@ -58,7 +58,7 @@ export const serverDocumentSchema = documentSchema(() => ({
   /** Identifies the server process; changes on restart. */
   instance: stringOrNull,
   /**
-   * PostgreSQL only: `version`, `timeline`, `slots` and `kept_wal_bytes`; on a primary also `flushed`, `synchronous`
+   * PostgreSQL only: `version`, `timeline`, `slots` and `retained_wal_bytes`; on a primary also `flushed`, `synchronous`
    * and `standbys`; on a standby `received`, `replayed` and `lag_seconds`. See [`ts show
    * server`](ts.md#ts-show-server).
    */

@@ -20,12 +20,12 @@ export interface ProgramOptions {
 /** The parser throws AppError E_USAGE for an invalid command line. */
 export function createProgram({ io, argv, version, onDone }: ProgramOptions): CommandUnknownOpts {
   const name = io.programName ?? 'ts';
-  const program = new Command(name)
+  const program: CommandUnknownOpts = new Command(name)
     .version(version, '--version', 'print the version')
     .addOption(globalOption('--monitor <host[:port]>').argParser(collect))
     .addOption(globalOption('--config <file>'))
     .addOption(globalOption('--color <when>').argParser(readColorChoice))
-    .configureHelp({ formatHelp: () => renderHelp(name) })
+    .configureHelp({ formatHelp: (): string => unlessRemoved(program, renderHelp(name)) })
     .configureOutput({
       writeOut: (text) => io.stdout.write(text),
       writeErr: (text) => io.stderr.write(text),
@@ -45,6 +45,13 @@ export function createProgram({ io, argv, version, onDone }: ProgramOptions): Co
   }
   addHelpCommand(program);
   return program;
+}
+
+/** Commander answers `--help` after an unknown command with the help of its parent. */
+function unlessRemoved(program: CommandUnknownOpts, help: string): string {
+  const error = removalError(program.name(), program.args);
+  if (error !== null) throw error;
+  return help;
 }
 
 function globalOption<Flags extends keyof typeof GLOBAL_OPTIONS>(flags: Flags): Option<Flags> {
@@ -85,7 +92,9 @@ function addCommand(program: CommandUnknownOpts, definition: Definition): Comman
 function familyOf(program: CommandUnknownOpts, name: string): CommandUnknownOpts {
   const known = program.commands.find((command) => command.name() === name);
   if (known !== undefined) return known;
-  const family = program.command(name).configureHelp({ formatHelp: () => renderFamilyHelp(program.name(), name) });
+  const family = program
+    .command(name)
+    .configureHelp({ formatHelp: () => unlessRemoved(program, renderFamilyHelp(program.name(), name)) });
   throwUsageErrors(program, family, `See ${program.name()} help ${name}.`);
   return family;
 }

@@ -4,7 +4,7 @@ import type { ActionRefusal, Change, Outcome, ServerOutlook, AbortCause } from '
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { ErrorCode } from '../platform/errors.js';
 import { countText, durationText } from '../platform/values/measure-text.js';
-import { acceptLossText, forceText, replicasText, unfitText, orderCommand } from './exclusion-text.js';
+import { acceptLossText, forceText, replicasText, unfitText } from './exclusion-text.js';
 import { pauseText } from './maintenance-text.js';
 import { muteText, refusedVotesText, voterCountText } from './voting-text.js';
 
@@ -288,8 +288,7 @@ function writesText({ servers }: OutcomeOf<'writesWouldEnd'>): string {
 }
 
 function masterText({ master, others }: OutcomeOf<'memberIsMaster'>): string {
-  const advice =
-    others.length === 0 ? 'it is the only server' : `switch over first: ${orderCommand([...others, master])}`;
+  const advice = others.length === 0 ? 'it is the only server' : 'switch over first: ts switchover';
   return `${splitAddress(master).host} is the master; ${advice}. Nothing was changed`;
 }
 

@@ -31,7 +31,11 @@ type Body = z.output<typeof bodySchema>;
 type Write = (body: Body, request: string, localHost: string) => string | undefined;
 
 const DESCRIPTIONS: readonly (readonly [path: RegExp, write: Write])[] = [
-  [/\/order$/, ({ order }) => (order === undefined ? 'a new server order' : `the order ${order.join(', ')}`)],
+  [
+    /\/order$/,
+    ({ order }) =>
+      order === undefined ? 'a new server order' : `${order[0]} as master, in the order ${order.join(', ')}`,
+  ],
   [/\/failover$|^SENTINEL FAILOVER$/, failoverText],
   [/\/pause$/, (body) => `a pause of automatic failovers for ${body.for ?? '?'} (${body.reason ?? '?'})`],
   [/\/members\/reset$/, () => 'a cluster reset, removing the lost hosts'],

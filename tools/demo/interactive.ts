@@ -102,17 +102,12 @@ export function suggestions({
   group: string;
 }): string {
   const { address } = hosts[0] ?? master;
-  const others = hosts.filter((host) => host !== master);
-  const nextOrder = [...others.slice(0, 1), master, ...others.slice(1)].map((host) => host.address);
   const examples = [
     [`kill -9 ${master.server.pid()}`, `kill the master, ${master.address}`],
     [`bin/ts watch --monitor ${address}`, 'watch the table change; every monitor shows the same one'],
     [`bin/ts why --monitor ${address}`, 'explain the last failover, and what would happen in the next'],
     [`bin/ts history --monitor ${address}`, 'list recent events'],
-    [
-      `bin/ts add server ${nextOrder.join(' ')} --monitor ${address}`,
-      `reorder the servers, which switches over to ${nextOrder[0]}`,
-    ],
+    [`bin/ts switchover --monitor ${address}`, 'move the master to the best replica, without losing a write'],
     ...engine.examples({ addresses: hosts.map((host) => host.address), master: master.address, group }),
   ] as const;
   const lines = examples.flatMap(([command, meaning]) => [`  # ${meaning}`, `  ${command}`]);

@@ -9,6 +9,8 @@ import { isOwnAddress, ownInterfaces } from '../../platform/endpoint/own-address
 import { parseMonitorAddress } from './monitor-address.js';
 
 export interface HostConfig {
+  /** Null if the file names no monitor on this host. */
+  readonly local: Address | null;
   /** The local monitor first, then its peers. */
   readonly monitors: readonly Address[];
   readonly secretFile: string | null;
@@ -84,10 +86,12 @@ function hostConfig(document: unknown, directory: string): HostConfig {
   const port = Number(monitor.get('http_port') ?? HTTP_PORT);
   const peers = monitor.get('peers');
   const listed: readonly unknown[] = Array.isArray(peers) ? peers : [];
-  const addresses = [...new Set([monitor.get('address'), ...listed])];
+  const address = monitor.get('address');
+  const addresses = [...new Set([address, ...listed])];
   const inDirectory = (file: unknown) => (typeof file === 'string' ? resolve(directory, file) : null);
   const tls = monitor.get('tls');
   return {
+    local: typeof address === 'string' ? withHttpPort(address, port) : null,
     monitors: addresses.filter((item) => typeof item === 'string').map((item) => withHttpPort(item, port)),
     secretFile: inDirectory(monitor.get('secret_file')),
     tls: tls === undefined ? null : { caFile: inDirectory(asMap(tls).get('ca_file')) },

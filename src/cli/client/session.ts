@@ -65,6 +65,17 @@ export async function listMonitors(io: Io, options: CommonOptions): Promise<read
   return monitors.map(({ host, port }) => joinAddress(host, port));
 }
 
+/**
+ * The monitor on this host in `--monitor` syntax, unless that option names another. QUORATE_MONITOR and the peers are
+ * ignored, because they list other hosts.
+ */
+export async function findLocalMonitor(io: Io, options: CommonOptions): Promise<string> {
+  const { host, port } = (await readNamedConfig(io, options))?.local ?? LOCALHOST;
+  return options.monitor?.[0] ?? joinAddress(host, port);
+}
+
+const LOCALHOST: Address = { host: '127.0.0.1', port: HTTP_PORT };
+
 /** Reads the credentials from `--config` or the local configuration. */
 export async function findOperator(io: Io, options: CommonOptions): Promise<Operator> {
   return readOperator(io, await readNamedConfig(io, options));
@@ -92,5 +103,5 @@ function findMonitors(io: Io, options: CommonOptions, config: HostConfig | null)
   const named = options.monitor ?? inEnvironment.filter((item) => item !== '');
   if (named.length > 0) return named.map((item) => parseMonitorAddress(item));
   if (config !== null && config.monitors.length > 0) return config.monitors;
-  return [{ host: '127.0.0.1', port: HTTP_PORT }];
+  return [LOCALHOST];
 }

@@ -194,12 +194,19 @@ async function fetchFromMember(io: Io, options: GroupOptions): Promise<GroupDocu
 
 /** Puts the server first and preserves the order of the others. */
 async function switchTo(io: Io, address: string, options: ChangeOptions): Promise<number> {
-  const order = await withMonitor(io, options, async (client) => {
-    const groups = await fetchGroups(client, await resolveGroup(client, options.group));
-    const { group, server } = findServer(groups, address);
-    return [server.server, ...group.order.filter((name) => name !== server.server)];
+  const { group, server } = await withMonitor(io, options, async (client) =>
+    findServer(await fetchGroups(client, await resolveGroup(client, options.group)), address),
+  );
+  const order = [server.server, ...group.order.filter((name) => name !== server.server)];
+  return setOrder(io, order, options).catch((cause: unknown) => {
+    const isMasterDown = group.servers.some(({ role, status }) => role === 'master' && status.kind === 'down');
+    if (!(cause instanceof AppError) || !isMasterDown || !['E_BUSY', 'E_NO_MASTER'].includes(cause.code)) throw cause;
+    const failover = options.group === undefined ? 'ts failover' : `ts failover --group ${group.group}`;
+    throw new AppError(cause.code, cause.message, {
+      hint: `To promote the best replica: ${failover}\nTo promote ${address} regardless of its data: ${failover} ${address} --force`,
+      cause,
+    });
   });
-  return setOrder(io, order, options);
 }
 
 function readBytes(text: string): number {

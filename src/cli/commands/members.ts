@@ -133,12 +133,10 @@ interface Step {
   readonly untilMs: number;
 }
 
-function refuseMaster({ servers }: GroupDocument, host: string): void {
-  const master = servers.find((server) => server.host === host && server.role === 'master');
-  if (master === undefined) return;
-  const others = servers.filter((server) => server !== master).map(({ server }) => server);
+function refuseMaster({ group, servers }: GroupDocument, host: string): void {
+  if (!servers.some((server) => server.host === host && server.role === 'master')) return;
   throw new AppError('E_IS_MASTER', `${host} is the master; nothing was changed`, {
-    hint: `Switch over first: ts add server ${[...others, master.server].join(' ')}`,
+    hint: `Switch over first: ts switchover --group ${group}`,
   });
 }
 

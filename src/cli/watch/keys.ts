@@ -42,7 +42,7 @@ export const KEYS: readonly Key[] = [
   {
     key: 'm',
     names: ['m'],
-    label: 'move master',
+    label: 'switchover',
     help: 'promote the selected server or, if it is the master, the best replica',
     press: (state) => confirmForServer(state, (server) => moveMaster(state.snapshot.group, server)),
   },

@@ -75,7 +75,7 @@ describe('the members of a group', () => {
 
     const refused = await site.ts(2, 'remove', 'host', site.address(1));
     expect([refused.code, refused.stderr]).to.satisfy(
-      ([code, text]: [number, string]) => code === 1 && text.includes('E_IS_MASTER') && text.includes('ts add server'),
+      ([code, text]: [number, string]) => code === 1 && text.includes('E_IS_MASTER') && text.includes('ts switchover'),
     );
     const moved = await site.ts(3, 'add', 'server', ...hostsOf(3, 4, 5, 1, 2));
     expect(moved.code, moved.stderr).to.equal(0);

@@ -5,7 +5,7 @@ import { NOW_UNIX_MS, sampleSnapshot } from '../../kit/monitor/sample-snapshot.j
 const GROUP = '/api/v1/groups/telemetry';
 
 const ROWS: readonly (readonly [request: string, args: object | string, text: string])[] = [
-  [`PUT ${GROUP}/order`, { order: ['10.0.0.6', '10.0.0.5'] }, 'the order 10.0.0.6, 10.0.0.5'],
+  [`PUT ${GROUP}/order`, { order: ['10.0.0.6', '10.0.0.5'] }, '10.0.0.6 as master, in the order 10.0.0.6, 10.0.0.5'],
   [`POST ${GROUP}/failover`, {}, 'a failover'],
   [`POST ${GROUP}/failover`, { accept_loss_bytes: 6_100_000 }, 'a failover that may lose 6.1 MB of writes'],
   [`POST ${GROUP}/pause`, { for: '30m', reason: 'new disks' }, 'a pause of automatic failovers for 30m (new disks)'],

@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { previewOf } from '../../../sentinel/index.js';
 import { readTime } from '../../../src/cli/commands/wait-until.js';
@@ -5,6 +8,7 @@ import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Lab, S } from '../../kit/worlds/lab.js';
+import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { ts } from './ts-bed.js';
 
 const SWITCHOVER_TEXT = /^10\.0\.0\.6:6379 would become the master, replacing 10\.0\.0\.5:6379\. Writes would pause /;
@@ -41,6 +45,28 @@ describe('ts switchover and ts failover', () => {
     expect(unknown.stderr).to.match(/^ts: 10\.0\.0\.9 is not a known server \[E_UNKNOWN_SERVER\]/);
     expect((await ts(['failover', '10.0.0.7', '--accept-loss', '5', ...asked])).exitCode).to.equal(64);
     expect(bed.supervisor.requests).to.deep.equal([]);
+  });
+
+  it('ADDRESS explains both ways to replace a master that is down', async () => {
+    const snapshot = sampleSnapshot();
+    const down = { kind: 'down', evidence: 'refused' } as const;
+    const servers = snapshot.servers.map((each) => (each.role === 'master' ? { ...each, status: down } : each));
+    bed.supervisor.snapshots = [{ ...snapshot, servers }];
+    bed.supervisor.request = async () => ({ isDone: false, code: 'E_NO_MASTER', text: 'the master is down' });
+    const { stderr } = await ts(['failover', '10.0.0.7', '--group', 'telemetry', ...asked]);
+    expect(stderr).to.include('To promote the best replica: ts failover --group telemetry\n');
+    expect(stderr).to.include('ts failover --group telemetry 10.0.0.7 --force\n');
+  });
+
+  it('--local never takes a monitor from the environment or a peer for the local one', async () => {
+    const dir = mkdtempSync(join(tmpdir(), 'quorate-local-'));
+    const configFile = join(dir, 'quorate.yaml');
+    const env = { QUORATE_MONITOR: `127.0.0.1:${bed.server.port}` };
+    writeFileSync(configFile, `monitor: { address: 127.0.0.2, http_port: 1, peers: [127.0.0.1] }`);
+    const { exitCode, stderr } = await ts(['switchover', '--local'], { env, configFile });
+    rmSync(dir, { recursive: true });
+    expect(exitCode).to.equal(3);
+    expect(stderr).to.include('127.0.0.2:1').and.not.to.include('127.0.0.1');
   });
 
   it('--local switches over only the masters of the first monitor, and reports each refusal', async () => {

@@ -87,6 +87,8 @@ Options: ts help add server
 `,
     ],
     [['init'], 'ts: "ts init" has been removed [E_USAGE]\nUse ts rejoin instead.\n'],
+    [['init', '--help'], 'Use ts rejoin'],
+    [['show', 'events', '--help'], 'Use ts show notifications'],
     [['help', 'verify'], 'Use ts check replication'],
     [['--monitor', 'a', 'log', '--follow'], 'Use ts history --all'],
     [['test', 'events'], 'Use ts check notifications'],

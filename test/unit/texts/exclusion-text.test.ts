@@ -55,10 +55,9 @@ describe('the command that sets the order', () => {
     });
   }
 
-  it('is the same in notes and in refusals', () => {
+  it('is suggested by the note about a missing master', () => {
     const [master, other] = [serverId('[fd00::5]:6379'), serverId('[fd00::6]:6379')];
-    const refusal = answerOf({ kind: 'memberIsMaster', master, others: [other] }).text;
     const note = noteText({ kind: 'noMaster', servers: [other, master] });
-    for (const text of [refusal, note]) expect(text).to.include(': ts add server fd00::6 fd00::5.');
+    expect(note).to.include(': ts add server fd00::6 fd00::5.');
   });
 });

@@ -2,7 +2,7 @@
 
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { printable } from '../../../platform/values/printable.js';
-import { withMonitor, listMonitors, type ChangeOptions } from '../../client/session.js';
+import { withMonitor, findLocalMonitor, type ChangeOptions } from '../../client/session.js';
 import { requestFailover, previewFailover, fetchGroups } from '../../client/requests.js';
 import { checkHost } from './drain.js';
 import type { Io } from '../../terminal/io.js';
@@ -15,8 +15,8 @@ import { renderJson } from '../../terminal/json-output.js';
 export async function stepDown(io: Io, options: ChangeOptions): Promise<number> {
   const request = options.dryRun === true ? previewFailover : requestFailover;
   const progress = options.json === true ? io.stderr : io.stdout;
-  // Only the first monitor is local. Falling back to another would switch over the wrong host's masters.
-  const monitor = (await listMonitors(io, options)).slice(0, 1);
+  // Falling back to another monitor would switch over the wrong host's masters.
+  const monitor = [await findLocalMonitor(io, options)];
   return withMonitor(io, { ...options, monitor }, async (client) => {
     const host = await checkHost(client);
     const leading = host.groups.filter(({ needs_drain }) => needs_drain).map(({ group }) => group);
@@ -24,7 +24,7 @@ export async function stepDown(io: Io, options: ChangeOptions): Promise<number> 
     const all = await fetchGroups(client, options.group);
     const groups = all.filter(({ group, lease }) => leading.includes(group) && lease.is_enabled);
     if (groups.length === 0) progress.write(`No master is on the host of ${host.monitor}.\n`);
-    const moves = groups.map(async ({ group, notes }) => {
+    const switchovers = groups.map(async ({ group, notes }) => {
       try {
         const isPaused = notes.some(({ kind }) => kind === 'paused');
         const text = isPaused
@@ -38,7 +38,7 @@ export async function stepDown(io: Io, options: ChangeOptions): Promise<number> 
         return { group, done: false, text: error.message, error: error.code };
       }
     });
-    const results = await Promise.all(moves);
+    const results = await Promise.all(switchovers);
     if (options.json === true) io.stdout.write(renderJson({ groups: results }));
     return results.every(({ error }) => error === null) ? EXIT.ok : EXIT.failed;
   });

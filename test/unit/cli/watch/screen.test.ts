@@ -44,7 +44,7 @@ From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
   10.0.0.6  replica  10.0.0.5  -                   ok      50s           17 B
   10.0.0.7  replica  10.0.0.5  -                   ok      50s           17 B
 (15 empty lines)
-q quit  ? help  Enter details  m move master  p pause failovers  Tab group
+q quit  ? help  Enter details  m switchover  p pause failovers  Tab group
 `);
   });
 
@@ -61,7 +61,7 @@ From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
 
   On 10.0.0.5 eth0 is down.
 (13 empty lines)
-q quit  ? help  Enter details  m move master  p pause failovers  Tab group
+q quit  ? help  Enter details  m switchover  p pause failovers  Tab group
 `);
   });
 
@@ -78,7 +78,7 @@ From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
 
   On 10.0.0.5 eth0 is down.
 (29 empty lines)
-q quit  ? help  Enter details  m move master  p pause failovers  Tab group  g discard
+q quit  ? help  Enter details  m switchover  p pause failovers  Tab group  g discard
 `);
   });
 

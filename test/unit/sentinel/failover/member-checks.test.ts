@@ -35,7 +35,7 @@ describe('a request to change members', () => {
 
   it('suggests the command that switches the master over first', () => {
     expect(localMonitor().ask(remove(5)).passHealthy(100).answer()?.text).to.include(
-      'ts add server 10.0.0.6 10.0.0.7 10.0.0.5',
+      'switch over first: ts switchover.',
     );
   });
 
