@@ -21,7 +21,7 @@ type Command = readonly [RegExp, (session: Session, words: readonly string[]) =>
 /** Every command that a scenario may use, apart from the setup lines. */
 export const COMMANDS: readonly Command[] = [
   [/^start$/, () => undefined],
-  [/^settle$/, (session) => waitFor(session, 'everything is well', () => isHealthy(session.world))],
+  [/^settle$/, (session) => waitFor(session, 'the group is healthy', () => isHealthy(session.world))],
   [
     /^until one master$/,
     (session) =>
@@ -112,8 +112,8 @@ export const COMMANDS: readonly Command[] = [
     (session, [m, n]) => changeMembers(session, 'remove', { m: Number(m), n: Number(n) }),
   ],
   [/^voters$/, (session) => membersOf(session)],
-  [/^doom before (\w+)$/, (session, [word = '']) => void (session.crashPoint = crashBefore(word))],
-  [/^doom after election$/, (session) => void (session.crashPoint = crashAfterElection())],
+  [/^crash leader before (\w+)$/, (session, [word = '']) => void (session.crashPoint = crashBefore(word))],
+  [/^crash leader after election$/, (session) => void (session.crashPoint = crashAfterElection())],
   [/^show$/, ({ world, print }) => print(summaryOf(world))],
   [/^writable$/, ({ world, print }) => print(`writable: ${writableServers(world).join(', ') || 'none'}`)],
   [/^events$/, (session) => logOf(session).forEach((line) => session.print(line))],

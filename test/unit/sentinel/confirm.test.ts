@@ -50,7 +50,7 @@ describe('a master that lost its lease because of an election that nobody won', 
       world.feed(n, { kind: 'received', from: M(8), message });
     }
     world.runUntil('the lease is lost', () => !hasOneMaster(world), 3000);
-    world.runUntil('everything is well again', () => isHealthy(world), 3000);
+    world.runUntil('the group is healthy again', () => isHealthy(world), 3000);
     expect(world.server(5).isWritable).to.equal(true);
   });
 });

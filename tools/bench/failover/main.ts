@@ -17,8 +17,7 @@ import { FAILOVER_SCENARIOS } from './faults.js';
 import { FLOOD_SCENARIOS } from './resp-flood.js';
 import { IDLE_SCENARIOS } from './idle.js';
 import { redisSentinelKind } from '../redis-sentinel.js';
-import { tableOf, type FailedRun, type Series } from '../report.js';
-import type { Sample } from '../report.js';
+import { tableOf, type FailedRun, type Sample, type Series } from '../report.js';
 import type { BenchContext, Scenario } from './scenario.js';
 
 const USAGE = `usage: npm run bench:failover [-- OPTIONS]

@@ -55,7 +55,7 @@ describe('the removal of a host from a synchronous group', () => {
     world.server(6).lagBytes = FAR_BEHIND;
     world.run(200);
     remove(world, 7);
-    expect(() => loseMaster(world)).to.throw('lacks acknowledged commits');
+    expect(() => loseMaster(world)).to.throw('is missing acknowledged commits');
   });
 });
 

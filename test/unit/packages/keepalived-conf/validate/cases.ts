@@ -20,16 +20,16 @@ export function block(header: string, ...lines: string[]): string {
 }
 
 /** The same instance with another name and router ID. */
-export function named(name: string, id: number, ...lines: string[]): string {
+function named(name: string, id: number, ...lines: string[]): string {
   return instanceWith(...lines)
     .replace('instance V', `instance ${name}`)
     .replace(' 51', ` ${id}`);
 }
 
 /** A track file that instances can use. */
-export const TRACK_FILE = block('vrrp_track_file T', 'file /nowhere/t');
+const TRACK_FILE = block('vrrp_track_file T', 'file /nowhere/t');
 /** Two instances for a group. */
-export const PAIR = named('A', 1) + named('B', 2);
+const PAIR = named('A', 1) + named('B', 2);
 
 /** Files that `keepalived -t` accepts on a host with eth0. The validator must report no errors for them. */
 export const ACCEPTED: readonly string[] = [
