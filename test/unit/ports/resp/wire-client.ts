@@ -17,7 +17,8 @@ export interface WireClient {
   close(): void;
 }
 
-const DEADLINE_MS = 5000;
+/** Counted from the last bytes received, because the server throttles large transfers. */
+const STALL_TIMEOUT_MS = 5000;
 
 export function wireClient(port: number, localAddress = '127.0.0.1'): Promise<WireClient> {
   return new Promise((resolve, reject) => {
@@ -53,9 +54,9 @@ function wrap(socket: Socket): WireClient {
       const timer = setTimeout(() => {
         waiters.delete(check);
         reject(new Error(`waited for ${what}; received so far: ${JSON.stringify(received.slice(0, 500))}`));
-      }, DEADLINE_MS);
+      }, STALL_TIMEOUT_MS);
       const check = (): void => {
-        if (!isDone() && !isClosed) return;
+        if (!isDone() && !isClosed) return void timer.refresh();
         clearTimeout(timer);
         waiters.delete(check);
         resolve();
@@ -76,7 +77,7 @@ function wrap(socket: Socket): WireClient {
     write: (bytes) => void socket.write(bytes),
     command: (...args) => void socket.write(encodeCommand(args)),
     async take(text) {
-      await until(() => received.length >= text.length, JSON.stringify(text));
+      await until(() => received.length >= text.length, JSON.stringify(text.slice(0, 500)));
       return cut(text.length);
     },
     async rest() {
