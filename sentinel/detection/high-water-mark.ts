@@ -2,7 +2,7 @@
 
 import { isEnough, serversOf } from '../members/members.js';
 import { highWaterMarkPeriodMs } from '../members/pace.js';
-import type { ServerId } from '../model/ids.js';
+import type { MonitorId, ServerId } from '../model/ids.js';
 import { confirmedPosition, furthest, hasDiverged, lagBehind, reachIn } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { missingMs, type ServerHealth } from '../state/detector.js';
@@ -128,10 +128,14 @@ export function maybeReportLoss(state: State, server: ServerId, positions: reado
   if (bytes !== 0) emitEvent(state, { kind: 'writesLost', server, bytes });
 }
 
-/** Whether so many voters accept the master's current lineage that the rest cannot elect a leader. */
+/**
+ * Whether so many voters accept the master's current lineage that the rest cannot elect a leader. If this monitor has
+ * fenced the master, they have evidence against it too, and only their high-water marks show what they accept.
+ */
 function isAcceptedByOthers(state: State, master: ServerId, { lineage }: Position): boolean {
+  const hasAdopted = (monitor: MonitorId) => state.peers.get(monitor)?.heartbeat?.highWaterMark?.lineage === lineage;
   const accepting = viewsOf(state, master).filter(
-    ({ view }) => view.evidence === null && view.position?.lineage === lineage,
+    ({ monitor, view }) => view.position?.lineage === lineage && (view.evidence === null || hasAdopted(monitor)),
   );
   return !isEnough(state, (voter) => accepting.every(({ monitor }) => monitor !== voter));
 }

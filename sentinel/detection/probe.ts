@@ -183,6 +183,7 @@ export function evaluateServers(state: State): void {
 function onReport(state: State, health: ServerHealth, before: ServerReport | null, report: ServerReport): void {
   if (isNews(before, report)) state.isHeartbeatDue = true;
   if (before !== null && before.instance !== report.instance) onRestarted(state, health, before);
+  if (before === null && mayHaveRestartedUnseen(state, health.server, report)) health.isRestarted = true;
   if (before !== null && before.role !== report.role) {
     const isAsInGroupState = (report.role === 'master') === (state.record.groupState?.master === health.server);
     emitEvent(state, {
@@ -217,6 +218,15 @@ function onRestarted(state: State, health: ServerHealth, before: ServerReport): 
   if (!isMaster || state.record.groupState?.master !== health.server) return;
   health.isRestarted = true;
   probeAllSoon(state);
+}
+
+/**
+ * Whether the master may have restarted together with this monitor, as after a power cut. Its position alone does not
+ * show that, because the persisted high-water mark may be older than the snapshot from which it started.
+ */
+function mayHaveRestartedUnseen(state: State, server: ServerId, { role, isFenced }: ServerReport): boolean {
+  const isSameMaster = state.record.groupState?.master === server && state.tenureSinceMs === state.startedAtMs;
+  return isSameMaster && role === 'master' && isFenced === true;
 }
 
 /** Whether the report warrants an immediate heartbeat. */

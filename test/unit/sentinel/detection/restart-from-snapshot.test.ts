@@ -177,6 +177,42 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
     expect(writableServers(world)).to.deep.equal([world.server(6).id]);
   });
 
+  /** Each monitor of `unaware` has saved no high-water mark beyond the master's snapshot; the others have. */
+  function cutPower(unaware: readonly number[]): World {
+    const world = started({ lease });
+    const disks = unaware.map((n) => [world.host(n), world.host(n).disk] as const);
+    world.write(world.server(5), UNSAVED);
+    world.run(2000);
+    for (const n of [5, 6, 7]) world.kill(n);
+    for (const n of [5, 6, 7]) world.killServer(n);
+    for (const [host, disk] of disks) host.disk = disk;
+    for (const n of [6, 7]) holdBackCopy(world.server(n));
+    for (const n of [5, 6, 7]) world.server(n).startsFenced = true;
+    world.server(5).revertTo(SAVED);
+    for (const n of [5, 6, 7]) world.server(n).restart();
+    return world;
+  }
+
+  for (const unaware of [[5], [6], [7], [5, 6], [6, 7], [5, 6, 7]]) {
+    it(`is replaced after a power cut, although monitor ${unaware.join(', ')} never saved its later writes`, () => {
+      const world = cutPower(unaware);
+      for (const n of [5, 6, 7]) world.start(n);
+      world.run(5000);
+      const offsets = writableServers(world).map((id) => world.servers.get(id)?.position.offset);
+      expect(offsets).to.deep.equal([SAVED + UNSAVED]);
+    });
+  }
+
+  for (const accepting of [[6], [7], [6, 7]]) {
+    it(`does not wait for reboot_after if monitor ${accepting.join(', ')} has already accepted its data`, () => {
+      const world = cutPower([]);
+      for (const host of accepting.map((n) => world.host(n)))
+        host.disk &&= { ...host.disk, highWaterMark: world.server(5).position };
+      for (const n of [5, 6, 7]) world.start(n);
+      world.runUntil('writes', () => writableServers(world).length === 1, 6000);
+    });
+  }
+
   it('can still be replaced by replicas that were down, if it then fails permanently', () => {
     const world = started({ lease });
     world.write(world.server(5), UNSAVED);
