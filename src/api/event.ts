@@ -6,6 +6,7 @@ import type { AuditEntry } from '../net/client-limits/audit.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { printable } from '../platform/values/printable.js';
 import { isoTime } from '../platform/values/times.js';
+import { withGroup } from '../texts/advice.js';
 import { eventName, eventText, type EventRemark } from '../texts/events.js';
 import { requestText } from '../texts/request-text.js';
 import type { ReportedEvent } from './event-id.js';
@@ -48,7 +49,8 @@ export function eventDocument(
     group,
     event: eventName({ kind }),
     at: isoTime(atUnixMs),
-    text: eventText(event, reportedBy) + (remark?.text ?? ''),
+    // An event is stored, and there may be more groups by the time it is read.
+    text: withGroup(eventText(event, reportedBy) + (remark?.text ?? ''), group),
     reported_by: reportedBy,
     epoch: version?.epoch ?? 0,
     version: version?.version ?? 0,

@@ -5,6 +5,7 @@ import type { GroupSnapshot, ServerOutlook, MonitorSnapshot } from '../../sentin
 import { compareAddresses } from '../platform/endpoint/address-order.js';
 import { shownAddresses } from '../platform/endpoint/host-port.js';
 import { isoTime, toSeconds } from '../platform/values/times.js';
+import { groupToName, withGroup } from '../texts/advice.js';
 import { noteText } from '../texts/notes.js';
 import type { Labels } from '../texts/status-text.js';
 import { muteText } from '../texts/voting-text.js';
@@ -86,11 +87,13 @@ export interface GroupDocumentSource {
   readonly countsMembers?: boolean;
   /** Each server's eligibility for promotion. Needed only for the `noSuccessor` note. */
   readonly prospects?: readonly ServerOutlook[];
+  /** The group that the commands in the notes must name, if any. */
+  readonly namedGroup?: string | null;
   readonly nowUnixMs: number;
 }
 
 export function groupDocument(source: GroupDocumentSource): GroupDocument {
-  const { snapshot, engine, prospects, labels, nowUnixMs } = source;
+  const { snapshot, engine, prospects, labels, namedGroup = null, nowUnixMs } = source;
   const summary = summaryOf(source);
   const shown = shownAddresses(snapshot.servers.map(({ server }) => server));
   const shownOrNull = (server: string | null) => (server === null ? null : shown(server));
@@ -110,7 +113,7 @@ export function groupDocument(source: GroupDocumentSource): GroupDocument {
     quorum: snapshot.quorum,
     majority: snapshot.majority,
     has_quorum: snapshot.hasQuorum,
-    notes: snapshot.notes.map((note) => factDocument(note, noteText(note, prospects))),
+    notes: snapshot.notes.map((note) => factDocument(note, withGroup(noteText(note, prospects), namedGroup))),
     ...(summary === null ? {} : { summary }),
     servers: snapshot.servers
       .toSorted((a, b) => compareAddresses(a.server, b.server))
@@ -124,6 +127,10 @@ export function groupDocument(source: GroupDocumentSource): GroupDocument {
     monitors: snapshot.monitors.toSorted((a, b) => compareAddresses(a.monitor, b.monitor)).map(monitorDocument),
     responder: { monitor: snapshot.self, leadership: snapshot.leadership, leader: snapshot.leader },
   };
+}
+
+export function isWatched({ responder }: GroupDocument): boolean {
+  return responder.leadership === 'watching';
 }
 
 function summaryOf({ snapshot, countsMembers }: GroupDocumentSource): string | null {
@@ -274,7 +281,7 @@ export function groupSummary(document: GroupDocument): GroupSummary {
 }
 
 export function createGroupDocuments(options: {
-  supervisor: Pick<Supervisor, 'settings' | 'forecast'>;
+  supervisor: Pick<Supervisor, 'groupNames' | 'settings' | 'forecast'>;
   nowUnixMs: () => number;
 }): (snapshot: GroupSnapshot) => GroupDocument {
   const { supervisor, nowUnixMs } = options;
@@ -287,6 +294,7 @@ export function createGroupDocuments(options: {
       engine: supervisor.settings(snapshot.group)?.engine ?? 'unknown',
       labels: supervisor.settings(snapshot.group)?.labels,
       countsMembers: supervisor.settings(snapshot.group)?.rejoin === 'manual',
+      namedGroup: groupToName(snapshot.group, supervisor.groupNames()),
       nowUnixMs: nowUnixMs(),
     });
 }

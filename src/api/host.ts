@@ -2,6 +2,7 @@
 
 import * as z from 'zod/mini';
 import { hostOf, type GroupSnapshot, type ServerSnapshot } from '../../sentinel/index.js';
+import { groupToName, withGroup } from '../texts/advice.js';
 import { isDrained, isServing } from './group-status.js';
 import { boolean, documentSchema, orNull, string, stringOrNull, type Infer } from './schema.js';
 
@@ -43,6 +44,15 @@ const hostGroupDocumentSchema = documentSchema(() => ({
   blocker: stringOrNull,
 }));
 export type HostGroupDocument = Infer<typeof hostGroupDocumentSchema>;
+
+/** Gives each command that a blocker suggests its group. */
+export function withGroupsNamed(host: HostDocument): HostDocument {
+  const groups = host.groups.map(({ blocker, ...each }) => ({
+    ...each,
+    blocker: blocker && withGroup(blocker, groupToName(each.group, host.groups)),
+  }));
+  return { ...host, groups };
+}
 
 export function localServers({ servers, self }: GroupSnapshot): readonly ServerSnapshot[] {
   return servers.filter(({ server }) => hostOf(server) === hostOf(self));

@@ -2,6 +2,7 @@
 
 import * as z from 'zod/mini';
 import type { FailoverBudget, Forecast } from '../../sentinel/index.js';
+import { withGroup } from '../texts/advice.js';
 import { lossText, prospectText } from '../texts/forecast-text.js';
 import { factDocument, factSchemaWith } from './fact.js';
 import { timelineEntrySchema } from './history.js';
@@ -33,15 +34,20 @@ export interface WhySource extends Pick<WhyDocument, 'group' | 'monitor' | 'hist
   readonly forecast: Forecast | null;
   /** How long the last failover took; null if none is known. */
   readonly last: FailoverTimes | null;
+  /** The group that the commands in the forecast must name, if any. */
+  readonly namedGroup?: string | null;
 }
 
-export function whyDocument({ forecast, last, ...known }: WhySource): WhyDocument {
+export function whyDocument({ forecast, last, namedGroup = null, ...known }: WhySource): WhyDocument {
   const { servers, hosts, budget } = forecast ?? { servers: [], hosts: [], budget: null };
   return {
     ...known,
     elected_by: forecast === null ? 'servers' : 'monitors',
-    servers: servers.map((each) => ({ ...factDocument(each, prospectText(each)), server: each.server })),
-    hosts: hosts.map((each) => ({ ...factDocument(each, lossText(each)), host: each.host })),
+    servers: servers.map((each) => ({
+      ...factDocument(each, withGroup(prospectText(each), namedGroup)),
+      server: each.server,
+    })),
+    hosts: hosts.map((each) => ({ ...factDocument(each, withGroup(lossText(each), namedGroup)), host: each.host })),
     budget: budget === null ? [] : budgetDocuments(budget, last),
   };
 }

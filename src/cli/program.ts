@@ -2,6 +2,7 @@
 
 import { Command, Option, type CommandUnknownOpts } from '@commander-js/extra-typings';
 import { AppError } from '../platform/errors.js';
+import { errorWithGroup } from '../texts/advice.js';
 import { GLOBAL_OPTIONS, usageOf, type Definition } from './commands/definition.js';
 import { renderFamilyHelp, renderHelp } from './help.js';
 import { removalError } from './removed.js';
@@ -40,7 +41,11 @@ export function createProgram({ io, argv, version, onDone }: ProgramOptions): Co
       const options = command.opts();
       const isImmediate = options['at'] === undefined && options['dryRun'] !== true;
       if (definition.isChange === true && isImmediate) io.setInterruptMessage?.(CHANGE_INTERRUPTED);
-      onDone(await definition.run(io, { ...options, ...program.opts() }, ...command.processedArgs));
+      try {
+        onDone(await definition.run(io, { ...options, ...program.opts() }, ...command.processedArgs));
+      } catch (error) {
+        throw errorWithGroup(error, typeof options['group'] === 'string' ? options['group'] : null);
+      }
     });
   }
   addHelpCommand(program);

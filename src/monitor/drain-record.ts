@@ -50,7 +50,7 @@ export class DrainRecord {
     const { drain } = this;
     if (drain === null || drain.owner === owner || isForced) return;
     throw new AppError('E_NOT_OWNER', `the host is ${drainText(drain)}`, {
-      hint: 'Only the owner can end a drain. If the maintenance is finished, run ts undrain with --force.',
+      hint: 'Only the owner can end a drain. If the maintenance is finished, run: ts undrain HOST --force',
     });
   }
 

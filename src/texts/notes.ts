@@ -36,7 +36,7 @@ export function noteText(note: Note, prospects: readonly ServerOutlook[] = []): 
     case 'unmanagedReplicas':
       return (
         `The master ${note.master} has unmanaged replicas, which do not count towards min_healthy_replicas: ${note.replicas.join(', ')}. ` +
-        'Stop them, attach them to a replica instead, or add them with ts add host.'
+        'Stop them, attach them to a replica instead, or add each with ts add host ADDRESS.'
       );
     case 'concern':
       return note.problem.endsWith('.') ? note.problem : `${note.problem}.`;

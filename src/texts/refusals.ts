@@ -127,7 +127,10 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
       `start first: ${missing.join(', ')}. Nothing was changed`,
   ],
 
-  noMaster: ['E_NO_MASTER', () => 'the group has no master yet; choose one with `ts add server`'],
+  noMaster: [
+    'E_NO_MASTER',
+    () => 'the group has no master yet; to choose one, use the command that ts show server suggests',
+  ],
   onlyServer: ['E_NO_REPLICA', ({ server }) => `${server} is the only server of the group`],
   noReplica: ['E_NO_REPLICA', noReplicaText],
   masterUp: [
@@ -175,7 +178,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
     'E_NOT_ELIGIBLE',
     ({ acknowledgements, left }) =>
       `acknowledgements is ${acknowledgements}, and ${left} replicas would be left; nothing was changed; ` +
-      'use ts replace host, or lower it in quorate.yaml on every host and restart the monitors and agents',
+      'use ts replace host OLD NEW, or lower it in quorate.yaml on every host and restart the monitors and agents',
   ],
   noDataQuorum: [
     'E_NOT_ELIGIBLE',

@@ -2,6 +2,7 @@
 
 import { splitAddress, parseAddress } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
+import { groupToName, withGroup } from '../../texts/advice.js';
 import type { GroupDocument } from '../../api/group.js';
 import type { ServerDocument } from '../../api/server.js';
 
@@ -26,8 +27,8 @@ export function findServer(groups: readonly GroupDocument[], address: string): F
 function unknown(groups: readonly GroupDocument[], address: string): AppError {
   const gone = removedWhen(groups, parseAddress(address).host);
   if (gone !== null) {
-    return new AppError('E_UNKNOWN_SERVER', `${address} ${gone}`, {
-      hint: `To add it again: ts add host ${address}`,
+    return new AppError('E_UNKNOWN_SERVER', `${address} was removed from ${gone.group} at ${gone.at}`, {
+      hint: withGroup(`To add it again: ts add host ${address}`, groupToName(gone.group, groups)),
     });
   }
   const known = groups.flatMap(({ servers }) => servers.map(({ server }) => server));
@@ -36,10 +37,10 @@ function unknown(groups: readonly GroupDocument[], address: string): AppError {
   });
 }
 
-function removedWhen(groups: readonly GroupDocument[], host: string): string | null {
+function removedWhen(groups: readonly GroupDocument[], host: string): { group: string; at: string } | null {
   for (const { group, former } of groups) {
     const found = former.findLast(({ server }) => server !== null && splitAddress(server).host === host);
-    if (found !== undefined) return `was removed from ${group} at ${found.removed_at}`;
+    if (found !== undefined) return { group, at: found.removed_at };
   }
   return null;
 }

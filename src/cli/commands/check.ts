@@ -32,12 +32,16 @@ export const CHECK: Family = {
     }),
     defineCommand({
       name: 'check config',
-      args: '<file>',
+      args: '[file]',
       summary: 'validate a configuration and check this host',
       example: 'check config /etc/quorate/quorate.yaml',
       options: { '--offline': 'validate the file only; skip the host checks', ...JSON_OUTPUT },
       completes: 'files',
-      run: async (io, options, file) => (await import('./host/check-config.js')).checkConfig(io, file, options),
+      async run(io, options, file) {
+        const { checkConfig } = await import('./host/check-config.js');
+        const { localConfigFile } = await import('./host/local-config.js');
+        return checkConfig(io, file ?? localConfigFile(io, options), options);
+      },
     }),
     defineCommand({
       name: 'check cluster',

@@ -263,7 +263,7 @@ const MAX_ENTRIES = 1000;
 /** Entries up to this size may exceed `max_bytes`: so little data must not prevent a rejoin. */
 const SMALL_BYTES = 8 * 1024 * 1024;
 
-const ADVICE = 'remove entries with `ts lost drop` (see `ts lost list`)';
+const ADVICE = 'remove entries with `ts lost drop ID` (see `ts lost list`)';
 
 /**
  * Chooses entries to evict. Only precautionary copies qualify: they are not known to contain diverged writes, and must

@@ -12,6 +12,7 @@ import { lastFailover } from '../../events/history/last-failover.js';
 import { missedFailover } from '../../events/history/missed-failover.js';
 import { timelineOf } from '../../events/history/timeline.js';
 import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
+import { errorWithGroup, groupToName } from '../../texts/advice.js';
 import type { PageHandlers } from '../page/page-handlers.js';
 import type { Access } from './access.js';
 import { parseBody, type BodySchema } from './requests.js';
@@ -83,14 +84,25 @@ export function route<Body, Schema extends z.ZodMiniType>(definition: Definition
   return { ...definition, handle: (call) => invoke(definition, call) };
 }
 
-/** A route below `/api/v1/groups/:name`. An unknown group is rejected before the handler runs. */
+/**
+ * A route below `/api/v1/groups/:name`. An unknown group is rejected before the handler runs. The commands that a
+ * refusal suggests are given the group.
+ */
 export function groupRoute<Body, Schema extends z.ZodMiniType>(definition: Definition<GroupCall, Body, Schema>): Route {
   return {
     ...definition,
     path: `/api/v1/groups/:name${definition.path}`,
     handle: (call) => {
       const snapshot = findSnapshot(call.supervisor, String(call.request.params['name']));
-      return invoke(definition, { ...call, group: snapshot.group, snapshot });
+      const refuse = (error: unknown): never => {
+        throw errorWithGroup(error, groupToName(snapshot.group, call.supervisor.groupNames()));
+      };
+      try {
+        const result = invoke(definition, { ...call, group: snapshot.group, snapshot });
+        return result instanceof Promise ? result.catch(refuse) : result;
+      } catch (error) {
+        return refuse(error);
+      }
     },
   };
 }
@@ -117,6 +129,7 @@ export function createCaches(supervisor: Supervisor, nowMs: () => number) {
         history: [change, missedFailover(events)].filter((entry) => entry !== undefined && entry !== null),
         forecast: supervisor.forecast(group),
         last: lastFailover(events),
+        namedGroup: groupToName(group, supervisor.groupNames()),
       });
     }),
     /** The key is `GROUP NEW_MASTER`, followed by the former master in a switchover. */

@@ -9,7 +9,7 @@ import { sampleEvent } from '../../api/event.js';
 import { factDocument, factDocumentSchema, type FactDocument } from '../../api/fact.js';
 import { groupDocumentSchema, groupsDocumentSchema, groupSummary } from '../../api/group.js';
 import { eventsDocumentSchema, historyDocumentSchema } from '../../api/history.js';
-import { hostDocumentSchema } from '../../api/host.js';
+import { hostDocumentSchema, withGroupsNamed } from '../../api/host.js';
 import { lostDocumentSchema } from '../../api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../api/notifications.js';
 import { healthDocument, healthDocumentSchema } from '../../api/probe.js';
@@ -312,7 +312,7 @@ export const ROUTES: readonly Route[] = [
     summary: 'Whether this host is safe to restart.',
     response: hostDocumentSchema,
     // Not cached: operators restart the host based on this response.
-    handle: ({ supervisor }) => supervisor.host.check(),
+    handle: ({ supervisor }) => withGroupsNamed(supervisor.host.check()),
   }),
   route({
     method: 'POST',

@@ -2,6 +2,7 @@
 // read; everything else requires authentication.
 
 import { error, type Reply } from '../../net/resp-codec/reply.js';
+import { groupToName, withGroup } from '../../texts/advice.js';
 import { isSubscriber, type Client } from './clients.js';
 import type { Call, Command, Context, Result } from './command.js';
 
@@ -28,7 +29,7 @@ function hasArity({ arity }: Command, { length }: readonly string[]): boolean {
 
 function execute(command: Command, call: Call): Result | Promise<Result> {
   const { client, context } = call;
-  const denial = authorizationError(command, client, context.password) ?? subscriberModeError(command, client);
+  const denial = authorizationError(command, call) ?? subscriberModeError(command, client);
   if (denial !== null) return counted(context, error(denial));
   client.lastCommand = command.name;
   const result = command.run(call);
@@ -37,11 +38,13 @@ function execute(command: Command, call: Call): Result | Promise<Result> {
 }
 
 /** Null if the client may run the command. */
-function authorizationError(command: Command, client: Client, password: string | null): string | null {
+function authorizationError(command: Command, { client, args, context }: Call): string | null {
   if (client.isAuthenticated || command.access === 'public') return null;
-  if (password !== null) return 'NOAUTH Authentication required.';
+  if (context.password !== null) return 'NOAUTH Authentication required.';
   const name = command.name.replace('|', ' ').toUpperCase();
-  const instead = command.instead === undefined ? '' : `run ${command.instead}, or `;
+  const groups = context.supervisor.groupNames();
+  const group = groupToName(groups.find((each) => each === args[2]) ?? 'NAME', groups);
+  const instead = command.instead === undefined ? '' : `run ${withGroup(command.instead, group)}, or `;
   return `NOPERM ${name} requires authentication, but this monitor has no password: ${instead}set monitor.password_file`;
 }
 

@@ -17,6 +17,7 @@ import {
 import type { GroupSnapshot } from '../../../sentinel/index.js';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { CrashPoint } from '../../api/supervisor.js';
+import { groupToName, withGroup } from '../../texts/advice.js';
 import type { Answer } from '../../texts/refusals.js';
 import { container, type Command, type Subcommand, type Call, type Context } from './command.js';
 import { wireAddress, runIdOf } from './identity.js';
@@ -211,7 +212,9 @@ function isSdownAt({ supervisor, sentinelState }: Context, address: string): boo
 async function failover({ args, context }: Call): Promise<Reply> {
   const group = args[2] ?? '';
   if (context.supervisor.snapshot(group) === undefined) return NO_SUCH_MASTER;
-  return failoverReply(await context.supervisor.request(group, { kind: 'failover', acceptLossBytes: 0 }));
+  const answer = await context.supervisor.request(group, { kind: 'failover', acceptLossBytes: 0 });
+  const text = withGroup(answer.text, groupToName(group, context.supervisor.groupNames()));
+  return failoverReply({ ...answer, text });
 }
 
 function reset({ args, context: { supervisor } }: Call): Reply {

@@ -1,6 +1,7 @@
 // Returns a failed master to service in a group with `rejoin: manual`.
 
 import { EXIT } from '../../../platform/errors.js';
+import { withGroup } from '../../../texts/advice.js';
 import { withMonitor } from '../../client/session.js';
 import { requestFailover, resolveGroup, requestOrder, previewFailover } from '../../client/requests.js';
 import type { Io } from '../../terminal/io.js';
@@ -33,9 +34,8 @@ export async function rejoin(io: Io, given: WaitOptions): Promise<number> {
     return finish(`${failed} would become a replica, catch up, and take over from ${master}.`);
   // Only the first server in the order needs an operator to rejoin.
   await setOrder([master, ...order.filter((server) => server !== master)]);
-  log(
-    `${failed} is rejoining as a replica. If this command is interrupted, finish with: ts add server ${order.join(' ')}`,
-  );
+  const lastStep = withGroup(`ts add server ${order.join(' ')}`, given.group ?? null);
+  log(`${failed} is rejoining as a replica. If this command is interrupted, finish with: ${lastStep}`);
   await awaitAll(io, options, async () => {
     const server = (await readGroups(io, options))[0]?.servers.find((each) => each.server === failed);
     return server?.is_ok === true ? null : `${failed} ${server?.status.text ?? 'was removed'}`;
