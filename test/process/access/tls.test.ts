@@ -70,7 +70,10 @@ describe('servers that accept only TLS', () => {
 
   it('fail ts check access at an address that their certificate does not name', async () => {
     const { ca, cert, key } = certificates.files;
-    const config = site.writeConfig(1, { group: { tls: { ca_file: ca, cert_file: cert, key_file: key } } });
+    const settings = { group: { tls: { ca_file: ca, cert_file: cert, key_file: key } } };
+    const config = site.writeConfig(1, settings);
+    await site.startMonitor(1, settings);
+    await site.waitFor('its servers', 1, ({ servers }) => servers.length === 3);
     await site.server(1).cli('CONFIG', 'SET', 'bind', `${site.address(1)} 127.0.65.9`);
     const { code, stdout } = await site.ts(1, 'check', 'access', '127.0.65.9', '--json', '--config', config);
     expect(stdout).to.include('the TLS certificate is not valid for this address');

@@ -1,31 +1,35 @@
 // Generates an HAProxy configuration that routes by the monitors' health checks.
 
+import type { GroupDocument } from '../../../api/group.js';
+import type { ServerDocument } from '../../../api/server.js';
+import { likelyEngine } from '../../../engines/registry.js';
+import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { EXIT } from '../../../platform/errors.js';
 import { readHostConfig } from '../../client/host-config.js';
-import type { ShowOptions } from '../../client/session.js';
+import { fetchGroupList, fetchGroups } from '../../client/requests.js';
+import { withMonitor, type ShowOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
-import { groupsNamed, localConfigFile, readLocalConfig } from './local-config.js';
-import { hostOf, type ServerId } from '../../../../sentinel/index.js';
-import type { GroupConfig } from '../../../config/config.js';
-import { shownAddresses } from '../../../platform/endpoint/host-port.js';
-import { engineOf } from '../../../engines/registry.js';
+import { localConfigFile } from './local-config.js';
 
 export async function printHaproxy(io: Io, options: ShowOptions): Promise<number> {
-  const { groups, httpPort } = readLocalConfig(io, options);
-  const wanted = groupsNamed(groups, options.group);
+  const cluster = await withMonitor(io, options, async (client) => ({
+    names: (await fetchGroupList(client)).map(({ group }) => group),
+    groups: await fetchGroups(client, options.group),
+    httpPort: client.monitor.port,
+  }));
   const tls = (await readHostConfig(localConfigFile(io, options)))?.tls ?? null;
   const caFile = tls === null ? null : (tls.caFile ?? '@system-ca');
-  const text = haproxyFile({ groups, wanted, httpPort, caFile });
+  const text = haproxyFile({ ...cluster, caFile });
   io.stdout.write(options.json === true ? renderJson({ text }) : text);
   return EXIT.ok;
 }
 
-export interface HaproxySource {
-  /** All configured groups. A group's index determines its ports. */
-  readonly groups: readonly GroupConfig[];
+interface HaproxySource {
+  /** The names of all groups. A group's index determines its ports. */
+  readonly names: readonly string[];
   /** The groups to include in the output. */
-  readonly wanted: readonly GroupConfig[];
+  readonly groups: readonly GroupDocument[];
   readonly httpPort: number;
   /** The CA of the monitors' certificates; null if TLS is off. */
   readonly caFile: string | null;
@@ -36,10 +40,10 @@ const FIRST_PORT = 5000;
 
 /** Requires HAProxy 2.2 or later. */
 function haproxyFile(source: HaproxySource): string {
-  const sections = source.groups.flatMap((group, index) => {
-    if (!source.wanted.includes(group)) return [];
-    const port = FIRST_PORT + 2 * index;
-    if (group.isActiveActive === true) return membersListener(group, port, source);
+  const sections = source.groups.flatMap((group) => {
+    const port = FIRST_PORT + 2 * source.names.indexOf(group.group);
+    const kind = likelyEngine(group.engine);
+    if (kind.elects === 'servers' && kind.isActiveActive) return membersListener(group, port, source);
     return [
       masterListener(group, port, source),
       hasReaders(group) ? replicasListener(group, port + 1, source) : processesListener(group, port + 1, source),
@@ -48,7 +52,7 @@ function haproxyFile(source: HaproxySource): string {
   return [HEAD, ...sections].join('');
 }
 
-const HEAD = `# Complete haproxy.cfg for the groups in quorate.yaml. Regenerate it when a host joins or leaves: ts print haproxy
+const HEAD = `# Complete haproxy.cfg for this cluster. Regenerate it when a host or group joins or leaves: ts print haproxy
 # Validate it before use: haproxy -c -f FILE
 #
 # HAProxy checks each server through its local monitor. New connections are redirected as soon as the monitor reports
@@ -56,8 +60,8 @@ const HEAD = `# Complete haproxy.cfg for the groups in quorate.yaml. Regenerate 
 #
 # Review these settings:
 # - bind: the port must be free. 127.0.0.1 serves only local clients; for remote ones, use another address of this host
-#   and open the port in the firewall. Ports follow the order of the groups, so add new groups at the end of
-#   quorate.yaml. With SELinux, also run: setsebool -P haproxy_connect_any 1
+#   and open the port in the firewall. Ports follow the order of the groups, so they shift if an earlier group
+#   is removed. With SELinux, also run: setsebool -P haproxy_connect_any 1
 # - stick: pins a client host to one replica, so that its reads never go back in time, or to one process, so that its
 #   users stay logged in. Remove both lines to balance each connection separately.
 # - /replica: to exclude lagging replicas, add a limit such as &lag=10MB.
@@ -82,55 +86,55 @@ defaults
 `;
 
 /** Engines without data have standbys rather than readable replicas. */
-function hasReaders({ engine }: GroupConfig): boolean {
-  const kind = engineOf(engine);
+function hasReaders({ engine }: GroupDocument): boolean {
+  const kind = likelyEngine(engine);
   return kind.elects === 'servers' || kind.hasData;
 }
 
-function masterListener(group: GroupConfig, port: number, source: HaproxySource): string {
+function masterListener(group: GroupDocument, port: number, source: HaproxySource): string {
   return `
-# ${group.name}: the master, for writes
-listen ${group.name}-master
+# ${group.group}: the master, for writes
+listen ${group.group}-master
     bind 127.0.0.1:${port}
-    option httpchk OPTIONS /primary?group=${group.name}
+    option httpchk OPTIONS /primary?group=${group.group}
     http-check expect status 200 error-status L7OKC
     default-server ${checks(source)} inter 500ms fall 6 rise 1 on-marked-down shutdown-sessions
 ${serverLines(group)}`;
 }
 
-function replicasListener(group: GroupConfig, port: number, source: HaproxySource): string {
+function replicasListener(group: GroupDocument, port: number, source: HaproxySource): string {
   return `
-# ${group.name}: the replicas, for reads; falls back to the master
-listen ${group.name}-replicas
+# ${group.group}: the replicas, for reads; falls back to the master
+listen ${group.group}-replicas
     bind 127.0.0.1:${port}
-    use_backend ${group.name}-master if { nbsrv(${group.name}-replicas) eq 0 }
+    use_backend ${group.group}-master if { nbsrv(${group.group}-replicas) eq 0 }
     balance random
 ${stickyBackend(group, '/replica', source)}`;
 }
 
-function processesListener(group: GroupConfig, port: number, source: HaproxySource): string {
+function processesListener(group: GroupDocument, port: number, source: HaproxySource): string {
   return `
-# ${group.name}: all running processes, including standbys
-listen ${group.name}-all
+# ${group.group}: all running processes, including standbys
+listen ${group.group}-all
     bind 127.0.0.1:${port}
     balance roundrobin
 ${stickyBackend(group, '/health', source)}`;
 }
 
-function membersListener(group: GroupConfig, port: number, source: HaproxySource): string {
+function membersListener(group: GroupDocument, port: number, source: HaproxySource): string {
   return `
-# ${group.name}: all ready members
-listen ${group.name}
+# ${group.group}: all ready members
+listen ${group.group}
     bind 127.0.0.1:${port}
     balance roundrobin
 ${stickyBackend(group, '/readiness', source)}`;
 }
 
 /** Pins each client host to one server for as long as that server is healthy. */
-function stickyBackend(group: GroupConfig, probe: string, source: HaproxySource): string {
+function stickyBackend(group: GroupDocument, probe: string, source: HaproxySource): string {
   return `    stick-table type ipv6 size 100k expire 30m
     stick on src
-    option httpchk OPTIONS ${probe}?group=${group.name}
+    option httpchk OPTIONS ${probe}?group=${group.group}
     http-check expect status 200
     default-server ${checks(source)} inter 1s fall 3 rise 1 on-marked-down shutdown-sessions
 ${serverLines(group)}`;
@@ -141,11 +145,10 @@ function checks({ httpPort, caFile }: HaproxySource): string {
   return `check port ${httpPort}${caFile === null ? '' : ` check-ssl verify required ca-file "${caFile}"`}`;
 }
 
-function serverLines(group: GroupConfig): string {
-  const shown = shownAddresses(group.servers);
+function serverLines(group: GroupDocument): string {
   const lines = group.servers.map((server) => {
     // HAProxy does not allow brackets in names.
-    const line = `    server ${shown(server).replace(/[[\]]/g, '')} ${server}\n`;
+    const line = `    server ${server.server.replace(/[[\]]/g, '')} ${joinAddress(server.host, server.port)}\n`;
     return hasLocalMonitor(server, group) ? line : `${NO_LOCAL_MONITOR}${line}`;
   });
   return lines.join('');
@@ -154,7 +157,7 @@ function serverLines(group: GroupConfig): string {
 const NO_LOCAL_MONITOR =
   '    # Check: the next server gets no connections: its host has no monitor, or several servers.\n';
 
-function hasLocalMonitor(server: ServerId, { servers, voters }: GroupConfig): boolean {
-  const host = hostOf(server);
-  return voters.some((voter) => hostOf(voter) === host) && servers.filter((each) => hostOf(each) === host).length === 1;
+function hasLocalMonitor({ host }: ServerDocument, { servers, monitors }: GroupDocument): boolean {
+  const hasMonitor = monitors.some(({ monitor }) => splitAddress(monitor).host === host);
+  return hasMonitor && servers.filter((each) => each.host === host).length === 1;
 }

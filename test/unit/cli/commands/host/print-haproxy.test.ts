@@ -1,29 +1,49 @@
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { connect, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { createServer } from 'node:tls';
 import { expect } from 'chai';
+import { monitorId, serverId } from '../../../../../sentinel/index.js';
 import { makeCertificates } from '../../../../kit/certificates.js';
+import { startHttpBed, type HttpBed } from '../../../../kit/monitor/http-bed.js';
+import { sampleMonitor, sampleSnapshot } from '../../../../kit/monitor/sample-snapshot.js';
 import { runCommand } from '../../../../kit/run-command.js';
+import { ROOT } from '../../../../kit/source/source-tree.js';
 import { ts } from '../../ts-bed.js';
 
-const GROUPS = `groups:
-  - { name: telemetry, servers: [10.0.0.5, 10.0.0.6, 10.0.0.7] }
-  - { name: reports, engine: app, servers: [10.0.0.5, 10.0.0.6] }
-  - { name: events, servers: ["fd00::8", 10.0.0.6:7000, 10.0.0.9:7000, "[fd00::9]:7000", "[fd00::9]:7001"] }
-`;
+const MONITORS = ['10.0.0.5', '10.0.0.6', '10.0.0.7', '[fd00::8]', '[fd00::9]'];
+const GROUPS = {
+  telemetry: ['10.0.0.5:6379', '10.0.0.6:6379', '10.0.0.7:6379'],
+  reports: ['10.0.0.5:1', '10.0.0.6:1'],
+  events: ['[fd00::8]:6379', '10.0.0.6:7000', '10.0.0.9:7000', '[fd00::9]:7000', '[fd00::9]:7001'],
+};
 
 describe('ts print haproxy', () => {
   let dir: string;
-  beforeEach(() => {
+  let bed: HttpBed;
+  beforeEach(async () => {
     dir = mkdtempSync(join(tmpdir(), 'quorate-print-'));
+    bed = await startHttpBed();
+    const monitors = MONITORS.map((host) => sampleMonitor({ monitor: monitorId(`${host}:26379`) }));
+    bed.supervisor.snapshots = Object.entries(GROUPS).map(([group, servers]) =>
+      sampleSnapshot({ group, monitors, order: servers.map(serverId) }),
+    );
+    const settings = { quorum: 2, downAfterMs: 5000, parallelSyncs: 1 };
+    bed.supervisor.settings = (group) => ({ ...settings, engine: group === 'reports' ? 'app' : 'redis' });
   });
-  afterEach(() => rmSync(dir, { recursive: true }));
+  afterEach(async () => {
+    await bed.server.close();
+    rmSync(dir, { recursive: true });
+  });
 
-  function print(words: readonly string[] = [], tls = '') {
+  /** The file lists a server that has since been replaced. */
+  function print(words: readonly string[] = [], tls = '', port = bed.server.port) {
     const file = join(dir, 'quorate.yaml');
-    const peers = '[10.0.0.6, 10.0.0.7, "fd00::8", "fd00::9"]';
-    const settings = `{ address: 10.0.0.5, http_port: 9000, peers: ${peers}, without_secret: anybody-may-command, data_dir: ${dir}${tls} }`;
-    writeFileSync(file, `monitor: ${settings}\n${GROUPS}`);
+    const groups = '[{ name: telemetry, servers: [10.0.0.4, 10.0.0.5, 10.0.0.6] }]';
+    writeFileSync(file, `monitor: { address: 127.0.0.1, http_port: ${port}${tls} }\ngroups: ${groups}\n`);
     return ts(['print', 'haproxy', '--config', file, ...words]);
   }
 
@@ -52,11 +72,11 @@ describe('ts print haproxy', () => {
     ]);
   });
 
-  it("checks a group by name on the monitors' HTTP port", async () => {
+  it("checks the current servers of a group by its name, on the monitors' HTTP port", async () => {
     const { stdout } = await print(['--group', 'telemetry']);
     expect(stdout).to.include('option httpchk OPTIONS /primary?group=telemetry\n');
     expect(stdout).to.include('option httpchk OPTIONS /replica?group=telemetry\n');
-    expect(stdout.match(/default-server check port 9000 /g)).to.have.length(2);
+    expect(stdout.match(new RegExp(`default-server check port ${bed.server.port} `, 'g'))).to.have.length(2);
     expect(stdout.match(/^ +server .*/gm)?.slice(0, 3)).to.deep.equal([
       '    server 10.0.0.5 10.0.0.5:6379',
       '    server 10.0.0.6 10.0.0.6:6379',
@@ -81,15 +101,26 @@ describe('ts print haproxy', () => {
   });
 
   it('checks the monitors over TLS if enabled, and verifies their certificates', async () => {
-    const certificates = await makeCertificates(['10.0.0.5']);
-    const { files } = certificates;
-    const own = `, tls: { cert_file: ${files.cert}, key_file: ${files.key}`;
-    const named = await print([], `${own}, ca_file: ${files.ca} }`);
-    await expectAccepted(named.stdout);
-    expect(named.stdout).to.include(`check port 9000 check-ssl verify required ca-file "${files.ca}" inter 500ms`);
-    const unnamed = await print([], `${own} }`);
-    expect(unnamed.stdout).to.include('check-ssl verify required ca-file "@system-ca"');
-    await certificates.remove();
+    const certificates = await makeCertificates(['127.0.0.1']);
+    const { files, cert, key } = certificates;
+    const proxy = createServer({ cert, key }, (socket) =>
+      pipeline(socket, connect(bed.server.port, bed.host), socket, () => undefined),
+    );
+    await once(proxy.listen(0, bed.host), 'listening');
+    const { port } = proxy.address() as AddressInfo;
+    try {
+      const { stdout } = await print([], `, tls: { ca_file: ${files.ca} }`, port);
+      await expectAccepted(stdout);
+      expect(stdout).to.include(`check port ${port} check-ssl verify required ca-file "${files.ca}" inter 500ms`);
+      const config = join(dir, 'quorate.yaml');
+      writeFileSync(config, `monitor: { address: 127.0.0.1, http_port: ${port}, tls: {} }`);
+      const trusting = [`NODE_EXTRA_CA_CERTS=${files.ca}`, join(ROOT, 'bin/ts')];
+      const unnamed = await runCommand('env', [...trusting, 'print', 'haproxy', '--config', config]);
+      expect(unnamed).to.include('check-ssl verify required ca-file "@system-ca"');
+    } finally {
+      proxy.close();
+      await certificates.remove();
+    }
   });
 
   it('refuses an unknown group', async () => {
