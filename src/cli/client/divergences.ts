@@ -1,8 +1,8 @@
-// Collects the saved diverged writes from every monitor of a group.
+// Collects the saved diverged writes from every monitor.
 
 import { AppError } from '../../platform/errors.js';
 import type { Manifest } from '../../host/lost-and-found/manifest.js';
-import { withAllMonitors } from './all-monitors.js';
+import { inEachGroup, withAllMonitors } from './all-monitors.js';
 import type { Io } from '../terminal/io.js';
 import type { GroupOptions } from './session.js';
 import { groupPath } from './requests.js';
@@ -17,11 +17,11 @@ export interface Divergences {
 
 /** Queries every monitor, because each stores only the diverged writes of its own host. */
 export async function findDivergences(io: Io, options: GroupOptions): Promise<Divergences> {
-  const responses = await withAllMonitors(io, options, (client, group) =>
-    client.get(`${groupPath(group)}/lost`, lostDocumentSchema),
+  const responses = await withAllMonitors(io, options, (client, groups) =>
+    inEachGroup(groups, (group) => client.get(`${groupPath(group)}/lost`, lostDocumentSchema)),
   );
   const found = responses.flatMap(({ monitor, response }) =>
-    response instanceof AppError ? [] : response.lost.map((entry) => ({ monitor, entry })),
+    response instanceof AppError ? [] : response.flatMap(({ lost }) => lost.map((entry) => ({ monitor, entry }))),
   );
   const unreachable = responses.flatMap(({ monitor, response }) =>
     response instanceof AppError ? [{ monitor, reason: response.message }] : [],

@@ -1,14 +1,16 @@
 // Runs changes that the monitors cannot preview. A dry run checks what the group document allows, and describes the
 // request that would be sent.
 
-import type { GroupDocument } from '../../api/group.js';
-import { AppError, EXIT } from '../../platform/errors.js';
-import { printable } from '../../platform/values/printable.js';
+import { isWatched, type GroupDocument } from '../../api/group.js';
+import { AppError, EXIT, type ErrorCode } from '../../platform/errors.js';
+import { printable, printableLines } from '../../platform/values/printable.js';
+import { withGroup } from '../../texts/advice.js';
 import type { MonitorClient } from '../client/monitor-client.js';
-import { fetchGroup, resolveGroup } from '../client/requests.js';
+import { fetchGroup, fetchGroups, resolveGroup } from '../client/requests.js';
 import { withMonitor, type ChangeOptions } from '../client/session.js';
+import { exitCodeOfError } from '../terminal/exit-code.js';
 import type { Io } from '../terminal/io.js';
-import { renderDone } from '../terminal/json-output.js';
+import { renderDone, renderJson } from '../terminal/json-output.js';
 
 interface GroupChange {
   /** Completes "Would request to ...". Throws an AppError if the request would be refused. */
@@ -17,8 +19,67 @@ interface GroupChange {
   readonly send: (client: MonitorClient, group: string) => Promise<string>;
 }
 
-export async function changeGroup(io: Io, options: ChangeOptions, { describe, send }: GroupChange): Promise<number> {
-  const text = await withMonitor(io, options, async (client) => {
+export async function changeGroup(io: Io, options: ChangeOptions, change: GroupChange): Promise<number> {
+  io.stdout.write(renderDone(await applyChange(io, options, change), options));
+  return EXIT.ok;
+}
+
+/**
+ * Changes the selected group, or else every led group. A refusal in one group does not stop the others, and the worst
+ * determines the exit code.
+ */
+export async function changeLedGroups(io: Io, options: ChangeOptions, change: GroupChange): Promise<number> {
+  if (options.group !== undefined) return changeGroup(io, options, change);
+  const all = await withMonitor(io, options, (client) => fetchGroups(client, undefined));
+  if (all.length === 1) return changeGroup(io, options, change);
+  const groups: GroupResult[] = [];
+  for (const document of all) {
+    const result = await tryChange(io, options, change, document);
+    groups.push(result);
+    if (result.error !== null) io.stderr.write(`${lineOf(result)}\n`);
+    else if (options.json !== true) io.stdout.write(`${lineOf(result)}\n`);
+  }
+  const text = groups.map(lineOf).join('\n') || 'There are no groups.';
+  const exitCodes = groups.flatMap(({ error }) => (error === null ? [] : exitCodeOfError(error)));
+  const done = options.dryRun !== true && exitCodes.length === 0;
+  if (options.json === true) io.stdout.write(renderJson({ done, text, groups }));
+  else if (groups.length === 0) io.stdout.write(`${text}\n`);
+  return Math.max(EXIT.ok, ...exitCodes);
+}
+
+interface GroupResult {
+  readonly group: string;
+  readonly done: boolean;
+  readonly text: string;
+  readonly error: ErrorCode | null;
+}
+
+async function tryChange(
+  io: Io,
+  options: ChangeOptions,
+  change: GroupChange,
+  document: GroupDocument,
+): Promise<GroupResult> {
+  const { group } = document;
+  if (isWatched(document))
+    return { group, done: false, text: 'Skipped, because Quorate only watches it.', error: null };
+  try {
+    const text = await applyChange(io, { ...options, group }, change);
+    return { group, done: options.dryRun !== true, text, error: null };
+  } catch (error) {
+    // A missing permission or an invalid option applies to all groups.
+    if (!(error instanceof AppError) || ['E_UNAUTHORIZED', 'E_USAGE'].includes(error.code)) throw error;
+    const text = [error.message, error.hint].filter((part) => part !== '').join('. ');
+    return { group, done: false, text: withGroup(text, group), error: error.code };
+  }
+}
+
+function lineOf({ group, text, error }: GroupResult): string {
+  return printableLines(`${group}: ${text}${error === null ? '' : ` [${error}]`}`);
+}
+
+function applyChange(io: Io, options: ChangeOptions, { describe, send }: GroupChange): Promise<string> {
+  return withMonitor(io, options, async (client) => {
     const name = await resolveGroup(client, options.group);
     if (options.dryRun !== true) return send(client, name);
     const group = await fetchGroup(client, name);
@@ -26,8 +87,6 @@ export async function changeGroup(io: Io, options: ChangeOptions, { describe, se
     if (nonMember !== undefined) throw new AppError('E_NOT_MEMBER', nonMember.text);
     return printable(`Would request to ${describe(group)}. The monitors may still refuse.`);
   });
-  io.stdout.write(renderDone(text, options));
-  return EXIT.ok;
 }
 
 export function requireQuorum({ group, has_quorum }: GroupDocument): void {

@@ -5,7 +5,7 @@ import { withAllMonitors } from '../client/all-monitors.js';
 import type { Io } from '../terminal/io.js';
 import { findDivergence, findDivergences } from '../client/divergences.js';
 import { withMonitor, type ChangeOptions } from '../client/session.js';
-import { groupPath, fetchGroups } from '../client/requests.js';
+import { groupPath, fetchGroups, resolveGroup } from '../client/requests.js';
 import { doneDocumentSchema } from '../../api/change.js';
 import { renderJson, renderDone } from '../terminal/json-output.js';
 import { styleOf } from '../terminal/style.js';
@@ -67,14 +67,14 @@ export const LOST: Family = {
       options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },
       completes: 'divergences',
       async run(io, options, id) {
-        const { monitor } = await findDivergence(io, options, id);
+        const { monitor, entry } = await findDivergence(io, options, id);
         if (options.dryRun === true) {
           io.stdout.write(renderDone(`${id} would be deleted from ${monitor}.`, options));
           return EXIT.ok;
         }
-        const responses = await withAllMonitors(io, options, async (client, group) => {
+        const responses = await withAllMonitors(io, { ...options, group: entry.group }, async (client) => {
           if (client.monitor.host !== monitor) return null;
-          const path = `${groupPath(group)}/lost/${encodeURIComponent(id)}/drop`;
+          const path = `${groupPath(entry.group)}/lost/${encodeURIComponent(id)}/drop`;
           return client.change('POST', path, { body: {}, read: doneDocumentSchema });
         });
         for (const { response } of responses) {
@@ -108,7 +108,8 @@ export async function discard(
       hint: `To confirm: ts lost discard ${server} --yes`,
     });
   }
-  const responses = await withAllMonitors(io, options, (client, group) =>
+  const group = await withMonitor(io, options, (client) => resolveGroup(client, options.group));
+  const responses = await withAllMonitors(io, { ...options, group }, (client) =>
     client.change('POST', `${groupPath(group)}/lost/discard`, { body: { server }, read: doneDocumentSchema }),
   );
   const failures = responses.flatMap(({ response }) => (response instanceof AppError ? response : []));

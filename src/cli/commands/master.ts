@@ -27,7 +27,7 @@ import { retry } from '../client/retry.js';
 import { doneDocumentSchema } from '../../api/change.js';
 import { factDocumentSchema } from '../../api/fact.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, YES, type Entry, type OptionsOf } from './definition.js';
-import { changeGroup, requireQuorum } from './group-change.js';
+import { changeLedGroups, requireQuorum } from './group-change.js';
 
 const SWITCHOVER_OPTIONS = {
   ...GROUP,
@@ -201,9 +201,8 @@ async function switchTo(io: Io, address: string, options: ChangeOptions): Promis
   return setOrder(io, order, options).catch((cause: unknown) => {
     const isMasterDown = group.servers.some(({ role, status }) => role === 'master' && status.kind === 'down');
     if (!(cause instanceof AppError) || !isMasterDown || !['E_BUSY', 'E_NO_MASTER'].includes(cause.code)) throw cause;
-    const failover = options.group === undefined ? 'ts failover' : `ts failover --group ${group.group}`;
     throw new AppError(cause.code, cause.message, {
-      hint: `To promote the best replica: ${failover}\nTo promote ${address} regardless of its data: ${failover} ${address} --force`,
+      hint: `To promote the best replica: ts failover\nTo promote ${address} regardless of its data: ts failover ${address} --force`,
       cause,
     });
   });
@@ -263,7 +262,7 @@ export async function pauseFailovers(io: Io, options: Partial<OptionsOf<typeof P
     if (!('value' in lengths.read(length)))
       throw new AppError('E_USAGE', `--for must be ${lengths.form}`, { hint: 'For example: 30m' });
   }
-  return changeGroup(io, options, {
+  return changeLedGroups(io, options, {
     describe(group) {
       requireQuorum(group);
       return `pause automatic failovers of ${group.group} for ${length}: ${reason}`;
@@ -273,18 +272,20 @@ export async function pauseFailovers(io: Io, options: Partial<OptionsOf<typeof P
 }
 
 export function resumeFailovers(io: Io, options: ChangeOptions): Promise<number> {
-  return changeGroup(io, options, {
+  return changeLedGroups(io, options, {
     describe(group) {
       requireQuorum(group);
       const isPaused = group.notes.some(({ kind }) => kind === 'paused');
       return `resume automatic failovers of ${group.group}${isPaused ? '' : ', which are not paused'}`;
     },
-    send: requestResume,
-  }).catch((cause: unknown) => {
-    if (!(cause instanceof AppError) || cause.code !== 'E_NO_REPLICA') throw cause;
-    throw new AppError(cause.code, `failovers remain paused because the master is down and ${cause.message}`, {
-      hint: cause.hint,
-      cause,
-    });
+    send: (client, group) => requestResume(client, group).catch(explainResumeRefusal),
+  });
+}
+
+function explainResumeRefusal(cause: unknown): never {
+  if (!(cause instanceof AppError) || cause.code !== 'E_NO_REPLICA') throw cause;
+  throw new AppError(cause.code, `failovers remain paused because the master is down and ${cause.message}`, {
+    hint: cause.hint,
+    cause,
   });
 }

@@ -163,6 +163,41 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
     expect(bed.supervisor.requests.map(({ group }) => group)).to.deep.equal(['billing']);
   });
 
+  describe('with several groups', () => {
+    const pause = ['pause', '--for', '30m', '--reason', 'disks'];
+    const changed = () => bed.supervisor.requests.map(({ group }) => group);
+    beforeEach(() => {
+      const web = sampleSnapshot({ group: 'web', leadership: 'watching' });
+      bed.supervisor.snapshots = [sampleSnapshot(), web, sampleSnapshot({ group: 'billing' })];
+      bed.supervisor.answer = { isDone: true, text: 'Done.' };
+    });
+
+    for (const words of [pause, ['resume']]) {
+      it(`applies ${words[0]} to every led group, or to the one that is named`, async () => {
+        expect((await ts([...words, '--dry-run', ...at])).stdout).to.include('billing: Would request to');
+        expect(await ts([...words, ...at])).to.deep.equal({
+          exitCode: 0,
+          stdout: 'telemetry: Done.\nweb: Skipped, because Quorate only watches it.\nbilling: Done.\n',
+          stderr: '',
+        });
+        await ts([...words, '--group', 'billing', ...at]);
+        expect(changed()).to.deep.equal(['telemetry', 'billing', 'billing']);
+      });
+    }
+
+    it('pauses the others if one refuses, and exits with the code of the refusal', async () => {
+      bed.supervisor.request = async (group) =>
+        group === 'billing' ? bed.supervisor.answer : { isDone: false, code: 'E_NO_QUORUM', text: 'too few' };
+      const { exitCode, stdout, stderr } = await ts([...pause, '--json', ...at]);
+      expect([exitCode, stderr]).to.deep.equal([2, 'telemetry: too few [E_NO_QUORUM]\n']);
+      expect(JSON.parse(stdout)).to.nested.include({
+        done: false,
+        'groups[0].error': 'E_NO_QUORUM',
+        'groups[2].done': true,
+      });
+    });
+  });
+
   describe('changes with a secret', () => {
     let directory: string;
 

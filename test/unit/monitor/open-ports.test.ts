@@ -105,7 +105,7 @@ describe('the ports of a monitor', () => {
 
       const report = await ts(['report', '--config', file]);
       expect(report.exitCode).to.equal(1);
-      const [archive = ''] = /quorate-report-telemetry-\S+$/m.exec(report.stdout) ?? [];
+      const [archive = ''] = /quorate-report-\S+$/m.exec(report.stdout) ?? [];
       const packed = gunzipSync(readFileSync(archive)).toString();
       expect(packed).to.include('"down_after": 5').and.to.include('{"msg":"started"}');
       expect(packed).to.not.include(CLUSTER_SECRET.slice(0, 9));

@@ -1,8 +1,9 @@
 // Collects each monitor's self-check, and prints the connectivity matrix and the findings.
 
+import { AppError } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
 import { fetchCheck } from '../../client/requests.js';
-import { withAllMonitors } from '../../client/all-monitors.js';
+import { inEachGroup, withAllMonitors } from '../../client/all-monitors.js';
 import type { ShowOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
@@ -21,11 +22,19 @@ import { renderTextTable } from '../../tables/text-table.js';
 
 export async function checkCluster(io: Io, options: ShowOptions): Promise<number> {
   const timers = io.timers ?? systemTimers;
-  const responses = await withAllMonitors(io, options, async (client, group) => {
-    const sentAtMs = timers.nowMs();
-    const document = await fetchCheck(client, group);
-    return { document, sentAtMs, receivedAtMs: timers.nowMs() };
-  });
+  const hosts = await withAllMonitors(io, options, (client, groups) =>
+    inEachGroup(groups, async (group) => {
+      const sentAtMs = timers.nowMs();
+      const document = await fetchCheck(client, group);
+      return { document, sentAtMs, receivedAtMs: timers.nowMs() };
+    }),
+  );
+  const responses = hosts.flatMap(({ monitor, response }) =>
+    [response].flat().map((each) => ({ monitor, response: each })),
+  );
+  if (responses.length === 0) {
+    throw new AppError('E_UNKNOWN_GROUP', 'there are no groups to check', { hint: 'Add a group first.' });
+  }
   const results = evaluateCluster(responses);
   io.stdout.write(
     options.json === true
@@ -52,20 +61,23 @@ function asDocument(responses: CheckResponses, results: readonly CheckResult[]):
 function renderReachTable(responses: CheckResponses, style?: Style): string {
   const completed = completedChecks(responses);
   const servers = completed.flatMap(({ document }) => document.servers.map(({ server }) => splitAddress(server).host));
-  const hosts = [...new Set([...responses.map(({ monitor }) => monitor), ...servers])];
-  const rows = responses.map(({ monitor }) => {
-    const check = completed.find(({ host }) => host === monitor);
-    return [monitor, ...hosts.map((to) => (check === undefined ? '?' : cellOf(check, to)))];
+  const monitors = [...new Set(responses.map(({ monitor }) => monitor))];
+  const hosts = [...new Set([...monitors, ...servers])];
+  const rows = monitors.map((monitor) => {
+    const checks = completed.filter(({ host }) => host === monitor);
+    return [monitor, ...hosts.map((to) => (checks.length === 0 ? '?' : cellOf(checks, to)))];
   });
   return renderTextTable(['From \\ To', ...hosts], rows, style);
 }
 
-function cellOf({ document }: CompletedCheck, to: string): string {
-  const paths = [
-    ...document.links.map(({ monitor, connected_seconds }) => ({ id: monitor, isOpen: connected_seconds !== null })),
-    ...document.servers.map(({ server, problem }) => ({ id: server, isOpen: problem === null })),
-  ].filter(({ id }) => splitAddress(id).host === to);
+function cellOf(checks: readonly CompletedCheck[], to: string): string {
+  const paths = checks
+    .flatMap(({ document }) => [
+      ...document.links.map(({ monitor, connected_seconds }) => ({ id: monitor, isOpen: connected_seconds !== null })),
+      ...document.servers.map(({ server, problem }) => ({ id: server, isOpen: problem === null })),
+    ])
+    .filter(({ id }) => splitAddress(id).host === to);
   const closed = paths.filter(({ isOpen }) => !isOpen).map(({ id }) => splitAddress(id).port);
   if (paths.length === 0) return '-';
-  return closed.length === 0 ? 'ok' : `not ${closed.join(', ')}`;
+  return closed.length === 0 ? 'ok' : `not ${[...new Set(closed)].join(', ')}`;
 }

@@ -20,7 +20,7 @@ export function sortResults(results: readonly CheckResult[]): readonly CheckResu
   const merged = new Map<string, CheckResult>();
   for (const each of results) {
     const key = JSON.stringify([each.result, each.text, each.hint]);
-    merged.set(key, { ...each, hosts: [...(merged.get(key)?.hosts ?? []), ...each.hosts] });
+    merged.set(key, { ...each, hosts: [...new Set([...(merged.get(key)?.hosts ?? []), ...each.hosts])] });
   }
   return [...merged.values()].toSorted((a, b) => ORDER.indexOf(a.result) - ORDER.indexOf(b.result));
 }
@@ -62,6 +62,7 @@ export interface CompletedCheck extends TimedCheck {
   readonly host: string;
 }
 
+/** One entry for each group of a monitor that responded, and one for each monitor that did not. */
 export type CheckResponses = readonly MonitorResponse<TimedCheck>[];
 
 export function completedChecks(responses: CheckResponses): readonly CompletedCheck[] {

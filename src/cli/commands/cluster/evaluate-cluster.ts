@@ -18,7 +18,7 @@ export function evaluateCluster(responses: CheckResponses): readonly CheckResult
   return sortResults([
     ...silentMonitors(responses),
     ...topics.flatMap((evaluate) => evaluate(completed)),
-    ...completed.flatMap(hostResults),
+    ...onePerHost(completed).flatMap(hostResults),
   ]);
 }
 
@@ -27,9 +27,9 @@ const TOPICS: readonly ((completed: readonly CompletedCheck[]) => readonly Check
   linkResults,
   serverResults,
   secretResults,
-  versionResults,
+  (completed) => versionResults(onePerHost(completed)),
   settingResults,
-  clockResults,
+  (completed) => clockResults(onePerHost(completed)),
 ];
 
 function silentMonitors(responses: CheckResponses): readonly CheckResult[] {
@@ -83,15 +83,22 @@ function versionResults(completed: readonly CompletedCheck[]): readonly CheckRes
 }
 
 function settingResults(completed: readonly CompletedCheck[]): readonly CheckResult[] {
-  const hosts = hostsOf(completed);
-  const names = new Set(completed.flatMap(({ document }) => Object.keys(document.settings)));
-  const different = [...names].flatMap((name): readonly CheckResult[] => {
-    const values = byValue(completed, ({ document }) => JSON.stringify(document.settings[name] ?? null));
+  const groups = [...new Set(completed.map(({ document }) => document.group))];
+  const different = groups.flatMap((group) => {
+    const results = differingSettings(completed.filter(({ document }) => document.group === group));
+    return groups.length === 1 ? results : results.map((each) => ({ ...each, text: `${group}: ${each.text}` }));
+  });
+  return different.length > 0 ? different : [pass(hostsOf(completed), 'group settings match')];
+}
+
+function differingSettings(ofGroup: readonly CompletedCheck[]): readonly CheckResult[] {
+  const names = new Set(ofGroup.flatMap(({ document }) => Object.keys(document.settings)));
+  return [...names].flatMap((name): readonly CheckResult[] => {
+    const values = byValue(ofGroup, ({ document }) => JSON.stringify(document.settings[name] ?? null));
     const text = `${name} differs: ${spread(values)}`;
     const hint = 'use the same value in every quorate.yaml, and restart the monitors one at a time';
-    return values.size === 1 ? [] : [{ result: 'warn', hosts, text, hint }];
+    return values.size === 1 ? [] : [{ result: 'warn', hosts: hostsOf(ofGroup), text, hint }];
   });
-  return different.length > 0 ? different : [pass(hosts, 'group settings match')];
 }
 
 function hostResults({ host, document }: CompletedCheck): readonly CheckResult[] {
@@ -118,7 +125,12 @@ function fail(host: string, text: string, hint: string | null): CheckResult {
 }
 
 function hostsOf(completed: readonly CompletedCheck[]): readonly string[] {
-  return completed.map(({ host }) => host);
+  return [...new Set(completed.map(({ host }) => host))];
+}
+
+/** For what does not depend on the group. */
+function onePerHost(completed: readonly CompletedCheck[]): readonly CompletedCheck[] {
+  return [...new Map(completed.map((check) => [check.host, check])).values()];
 }
 
 /** Groups the hosts by the value they reported. */

@@ -4,12 +4,12 @@ import { writeFile } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import { createTar } from 'nanotar';
 import { AppError, EXIT, errorMessage } from '../../../platform/errors.js';
-import { withAllMonitors, type MonitorResponse } from '../../client/all-monitors.js';
+import { inEachGroup, withAllMonitors, type MonitorResponse } from '../../client/all-monitors.js';
 import type { ShowOptions } from '../../client/session.js';
 import { renderTextTable } from '../../tables/text-table.js';
 import type { Io } from '../../terminal/io.js';
 import { styleOf, type Style } from '../../terminal/style.js';
-import { fetchCheck, fetchDiagnosis, fetchEvents, fetchGroups, fetchHistory } from '../../client/requests.js';
+import { fetchCheck, fetchDiagnosis, fetchEvents, fetchGroup, fetchHistory } from '../../client/requests.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
 import { renderLeaseTables, renderMonitorTables } from '../../tables/group-tables.js';
 import { renderServerTables } from '../../tables/server-table.js';
@@ -21,14 +21,10 @@ interface BundleFile {
 }
 
 export async function report(io: Io, options: ShowOptions): Promise<number> {
-  let named = '';
-  const hosts = await withAllMonitors(io, options, (client, group) => {
-    named = group;
-    return collectHost(client, group);
-  });
+  const hosts = await withAllMonitors(io, options, collectHost);
   const nowUnixMs = Date.now();
   const time = new Date(nowUnixMs).toISOString().replace(/[-:]|\.\d+/g, '');
-  const file = `quorate-report-${plain(named)}-${time}.tar.gz`;
+  const file = `quorate-report-${options.group === undefined ? '' : `${plain(options.group)}-`}${time}.tar.gz`;
   const files = hosts.flatMap(({ monitor, response }) =>
     'files' in response ? response.files.map(({ name, text }) => ({ name: `${plain(monitor)}/${name}`, text })) : [],
   );
@@ -88,12 +84,12 @@ interface HostFiles {
 }
 
 /** Rejects with an AppError only if nothing could be collected. */
-async function collectHost(client: MonitorClient, group: string): Promise<HostFiles> {
+async function collectHost(client: MonitorClient, groups: readonly string[]): Promise<HostFiles> {
   const files: BundleFile[] = [];
   const missing: string[] = [];
   for (const [what, collect] of PARTS) {
     try {
-      files.push(...(await collect(client, group)));
+      files.push(...(await collect(client, groups)));
     } catch (error) {
       // If the first request fails, the monitor is presumed down.
       if (!(error instanceof AppError) || files.length === 0) throw error;
@@ -103,7 +99,7 @@ async function collectHost(client: MonitorClient, group: string): Promise<HostFi
   return { files, missing };
 }
 
-type Collector = (client: MonitorClient, group: string) => Promise<readonly BundleFile[]>;
+type Collector = (client: MonitorClient, groups: readonly string[]) => Promise<readonly BundleFile[]>;
 
 /** More entries than a monitor retains. */
 const ALL = '999999';
@@ -111,8 +107,8 @@ const ALL = '999999';
 const PARTS: readonly (readonly [what: string, collect: Collector])[] = [
   [
     'tables',
-    async (client, group) => {
-      const groups = await fetchGroups(client, group);
+    async (client, names) => {
+      const groups = await inEachGroup(names, (group) => fetchGroup(client, group));
       const tables = [renderServerTables(groups), renderMonitorTables(groups), renderLeaseTables(groups)];
       return [
         { name: 'tables.txt', text: tables.join('\n') },
@@ -120,15 +116,9 @@ const PARTS: readonly (readonly [what: string, collect: Collector])[] = [
       ];
     },
   ],
-  [
-    'history',
-    async (client, group) => [{ name: 'history.json', text: renderJson(await fetchHistory(client, group, ALL)) }],
-  ],
-  [
-    'events',
-    async (client, group) => [{ name: 'events.json', text: renderJson(await fetchEvents(client, group, ALL)) }],
-  ],
-  ['check', async (client, group) => [{ name: 'check.json', text: renderJson(await fetchCheck(client, group)) }]],
+  ['history', groupsFile('history.json', (client, group) => fetchHistory(client, group, ALL))],
+  ['events', groupsFile('events.json', (client, group) => fetchEvents(client, group, ALL))],
+  ['check', groupsFile('check.json', fetchCheck)],
   [
     'configuration and log',
     async (client) => {
@@ -140,3 +130,10 @@ const PARTS: readonly (readonly [what: string, collect: Collector])[] = [
     },
   ],
 ];
+
+function groupsFile(name: string, fetch: (client: MonitorClient, group: string) => Promise<object>): Collector {
+  return async (client, names) => {
+    const groups = await inEachGroup(names, (group) => fetch(client, group));
+    return [{ name, text: renderJson({ groups }) }];
+  };
+}

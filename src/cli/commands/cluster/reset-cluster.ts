@@ -1,7 +1,7 @@
 // `ts reset-cluster`: removes unreachable hosts, resetting the membership of groups that have lost their majority.
 
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
-import type { GroupDocument } from '../../../api/group.js';
+import { isWatched, type GroupDocument } from '../../../api/group.js';
 import type { ServerDocument } from '../../../api/server.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { factDocumentSchema, type FactDocument } from '../../../api/fact.js';
@@ -9,7 +9,7 @@ import type { MonitorClient } from '../../client/monitor-client.js';
 import { withMonitor, type ChangeOptions } from '../../client/session.js';
 import { retry } from '../../client/retry.js';
 import { renderJson } from '../../terminal/json-output.js';
-import { fetchGroups, resolveGroup, requestRemoveMember, groupPath } from '../../client/requests.js';
+import { fetchGroups, requestRemoveMember, groupPath } from '../../client/requests.js';
 import type { Io } from '../../terminal/io.js';
 import { printable } from '../../../platform/values/printable.js';
 import { evenText } from '../../../texts/refusals.js';
@@ -103,27 +103,33 @@ function awaitMaster(io: Io, client: MonitorClient, name: string): Promise<strin
 
 /** Removes the hosts one at a time, like `ts remove host`. The monitors refuse unsafe removals. */
 async function removeGone(client: MonitorClient, options: ConfirmedOptions, log: Log): Promise<void> {
-  const name = await resolveGroup(client, options.group);
-  const findGone = async () => (await fetchGroups(client, name)).flatMap(goneHosts);
-  const gone = await findGone();
-  if (gone.length === 0) {
-    log(`Every host of ${name} is reachable: there is nothing to remove.`);
+  const all = await fetchGroups(client, options.group);
+  const groups = all.length === 1 ? all : all.filter((group) => !isWatched(group));
+  const affected = groups.filter((group) => goneHosts(group).length > 0);
+  if (affected.length === 0) {
+    for (const { group } of groups) log(`Every host of ${group} is reachable: there is nothing to remove.`);
     return;
   }
-  const effects = (await fetchGroups(client, name)).flatMap((group) => effectsOf(gone, group));
+  const prefixOf = ({ group }: GroupDocument): string => (all.length === 1 ? '' : `${group}: `);
+  const gone = [...new Set(affected.flatMap(goneHosts))].join(', ');
+  const effects = affected.flatMap((group) => effectsOf(goneHosts(group), group).map((text) => prefixOf(group) + text));
   if (options.dryRun === true) {
-    log(`Unreachable hosts that would be removed one at a time: ${gone.join(', ')}`);
+    log(`Unreachable hosts that would be removed one at a time: ${gone}`);
     for (const effect of effects) log(effect);
     return;
   }
   if (options.yes !== true) {
-    throw new AppError('E_USAGE', `these hosts would be removed from ${name}: ${gone.join(', ')}`, {
+    const names = affected.map(({ group }) => group).join(', ');
+    throw new AppError('E_USAGE', `these hosts would be removed from ${names}: ${gone}`, {
       hint: [...effects, 'To confirm, repeat the command with --yes.'].join('\n'),
     });
   }
-  for (const host of gone) {
-    // The host may have recovered in the meantime.
-    if ((await findGone()).includes(host)) log(await requestRemoveMember(client, name, host));
+  for (const group of affected) {
+    for (const host of goneHosts(group)) {
+      // The host may have recovered in the meantime.
+      const isStillGone = (await fetchGroups(client, group.group)).flatMap(goneHosts).includes(host);
+      if (isStillGone) log(prefixOf(group) + (await requestRemoveMember(client, group.group, host)));
+    }
   }
 }
 

@@ -79,6 +79,19 @@ describe('the cluster check', () => {
     ]);
   });
 
+  it('compares settings within each group, and reports what concerns a host once', () => {
+    const check = (monitor: string, group: string, lease: number) => ({
+      monitor,
+      response: { document: { ...sampleCheck(monitor), group, settings: { lease } }, sentAtMs: 0, receivedAtMs: 0 },
+    });
+    const telemetry = [A, B, C].map((host) => check(host, 'telemetry', 5));
+    const results = evaluateCluster([...telemetry, check(A, 'billing', 7), check(B, 'billing', 8)]);
+    expect(results.map(({ result, hosts, text }) => `${result} ${hosts.join(' ')}: ${text}`)).to.deep.equal([
+      `warn ${A} ${B}: billing: lease differs: 7 on ${A}; 8 on ${B}`,
+      ...evaluate({}, { isWhole: true }).filter((line) => !line.includes('settings')),
+    ]);
+  });
+
   it('warns of clock skew', () => {
     const clocks = { [A]: at('08:00:01.000'), [B]: at('08:00:00.000'), [C]: at('08:00:03.200') };
     expect(evaluate(clocks)).to.deep.equal([`warn ${B} ${C}: the clock of ${C} is 3.2 s ahead of that of ${B}`]);

@@ -77,6 +77,15 @@ The removal of 10.0.0.5 would be refused: it is the master.
     expect((await reset('--dry-run')).stdout).to.match(/: 10\.0\.0\.9\n$/);
   });
 
+  it('removes a lost host from every led group', async () => {
+    const snapshot = snapshotWithout(['10.0.0.7'], ['10.0.0.7']);
+    const web = { ...snapshot, group: 'web', leadership: 'watching' } as const;
+    bed.supervisor.snapshots = [snapshot, web, { ...snapshot, group: 'billing' }];
+    expect((await reset()).stderr).to.include('these hosts would be removed from telemetry, billing: 10.0.0.7');
+    expect(await reset('--yes')).to.include({ exitCode: 0 });
+    expect(bed.supervisor.requests.map(({ group }) => group)).to.deep.equal(['telemetry', 'billing']);
+  });
+
   it('stops at the first refusal', async () => {
     bed.supervisor.snapshots = [snapshotWithout(['10.0.0.6', '10.0.0.7'], ['10.0.0.6', '10.0.0.7'])];
     bed.supervisor.answer = { isDone: false, code: 'E_NO_QUORUM', text: 'too few monitors' };

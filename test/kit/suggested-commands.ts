@@ -1,0 +1,15 @@
+// Finds the `ts` commands in a message, as an operator would copy them.
+
+import { COMMANDS } from '../../src/cli/sections.js';
+
+/** An option, an address, a number, a path, a placeholder in capitals, or a quoted value. */
+const ARGUMENT = String.raw`--group [\w-]+|--[a-z-]+|'[^']*'|[\d/[A-Z](?:[\w.:/[\]-]*\w)?(?<![A-Z][a-z]+)\b`;
+const NAMES = COMMANDS.map(({ name }) => name).join('|');
+const COMMAND = new RegExp(String.raw`\bts ((?:${NAMES})\b(?: (?:${ARGUMENT}))*)`, 'g');
+
+/** The words of each command, without the program name. */
+export function suggestedCommands(text: string): string[][] {
+  return [...text.matchAll(COMMAND)].map(([, line = '']) =>
+    (line.match(/'[^']*'|\S+/g) ?? []).map((word) => word.replaceAll("'", '')),
+  );
+}
