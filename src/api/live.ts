@@ -4,45 +4,16 @@ import * as z from 'zod/mini';
 import type { GroupSnapshot } from '../../sentinel/index.js';
 import { shownAddresses } from '../platform/endpoint/host-port.js';
 import type { EventDocument } from './event.js';
-import type { GroupDocument, MonitorDocument } from './group.js';
+import type { GroupDocument } from './group.js';
 import type { TimelineEntry } from './history.js';
 import { documentSchema, number, numberOrNull, string, type Infer } from './schema.js';
-import type { ServerDocument } from './server.js';
+import type { StatusDocument } from './status.js';
 import type { VirtualAddressesDocument } from './virtual-addresses.js';
 
-/**
- * A group in the live page's overview. It omits ages and offsets, so it needs resending only when something happens.
- */
-export interface GroupOverview
-  extends Pick<
-    GroupDocument,
-    'group' | 'engine' | 'state' | 'phase' | 'master' | 'target' | 'last_changed_at' | 'notes' | 'summary'
-  > {
-  readonly servers: readonly Pick<ServerDocument, 'server' | 'role' | 'role_label' | 'status' | 'is_ok'>[];
-  readonly monitors: readonly Pick<MonitorDocument, 'monitor' | 'is_live'>[];
-}
-
-export function groupOverview(document: GroupDocument): GroupOverview {
-  const { group, engine, state, phase, master, target, last_changed_at, notes, servers, monitors } = document;
-  return {
-    group,
-    engine,
-    state,
-    phase,
-    master,
-    target,
-    last_changed_at,
-    notes,
-    ...(document.summary === undefined ? {} : { summary: document.summary }),
-    servers: servers.map(({ server, role, role_label, status, is_ok }) => ({
-      server,
-      role,
-      ...(role_label === undefined ? {} : { role_label }),
-      status,
-      is_ok,
-    })),
-    monitors: monitors.map(({ monitor, is_live }) => ({ monitor, is_live })),
-  };
+/** The status without the overviews of the groups, which are sent separately when they change. */
+export interface LiveStatus extends Omit<StatusDocument, 'groups'> {
+  /** The names of the groups, in configuration order. */
+  readonly groups: readonly string[];
 }
 
 /** The live page's detail view. Each field is sent when it changes. */

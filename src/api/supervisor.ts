@@ -45,6 +45,8 @@ export interface Supervisor {
   cautions(group: string, change: MasterChange): Promise<readonly Caution[]>;
   /** A peer's identity in the Sentinel protocol; null before the first contact. */
   runIdOf(monitor: MonitorId): string | null;
+  /** A monitor's display name; null before the first contact. */
+  nameOf(monitor: MonitorId): string | null;
   /** Executes an operator's request. Enforces its own timeout and never rejects. */
   request(group: string, change: Change): Promise<Answer>;
   readonly host: HostControl;
@@ -101,6 +103,7 @@ export interface GroupSettings {
   readonly parallelSyncs: number;
   readonly labels?: Labels;
   readonly rejoin?: 'automatic' | 'manual';
+  readonly virtualAddresses?: readonly { readonly address: string }[];
 }
 
 /** Measurements taken outside the core. */

@@ -56,6 +56,7 @@ export class Daemon {
   readonly #groups = new Map<string, Group>();
   readonly #records: Map<string, DurableRecord>;
   readonly #runIds = new Map<MonitorId, string>();
+  readonly #names = new Map<MonitorId, string>();
   readonly #lostAndFound = new Map<string, LostAndFound | null>();
   /** Warnings can arrive before the group has started. */
   readonly #addressWarnings = new Map<string, string | null>();
@@ -199,6 +200,7 @@ export class Daemon {
       onDuplicate: (peer, names) => this.#duplicates.found(peer, names),
       onLinked: (peer, info) => {
         this.#runIds.set(peer, info.runId);
+        this.#names.set(peer, info.name);
         for (const [, group] of this.#groups) group.feed({ kind: 'linked', peer });
         this.#events.greet(peer);
       },
@@ -229,6 +231,7 @@ export class Daemon {
       cautions: async (group, change) => (await this.#groups.get(group)?.cautions?.(change)) ?? [],
       settings: (group) => config.groups.find((each) => each.name === group),
       runIdOf: (monitor) => (monitor === config.monitor ? runId : (this.#runIds.get(monitor) ?? null)),
+      nameOf: (monitor) => (monitor === config.monitor ? config.name : (this.#names.get(monitor) ?? null)),
       request: (group, change) => this.#host.request(group, change),
       host: this.#host,
       listen: (listener) => this.#events.listen(listener),

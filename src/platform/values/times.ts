@@ -24,6 +24,16 @@ export function zonedTime(unixMs: number): string {
   return `${localTime(time)} UTC${minutes === 0 ? '' : offset}`;
 }
 
+/** Replaces each ISO 8601 time in a text with the local time, such as `03:12`, and the date unless it is today. */
+export function withLocalTimes(text: string, nowUnixMs: number): string {
+  return text.replace(/\d{4}-\d\d-\d\dT[\d:]{8}\.\d{3}Z/g, (iso) => {
+    const today = localTime(new Date(nowUnixMs)).replace(/ .*/, ' ');
+    return localTime(new Date(iso))
+      .replace(today, '')
+      .replace(/:\d\d$/, '');
+  });
+}
+
 export function toSeconds(ms: number | null): number | null {
   return ms === null ? null : Math.round(ms) / 1000;
 }

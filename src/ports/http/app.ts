@@ -15,6 +15,7 @@ import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { Timers } from '../../platform/timers.js';
 import { Access } from './access.js';
 import { createChangeAudit } from './change-audit.js';
+import { createGroupViews } from '../../api/cluster-view.js';
 import { errorAnswer } from '../../api/error.js';
 import { createGroupDocuments } from '../../api/group.js';
 import { isAllowedHost, requireAllowedHost } from './host-names.js';
@@ -124,6 +125,7 @@ function addRoutes(app: Express, options: AppOptions, requireHost: RequestHandle
     page: createPageHandlers(options),
     caches: createCaches(supervisor, nowMs),
     documentOf: createGroupDocuments(options),
+    viewOf: createGroupViews(options),
   };
   for (const { method, path, permission, query = {}, body, handle } of ROUTES) {
     const route = app.route(path);

@@ -3,6 +3,7 @@
 import type { NextFunction, Request, RequestHandler, Response } from 'express';
 import type * as z from 'zod/mini';
 import { serverId, type GroupSnapshot } from '../../../sentinel/index.js';
+import type { GroupView } from '../../api/cluster-view.js';
 import type { Diagnosis } from '../../api/diagnosis.js';
 import type { GroupDocument } from '../../api/group.js';
 import type { Infer } from '../../api/schema.js';
@@ -66,6 +67,7 @@ export interface RouteContext {
   readonly scrape: RequestHandler;
   readonly caches: ReturnType<typeof createCaches>;
   readonly documentOf: (snapshot: GroupSnapshot) => GroupDocument;
+  readonly viewOf: (snapshot: GroupSnapshot) => GroupView;
   readonly nowUnixMs: () => number;
 }
 

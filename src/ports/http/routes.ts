@@ -13,6 +13,7 @@ import { hostDocumentSchema, withGroupsNamed } from '../../api/host.js';
 import { lostDocumentSchema } from '../../api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../api/notifications.js';
 import { healthDocument, healthDocumentSchema } from '../../api/probe.js';
+import { statusDocument, statusDocumentSchema } from '../../api/status.js';
 import { snapshotOf, type Supervisor } from '../../api/supervisor.js';
 import { virtualAddressesDocument, virtualAddressesDocumentSchema } from '../../api/virtual-addresses.js';
 import { whyDocumentSchema } from '../../api/why.js';
@@ -57,9 +58,20 @@ export const ROUTES: readonly Route[] = [
   }),
   route({
     method: 'GET',
+    path: '/api/v1/status',
+    permission: 'read',
+    summary: 'All hosts and groups, and what needs attention.',
+    response: statusDocumentSchema,
+    handle: ({ supervisor, viewOf }) => {
+      const groups = supervisor.groupNames().map((name) => viewOf(snapshotOf(supervisor, name)));
+      return statusDocument(supervisor, groups);
+    },
+  }),
+  route({
+    method: 'GET',
     path: '/api/v1/live',
     permission: 'read',
-    summary: 'An [event stream](#event-streams) with an overview of all groups.',
+    summary: 'An [event stream](#event-streams) with the status.',
     handle: ({ page, request, response, next }) => page.live(request, response, next),
   }),
   route({
@@ -84,7 +96,7 @@ export const ROUTES: readonly Route[] = [
     method: 'GET',
     path: '/live',
     permission: 'read',
-    summary: 'An [event stream](#event-streams) with the overview and all details of this group.',
+    summary: 'An [event stream](#event-streams) with the status and all details of this group.',
     handle: ({ page, request, response, next }) => page.live(request, response, next),
   }),
   groupRoute({

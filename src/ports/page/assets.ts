@@ -49,7 +49,7 @@ export function pageHtml(version: string, monitor: string): string {
 <link rel="stylesheet" href="${folder}/page.css">
 <script type="module" src="${folder}/main.js"></script>
 <body data-monitor="${monitor}">
-<noscript>This page requires JavaScript. <code>ts show server</code> prints the same tables.</noscript>
+<noscript>This page requires JavaScript. <code>ts status</code> prints the same information.</noscript>
 `;
 }
 

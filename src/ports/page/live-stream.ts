@@ -1,9 +1,11 @@
-// Streams group documents to browsers as server-sent events, and resends each one when it changes. Documents are
+// Streams the status and group documents to browsers as server-sent events, and resends each one when it changes. Documents are
 // serialized once for all viewers, and nothing runs while there are none.
 
 import type { ServerResponse } from 'node:http';
-import { groupOverview, type GroupDetails } from '../../api/live.js';
+import { createGroupViews, type GroupView } from '../../api/cluster-view.js';
+import type { GroupDetails, LiveStatus } from '../../api/live.js';
 import { createGroupDocuments } from '../../api/group.js';
+import { statusDocument } from '../../api/status.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { Cancel } from '../../platform/timers.js';
@@ -19,10 +21,7 @@ export interface Viewer {
 }
 
 interface LiveStreamOptions extends GroupDetailsOptions {
-  readonly supervisor: Pick<
-    Supervisor,
-    'groupNames' | 'snapshot' | 'settings' | 'forecast' | 'listen' | 'events' | 'addresses'
-  >;
+  readonly supervisor: Supervisor;
   readonly scheduler: Pick<Scheduler, 'schedule'>;
   readonly nowUnixMs: () => number;
 }
@@ -39,7 +38,10 @@ const ALL_VIEWERS = 'live pages';
 export class LiveStream {
   readonly #options: LiveStreamOptions;
   readonly #documentOf;
+  readonly #viewOf;
   readonly #detailsOf;
+  /** Each group as of its last refresh. */
+  readonly #views = new Map<string, GroupView>();
   readonly #messages = new LatestMessages();
   /** The sequence number of the last change that each viewer has received. */
   readonly #viewers = new Map<Viewer, number>();
@@ -54,6 +56,7 @@ export class LiveStream {
   constructor(options: LiveStreamOptions) {
     this.#options = options;
     this.#documentOf = createGroupDocuments(options);
+    this.#viewOf = createGroupViews(options);
     this.#detailsOf = createGroupDetails(options);
   }
 
@@ -110,6 +113,7 @@ export class LiveStream {
   #broadcast(groups: Iterable<string>): void {
     const viewedGroups = this.#viewedGroups();
     for (const group of groups) this.#refresh(group, viewedGroups.has(group));
+    this.#refreshStatus();
     // A viewer that is not reading is skipped, and gets only the latest state once it catches up.
     for (const viewer of this.#viewers.keys()) {
       if (!viewer.response.writableNeedDrain) this.#scheduleSend(viewer);
@@ -119,11 +123,26 @@ export class LiveStream {
   #refresh(group: string, isViewed: boolean): void {
     const snapshot = this.#options.supervisor.snapshot(group);
     if (snapshot === undefined) return;
-    const document = this.#documentOf(snapshot);
-    this.#messages.set(group, null, messageOf('overview', groupOverview(document)));
+    const view = this.#viewOf(snapshot);
+    this.#views.set(group, view);
+    this.#messages.set(`overview ${group}`, null, messageOf('overview', view.overview));
     if (!isViewed) return;
-    const details: GroupDetails = { group: document, ...this.#detailsOf(snapshot) };
+    const details: GroupDetails = { group: this.#documentOf(snapshot), ...this.#detailsOf(snapshot) };
     for (const [name, part] of Object.entries(details)) this.#messages.set(name, group, messageOf(name, part));
+  }
+
+  #refreshStatus(): void {
+    const { supervisor } = this.#options;
+    const names = new Set(supervisor.groupNames());
+    for (const group of this.#views.keys()) {
+      if (names.has(group)) continue;
+      this.#views.delete(group);
+      this.#messages.forget(group);
+    }
+    const views = [...names].flatMap((group) => this.#views.get(group) ?? []);
+    const groups = views.map(({ overview }) => overview.group);
+    const status: LiveStatus = { ...statusDocument(supervisor, views), groups };
+    this.#messages.set('status', null, messageOf('status', status));
   }
 
   #scheduleSend(viewer: Viewer): void {
@@ -159,6 +178,12 @@ class LatestMessages {
     if (this.#latest.get(key)?.text === text) return;
     this.#sequence += 1;
     this.#latest.set(key, { group, text, sequence: this.#sequence });
+  }
+
+  /** Drops the overview and the details of a group that was removed. */
+  forget(group: string): void {
+    this.#latest.delete(JSON.stringify([null, `overview ${group}`]));
+    for (const [key, message] of this.#latest) if (message.group === group) this.#latest.delete(key);
   }
 
   /** The messages for a viewer of `group` that changed after `seen`, and the current sequence number. */

@@ -57,7 +57,7 @@ export function createPageHandlers(options: PageHandlersOptions): PageHandlers {
   };
 }
 
-/** With a single group there is no overview, so every viewer needs its details. */
+/** The first page includes the details of a single group, so every viewer needs them. */
 function onlyGroup(supervisor: Pick<Supervisor, 'groupNames'>): string | null {
   const [first = null, ...others] = supervisor.groupNames();
   return others.length === 0 ? first : null;

@@ -48,6 +48,7 @@ export function createFakeSupervisor(
     cautions: async () => [],
     settings: (group) => (find(group) === undefined ? undefined : SETTINGS),
     runIdOf: () => null,
+    nameOf: () => null,
     request: async (group, change) => {
       fake.requests.push({ group, change });
       return fake.answer;

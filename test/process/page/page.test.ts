@@ -34,7 +34,7 @@ describe('the live page', () => {
 
   it('shows a healthy group immediately, without console errors', async () => {
     await open();
-    expect(await title()).to.equal('telemetry: Healthy');
+    expect(await title()).to.equal('telemetry is healthy.');
     expect(await page.innerText('.servers tbody')).to.include('10.0.0.5\tmaster\t✓ ok');
     expect(errors).to.deep.equal([]);
   });
@@ -44,10 +44,27 @@ describe('the live page', () => {
     const broken = sampleSnapshot({ group: 'billing', master: null, notes: [note] });
     bed.supervisor.snapshots = [sampleSnapshot(), broken];
     await open();
-    expect(await page.title()).to.equal('✕ billing: No master');
-    await page.click('h2 a');
+    expect(await page.title()).to.equal('✕ billing has no master.');
+    await page.click('.grid a');
     await page.waitForSelector('.notes');
     expect(await page.innerText('.notes')).to.include('10.0.0.5:6379 is down');
+  });
+
+  it('shows 20 groups on a phone without scrolling sideways, with names, engines and addresses', async () => {
+    const { lease, self } = sampleSnapshot();
+    const settings = { ...bed.supervisor.settings('telemetry')!, virtualAddresses: [{ address: '192.168.100.200' }] };
+    bed.supervisor.snapshots = Array.from({ length: 20 }, (_, n) =>
+      sampleSnapshot({ group: `customer-sessions-${n}`, lease: { ...lease, localMonitor: self } }),
+    );
+    bed.supervisor.settings = () => settings;
+    bed.supervisor.nameOf = (monitor) => `db${monitor[7]}`;
+    await page.setViewportSize({ width: 390, height: 760 });
+    await open();
+    expect(await page.locator('.grid .master').count()).to.equal(20);
+    expect(await page.innerText('.grid')).to.match(
+      /sessions-0\s+redis[^]*db5\s+10\.0\.0\.5\s+master\s+192\.168\.100\.200/,
+    );
+    expect(await page.evaluate('document.documentElement.scrollWidth')).to.equal(390);
   });
 
   it('shows a network partition', async () => {
@@ -85,7 +102,7 @@ describe('the live page', () => {
   it('never interprets text from a server as HTML', async () => {
     bed.supervisor.snapshots = [sampleSnapshot({ group: '<img src=x onerror=alert(1)>' })];
     await open();
-    expect(await title()).to.equal('<img src=x onerror=alert(1)>: Healthy');
+    expect(await title()).to.equal('<img src=x onerror=alert(1)> is healthy.');
   });
 
   it('marks its data as stale while the monitor is not responding, and reconnects', async () => {

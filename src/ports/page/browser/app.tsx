@@ -1,13 +1,16 @@
 // The root component: the header, the connection status, and either the overview or one group.
 
 import { useState } from 'preact/hooks';
-import type { GroupOverview } from '../../../api/live.js';
+import type { StatusDocument } from '../../../api/status.js';
+import { countText } from '../../../platform/values/measure-text.js';
 import { LoginContext } from './action-dialog.js';
 import type { Login } from './request.js';
 import { ageText, hostOf } from './format.js';
 import type { LiveState } from './feed.js';
-import { GroupPage } from './group-page.js';
-import { Overview } from './overview.js';
+import { GroupCards, GroupPage } from './group-page.js';
+import { HostsContext, useHostNames } from './host-names.js';
+import { HostGrid, Overview } from './overview.js';
+import { masterText } from './summary.js';
 
 interface AppProps {
   /** Null until the first message. */
@@ -21,31 +24,59 @@ interface AppProps {
 export function App({ live, isStale, group }: AppProps) {
   const login = useState<Login | null>(null);
   if (live === null) return <p>Connecting to the monitor…</p>;
-  const { overviews, details, clockAheadMs, receivedAtMs } = live;
-  const overview = overviews.find((each) => each.group === group);
+  const { status, receivedAtMs } = live;
+  const own = status.hosts.find(({ host, name }) => host === hostOf(status.monitor) && name !== host);
   return (
     <LoginContext.Provider value={login}>
-      <header>
-        <a href="#">{group === null || overviews.length === 1 ? 'Quorate' : '‹ All groups'}</a>
-        <span class={`connection ${isStale ? 'critical' : 'ok'}`} role="status">
-          {isStale ? 'disconnected' : 'live'} from {location.hostname}
-        </span>
-      </header>
-      {isStale && <Disconnected ms={Date.now() - receivedAtMs} overviews={overviews} />}
-      <main class={isStale ? 'stale' : ''}>
-        {group === null && <Overview overviews={overviews} />}
-        {group !== null && overview === undefined && <p>This monitor has no group “{group}”.</p>}
-        {overview !== undefined && (
-          <GroupPage overview={overview} details={details} nowUnixMs={Date.now() + clockAheadMs} />
-        )}
-      </main>
+      <HostsContext.Provider value={status.hosts}>
+        <header>
+          <a href="#">{group === null ? 'Quorate' : '‹ All groups'}</a>
+          <span class={`connection ${isStale ? 'critical' : 'ok'}`} role="status">
+            {isStale ? 'disconnected' : 'live'} from {own?.name ?? location.hostname}
+          </span>
+        </header>
+        {isStale && <Disconnected ms={Date.now() - receivedAtMs} status={status} />}
+        <main class={isStale ? 'stale' : ''}>
+          <Content live={live} group={group} />
+        </main>
+      </HostsContext.Provider>
     </LoginContext.Provider>
   );
 }
 
+function Content({ live: { status, details, clockAheadMs }, group }: { live: LiveState; group: string | null }) {
+  const nameOf = useHostNames();
+  const nowUnixMs = Date.now() + clockAheadMs;
+  const { groups, hosts } = status;
+  if (group !== null) {
+    const overview = groups.find((each) => each.group === group);
+    if (overview === undefined) return <p>This monitor has no group “{group}”.</p>;
+    return <GroupPage overview={overview} details={details} nowUnixMs={nowUnixMs} />;
+  }
+  const only = groups.length === 1 ? groups[0] : undefined;
+  const grid = groups.length > 0 && <HostGrid status={status} />;
+  const detail =
+    only === undefined
+      ? `${countText(groups.length, 'group')} on ${countText(hosts.length, 'host')}.`
+      : masterText(only, details?.history ?? [], nowUnixMs, nameOf);
+  return (
+    <>
+      <Overview status={status} nowUnixMs={nowUnixMs} detail={detail} />
+      {only === undefined || details === null ? (
+        grid
+      ) : (
+        <GroupCards details={details} nowUnixMs={nowUnixMs}>
+          {grid}
+        </GroupCards>
+      )}
+    </>
+  );
+}
+
 /** Links to the other monitors, which serve the same page and usually on the same port. */
-function Disconnected({ ms, overviews }: { ms: number; overviews: readonly GroupOverview[] }) {
-  const hosts = new Set(overviews.flatMap(({ monitors }) => monitors.map(({ monitor }) => hostOf(monitor))));
+function Disconnected({ ms, status }: { ms: number; status: StatusDocument }) {
+  const nameOf = useHostNames();
+  const hosts = new Set(status.groups.flatMap(({ monitor_hosts }) => monitor_hosts));
   const others = [...hosts].filter((host) => host !== location.hostname);
   return (
     <section class="card disconnected">
@@ -57,7 +88,7 @@ function Disconnected({ ms, overviews }: { ms: number; overviews: readonly Group
           Try another monitor:{' '}
           {others.map((host) => (
             <a key={host} href={urlOf(host)}>
-              {host}
+              {nameOf(host)}
             </a>
           ))}
         </p>

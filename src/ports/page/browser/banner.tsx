@@ -1,7 +1,8 @@
 // The status banner at the top of the page, and the severity icon.
 
 import type { ComponentChildren } from 'preact';
-import { SYMBOLS, type Summary, type Severity } from './summary.js';
+import type { Severity } from '../../../api/severity.js';
+import { SYMBOLS, type Summary } from './summary.js';
 
 /** A headline, with a line of detail below it. */
 export function Banner({ severity, text, children }: Summary & { children: ComponentChildren }) {

@@ -2,6 +2,7 @@
 
 import type { GroupDocument } from '../../../api/group.js';
 import { partitionTexts, connectivityOf, type Connectivity, type Reachability } from './connectivity.js';
+import { useHostNames } from './host-names.js';
 
 /** A larger group shows only the hosts that have a connectivity problem. */
 const MAX_HOSTS = 12;
@@ -9,6 +10,7 @@ const MAX_HOSTS = 12;
 const LABELS: Readonly<Record<Reachability, string>> = { itself: '', yes: 'yes', no: 'no', unknown: '?' };
 
 export function ConnectivityCard({ group }: { group: GroupDocument }) {
+  const nameOf = useHostNames();
   const connectivity = connectivityOf(group);
   const shown =
     connectivity.hosts.length <= MAX_HOSTS
@@ -16,7 +18,7 @@ export function ConnectivityCard({ group }: { group: GroupDocument }) {
       : connectivity.hosts.filter((host) => hasProblem(connectivity, host));
   const firstUnreachable = connectivity.hosts[connectivity.partitionAt];
   const partitionClass = (host: string): string => (host === firstUnreachable ? 'partition' : '');
-  const texts = partitionTexts(connectivity);
+  const texts = partitionTexts(connectivity, nameOf);
   return (
     <section class="card">
       <h2>Connectivity</h2>
@@ -32,7 +34,7 @@ export function ConnectivityCard({ group }: { group: GroupDocument }) {
                 <th>From / to</th>
                 {shown.map((to) => (
                   <th scope="col" class={partitionClass(to)}>
-                    {to}
+                    {nameOf(to)}
                   </th>
                 ))}
               </tr>
@@ -40,7 +42,7 @@ export function ConnectivityCard({ group }: { group: GroupDocument }) {
             <tbody>
               {shown.map((from) => (
                 <tr class={partitionClass(from)}>
-                  <th scope="row">{from}</th>
+                  <th scope="row">{nameOf(from)}</th>
                   {shown.map((to) => (
                     <td class={`${connectivity.reaches(from, to)} ${partitionClass(to)}`}>
                       {LABELS[connectivity.reaches(from, to)]}

@@ -47,14 +47,17 @@ function reachabilityOf({ servers, monitors }: GroupDocument, from: string, to: 
 }
 
 /** One sentence for each host that some other host cannot reach. */
-export function partitionTexts({ hosts, reaches }: Connectivity): readonly string[] {
+export function partitionTexts(
+  { hosts, reaches }: Connectivity,
+  nameOf: (host: string) => string = String,
+): readonly string[] {
   return hosts.flatMap((to) => {
-    const connected = hosts.filter((from) => reaches(from, to) === 'yes');
-    const disconnected = hosts.filter((from) => reaches(from, to) === 'no');
+    const connected = hosts.filter((from) => reaches(from, to) === 'yes').map(nameOf);
+    const disconnected = hosts.filter((from) => reaches(from, to) === 'no').map(nameOf);
     if (disconnected.length === 0) return [];
-    if (connected.length === 0) return [`${to} is unreachable: the host is down or partitioned.`];
+    if (connected.length === 0) return [`${nameOf(to)} is unreachable: the host is down or partitioned.`];
     return [
-      `${disconnected.join(', ')} cannot reach ${to}, but ${connected.join(', ')} can: this is a partial network partition.`,
+      `${disconnected.join(', ')} cannot reach ${nameOf(to)}, but ${connected.join(', ')} can: this is a partial network partition.`,
     ];
   });
 }

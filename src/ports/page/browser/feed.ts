@@ -1,13 +1,14 @@
 // The page's connection to the monitor's event stream. It reconnects after a failure, and detects a monitor that has
 // stopped responding.
 
-import type { GroupDetails, GroupOverview } from '../../../api/live.js';
+import type { GroupDetails, LiveStatus } from '../../../api/live.js';
+import type { GroupOverview } from '../../../api/overview.js';
+import type { StatusDocument } from '../../../api/status.js';
 import { parseDocument } from './request.js';
 
 /** The latest state received from the monitor. */
 export interface LiveState {
-  /** In configuration order. */
-  readonly overviews: readonly GroupOverview[];
+  readonly status: StatusDocument;
   /** The selected group; null in the overview, and until all its parts have arrived. */
   readonly details: GroupDetails | null;
   /** The monitor's clock minus the browser's. */
@@ -37,6 +38,7 @@ const HIDDEN_POLL_MS = 30_000;
 /** Calls `onUpdate` after each batch of messages. */
 export function openFeed(onUpdate: () => void): Feed {
   const overviews = new Map<string, GroupOverview>();
+  let status: LiveStatus | null = null;
   let details: Partial<GroupDetails> = {};
   let live: LiveState | null = null;
   let selected: string | null = null;
@@ -56,16 +58,21 @@ export function openFeed(onUpdate: () => void): Feed {
       const overview = parseDocument<GroupOverview>(data);
       overviews.set(overview.group, overview);
     });
+    source.addEventListener('status', ({ data }: MessageEvent<string>) => {
+      status = parseDocument<LiveStatus>(data);
+    });
     for (const part of PARTS) {
       source.addEventListener(part, ({ data }: MessageEvent<string>) => {
         details = { ...details, [part]: parseDocument(data) };
       });
     }
     source.addEventListener('now', ({ data }: MessageEvent<string>) => {
+      if (status === null) return;
       const receivedAtMs = Date.now();
       const clockAheadMs = Date.parse(parseDocument<string>(data)) - receivedAtMs;
       const complete = isComplete(details) ? details : null;
-      live = { overviews: [...overviews.values()], details: complete, clockAheadMs, receivedAtMs };
+      const groups = status.groups.flatMap((group) => overviews.get(group) ?? []);
+      live = { status: { ...status, groups }, details: complete, clockAheadMs, receivedAtMs };
       clearTimeout(timer);
       if (document.hidden) openIn(HIDDEN_POLL_MS);
       else timer = setTimeout(openIn, READ_TIMEOUT_MS, 0);

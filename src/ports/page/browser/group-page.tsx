@@ -1,10 +1,13 @@
 // The detail view of one group.
 
+import type { ComponentChildren } from 'preact';
 import { useState, useEffect } from 'preact/hooks';
-import type { GroupDetails, GroupOverview } from '../../../api/live.js';
+import type { GroupDetails } from '../../../api/live.js';
+import type { GroupOverview } from '../../../api/overview.js';
 import type { GroupDocument } from '../../../api/group.js';
 import type { WhyDocument } from '../../../api/why.js';
 import { ChangeSteps, HistoryList } from './timeline.js';
+import { useHostNames } from './host-names.js';
 import { LagChart } from './lag-chart.js';
 import { LeaseCard } from './lease-card.js';
 import { masterText, summaryOf } from './summary.js';
@@ -23,12 +26,13 @@ interface GroupPageProps {
 }
 
 export function GroupPage({ overview, details, nowUnixMs }: GroupPageProps) {
-  const { group, phase, notes } = overview;
+  const { group, notes } = overview;
+  const nameOf = useHostNames();
   const { severity, text } = summaryOf(overview);
   return (
     <>
       <Banner severity={severity} text={`${group}: ${text}`}>
-        {masterText(overview, details?.history ?? [], nowUnixMs)}
+        {masterText(overview, details?.history ?? [], nowUnixMs, nameOf)}
       </Banner>
       {notes.length > 0 && (
         <ul class="card notes">
@@ -37,22 +41,35 @@ export function GroupPage({ overview, details, nowUnixMs }: GroupPageProps) {
           ))}
         </ul>
       )}
-      {details !== null && (
-        <div class="columns">
-          <div>
-            <ServersCard group={details.group} />
-            <ChangeSteps steps={details.change} isRunning={phase !== 'stable'} nowUnixMs={nowUnixMs} />
-            <ConnectivityCard group={details.group} />
-          </div>
-          <div>
-            <LeaseCard {...details} />
-            <ForecastCard group={details.group} />
-            <LagChart lag={details.lag} master={details.group.master} />
-            <HistoryList history={details.history} />
-          </div>
-        </div>
-      )}
+      {details !== null && <GroupCards details={details} nowUnixMs={nowUnixMs} />}
     </>
+  );
+}
+
+interface GroupCardsProps {
+  readonly details: GroupDetails;
+  readonly nowUnixMs: number;
+  /** An additional first card. */
+  readonly children?: ComponentChildren;
+}
+
+export function GroupCards({ details, nowUnixMs, children }: GroupCardsProps) {
+  const { group } = details;
+  return (
+    <div class="columns">
+      <div>
+        {children}
+        <ServersCard group={group} />
+        <ChangeSteps steps={details.change} isRunning={group.phase !== 'stable'} nowUnixMs={nowUnixMs} />
+        <ConnectivityCard group={group} />
+      </div>
+      <div>
+        <LeaseCard {...details} />
+        <ForecastCard group={group} />
+        <LagChart lag={details.lag} master={group.master} nowUnixMs={nowUnixMs} />
+        <HistoryList history={details.history} />
+      </div>
+    </div>
   );
 }
 
@@ -62,7 +79,9 @@ function ServersCard({ group }: { group: GroupDocument }) {
   const actions = availableActions(group);
   return (
     <section class="card">
-      <h2>Servers</h2>
+      <h2>
+        Servers <span class="muted">{group.engine}</span>
+      </h2>
       <ServerTable servers={group.servers} />
       {actions.length > 0 && (
         <details class="actions">
@@ -82,6 +101,7 @@ function ServersCard({ group }: { group: GroupDocument }) {
 /** Predicts the effect of each host's failure. Refetched whenever the group's version or state changes. */
 function ForecastCard({ group: { group, version, state } }: { group: GroupDocument }) {
   const [hosts, setHosts] = useState<WhyDocument['hosts']>([]);
+  const nameOf = useHostNames();
   useEffect(() => {
     void fetchDocument<WhyDocument>(`/api/v1/groups/${encodeURIComponent(group)}/why`).then((outcome) =>
       setHosts(outcome.isDone ? outcome.document.hosts : []),
@@ -95,7 +115,7 @@ function ForecastCard({ group: { group, version, state } }: { group: GroupDocume
         <tbody>
           {hosts.map(({ host, text }) => (
             <tr key={host}>
-              <th scope="row">{host}</th>
+              <th scope="row">{nameOf(host)}</th>
               <td>{text}</td>
             </tr>
           ))}

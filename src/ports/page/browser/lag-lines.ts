@@ -1,4 +1,4 @@
-// Computes the lines and the legend of the replication lag chart.
+// Computes the lines, the time axis and the legend of the replication lag chart.
 
 import type { LagDocument } from '../../../api/live.js';
 import { sizeText } from '../../../platform/values/measure-text.js';
@@ -40,6 +40,19 @@ export function lagLines({ servers, interval_seconds }: LagDocument, count: numb
 export function legendText({ server, now, peak }: LagLine, master: string | null): string {
   const known = now === null ? 'unknown' : sizeText(now);
   return `${server}: ${server === master ? 'master' : known} now, peak ${sizeText(peak)}`;
+}
+
+const TICK_MS = 600_000;
+/** A label closer to an edge than this would stick out. */
+const EDGE_PERCENT = 4;
+
+/** A tick every ten minutes by the clock, with its distance from the left edge. */
+export function timeTicks(nowUnixMs: number): readonly { readonly unixMs: number; readonly percent: number }[] {
+  const hourMs = HOUR_SECONDS * 1000;
+  const startMs = nowUnixMs - hourMs;
+  return Array.from({ length: hourMs / TICK_MS }, (_, index) => (Math.floor(startMs / TICK_MS) + index + 1) * TICK_MS)
+    .map((unixMs) => ({ unixMs, percent: round((100 * (unixMs - startMs)) / hourMs) }))
+    .filter(({ percent }) => percent >= EDGE_PERCENT && percent <= 100 - EDGE_PERCENT);
 }
 
 function pathOf(values: readonly (number | null)[], step: number, top: number): string {

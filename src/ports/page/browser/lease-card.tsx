@@ -3,9 +3,11 @@
 import type { GroupDetails } from '../../../api/live.js';
 import type { VirtualAddressDocument } from '../../../api/virtual-addresses.js';
 import { ageText, hostOf } from './format.js';
+import { useHostNames } from './host-names.js';
 
 export function LeaseCard({ group, addresses }: Pick<GroupDetails, 'group' | 'addresses'>) {
   const { lease, monitors } = group;
+  const nameOf = useHostNames();
   const promises = lease.promises.filter(({ local_monitor: localMonitor }) => localMonitor === lease.local_monitor);
   const remainingOf = (monitor: string): number | null =>
     promises.find((each) => each.monitor === monitor)?.remaining_ms ?? null;
@@ -19,12 +21,12 @@ export function LeaseCard({ group, addresses }: Pick<GroupDetails, 'group' | 'ad
           <table class="lease">
             <tbody>
               <tr class="master">
-                <th scope="row">Lease of {group.master}</th>
+                <th scope="row">Lease of {nameOf(group.master ?? '')}</th>
                 <Remaining ms={lease.remaining_ms} longest={longest} />
               </tr>
               {monitors.map(({ monitor }) => (
                 <tr key={monitor}>
-                  <th scope="row">Promise from {hostOf(monitor)}</th>
+                  <th scope="row">Promise from {nameOf(hostOf(monitor))}</th>
                   <Remaining ms={remainingOf(monitor)} longest={longest} />
                 </tr>
               ))}
@@ -34,7 +36,7 @@ export function LeaseCard({ group, addresses }: Pick<GroupDetails, 'group' | 'ad
         </>
       )}
       {addresses.addresses.map((each) => (
-        <p key={each.address}>{addressText(each, { group, addresses })}</p>
+        <p key={each.address}>{addressText(each, { group, addresses }, nameOf)}</p>
       ))}
     </section>
   );
@@ -61,12 +63,13 @@ function Remaining({ ms, longest }: { ms: number | null; longest: number }) {
 function addressText(
   { address, is_assigned, held_seconds }: VirtualAddressDocument,
   { group, addresses: { monitor, local_monitor: localMonitor } }: Pick<GroupDetails, 'group' | 'addresses'>,
+  nameOf: (host: string) => string,
 ): string {
   if (!is_assigned && localMonitor === null) return `${address} is not assigned to any host.`;
   const since = held_seconds === null ? '' : ` for ${ageText(held_seconds * 1000)}`;
   const location = is_assigned
-    ? `has been on ${hostOf(monitor)}${since}`
-    : `is assigned to ${hostOf(localMonitor ?? '')}`;
+    ? `has been on ${nameOf(hostOf(monitor))}${since}`
+    : `is assigned to ${nameOf(hostOf(localMonitor ?? ''))}`;
   const { remaining_ms } = group.lease;
   const expiry =
     remaining_ms === null ? '' : ` It expires in ${secondsText(remaining_ms)} unless the lease is renewed.`;

@@ -1,9 +1,10 @@
 // The entry point of the live page: connects the feed to the components, and follows the URL fragment.
 
 import { render } from 'preact';
+import { withLocalTimes } from '../../../platform/values/times.js';
 import { App } from './app.js';
 import { openFeed, type LiveState } from './feed.js';
-import { summaryOfAll, SYMBOLS } from './summary.js';
+import { SYMBOLS } from './summary.js';
 
 /** Ages keep growing, so the page is redrawn at this interval even without an update. */
 const REDRAW_MS = 1000;
@@ -16,17 +17,19 @@ function showPage(): void {
     clearTimeout(timer);
     timer = setTimeout(draw, REDRAW_MS);
     const live = feed.latest();
-    const groups = live?.overviews.map((each) => each.group) ?? [];
-    // A single group needs no overview, and the monitor sends its details by default.
-    const isSingle = groups.length === 1;
-    const group = groupInUrl() ?? (isSingle ? (groups[0] ?? null) : null);
-    feed.select(group !== null && !isSingle && groups.includes(group) ? group : null);
+    const groups = live?.status.groups.map((each) => each.group) ?? [];
+    // The first page includes the details of a single group.
+    const group = groups.length === 1 ? null : groupInUrl();
+    const selected = groups.length === 1 ? groups[0] : groups.find((name) => name === group);
     const isStale = feed.isStale();
+    // The group may have been removed while the page was disconnected.
+    feed.select(isStale ? null : (selected ?? null));
     if (live !== null) document.title = isStale ? `? ${location.hostname} is not responding` : titleOf(live);
     render(<App live={live} isStale={isStale} group={group} />, document.body);
   };
   const feed = openFeed(draw);
   addEventListener('hashchange', draw);
+  addEventListener('resize', draw);
   draw();
 }
 
@@ -36,7 +39,6 @@ function groupInUrl(): string | null {
 }
 
 /** Makes a problem visible in the browser tab while the page is in the background. */
-function titleOf({ overviews }: LiveState): string {
-  const { severity, text } = summaryOfAll(overviews);
-  return `${SYMBOLS[severity]} ${text}`;
+function titleOf({ status: { severity, summary } }: LiveState): string {
+  return `${SYMBOLS[severity]} ${withLocalTimes(summary, Date.now())}`;
 }

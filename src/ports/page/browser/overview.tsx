@@ -1,63 +1,152 @@
-// The overview of all groups, unhealthy ones first.
+// The first page: what needs attention, and a grid with the hosts down the side and the groups across.
 
-import type { GroupOverview } from '../../../api/live.js';
+import type { ComponentChildren } from 'preact';
+import type { Finding } from '../../../api/findings.js';
+import type { GroupOverview } from '../../../api/overview.js';
+import { bySeverity, type Severity } from '../../../api/severity.js';
+import type { StatusDocument, StatusHost } from '../../../api/status.js';
+import { withLocalTimes } from '../../../platform/values/times.js';
 import { Icon, Banner } from './banner.js';
-import { ServerTable } from './server-table.js';
-import { bySeverity, summaryOf, summaryOfAll } from './summary.js';
+import { bandsOf, columnsFor } from './bands.js';
 
-/** With more groups than this, healthy ones are listed without their servers. */
-const MAX_TABLES = 12;
+interface OverviewProps {
+  readonly status: StatusDocument;
+  readonly nowUnixMs: number;
+  /** Shown below the headline if there is no advice. */
+  readonly detail: string;
+}
 
-export function Overview({ overviews }: { overviews: readonly GroupOverview[] }) {
-  const isCollapsed = ({ state }: GroupOverview): boolean => state === 'ok' && overviews.length > MAX_TABLES;
-  const sorted = overviews.toSorted(bySeverity);
+/** The headline, and the other findings. */
+export function Overview({ status, nowUnixMs, detail }: OverviewProps) {
+  const { severity, summary, findings } = status;
+  const headline = severity === 'ok' ? undefined : findings[0];
+  const others = findings.filter((finding) => finding !== headline);
   return (
     <>
-      <Banner {...summaryOfAll(overviews)}>{countText(overviews)}</Banner>
-      <div class="groups">
-        {sorted
-          .filter((each) => !isCollapsed(each))
-          .map((overview) => (
-            <GroupCard key={overview.group} overview={overview} />
-          ))}
-      </div>
-      <ul class="healthy">
-        {sorted.filter(isCollapsed).map(({ group, master }) => (
-          <li key={group}>
-            <Icon severity="ok" /> <GroupLink group={group} /> <span class="muted">{master}</span>
-          </li>
-        ))}
-      </ul>
+      <Banner severity={severity} text={withLocalTimes(summary, nowUnixMs)}>
+        {headline?.advice ?? detail}
+      </Banner>
+      {others.length > 0 && <Findings findings={others} nowUnixMs={nowUnixMs} />}
     </>
   );
 }
 
-function GroupCard({ overview }: { overview: GroupOverview }) {
-  const { severity, text } = summaryOf(overview);
+/** Further findings are collapsed, so that the grid stays in sight. */
+const FIRST_FINDINGS = 4;
+
+function Findings({ findings, nowUnixMs }: { findings: readonly Finding[]; nowUnixMs: number }) {
+  const items = findings.map(({ severity, text, advice }) => (
+    <li class="finding">
+      <Icon severity={severity} />
+      <div>
+        {withLocalTimes(text, nowUnixMs)}
+        {advice !== null && <p class="muted">{advice}</p>}
+      </div>
+    </li>
+  ));
   return (
-    <section class="card">
-      <h2>
-        <GroupLink group={overview.group} />
-      </h2>
-      <p>
-        <Icon severity={severity} /> {text}
-      </p>
-      {overview.notes.slice(0, 1).map((note) => (
-        <p>{note.text}</p>
-      ))}
-      <ServerTable servers={overview.servers} />
+    <section class="card findings">
+      <ul>{items.slice(0, FIRST_FINDINGS)}</ul>
+      {items.length > FIRST_FINDINGS && (
+        <details>
+          <summary>{items.length - FIRST_FINDINGS} more</summary>
+          <ul>{items.slice(FIRST_FINDINGS)}</ul>
+        </details>
+      )}
     </section>
   );
 }
 
-function GroupLink({ group }: { group: string }) {
-  return <a href={`#group=${encodeURIComponent(group)}`}>{group}</a>;
+/** Unhealthy groups come first. Groups that do not fit across continue in another table below. */
+export function HostGrid({ status: { hosts, groups } }: { status: StatusDocument }) {
+  const bands = bandsOf(groups.toSorted(bySeverity), columnsFor(document.body.clientWidth));
+  const columns = bands[0]?.length ?? 0;
+  return (
+    <section class="card hosts">
+      {bands.map((band) => {
+        const filler = band.length < columns && <td colSpan={columns - band.length} />;
+        return (
+          <table class="grid">
+            <thead>
+              <tr>
+                <th class="muted">Host</th>
+                {band.map((group) => (
+                  <GroupHeader key={group.group} group={group} />
+                ))}
+                {filler}
+              </tr>
+            </thead>
+            <tbody>
+              {hosts.map((host) => (
+                <HostRow key={host.host} host={host} groups={band}>
+                  {filler}
+                </HostRow>
+              ))}
+            </tbody>
+          </table>
+        );
+      })}
+    </section>
+  );
 }
 
-function countText(overviews: readonly GroupOverview[]): string {
-  const servers = overviews.flatMap((overview) => overview.servers);
-  const monitors = new Map(overviews.flatMap((each) => each.monitors).map((each) => [each.monitor, each.is_live]));
-  const live = [...monitors.values()].filter((isLive) => isLive).length;
-  const healthy = servers.filter(({ is_ok }) => is_ok).length;
-  return `${healthy} of ${servers.length} servers are healthy, and ${live} of ${monitors.size} monitors are reachable.`;
+function GroupHeader({ group: overview }: { group: GroupOverview }) {
+  const { group, engine, state, severity, virtual_addresses, virtual_address_host } = overview;
+  return (
+    <th scope="col" class={severity}>
+      <a href={`#group=${encodeURIComponent(group)}`}>{group}</a>
+      <small>{engine}</small>
+      {state !== 'ok' && <small class="state">{state.replace('-', ' ')}</small>}
+      {virtual_addresses.length > 0 && virtual_address_host === null && <small class="state">no address</small>}
+    </th>
+  );
+}
+
+const HOST_SEVERITIES: Readonly<Record<StatusHost['state'], Severity>> = {
+  ok: 'ok',
+  drained: 'warning',
+  'monitor-down': 'warning',
+  unreachable: 'critical',
+};
+
+interface HostRowProps {
+  readonly host: StatusHost;
+  readonly groups: readonly GroupOverview[];
+  readonly children: ComponentChildren;
+}
+
+function HostRow({ host: { host, name, state }, groups, children }: HostRowProps) {
+  return (
+    <tr class={state === 'unreachable' ? 'lost' : ''}>
+      <th scope="row" class={HOST_SEVERITIES[state]}>
+        <b>{name}</b>
+        {name !== host && <small>{host}</small>}
+        {state !== 'ok' && <small class="state">{state.replace('-', ' ')}</small>}
+      </th>
+      {groups.map((group) => (
+        <Cell key={group.group} group={group} host={host} />
+      ))}
+      {children}
+    </tr>
+  );
+}
+
+function Cell({ group, host }: { group: GroupOverview; host: string }) {
+  const servers = group.servers.filter((server) => server.host === host);
+  return (
+    <td>
+      {servers.length === 0 && group.monitor_hosts.includes(host) && <small>monitor</small>}
+      {servers.map(({ server, role, status, label, severity }) => (
+        <div key={server} class={`server ${severity} ${role ?? ''}`} title={`${server}: ${status.text}`}>
+          {label}
+        </div>
+      ))}
+      {group.virtual_address_host === host &&
+        group.virtual_addresses.map((address) => (
+          <small key={address} class="address" title="Virtual address">
+            {address}
+          </small>
+        ))}
+    </td>
+  );
 }

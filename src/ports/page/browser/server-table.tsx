@@ -1,18 +1,15 @@
 // The table of a group's servers, with their roles and statuses.
 
-import type { GroupOverview } from '../../../api/live.js';
 import type { ServerDocument } from '../../../api/server.js';
+import { severityOfServer } from '../../../api/severity.js';
 import { Icon } from './banner.js';
 import { sizeText } from '../../../platform/values/measure-text.js';
-import { severityOfServer } from './summary.js';
-
-/** The overview does not include the lag. */
-type Row = GroupOverview['servers'][number] & Partial<Pick<ServerDocument, 'lag_bytes'>>;
+import { useHostNames } from './host-names.js';
 
 /** With more servers than this, healthy replicas are collapsed. */
 const MAX_ROWS = 12;
 
-export function ServerTable({ servers }: { servers: readonly Row[] }) {
+export function ServerTable({ servers }: { servers: readonly ServerDocument[] }) {
   if (servers.length <= MAX_ROWS) return <Rows servers={servers} />;
   const first = servers.filter(({ role, is_ok }) => role === 'master' || !is_ok);
   const others = servers.filter((server) => !first.includes(server));
@@ -27,8 +24,8 @@ export function ServerTable({ servers }: { servers: readonly Row[] }) {
   );
 }
 
-function Rows({ servers }: { servers: readonly Row[] }) {
-  const hasLag = servers.some(({ lag_bytes }) => lag_bytes !== undefined);
+function Rows({ servers }: { servers: readonly ServerDocument[] }) {
+  const nameOf = useHostNames();
   return (
     <table class="servers">
       <thead>
@@ -36,25 +33,30 @@ function Rows({ servers }: { servers: readonly Row[] }) {
           <th>Server</th>
           <th>Role</th>
           <th>Status</th>
-          {hasLag && <th class="number">Lag</th>}
+          <th class="number">Lag</th>
         </tr>
       </thead>
       <tbody>
         {servers.map((server) => (
           <tr key={server.server} class={server.role ?? ''}>
-            <th scope="row">{server.server}</th>
+            <th scope="row">
+              {nameOf(server.host) === server.host ? (
+                server.server
+              ) : (
+                <>
+                  {nameOf(server.host)}
+                  <small>{server.server}</small>
+                </>
+              )}
+            </th>
             <td>{server.role_label ?? server.role ?? '–'}</td>
             <td>
               <Icon severity={severityOfServer(server)} /> {server.status.text}
             </td>
-            {hasLag && <td class="number">{lagText(server.lag_bytes)}</td>}
+            <td class="number">{server.lag_bytes === null ? '–' : sizeText(server.lag_bytes)}</td>
           </tr>
         ))}
       </tbody>
     </table>
   );
-}
-
-function lagText(bytes: number | null | undefined): string {
-  return bytes === null || bytes === undefined ? '–' : sizeText(bytes);
 }

@@ -21,7 +21,7 @@ describe('the stream for the live page', () => {
     stop.abort();
     return [...text.matchAll(/^event: (.+)$/gm)].map(([, name = '']) => name);
   };
-  const EVERYTHING = ['overview', 'group', 'change', 'history', 'lag', 'addresses', 'now'];
+  const EVERYTHING = ['overview', 'status', 'group', 'change', 'history', 'lag', 'addresses', 'now'];
 
   it('includes all details if there is only one group', async () => {
     expect(await firstMessages('/api/v1/live')).to.have.members(EVERYTHING);
@@ -29,7 +29,7 @@ describe('the stream for the live page', () => {
 
   it('includes the details of one of several groups only if the path names it', async () => {
     bed.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing' })];
-    expect(await firstMessages('/api/v1/live')).to.deep.equal(['overview', 'overview', 'now']);
+    expect(await firstMessages('/api/v1/live')).to.deep.equal(['overview', 'overview', 'status', 'now']);
     expect(await firstMessages('/api/v1/groups/billing/live')).to.have.members(['overview', ...EVERYTHING]);
   });
 });

@@ -13,8 +13,10 @@ import { hostDocumentSchema } from '../../../../src/api/host.js';
 import { lagDocumentSchema } from '../../../../src/api/live.js';
 import { lostDocumentSchema } from '../../../../src/api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../../../src/api/notifications.js';
+import { groupOverviewSchema } from '../../../../src/api/overview.js';
 import { healthDocumentSchema, probeDocumentSchema } from '../../../../src/api/probe.js';
 import { serverDocumentSchema } from '../../../../src/api/server.js';
+import { statusDocumentSchema } from '../../../../src/api/status.js';
 import { virtualAddressesDocumentSchema } from '../../../../src/api/virtual-addresses.js';
 import { whyDocumentSchema } from '../../../../src/api/why.js';
 import { manifestSchema } from '../../../../src/host/lost-and-found/manifest.js';
@@ -26,6 +28,8 @@ import { readSources } from '../../../kit/source/source-tree.js';
 import { FieldComments, fieldTable, markdownTable, type FieldTableOptions, type Schema } from './field-table.js';
 
 const DOCUMENTS: Readonly<Record<string, Schema>> = {
+  status: statusDocumentSchema,
+  overview: groupOverviewSchema,
   group: groupDocumentSchema,
   server: serverDocumentSchema,
   monitor: monitorDocumentSchema,

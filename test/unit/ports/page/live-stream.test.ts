@@ -53,7 +53,7 @@ describe('the live stream', () => {
   it('begins with an overview of all groups, and then sends only the time while nothing changes', () => {
     const { timers, view } = createBed();
     const viewer = view();
-    expect(viewer.read()).to.deep.equal(['overview telemetry', 'overview billing', 'now']);
+    expect(viewer.read()).to.deep.equal(['overview telemetry', 'overview billing', 'status', 'now']);
     timers.advance(1000);
     expect(viewer.read()).to.deep.equal(['now']);
   });
@@ -63,7 +63,7 @@ describe('the live stream', () => {
     view();
     const viewer = view('billing');
     const parts = ['group billing', 'change', 'history', 'lag', 'addresses billing'];
-    expect(viewer.read()).to.deep.equal(['overview telemetry', 'overview billing', ...parts, 'now']);
+    expect(viewer.read()).to.deep.equal(['overview telemetry', 'overview billing', 'status', ...parts, 'now']);
     timers.advance(1000);
     expect(viewer.read()).to.deep.equal(['group billing', 'now']);
   });
@@ -76,7 +76,7 @@ describe('the live stream', () => {
     supervisor.emitEvent('telemetry', { kind: 'monitorConnected', monitor: PEER });
     supervisor.emitEvent('telemetry', { kind: 'monitorConnected', monitor: PEER });
     timers.advance(50);
-    expect(viewer.read()).to.deep.equal(['overview telemetry', 'now']);
+    expect(viewer.read()).to.deep.equal(['overview telemetry', 'status', 'now']);
   });
 
   it('sends nothing to a client that does not read, and later only the latest state', () => {
@@ -91,7 +91,7 @@ describe('the live stream', () => {
     expect(viewer.read()).to.deep.equal([]);
     viewer.response.writableNeedDrain = false;
     timers.advance(1000);
-    expect(viewer.read()).to.deep.equal(['overview telemetry', 'now']);
+    expect(viewer.read()).to.deep.equal(['overview telemetry', 'status', 'now']);
   });
 
   it('refreshes hundreds of groups in batches, and sends something every second', () => {
@@ -100,13 +100,23 @@ describe('the live stream', () => {
       Array.from({ length: 450 }, (_, n) => sampleSnapshot({ group: `g${n}`, phase }));
     supervisor.snapshots = groupsIn('stable');
     const viewer = view();
-    expect(viewer.read()).to.have.length(451);
+    expect(viewer.read()).to.have.length(452);
     supervisor.snapshots = groupsIn('switchover');
     const counts = [1, 2, 3].map(() => {
       timers.advance(1000);
       return viewer.read().length;
     });
-    expect(counts).to.have.members([201, 201, 51]);
+    expect(counts).to.have.members([202, 202, 52]);
+  });
+
+  it('announces a new group, and forgets a removed one', () => {
+    const { supervisor, timers, view } = createBed();
+    const viewer = view();
+    viewer.read();
+    supervisor.snapshots = [BILLING, sampleSnapshot({ group: 'search' })];
+    timers.advance(1000);
+    expect(viewer.read()).to.have.members(['overview search', 'status', 'now']);
+    expect(view().read()).to.have.members(['overview billing', 'overview search', 'status', 'now']);
   });
 
   it('does nothing without viewers', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { lagLines, legendText } from '../../../../../src/ports/page/browser/lag-lines.js';
+import { lagLines, legendText, timeTicks } from '../../../../../src/ports/page/browser/lag-lines.js';
 
 const lag = (...all: (number | null)[][]) => ({
   interval_seconds: 10,
@@ -27,5 +27,14 @@ describe('the lines of the lag chart', () => {
 
   it('lie at the bottom while there is no lag', () => {
     expect(lagLines(lag([0, 0]), 4).lines[0]?.path).to.equal('M359 60L360 60');
+  });
+});
+
+describe('the time axis of the lag chart', () => {
+  it('has a tick every ten minutes by the clock, except at the edges', () => {
+    const ticks = timeTicks(Date.parse('2027-01-15T03:11:00Z'));
+    expect(
+      ticks.map(({ unixMs, percent }) => `${new Date(unixMs).toISOString().slice(11, 16)} ${percent}`),
+    ).to.deep.equal(['02:20 15', '02:30 31.7', '02:40 48.3', '02:50 65', '03:00 81.7']);
   });
 });

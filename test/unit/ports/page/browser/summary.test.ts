@@ -1,32 +1,12 @@
 import { expect } from 'chai';
 import type { GroupSnapshot } from '../../../../../sentinel/index.js';
 import { groupDocument } from '../../../../../src/api/group.js';
-import { summaryOf, summaryOfAll, masterText } from '../../../../../src/ports/page/browser/summary.js';
+import { groupOverview } from '../../../../../src/api/overview.js';
+import { summaryOf, masterText } from '../../../../../src/ports/page/browser/summary.js';
 import { NOW_UNIX_MS, sampleSnapshot, sampleServer } from '../../../../kit/monitor/sample-snapshot.js';
 
 const groupOf = (changes: Partial<GroupSnapshot> = {}) =>
-  groupDocument({ snapshot: sampleSnapshot(changes), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
-
-describe('the summary of all groups', () => {
-  const healthy = groupOf();
-  const changing = groupOf({ group: 'billing', phase: 'switchover' });
-  const lost = groupOf({ group: 'cache', master: null });
-
-  it('says that all are healthy', () => {
-    expect(summaryOfAll([healthy, healthy])).to.deep.equal({ severity: 'ok', text: 'All groups are healthy' });
-  });
-
-  it('names the only group with a problem', () => {
-    expect(summaryOfAll([healthy, lost])).to.deep.equal({ severity: 'critical', text: 'cache: No master' });
-  });
-
-  it('counts several unhealthy groups, and has the severity of the worst', () => {
-    expect(summaryOfAll([changing, healthy, lost])).to.deep.equal({
-      severity: 'critical',
-      text: '2 of 3 groups need attention',
-    });
-  });
-});
+  groupOverview(groupDocument({ snapshot: sampleSnapshot(changes), engine: 'redis', nowUnixMs: NOW_UNIX_MS }), []);
 
 describe('the summary of a group without a quorum', () => {
   const textOf = (changes: Partial<GroupSnapshot>) => summaryOf(groupOf({ hasQuorum: false, ...changes })).text;
@@ -39,7 +19,7 @@ describe('the summary of a group without a quorum', () => {
 });
 
 describe('the sentence about the master', () => {
-  const healthy = { state: 'ok', master: '10.0.0.5', target: null } as const;
+  const healthy = { state: 'ok', master: '10.0.0.5', target: null, summary: null } as const;
   const at = (seconds: number): string => new Date(seconds * 1000).toISOString();
   const changed = { event: 'master-changed', at: at(0) };
 

@@ -1,0 +1,251 @@
+// What needs attention in the cluster. Each finding is one cause, however many groups it affects. To report another
+// kind, add a function to FINDERS; `ts status`, `ts watch` and the live page then show it.
+
+import * as z from 'zod/mini';
+import type { Note } from '../../sentinel/index.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
+import { isoTime } from '../platform/values/times.js';
+import { groupsText, listText, outcomesText, serversText, type Outcome } from '../texts/outcome-text.js';
+import type { ClusterView, GroupView, HostView } from './cluster-view.js';
+import { isServing } from './group-status.js';
+import { documentSchema, string, stringOrNull, type Infer } from './schema.js';
+import { bySeverity, SEVERITIES } from './severity.js';
+
+export const findingSchema = documentSchema(() => ({
+  /** For programs: `host-unreachable`, `monitor-down`, `group`, or the kind of a [note](#notes). */
+  kind: string,
+  /** `critical`, `warning`, or `notice` if it affects neither clients nor failover. */
+  severity: z.enum(SEVERITIES),
+  /** The cause and its effect. Times are in ISO 8601; `ts` and the page show them in the reader's time zone. */
+  text: string,
+  /** What to do; null if the text includes it, or if there is nothing to do. */
+  advice: stringOrNull,
+  /** The affected groups. */
+  groups: z.array(string),
+}));
+export type Finding = Infer<typeof findingSchema>;
+
+/** Among findings of the same severity, this is the order in which they are shown. */
+const FINDERS: readonly ((cluster: ClusterView) => readonly Finding[])[] = [
+  unreachableHosts,
+  stoppedMonitors,
+  unhealthyGroups,
+  drainedHosts,
+  pauses,
+  otherNotes,
+  failingChannels,
+];
+
+/** Most severe first. */
+export function findingsIn(cluster: ClusterView): readonly Finding[] {
+  return FINDERS.flatMap((find) => find(cluster)).toSorted(bySeverity);
+}
+
+function unreachableHosts({ hosts }: ClusterView): readonly Finding[] {
+  return lossOf(hosts, 'unreachable', (names, isOne) => ({
+    kind: 'host-unreachable',
+    text: `${names} ${isOne ? 'is' : 'are'} unreachable`,
+    advice: isOne
+      ? 'Start the host and its services, or repair its network.'
+      : 'Start the hosts and their services, or repair the network.',
+  }));
+}
+
+function stoppedMonitors({ hosts }: ClusterView): readonly Finding[] {
+  return lossOf(hosts, 'monitor-down', (names, isOne) => ({
+    kind: 'monitor-down',
+    text: isOne ? `The monitor on ${names} is unreachable` : `The monitors on ${names} are unreachable`,
+    advice: 'The servers there respond. Start quorated there, and check that no firewall blocks its port.',
+  }));
+}
+
+/** One finding for all hosts in a state, because their effects on a group cannot be told apart. */
+function lossOf(
+  hosts: readonly HostView[],
+  state: HostView['state'],
+  describe: (names: string, isOne: boolean) => Record<'kind' | 'text' | 'advice', string>,
+): readonly Finding[] {
+  const lost = hosts.filter((host) => host.state === state);
+  if (lost.length === 0) return [];
+  const { kind, text, advice } = describe(listText(lost.map(({ name }) => name)), lost.length === 1);
+  const times = lost.flatMap(({ since }) => since ?? []).toSorted();
+  const since = times.length === lost.length ? ` since ${times.at(-1)}` : '';
+  const groups = [...new Set(lost.flatMap((host) => host.groups))];
+  const outcomes = groups.map((group) => ({ group: group.overview.group, outcome: outcomeOf(group, lost) }));
+  const quorum = groups.flatMap(({ overview }) => overview.notes).find((note) => note.kind === 'no-quorum');
+  return [about(groups, { kind, text: `${text}${since}; ${outcomesText(outcomes)}.`, advice: quorum?.text ?? advice })];
+}
+
+/** What the clients of a group experience. Only a failover away from one of `hosts` is mentioned. */
+function outcomeOf({ snapshot, overview, failedOverFrom }: GroupView, hosts: readonly HostView[]): Outcome {
+  const { state, phase } = overview;
+  if (state === 'no-quorum') return snapshot.writeStop === null ? 'noQuorum' : 'fenced';
+  if (state === 'no-master') return phase === 'promoting' ? 'failingOver' : 'noMaster';
+  if (state === 'no-writes') return 'refusing';
+  if (phase === 'switchover') return 'switchingOver';
+  const isWritable = snapshot.servers.some(
+    (each) => each.role === 'master' && (isServing(each) || ['unfenceable', 'concern'].includes(each.status.kind)),
+  );
+  if (!isWritable) return 'doubtful';
+  return hosts.some(({ host }) => host === failedOverFrom) ? 'failedOver' : 'writable';
+}
+
+/** Problems that the loss of a host does not explain. Groups with the same problem share a finding. */
+function unhealthyGroups(cluster: ClusterView): readonly Finding[] {
+  const problems = cluster.groups.flatMap((group) => problemOf(group, cluster) ?? []);
+  return mergeBy(problems, ({ outcome, servers, advice }) => [outcome, servers, advice]).map((same) => {
+    const [{ group: first, outcome, servers, advice }] = same;
+    const groups = same.map(({ group }) => group);
+    const effect = outcomesText(groups.map(({ overview }) => ({ group: overview.group, outcome })));
+    const text = `${[effect, ...serversText(servers, groups.length)].join('; ')}.`;
+    return about(groups, { kind: 'group', text, advice: advice === '' ? serverAdvice(first, servers) : advice });
+  });
+}
+
+function serverAdvice({ overview }: GroupView, servers: readonly { readonly status: string }[]): string | null {
+  if (servers.length === 0) return null;
+  if (servers.every(({ status }) => status === 'down'))
+    return 'Check the server log for the cause, and start the server.';
+  return `For details: ts show server --group ${overview.group}`;
+}
+
+/** Null if the group is healthy, or if other findings say all there is to say. */
+function problemOf(group: GroupView, { hosts }: ClusterView) {
+  const { severity, notes } = group.overview;
+  if (severity === 'ok') return null;
+  const hostOf = (address: string) => hosts.find(({ host }) => host === address);
+  const servers = group.overview.servers
+    .filter(({ host, status }) => !SYMPTOMS.has(status.kind) && hostOf(host)?.state !== 'unreachable')
+    .map(({ host, status }) => ({
+      host: hostOf(host)?.name ?? host,
+      status: status.kind === 'down' ? 'down' : status.text,
+    }));
+  const own = ownNotes(group, hosts);
+  const hasLoss = hasLostHost(group, hosts);
+  const isExplained =
+    severity === 'critical'
+      ? hasLoss && own.length === 0
+      : hasLoss || notes.some(({ kind }) => kind !== 'channel-failing');
+  if (servers.length === 0 && isExplained) return null;
+  const outcome = outcomeOf(
+    group,
+    hosts.filter(({ state }) => state !== 'unreachable'),
+  );
+  return { group, outcome, servers, advice: own.map(({ text }) => text).join(' ') };
+}
+
+/** Server statuses that are healthy, or that only reflect a cause which a note or another server's status gives. */
+const SYMPTOMS: ReadonlySet<string> = new Set([
+  'ok',
+  'degraded',
+  'unfenceable',
+  'no-quorum',
+  'waiting',
+  'being-promoted',
+  'writes-refused',
+  'sync-lost',
+  'takeover',
+]);
+
+function hasLostHost(group: GroupView, hosts: readonly HostView[]): boolean {
+  return hosts.some((host) => isLost(host) && host.groups.includes(group));
+}
+
+function isLost({ state }: HostView): boolean {
+  return state === 'unreachable' || state === 'monitor-down';
+}
+
+/** The notes that have no finder of their own. */
+function ownNotes(group: GroupView, hosts: readonly HostView[]) {
+  const isCovered = (note: Note): boolean => {
+    if (note.kind === 'noQuorum') return hasLostHost(group, hosts);
+    if (note.kind === 'paused') return !note.isMasterDown;
+    if (note.kind === 'monitorAbsent') return hosts.some((host) => isLost(host) && isOn(host, note.monitor));
+    if (note.kind === 'hostDrained') return hosts.some((host) => host.state === 'drained' && isOn(host, note.monitor));
+    return note.kind === 'channelFailing';
+  };
+  const { snapshot, overview } = group;
+  return snapshot.notes.flatMap((note, index) => (isCovered(note) ? [] : (overview.notes[index] ?? [])));
+}
+
+function isOn({ host }: HostView, monitor: string): boolean {
+  return splitAddress(monitor).host === host;
+}
+
+function drainedHosts({ hosts }: ClusterView): readonly Finding[] {
+  return hosts
+    .filter(({ state }) => state === 'drained')
+    .map(({ host, name, groups }) => ({
+      kind: 'host-drained',
+      severity: 'warning',
+      text: `${name} is drained for maintenance.`,
+      advice: `When finished: ts undrain ${host}`,
+      groups: namesOf(groups),
+    }));
+}
+
+function pauses({ groups }: ClusterView): readonly Finding[] {
+  const paused = groups.flatMap(({ snapshot: { group, notes } }) =>
+    notes.flatMap((note) => (note.kind === 'paused' && !note.isMasterDown ? [{ group, ...note }] : [])),
+  );
+  return mergeBy(paused, ({ reason }) => reason).map((same) => {
+    const names = same.map(({ group }) => group);
+    const until = isoTime(Math.max(...same.map(({ untilUnixMs }) => untilUnixMs)));
+    const isAll = names.length > 1 && names.length === paused.length;
+    return {
+      kind: 'paused',
+      severity: 'warning',
+      text: `Automatic failovers of ${groupsText(names)} are paused until ${until}: ${same[0].reason}.`,
+      advice: `To resume them: ${isAll ? 'ts resume' : names.map((name) => `ts resume --group ${name}`).join('; ')}`,
+      groups: names,
+    };
+  });
+}
+
+/** The notes of groups that have no other problem. A note that several groups share is shown once. */
+function otherNotes(cluster: ClusterView): readonly Finding[] {
+  const notes = cluster.groups
+    .filter((group) => problemOf(group, cluster) === null)
+    .flatMap((group) => ownNotes(group, cluster.hosts).map((note) => ({ group, note })));
+  // Each group measures the delay of a monitor separately.
+  return mergeBy(notes, ({ note }) => (note.kind === 'monitor-late' ? note['monitor'] : note.text)).map((same) => {
+    const [{ note }] = same;
+    const groups = same.map(({ group }) => group);
+    const scope = groups.length === cluster.groups.length ? '' : `${groupsText(namesOf(groups))}: `;
+    return about(groups, { kind: note.kind, text: scope + note.text, advice: null });
+  });
+}
+
+function failingChannels({ groups }: ClusterView): readonly Finding[] {
+  const failures = groups.flatMap(({ snapshot: { group, notes } }) =>
+    notes.flatMap((note) => (note.kind === 'channelFailing' ? [{ group, ...note }] : [])),
+  );
+  return mergeBy(failures, ({ channel }) => channel).map((same) => ({
+    kind: 'channel-failing',
+    severity: 'notice',
+    text: `Notifications to ${same[0].channel} are failing: ${same[0].reason}.`,
+    advice: 'Clients and failover are not affected. To see the backlog: ts show notifications',
+    groups: same.map(({ group }) => group),
+  }));
+}
+
+/** A finding that is critical if one of its groups is. */
+function about(groups: readonly GroupView[], finding: Pick<Finding, 'kind' | 'text' | 'advice'>): Finding {
+  const { kind, text, advice } = finding;
+  const isCritical = groups.some(({ overview }) => overview.severity === 'critical');
+  return { kind, severity: isCritical ? 'critical' : 'warning', text, advice, groups: namesOf(groups) };
+}
+
+function namesOf(groups: readonly GroupView[]): readonly string[] {
+  return groups.map(({ overview }) => overview.group);
+}
+
+/** Keeps the order of first appearance. */
+function mergeBy<T>(items: readonly T[], keyOf: (item: T) => unknown): readonly (readonly [T, ...T[]])[] {
+  const merged = new Map<string, [T, ...T[]]>();
+  for (const item of items) {
+    const key = JSON.stringify(keyOf(item));
+    if (merged.get(key)?.push(item) === undefined) merged.set(key, [item]);
+  }
+  return [...merged.values()];
+}

@@ -1,0 +1,54 @@
+// The status resource: all hosts and groups, and what needs attention. `ts status`, `ts watch` and the live page show it.
+
+import * as z from 'zod/mini';
+import { clusterView, HOST_STATES, type GroupView } from './cluster-view.js';
+import { findingSchema, findingsIn } from './findings.js';
+import { groupOverviewSchema } from './overview.js';
+import { documentSchema, string, type Infer } from './schema.js';
+import { SEVERITIES } from './severity.js';
+import type { Supervisor } from './supervisor.js';
+
+export const statusDocumentSchema = documentSchema(() => ({
+  /** The responding monitor. */
+  monitor: string,
+  /** `critical`, `warning` or `ok`: the severity of the worst finding, apart from notices. */
+  severity: z.enum(SEVERITIES),
+  /** The text of that finding, or a sentence that says that all is well. */
+  summary: string,
+  /** One entry for each cause, most severe first. */
+  findings: z.array(findingSchema),
+  /** Every host that has a monitor or a server, sorted by address. */
+  hosts: z.array(statusHostSchema),
+  /** The groups, in configuration order. */
+  groups: z.array(groupOverviewSchema),
+}));
+export type StatusDocument = Infer<typeof statusDocumentSchema>;
+
+const statusHostSchema = documentSchema(() => ({
+  /** Its address. */
+  host: string,
+  /** The name of its monitor. The address, if the name is ambiguous or the monitor has not connected yet. */
+  name: string,
+  /** `monitor-down` if only its servers respond, and `unreachable` if nothing on it does. */
+  state: z.enum(HOST_STATES),
+}));
+export type StatusHost = Infer<typeof statusHostSchema>;
+
+export function statusDocument(supervisor: Supervisor, groups: readonly GroupView[]): StatusDocument {
+  const cluster = clusterView(supervisor, groups);
+  const findings = findingsIn(cluster);
+  const worst = findings.find(({ severity }) => severity !== 'notice');
+  return {
+    monitor: supervisor.monitor,
+    severity: worst?.severity ?? 'ok',
+    summary: worst?.text ?? healthyText(groups),
+    findings,
+    hosts: cluster.hosts.map(({ host, name, state }) => ({ host, name, state })),
+    groups: groups.map(({ overview }) => overview),
+  };
+}
+
+function healthyText([first, ...others]: readonly GroupView[]): string {
+  if (first === undefined) return 'There are no groups.';
+  return others.length === 0 ? `${first.overview.group} is healthy.` : `All ${others.length + 1} groups are healthy.`;
+}
