@@ -8,6 +8,7 @@ import { MAINTENANCE_COMMANDS } from './commands/maintain.js';
 import { MEMBER_COMMANDS } from './commands/members.js';
 import { MASTER_COMMANDS } from './commands/master.js';
 import { SHOW } from './commands/show.js';
+import { STATUS } from './commands/status.js';
 import { TOOL_COMMANDS } from './commands/tools.js';
 import { renderCompletion } from './completion.js';
 import { renderJson } from './terminal/json-output.js';
@@ -29,7 +30,7 @@ const COMPLETION = defineCommand({
 });
 
 export const SECTIONS: Readonly<Record<string, readonly Entry[]>> = {
-  Look: [SHOW, WATCH, ...HISTORY_COMMANDS, CHECK],
+  Look: [STATUS, SHOW, WATCH, ...HISTORY_COMMANDS, CHECK],
   'Move the master': MASTER_COMMANDS,
   Maintain: MAINTENANCE_COMMANDS,
   'Set up': MEMBER_COMMANDS,

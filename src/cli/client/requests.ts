@@ -17,12 +17,17 @@ import {
   type NotificationsDocument,
   type NotificationTestDocument,
 } from '../../api/notifications.js';
+import { statusDocumentSchema, type StatusDocument } from '../../api/status.js';
 import { virtualAddressesDocumentSchema, type VirtualAddressesDocument } from '../../api/virtual-addresses.js';
 import { whyDocumentSchema, type WhyDocument } from '../../api/why.js';
 import { AppError } from '../../platform/errors.js';
 import type { MonitorClient } from './monitor-client.js';
 
 const GROUPS = '/api/v1/groups';
+
+export function fetchStatus(client: MonitorClient): Promise<StatusDocument> {
+  return client.get('/api/v1/status', statusDocumentSchema);
+}
 
 export async function fetchGroupList(client: MonitorClient): Promise<readonly GroupSummary[]> {
   return (await client.get(GROUPS, groupsDocumentSchema)).groups;

@@ -2,6 +2,7 @@
 
 import { EXIT, type ErrorCode } from '../../platform/errors.js';
 import type { GroupStatus } from '../../api/group-status.js';
+import type { Severity } from '../../api/severity.js';
 
 /** The worst status determines the code. */
 export function exitCodeOf(states: readonly GroupStatus[]): number {
@@ -15,6 +16,10 @@ const STATE_CODES: Readonly<Record<GroupStatus, number>> = {
   'no-quorum': EXIT.noQuorum,
   'no-master': EXIT.noQuorum,
 };
+
+export function exitCodeOfSeverity(severity: Severity): number {
+  return { ok: EXIT.ok, notice: EXIT.ok, warning: EXIT.degraded, critical: EXIT.noQuorum }[severity];
+}
 
 export function exitCodeOfError(code: ErrorCode): number {
   return ERROR_EXITS[code] ?? EXIT.failed;

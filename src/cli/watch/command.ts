@@ -4,7 +4,7 @@ import { defineCommand, GROUP } from '../commands/definition.js';
 
 export const WATCH = defineCommand({
   name: 'watch',
-  summary: 'show a live, full-screen view of the servers',
+  summary: 'show a live, full-screen view of all groups',
   example: 'watch --interval 5',
   options: {
     ...GROUP,

@@ -1,5 +1,6 @@
 // The key bindings of `ts watch`, as pure state transitions.
 
+import type { GroupDocument } from '../../api/group.js';
 import type { ServerDocument } from '../../api/server.js';
 import { serversByAddress } from '../tables/server-table.js';
 import { discardDivergedWrites, moveMaster, pauseOrResume, type Action } from './action.js';
@@ -14,6 +15,8 @@ interface Key {
   readonly label: string | null;
   readonly help: string;
   readonly press: (state: WatchState) => WatchState;
+  /** It applies only while a group is open. */
+  readonly needsGroup?: true;
 }
 
 /** Most important first, because a narrow screen drops keys from the end. */
@@ -36,30 +39,41 @@ export const KEYS: readonly Key[] = [
     key: 'Enter',
     names: ['return'],
     label: 'details',
-    help: 'show details of the selected server',
-    press: showServer,
+    help: 'open the selected group, or show details of the selected server',
+    press: openSelected,
   },
   {
     key: 'm',
     names: ['m'],
     label: 'switchover',
     help: 'promote the selected server or, if it is the master, the best replica',
-    press: (state) => confirmForServer(state, (server) => moveMaster(state.snapshot.group, server)),
+    press: (state) => confirmForServer(state, moveMaster),
+    needsGroup: true,
   },
   {
     key: 'p',
     names: ['p'],
     label: 'pause failovers',
     help: 'pause automatic failovers for 30 minutes, or resume them',
-    press: (state) => confirm(state, pauseOrResume(state.snapshot.group)),
+    press: (state) => (state.snapshot.group === null ? state : confirm(state, pauseOrResume(state.snapshot.group))),
+    needsGroup: true,
   },
   { key: 'Tab', names: ['tab'], label: 'group', help: 'show the next group', press: nextGroup },
+  {
+    key: 'a',
+    names: ['a', 'escape'],
+    label: 'all',
+    help: 'show all groups (also Esc)',
+    press: (state) => ({ ...state, chosen: null }),
+    needsGroup: true,
+  },
   {
     key: 'g',
     names: ['g'],
     label: 'discard',
     help: 'discard diverged writes that could not be saved',
-    press: (state) => confirmForServer(state, (server) => discardDivergedWrites(state.snapshot.group, server)),
+    press: (state) => confirmForServer(state, discardDivergedWrites),
+    needsGroup: true,
   },
   {
     key: 'f',
@@ -89,7 +103,12 @@ export function pressKey(before: WatchState, key: string): WatchState {
   const state = { ...before, message: '' };
   const { page } = state;
   if (key === 'ctrl-c') return { ...state, isOver: true };
-  if (page.kind === 'table') return KEYS.find(({ names }) => names.includes(key))?.press(state) ?? state;
+  if (page.kind === 'table')
+    return (
+      availableKeys(state)
+        .find(({ names }) => names.includes(key))
+        ?.press(state) ?? state
+    );
   if (key === 'up') return { ...state, page: { ...page, top: Math.max(0, page.top - 1) } };
   if (key === 'down') return { ...state, page: { ...page, top: page.top + 1 } };
   const table = { ...state, page: { kind: 'table' } } as const;
@@ -98,20 +117,30 @@ export function pressKey(before: WatchState, key: string): WatchState {
   return page.effect === null ? state : { ...table, running: page.action };
 }
 
-function selectedServer({ snapshot, cursor }: WatchState): ServerDocument | null {
-  return serversByAddress(snapshot.group.servers)[cursor] ?? null;
+export function availableKeys({ snapshot }: WatchState): readonly Key[] {
+  return KEYS.filter(({ needsGroup }) => needsGroup !== true || snapshot.group !== null);
 }
 
-function showServer(state: WatchState): WatchState {
+function selectedServer({ snapshot, cursor }: WatchState): ServerDocument | null {
+  return serversByAddress(snapshot.group?.servers ?? [])[cursor] ?? null;
+}
+
+function openSelected(state: WatchState): WatchState {
+  const { group, status } = state.snapshot;
+  if (group === null) return { ...state, chosen: status.groups[state.cursor]?.group ?? null };
   const server = selectedServer(state);
   return server === null ? state : { ...state, page: { kind: 'server', server: server.server, top: 0 } };
 }
 
-function confirmForServer(state: WatchState, actionFor: (server: ServerDocument) => Action | null): WatchState {
-  if (state.running !== null) return state;
+function confirmForServer(
+  state: WatchState,
+  actionFor: (group: GroupDocument, server: ServerDocument) => Action | null,
+): WatchState {
+  const { group } = state.snapshot;
+  if (state.running !== null || group === null) return state;
   const server = selectedServer(state);
   if (server === null) return { ...state, message: 'Select a server first.' };
-  const action = actionFor(server);
+  const action = actionFor(group, server);
   if (action === null) return { ...state, message: `${server.server} has nothing to discard.` };
   return confirm(state, action);
 }
@@ -121,13 +150,13 @@ function confirm(state: WatchState, action: Action): WatchState {
 }
 
 function nextGroup(state: WatchState): WatchState {
-  const names = state.snapshot.groups.map(({ group }) => group);
-  const chosen = names[(names.indexOf(state.chosen) + 1) % names.length] ?? state.chosen;
-  return { ...state, chosen, cursor: 0 };
+  const names = state.snapshot.status.groups.map(({ group }) => group);
+  const chosen = names[(names.indexOf(state.chosen ?? '') + 1) % names.length] ?? state.chosen;
+  return { ...state, chosen };
 }
 
 function moveCursor(state: WatchState, by: number): WatchState {
-  const { group, history } = state.snapshot;
-  const last = group.servers.length + group.notes.length + history.length - 1;
-  return { ...state, cursor: Math.min(Math.max(0, state.cursor + by), last) };
+  const { status, group, history } = state.snapshot;
+  const lists = group === null ? [status.groups, status.findings] : [group.servers, group.notes, history];
+  return { ...state, cursor: Math.max(0, Math.min(state.cursor + by, lists.flat().length - 1)) };
 }

@@ -1,4 +1,4 @@
-// Renders the main area of `ts watch`: the table, server details, help or a confirmation.
+// Renders the main area of `ts watch`: all groups, one group, server details, help or a confirmation.
 
 import type { GroupDocument } from '../../api/group.js';
 import {
@@ -8,6 +8,7 @@ import {
   serversByAddress,
   type ServerHeader,
 } from '../tables/server-table.js';
+import { findingLines, hostLines, layOutGroups } from '../tables/status-table.js';
 import { layOutTable, renderTextTable, type TableLines } from '../tables/text-table.js';
 import { printable, printableLines } from '../../platform/values/printable.js';
 import type { Style } from '../terminal/style.js';
@@ -28,13 +29,17 @@ export interface PageLines {
   readonly firstLine: (space: number) => number;
 }
 
-export function renderPage(state: WatchState, style: Required<Style>): PageLines {
-  const { page } = state;
+export interface PageOptions extends Required<Style> {
+  readonly nowUnixMs: number;
+}
+
+export function renderPage(state: WatchState, style: PageOptions): PageLines {
+  const { page, snapshot } = state;
   switch (page.kind) {
     case 'table':
-      return renderTable(state, style);
+      return snapshot.group === null ? renderGroups(state, style) : renderTable(state, snapshot.group, style);
     case 'server':
-      return textPage(renderServer(state.snapshot.group, page.server, style), style.width, page.top);
+      return textPage(renderServer(snapshot.group, page.server, style), style.width, page.top);
     case 'help':
       return textPage(renderHelp(style), style.width, page.top);
     case 'action':
@@ -45,9 +50,19 @@ export function renderPage(state: WatchState, style: Required<Style>): PageLines
 const MARK = '> ';
 const NO_MARK = '  ';
 
+/** The groups and the findings, with a marker on the selected item. */
+function renderGroups({ snapshot: { status }, cursor }: WatchState, options: PageOptions): PageLines {
+  const style = { ...options, width: options.width - MARK.length };
+  const { head, rows } = layOutGroups(status, style);
+  const findings = status.findings.map((finding) => ['', ...findingLines(finding, style, options.nowUnixMs)]);
+  const items = [...rows, ...findings, ['', ...hostLines(status, style)]];
+  return listPage({ head, rows: items }, cursor, rows.length + findings.length);
+}
+
 /** The servers, notes and recent history, with a marker on the selected item. */
 function renderTable(
-  { snapshot: { group, history }, cursor }: WatchState,
+  { snapshot: { history }, cursor }: WatchState,
+  group: GroupDocument,
   { width, hasColor }: Required<Style>,
 ): PageLines {
   const space = width - MARK.length;
@@ -57,14 +72,18 @@ function renderTable(
     ...(index === 0 ? [''] : []),
     ...foldText(printable(`${localTime(new Date(at))}  ${text}`), space),
   ]);
-  const items = [...table.rows, ...notes, ...changes];
-  const marked = items.map((lines, index) =>
+  return listPage({ ...table, rows: [...table.rows, ...notes, ...changes] }, cursor, table.rows.length + notes.length);
+}
+
+/** The first `essential` rows count as essential lines. */
+function listPage({ head, rows }: TableLines, cursor: number, essential: number): PageLines {
+  const marked = rows.map((lines, index) =>
     lines.map((line) => (line === '' ? line : (index === cursor ? MARK : NO_MARK) + line)),
   );
   return {
-    head: table.head.map((line) => NO_MARK + line),
+    head: head.map((line) => NO_MARK + line),
     lines: marked.flat(),
-    count: marked.slice(0, table.rows.length + notes.length).flat().length,
+    count: marked.slice(0, essential).flat().length,
     firstLine: (height) => marked.slice(0, cursor + 1).flat().length - height,
   };
 }
@@ -97,9 +116,11 @@ function textPage(text: string, width: number, top: number): PageLines {
   return { head: [], lines, count: lines.length, firstLine: () => top };
 }
 
-function renderServer(group: GroupDocument, name: string, style: Style): string {
-  const server = group.servers.find((each) => each.server === name);
-  return server === undefined ? `${name} is no longer in the group.` : renderServerDetail(group, server, style);
+function renderServer(group: GroupDocument | null, name: string, style: Style): string {
+  const server = group?.servers.find((each) => each.server === name);
+  return group === null || server === undefined
+    ? `${name} is no longer in the group.`
+    : renderServerDetail(group, server, style);
 }
 
 function renderHelp(style: Style): string {

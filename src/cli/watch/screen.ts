@@ -3,14 +3,15 @@
 import { formatAge } from '../tables/age.js';
 import { leaseText } from '../tables/group-tables.js';
 import { stateColor } from '../tables/state-color.js';
+import { summaryLines } from '../tables/status-table.js';
 import { printable, printableLines } from '../../platform/values/printable.js';
-import { paint, type Color, type Style } from '../terminal/style.js';
+import { paint, type Color } from '../terminal/style.js';
 import { foldText } from '../terminal/wrap.js';
-import { KEYS } from './keys.js';
-import { renderPage } from './pages.js';
+import { availableKeys } from './keys.js';
+import { renderPage, type PageOptions } from './pages.js';
 import type { WatchState } from './watch-state.js';
 
-export interface ScreenOptions extends Required<Style> {
+export interface ScreenOptions extends PageOptions {
   readonly height: number;
   /** Time since the last response. */
   readonly ageMs: number;
@@ -27,7 +28,7 @@ export interface Screen {
 export function renderScreen(state: WatchState, options: ScreenOptions): Screen {
   const { width, height } = options;
   const page = renderPage(state, options);
-  const above = [...groupLines(state, options), ...sourceLines(state, options), '', ...page.head];
+  const above = [...headLines(state, options), ...sourceLines(state, options), '', ...page.head];
   const message = foldLines(messageText(state), width);
   const space = Math.max(1, height - above.length - message.length - 1);
   const top = Math.max(0, Math.min(page.firstLine(space), page.lines.length - space));
@@ -37,13 +38,13 @@ export function renderScreen(state: WatchState, options: ScreenOptions): Screen 
   return { lines: [...above, ...shown, ...blanks, ...message, keys].slice(0, height), top };
 }
 
-/** The status of the current group and of every other unhealthy group. */
-function groupLines({ snapshot }: WatchState, { width, hasColor }: ScreenOptions): readonly string[] {
-  const others = snapshot.groups.filter(({ group, state }) => group !== snapshot.group.group && state !== 'ok');
-  const states = [snapshot.group, ...others].map(
-    ({ group, state }) => `${printable(group)}: ${hasColor ? paint(state, stateColor(state)) : state}`,
-  );
-  return foldText(states.join('   '), width);
+/** The state of the open group. The summary of the cluster is omitted while the group's own page says it all. */
+function headLines({ snapshot: { status, group } }: WatchState, options: ScreenOptions): readonly string[] {
+  const summary = summaryLines(status, options, options.nowUnixMs);
+  if (group === null) return summary;
+  const state = options.hasColor ? paint(group.state, stateColor(group.state)) : group.state;
+  const areOthersHealthy = status.groups.every((each) => each.group === group.group || each.state === 'ok');
+  return [...foldText(`${printable(group.group)}: ${state}`, options.width), ...(areOthersHealthy ? [] : summary)];
 }
 
 /** Which monitor responded, or why the data is stale. */
@@ -55,6 +56,7 @@ function sourceLines(state: WatchState, { width, hasColor, ageMs, isLate }: Scre
   if (state.isFrozen) return inColor(`FROZEN: data is ${age} old.`, 'yellow');
   if (state.failure !== null) return inColor(`STALE: data is ${age} old; ${printableLines(state.failure)}`, 'red');
   if (isLate) return inColor(`STALE: data is ${age} old; ${monitor} has not responded yet.`, 'red');
+  if (group === null) return foldLines(`From ${monitor}, ${age} ago.`, width);
   const live = group.monitors.filter(({ is_live }) => is_live).length;
   const monitors = `${live} of ${group.monitors.length} monitors live`;
   return foldLines(`From ${monitor}, ${age} ago. Lease: ${leaseText(group.lease)}. ${monitors}.`, width);
@@ -65,11 +67,12 @@ function messageText({ running, message }: WatchState): string {
 }
 
 /** As many key hints as fit. `isMore`: the page continues below. */
-function keyLine({ page }: WatchState, width: number, isMore: boolean): string {
+function keyLine(state: WatchState, width: number, isMore: boolean): string {
+  const { page } = state;
   const keys = isMore ? ['Down more'] : [];
   if (page.kind === 'action') keys.push('y confirm', 'other keys: cancel');
   else if (page.kind !== 'table') keys.push('other keys: back');
-  else keys.push(...KEYS.flatMap(({ key, label }) => (label === null ? [] : [`${key} ${label}`])));
+  else keys.push(...availableKeys(state).flatMap(({ key, label }) => (label === null ? [] : [`${key} ${label}`])));
   while (keys.join('  ').length > width) keys.pop();
   return keys.join('  ');
 }

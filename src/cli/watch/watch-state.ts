@@ -1,14 +1,15 @@
 // The state of `ts watch`, and how responses update it.
 
 import type { TimelineEntry } from '../../api/history.js';
-import type { GroupDocument, GroupSummary } from '../../api/group.js';
+import type { GroupDocument } from '../../api/group.js';
+import type { StatusDocument } from '../../api/status.js';
 import type { Action } from './action.js';
 
 export interface WatchState {
   readonly snapshot: Snapshot;
-  /** The selected group. Its snapshot may not have arrived yet. */
-  readonly chosen: string;
-  /** Index of the selected item among the servers, notes and history entries. */
+  /** The open group; null for the list of all groups. Its snapshot may not have arrived yet. */
+  readonly chosen: string | null;
+  /** Index of the selected item among the groups and findings, or the servers, notes and history entries. */
   readonly cursor: number;
   readonly page: Page;
   /** Polling is suspended. */
@@ -27,8 +28,9 @@ export interface Snapshot {
   readonly monitor: string;
   /** Monotonic time of the response. */
   readonly atMs: number;
-  readonly groups: readonly GroupSummary[];
-  readonly group: GroupDocument;
+  readonly status: StatusDocument;
+  /** The open group; null for the list of all groups. */
+  readonly group: GroupDocument | null;
   /** Newest first. */
   readonly history: readonly TimelineEntry[];
 }
@@ -44,7 +46,7 @@ export type Page =
 export function initialState(snapshot: Snapshot): WatchState {
   return {
     snapshot,
-    chosen: snapshot.group.group,
+    chosen: snapshot.group?.group ?? null,
     cursor: 0,
     page: { kind: 'table' },
     isFrozen: false,
@@ -55,13 +57,18 @@ export function initialState(snapshot: Snapshot): WatchState {
   };
 }
 
-/** Ignores a late response for a group that is no longer selected. */
+/** Ignores a late response for a group that is no longer selected. If the open group was removed, returns to the list. */
 export function applySnapshot(state: WatchState, snapshot: Snapshot): WatchState {
-  if (snapshot.group.group !== state.chosen) return state;
+  const chosen = snapshot.status.groups.some(({ group }) => group === state.chosen) ? state.chosen : null;
+  if ((snapshot.group?.group ?? null) !== chosen) return state;
+  const before = state.snapshot.group?.group ?? null;
+  // The list opens with the cursor on the group that was open.
+  const row = chosen === null ? snapshot.status.groups.findIndex(({ group }) => group === before) : 0;
+  const cursor = before === chosen ? state.cursor : Math.max(0, row);
   const { monitor } = state.snapshot;
   const message =
     monitor === snapshot.monitor ? state.message : `${monitor} did not respond. Switched to ${snapshot.monitor}.`;
-  return { ...state, snapshot, failure: null, message };
+  return { ...state, snapshot, chosen, cursor, failure: null, message };
 }
 
 /** Ignores the preview if its confirmation page has been closed. */

@@ -4,7 +4,7 @@ import { joinAddress } from '../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../platform/errors.js';
 import { systemTimers, pause, type Timers } from '../../platform/timers.js';
 import { withMonitor, listMonitors, type GroupOptions } from '../client/session.js';
-import { fetchGroupList, fetchGroups, fetchHistory } from '../client/requests.js';
+import { fetchGroup, fetchGroups, fetchHistory, fetchStatus } from '../client/requests.js';
 import { openFullScreen, type FullScreen } from '../terminal/full-screen.js';
 import { CHANGE_INTERRUPTED, type Io } from '../terminal/io.js';
 import { renderJsonLine } from '../terminal/json-output.js';
@@ -37,7 +37,7 @@ export async function watch(io: Io, options: WatchOptions): Promise<number> {
     });
   }
   const poll = await createPoller(io, options, timers);
-  const first = await poll(options.group);
+  const first = await poll((names) => options.group ?? (names.length === 1 ? names[0] : undefined));
   const screen = openFullScreen(terminal);
   const running = await runLoop({
     screen,
@@ -45,7 +45,7 @@ export async function watch(io: Io, options: WatchOptions): Promise<number> {
     timers,
     intervalMs,
     first,
-    poll,
+    poll: (chosen) => poll((names) => names.find((name) => name === chosen)),
     outputOf: (run, group) => outputOf(io, run, { ...options, group }),
   }).finally(() => screen.close());
   if (running !== null) io.stderr.write(CHANGE_INTERRUPTED.trimStart());
@@ -60,23 +60,22 @@ function readInterval(text: string): number {
   });
 }
 
-/** The group defaults to the first one. The monitor that last responded is tried first. */
+/** `choose` picks the group whose details are fetched, if any. The monitor that last responded is tried first. */
 async function createPoller(
   io: Io,
   options: WatchOptions,
   timers: Timers,
-): Promise<(group?: string) => Promise<Snapshot>> {
+): Promise<(choose: (names: readonly string[]) => string | undefined) => Promise<Snapshot>> {
   let monitors = await listMonitors(io, options);
-  return (chosen) =>
+  return (choose) =>
     withMonitor(io, { ...options, monitor: monitors }, async (client) => {
-      const all = await fetchGroupList(client);
-      const groups = all.filter(({ group }) => options.group === undefined || group === options.group);
-      const [group] = await fetchGroups(client, chosen ?? groups[0]?.group);
-      if (group === undefined) throw new AppError('E_BAD_ANSWER', 'the monitor returned no group');
-      const { history } = await fetchHistory(client, group.group, MAX_CHANGES);
+      const status = await fetchStatus(client);
+      const name = choose(status.groups.map(({ group }) => group));
+      const group = name === undefined ? null : await fetchGroup(client, name);
+      const history = name === undefined ? [] : (await fetchHistory(client, name, MAX_CHANGES)).history;
       const monitor = joinAddress(client.monitor.host, client.monitor.port);
       monitors = [monitor, ...monitors.filter((each) => each !== monitor)];
-      return { monitor, atMs: timers.nowMs(), groups, group, history: history.toReversed() };
+      return { monitor, atMs: timers.nowMs(), status, group, history: history.toReversed() };
     });
 }
 
@@ -100,7 +99,7 @@ interface WatchDependencies {
   readonly intervalMs: number;
   readonly first: Snapshot;
   /** Rejects with an AppError if no monitor responds. */
-  readonly poll: (group: string) => Promise<Snapshot>;
+  readonly poll: (group: string | null) => Promise<Snapshot>;
   /** Runs a command for a group and returns its output or error message. */
   readonly outputOf: (run: Run, group: string) => Promise<string>;
 }
@@ -118,7 +117,7 @@ async function runLoop(dependencies: WatchDependencies): Promise<Action | null> 
   const draw = (): void => {
     const ageMs = timers.nowMs() - state.snapshot.atMs;
     const isLate = ageMs > intervalMs + STALE_AFTER_MS;
-    const { lines, top } = renderScreen(state, { ...screen.size(), hasColor, ageMs, isLate });
+    const { lines, top } = renderScreen(state, { ...screen.size(), hasColor, ageMs, isLate, nowUnixMs: Date.now() });
     screen.draw(lines);
     if (state.page.kind !== 'table') state = { ...state, page: { ...state.page, top } };
   };

@@ -3,7 +3,7 @@ import { serverId } from '../../../../sentinel/index.js';
 import { pressKey } from '../../../../src/cli/watch/keys.js';
 import { applySnapshot, applyPreview, type WatchState } from '../../../../src/cli/watch/watch-state.js';
 import { sampleServer } from '../../../kit/monitor/sample-snapshot.js';
-import { seenGroups, watching } from './sample-state.js';
+import { seenGroups, watching, watchingAll } from './sample-state.js';
 
 const press = (state: WatchState, ...keys: readonly string[]): WatchState => keys.reduce(pressKey, state);
 
@@ -71,9 +71,26 @@ describe('the keys of ts watch', () => {
     expect(confirm(busy, 'down', 'm').running).to.equal(busy.running);
   });
 
+  it('open a group from the list, and return to its row', () => {
+    const all = watchingAll({}, { group: 'billing' });
+    const opened = applySnapshot(press(all, 'down', 'return'), seenGroups({ group: 'billing' }, {}));
+    expect(opened).to.include({ chosen: 'billing', cursor: 0 });
+    expect(applySnapshot(press(opened, 'a'), all.snapshot)).to.include({ snapshot: all.snapshot, cursor: 1 });
+  });
+
+  it('change nothing from the list', () => {
+    const all = watchingAll({}, { group: 'billing' });
+    for (const key of ['m', 'p', 'g']) expect(press(all, key)).to.deep.equal(all);
+  });
+
+  it('apply to the list once the open group has been removed', () => {
+    const { snapshot } = watchingAll({ group: 'billing' });
+    expect(applySnapshot(state, snapshot)).to.include({ chosen: null, snapshot });
+  });
+
   it('show a group as soon as its response arrives, and ignore late responses about other groups', () => {
     const switched = press(state, 'tab');
-    expect(applySnapshot(switched, seenGroups({})).snapshot).to.equal(state.snapshot);
-    expect(applySnapshot(switched, seenGroups({ group: 'billing' })).snapshot.group.group).to.equal('billing');
+    expect(applySnapshot(switched, seenGroups({}, { group: 'billing' })).snapshot).to.equal(state.snapshot);
+    expect(applySnapshot(switched, seenGroups({ group: 'billing' })).snapshot.group?.group).to.equal('billing');
   });
 });

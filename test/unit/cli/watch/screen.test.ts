@@ -5,9 +5,9 @@ import { renderScreen, type ScreenOptions } from '../../../../src/cli/watch/scre
 import { applyPreview, type WatchState } from '../../../../src/cli/watch/watch-state.js';
 import { localTime } from '../../../../src/platform/values/times.js';
 import { sampleServer } from '../../../kit/monitor/sample-snapshot.js';
-import { watching } from './sample-state.js';
+import { watching, watchingAll } from './sample-state.js';
 
-const FRESH: ScreenOptions = { width: 80, height: 24, hasColor: false, ageMs: 0, isLate: false };
+const FRESH: ScreenOptions = { width: 80, height: 24, hasColor: false, ageMs: 0, isLate: false, nowUnixMs: 0 };
 
 /** The whole screen; many empty lines are counted. */
 function drawn(state: WatchState, options: Partial<ScreenOptions> = {}): string {
@@ -33,9 +33,10 @@ function withMasterStatus(status: Status): Partial<GroupSnapshot> {
 const DEGRADED = withMasterStatus({ kind: 'degraded' });
 
 describe('the screen of ts watch', () => {
-  it('shows every column at 80x24, and the other unhealthy groups', () => {
+  it('shows every column at 80x24, and a problem of another group', () => {
     expect(drawn(watching({}, { group: 'billing', hasQuorum: false }, { group: 'mail' }))).to.equal(`
-telemetry: ok   billing: no-quorum
+telemetry: ok
+billing has no quorum.
 From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
 
   Server    Role     Master    Replicas            Status  Last Changed  Lag
@@ -43,8 +44,27 @@ From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
 > 10.0.0.5  master   10.0.0.5  10.0.0.6, 10.0.0.7  ok      50s           -
   10.0.0.6  replica  10.0.0.5  -                   ok      50s           17 B
   10.0.0.7  replica  10.0.0.5  -                   ok      50s           17 B
-(15 empty lines)
-q quit  ? help  Enter details  m switchover  p pause failovers  Tab group
+(14 empty lines)
+q quit  ? help  Enter details  m switchover  p pause failovers  Tab group  a all
+`);
+  });
+
+  it('lists all groups with their hosts, and the findings', () => {
+    expect(drawn(watchingAll({}, { group: 'billing', hasQuorum: false }, { group: 'mail' }))).to.equal(`
+billing has no quorum.
+From 10.0.0.5:8379, 0s ago.
+
+  Group      Engine    State      10.0.0.5    10.0.0.6    10.0.0.7
+  ---------  --------  ---------  ----------  ----------  ----------
+> telemetry  redis     ok         master      replica     replica
+  billing    redis     no-quorum  master      replica     replica
+  mail       redis     ok         master      replica     replica
+
+  billing has no quorum.
+
+  Hosts: 10.0.0.5, 10.0.0.6, 10.0.0.7
+(11 empty lines)
+q quit  ? help  Enter details  Tab group
 `);
   });
 
@@ -61,7 +81,7 @@ From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
 
   On 10.0.0.5 eth0 is down.
 (13 empty lines)
-q quit  ? help  Enter details  m switchover  p pause failovers  Tab group
+q quit  ? help  Enter details  m switchover  p pause failovers  Tab group  a all
 `);
   });
 
@@ -78,7 +98,7 @@ From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
 
   On 10.0.0.5 eth0 is down.
 (29 empty lines)
-q quit  ? help  Enter details  m switchover  p pause failovers  Tab group  g discard
+q quit  ? help  Enter details  m switchover  p pause failovers  Tab group  a all  g discard
 `);
   });
 

@@ -56,6 +56,19 @@ describe('ts watch', () => {
     expect(result).to.deep.equal({ exitCode: 0, stdout: '', stderr: '' });
   });
 
+  it('starts with all groups if there are several, and opens the selected one', async () => {
+    beds[0]!.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing' })];
+    const { terminal, screen, type } = createTerminal();
+    const run = ts(['watch', '--interval', '0.1', ...at], { openTerminal: () => terminal });
+    await waitFor('the list', () => /> telemetry +redis[^]* billing +redis/.test(screen()));
+    type('j\r');
+    await waitFor('the group', () => screen().includes('billing: ok'));
+    type('a');
+    await waitFor('the list again', () => screen().includes('> billing'));
+    type('q');
+    expect((await run).exitCode).to.equal(0);
+  });
+
   it('continues with another monitor when one does not respond, and reports it', async () => {
     await whileWatching(async ({ screen }) => {
       const [gone, next] = beds.map(({ server }) => `127.0.0.1:${server.port}`);

@@ -1,0 +1,82 @@
+// Renders the status of the cluster. A terminal has more rows than columns to spare, so each group is a row and each host
+// a column.
+
+import type { Finding } from '../../api/findings.js';
+import type { GroupOverview } from '../../api/overview.js';
+import type { Severity } from '../../api/severity.js';
+import type { StatusDocument } from '../../api/status.js';
+import { printable } from '../../platform/values/printable.js';
+import { withLocalTimes } from '../../platform/values/times.js';
+import { paint, type Color, type Style } from '../terminal/style.js';
+import { wrapText } from '../terminal/wrap.js';
+import { stateColor } from './state-color.js';
+import { layOutTable, type Cell, type TableLines } from './text-table.js';
+
+const COLORS: Readonly<Record<Severity, Color>> = { critical: 'red', warning: 'yellow', notice: 'gray', ok: 'green' };
+
+export function renderStatus(status: StatusDocument, style: Required<Style>, nowUnixMs: number): string {
+  const { head, rows } = layOutGroups(status, style);
+  const parts = [
+    [
+      ...(status.severity === 'ok' ? summaryLines(status, style, nowUnixMs) : []),
+      ...status.findings.flatMap((finding) => findingLines(finding, style, nowUnixMs)),
+    ],
+    rows.length === 0 ? [] : [...head, ...rows.flat()],
+    hostLines(status, style),
+  ];
+  return parts.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join('\n')}\n`)).join('\n');
+}
+
+export function summaryLines({ severity, summary }: StatusDocument, style: Required<Style>, nowUnixMs: number) {
+  return findingLines({ severity, text: summary, advice: null }, style, nowUnixMs);
+}
+
+/** The advice is indented below the sentence. */
+export function findingLines(
+  { severity, text, advice }: Pick<Finding, 'severity' | 'text' | 'advice'>,
+  { width, hasColor }: Required<Style>,
+  nowUnixMs: number,
+): readonly string[] {
+  const sentence = printable(withLocalTimes(severity === 'notice' ? `Notice: ${text}` : text, nowUnixMs));
+  return [
+    ...wrapText(sentence, width).map((line) => (hasColor ? paint(line, COLORS[severity]) : line)),
+    ...(advice === null ? [] : wrapText(printable(advice), width - 2).map((line) => `  ${line}`)),
+  ];
+}
+
+export function layOutGroups({ hosts, groups }: StatusDocument, style: Style): TableLines {
+  const hasAddresses = groups.some(({ virtual_addresses }) => virtual_addresses.length > 0);
+  const headers = ['Group', 'Engine', 'State', ...hosts.map(({ name }) => printable(name))];
+  const rows = groups.map((group): readonly Cell[] => [
+    group.group,
+    group.engine,
+    { text: group.state, color: stateColor(group.state) },
+    ...hosts.map(({ host }) => hostCell(group, host)),
+    ...(hasAddresses ? [addressCell(group)] : []),
+  ]);
+  return layOutTable(hasAddresses ? [...headers, 'Address (*)'] : headers, rows, style);
+}
+
+function hostCell(group: GroupOverview, host: string): Cell {
+  const servers = group.servers.filter((server) => server.host === host);
+  if (servers.length === 0) return group.monitor_hosts.includes(host) ? 'monitor' : '-';
+  const text = servers.map(({ label }) => label).join(', ') + (group.virtual_address_host === host ? '*' : '');
+  const problem = servers.find(({ severity }) => severity !== 'ok');
+  if (problem !== undefined) return { text, color: COLORS[problem.severity] };
+  return servers.some(({ role }) => role === 'master') ? { text, color: 'green' } : text;
+}
+
+function addressCell({ virtual_addresses, virtual_address_host }: GroupOverview): Cell {
+  if (virtual_addresses.length === 0) return '-';
+  const text = virtual_addresses.join(', ');
+  return virtual_address_host === null ? { text: `${text} (unassigned)`, color: 'red' } : text;
+}
+
+/** Relates the names in the table to the addresses that commands take. */
+export function hostLines({ hosts }: StatusDocument, { width }: Required<Style>): readonly string[] {
+  const texts = hosts.map(({ host, name, state }) => {
+    const remarks = [...(name === host ? [] : [host]), ...(state === 'ok' ? [] : [state.replace('-', ' ')])];
+    return remarks.length === 0 ? name : `${name} (${remarks.join(', ')})`;
+  });
+  return wrapText(printable(`Hosts: ${texts.join(', ')}`), width);
+}

@@ -1,0 +1,74 @@
+import { expect } from 'chai';
+import { withLocalTimes } from '../../../src/platform/values/times.js';
+import type { World } from '../../../src/simulator/world/world.js';
+import { EVERY_NOTE } from '../../kit/monitor/every-note.js';
+import { ask, startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
+import { NOW_UNIX_MS, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
+import { play, stage } from '../../kit/monitor/scenes.js';
+import { inTimeZone } from '../../kit/time-zone.js';
+import { ts } from './ts-bed.js';
+
+describe('ts status', () => {
+  let bed: HttpBed;
+  beforeEach(async () => {
+    bed = await startHttpBed();
+  });
+  afterEach(() => bed.server.close());
+  const status = (...options: string[]) => ts(['status', '--monitor', `127.0.0.1:${bed.server.port}`, ...options]);
+
+  it('shows the cause, each group on each host, and the addresses of the hosts', async () => {
+    const fault = (world: World) => world.network.cut(6);
+    const settings = { virtualAddresses: [{ address: '10.0.0.100' }] };
+    const scenes = [
+      play('telemetry', { master: 6, fault, settings }),
+      play('billing', { servers: 2, fault, settings: { engine: 'postgres' } }),
+    ];
+    stage(scenes, bed.supervisor);
+    const { exitCode, stdout } = await status();
+    expect(exitCode).to.equal(1);
+    expect(`\n${stdout.replace(/since (2027-01-1\d )?\d\d:\d\d;/, 'since THEN;')}`).to.equal(`
+db6 is unreachable since THEN; telemetry has failed over and accepts writes.
+  Start the host and its services, or repair its network.
+
+Group      Engine    State     db5      db6    db7      Address (*)
+---------  --------  --------  -------  -----  -------  -------------
+telemetry  redis     degraded  master*  down   replica  10.0.0.100
+billing    postgres  degraded  master   down   monitor  -
+
+Hosts: db5 (10.0.0.5), db6 (10.0.0.6, unreachable), db7 (10.0.0.7)
+`);
+  });
+
+  it('exits with 0 despite a dead webhook', async () => {
+    bed.supervisor.snapshots = [sampleSnapshot({ notes: EVERY_NOTE.filter(({ kind }) => kind === 'channelFailing') })];
+    const { exitCode, stdout } = await status();
+    expect(exitCode).to.equal(0);
+    expect(stdout).to.match(/^telemetry is healthy\.\nNotice: Notifications to webhook 10\.0\.0\.9 are failing/);
+  });
+
+  it('--json prints the document of the monitor, and exits with 2 if a group has no master', async () => {
+    bed.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing', master: null })];
+    const { exitCode, stdout } = await status('--json');
+    expect([exitCode, JSON.parse(stdout)]).to.deep.equal([2, (await ask(bed, '/api/v1/status')).json]);
+  });
+
+  it('exits with 3 if no monitor responds', async () => {
+    const monitor = `127.0.0.1:${bed.server.port}`;
+    await bed.server.close();
+    expect((await ts(['status', '--monitor', monitor])).exitCode).to.equal(3);
+  });
+
+  it('does not let a peer control the terminal', async () => {
+    bed.supervisor.nameOf = (monitor) => `\u001B[2J${monitor}`;
+    expect((await status()).stdout)
+      .to.include('?[2J')
+      .and.not.to.include('\u001B');
+  });
+
+  it('shows times in the local zone, with the date unless it is today', () => {
+    const text = 'from 2027-01-14T02:12:30.000Z until 2027-01-15T02:12:30.000Z';
+    expect(inTimeZone('Europe/Berlin', () => withLocalTimes(text, NOW_UNIX_MS))).to.equal(
+      'from 2027-01-14 03:12 until 03:12',
+    );
+  });
+});
