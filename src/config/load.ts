@@ -1,11 +1,13 @@
 // Parses, validates and resolves the text of quorate.yaml. The caller provides file access.
 
+import { dirname, resolve } from 'node:path';
 import { AppError } from '../platform/errors.js';
 import type { MonitorConfig } from './config.js';
 import { certificateFindings } from './checks/certificate-checks.js';
 import { crossIssues } from './checks/cross-checks.js';
 import { isLocalAddressUnknown, withLocalAddress } from './checks/monitor-address.js';
 import { describeIssue, fromSchema, type Issue } from './file/problem.js';
+import { withPasswordFile } from './file/password-file.js';
 import { pathText } from './file/path.js';
 import { configSchema } from './file/schema.js';
 import { resolveConfig } from './resolve.js';
@@ -45,7 +47,14 @@ export function loadConfig(text: string, file: string, context: HostContext): Mo
     throw localAddressError(file);
   if (!parsed.success || issues.length > 0) throw configError(file, inOrder(issues, source), referenced.fault);
   const warnings = [...referenced.warnings, ...certificate.warnings];
-  return resolveConfig(parsed.data, { hostName: context.hostName, texts: referenced.texts, warnings });
+  const config = resolveConfig(parsed.data, { hostName: context.hostName, texts: referenced.texts, warnings });
+  const groups = config.groups.map((group, index) => {
+    const path = parsed.data.groups[index]?.auth?.password_file;
+    if (path === undefined || group.auth === null) return group;
+    const read = (): string => context.readReferencedFile(path).text;
+    return { ...group, auth: withPasswordFile(group.auth, resolve(dirname(file), path), read) };
+  });
+  return { ...config, groups };
 }
 
 function sentinelConfError(file: string): AppError {

@@ -12,11 +12,12 @@ import { asUser, ownerOf, type Owner } from '../engines/postgres/host/owner.js';
 import { siteOf, type Site } from '../engines/postgres/host/site.js';
 import { isPostgresGroup } from '../engines/postgres/host/keys.js';
 import { AppError, EXIT, errorMessage } from '../platform/errors.js';
-import { createLog } from '../platform/log.js';
+import { createLog, type Log } from '../platform/log.js';
 import { pause, systemTimers as timers } from '../platform/timers.js';
 import { Agent } from '../engines/postgres/agent/agent.js';
 import { isSocketInUse, commandServer } from '../engines/postgres/agent/listen.js';
 import { prepareCommand } from '../engines/postgres/agent/launcher.js';
+import { preparePasswordReader } from '../engines/postgres/agent/password-reader.js';
 import { writeLogin } from '../engines/postgres/agent/server/files.js';
 
 const HELP = `Usage: quorate-postgres --config FILE
@@ -95,7 +96,7 @@ async function serve(config: MonitorConfig): Promise<void> {
   const agents: Agent[] = [];
   for (const [index, socket] of sockets.entries()) listen(socket, () => agents[index]);
   const prepared = managed.map(({ group, site }) => ({
-    site,
+    site: withPasswordReader(site, group),
     config: group,
     startCommand: prepareCommand(site.settings.start),
     stopCommand: prepareCommand(site.settings.stop, STOP_TIMEOUT_SECONDS),
@@ -105,7 +106,8 @@ async function serve(config: MonitorConfig): Promise<void> {
     mkdirSync(options.site.workDir, { recursive: true });
     agents.push(new Agent({ ...options, log }));
   }
-  await Promise.all(managed.map(({ site }) => writeLogin(site)));
+  await Promise.all(prepared.map(({ site }) => writeLogin(site)));
+  for (const { site } of prepared) void keepLoginCurrent(site, log);
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.on(signal, () => {
       for (const agent of agents) agent.close();
@@ -124,6 +126,20 @@ function managedServersOf({ address, groups }: MonitorConfig): readonly ManagedS
     const owner = ownerOf(group.engineKeys.postgres);
     return [{ group, owner, site: siteOf(group, group.engineKeys.postgres, { server, owner: owner.name, timers }) }];
   });
+}
+
+/** Call as root: the data directory's owner cannot read `password_file`. */
+function withPasswordReader(site: Site, { auth }: GroupConfig): Site {
+  if (auth?.file === undefined) return site;
+  return { ...site, login: { ...site.login, password: preparePasswordReader(auth.file, auth.password ?? '', timers) } };
+}
+
+/** A standby, `pg_basebackup` and `pg_rewind` log in by themselves, with the password in the agent's passfile. */
+async function keepLoginCurrent(site: Site, log: Log): Promise<never> {
+  for (;;) {
+    await pause(timers, 1000);
+    await writeLogin(site).catch((err: unknown) => log.warn({ err }, 'cannot update the passfile'));
+  }
 }
 
 /** Creates the socket as the monitor's user, so that only that user and root can connect. */

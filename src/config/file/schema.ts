@@ -22,7 +22,11 @@ const auth = z.strictObject({
     'User that monitors and replicas log in as.',
   ),
   password: optional(text('a password'), 'none', 'Password of that user.'),
-  password_file: optional(path, 'none', 'File containing the password; an alternative to `password`.'),
+  password_file: optional(
+    path,
+    'none',
+    'File containing the password, read at each login; an alternative to `password`.',
+  ),
 });
 
 const tls = z.strictObject({

@@ -92,7 +92,10 @@ export interface ServerAccess {
 export interface Auth {
   /** Null: the default user. */
   readonly user: string | null;
+  /** With a `file`, each access reads it again: take the value at each login, and do not copy this object. */
   readonly password: string | null;
+  /** The absolute path of `password_file`. */
+  readonly file?: string;
 }
 
 /** PEM strings. `cert` and `key` are either both set or both null. */

@@ -46,10 +46,10 @@ export function createWebClient({ address, auth, tls, clientName, timers, maxByt
     ...address,
     agent,
     headers: { 'user-agent': clientName },
-    ...(auth === null ? {} : { auth: `${auth.user ?? ''}:${auth.password ?? ''}` }),
   };
   const sendOnce = async (path: string, timeoutMs: number, method: string): Promise<WebResponse | Error> => {
-    const sent = (tls === null ? requestPlain : requestTls)({ ...target, path, method });
+    const login = auth === null ? {} : { auth: `${auth.user ?? ''}:${auth.password ?? ''}` };
+    const sent = (tls === null ? requestPlain : requestTls)({ ...target, ...login, path, method });
     const cancel = timers.after(timeoutMs, () => sent.destroy(new Error('late')));
     try {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {

@@ -32,6 +32,8 @@ export class DirectClient {
   readonly #server: ServerId;
   readonly #access: Access;
   #client: Promise<MongoClient> | null = null;
+  /** The driver logs in with this password for as long as its client lives. */
+  #password = '';
 
   constructor(server: ServerId, access: Access) {
     this.#server = server;
@@ -41,6 +43,7 @@ export class DirectClient {
   /** Rejects with `ProbeFailure`, or with the server's error. */
   async run(command: Document, timeoutMs: number, database = 'admin'): Promise<unknown> {
     const opening = (this.#client ??= this.#open());
+    const [password, untilMs] = [this.#password, this.#access.timers.nowMs() + timeoutMs];
     const work = opening.then((client) => client.db(database).command(command, { readPreference: 'primaryPreferred' }));
     const onTimeout = () => Promise.reject(new ProbeFailure({ kind: 'silent' }));
     try {
@@ -49,6 +52,9 @@ export class DirectClient {
       const failure = failureOf(error);
       // The driver would wait for the member to return, whereas a new client reports the cause immediately.
       if (failure !== null && this.#client === opening) void this.close();
+      const isRejected = failure?.result.kind === 'faulty' && failure.result.fault === 'wrong-password';
+      if (isRejected && password !== (this.#access.auth?.password ?? ''))
+        return this.run(command, Math.max(0, untilMs - this.#access.timers.nowMs()), database);
       throw failure ?? error;
     }
   }
@@ -61,6 +67,7 @@ export class DirectClient {
 
   async #open(): Promise<MongoClient> {
     const { auth, tls, settings, clientName, timers, localAddress } = this.#access;
+    const password = (this.#password = auth?.password ?? '');
     const port = await portState(splitAddress(this.#server), CONNECT_TIMEOUT_MS, timers);
     if (port !== 'open') throw new ProbeFailure({ kind: port });
     const driver = await import('mongodb');
@@ -73,9 +80,7 @@ export class DirectClient {
       connectTimeoutMS: CONNECT_TIMEOUT_MS,
       ...(localAddress === undefined ? {} : { localAddress }),
       ...(tls === null ? {} : { tls: true, ...tls }),
-      ...(auth === null
-        ? {}
-        : { auth: { username: auth.user ?? '', password: auth.password ?? '' }, authSource: settings.auth_source }),
+      ...(auth === null ? {} : { auth: { username: auth.user ?? '', password }, authSource: settings.auth_source }),
     });
   }
 }

@@ -9,7 +9,7 @@ import type { RedisPeer } from './session/session.js';
 export async function adviseOn({ link, identity }: RedisPeer): Promise<readonly Advice[]> {
   const readSetting = async (name: string) => [name, settingOf(await link.call('CONFIG', 'GET', name))] as const;
   const settings = new Map(await Promise.all(SETTINGS.map(readSetting)));
-  return [...(identity.isAuthenticated ? [] : [OPEN]), ...adviceOnReplication((name) => settings.get(name) ?? null)];
+  return [...(identity.password === null ? [OPEN] : []), ...adviceOnReplication((name) => settings.get(name) ?? null)];
 }
 
 const SETTINGS = [

@@ -33,6 +33,10 @@ const SAVE_FRACTION = 0.1;
 export function createRedisServer({ server, isAudited, limits, ...options }: RedisServerOptions): EngineServer {
   const access = { ...options, server, address: { ...splitAddress(server), localAddress: options.localAddress } };
   const session = createSession(access);
+  const usedPasswords = new Set<string>();
+  session.onIdentified(({ password }) => {
+    if (password !== null) usedPasswords.add(password);
+  });
   const withFindings = createAuditor({ server, timers: options.timers, audit: (request) => audit(access, request) });
   const query = async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
     const result = await session.run({ kind: 'query', timeoutMs, task, otherwise: (failure) => failure.result });
@@ -79,7 +83,7 @@ export function createRedisServer({ server, isAudited, limits, ...options }: Red
       return result;
     },
     follow: (master, { keepsClients, timeoutMs }) =>
-      act(timeoutMs, (peer) => follow(peer, { master, keepsClients, auth: options.auth })),
+      act(timeoutMs, (peer) => follow(peer, { master, keepsClients, auth: options.auth, usedPasswords })),
     copyDivergedWrites: (request) => copyDivergedWrites(copyContextOf({ session, request, options, server })),
     advise: (timeoutMs) => advise(session, access, timeoutMs),
     hold: (forMs, timeoutMs) => act(timeoutMs, (peer) => hold(peer, forMs)),

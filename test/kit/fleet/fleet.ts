@@ -203,8 +203,13 @@ export class Fleet {
       );
   }
 
-  async close(): Promise<void> {
+  /** Stops the programs, and keeps their files. */
+  async stop(): Promise<void> {
     await Promise.all(this.#processes.map((each) => each.stop(3000)));
+  }
+
+  async close(): Promise<void> {
+    await this.stop();
     this.#remove();
   }
 }

@@ -146,7 +146,7 @@ describe('a replica set of MongoDB with access control, TLS and an arbiter', fun
   let certificates: Certificates;
   const ask = (command: object) => askMongo(fleet.address(1), command, 'root:root@');
   const watch = (keys: object) => {
-    const auth = { user: 'quorate', password: 'first' };
+    const auth = { user: 'quorate', password_file: join(fleet.dir, 'password') };
     const group = { name: GROUP, engine: 'mongodb', servers: fleet.addresses, auth, mongodb: { stuck_after: '1s' } };
     return fleet.startMonitors([{ ...group, ...keys }], [1]);
   };
@@ -171,6 +171,7 @@ describe('a replica set of MongoDB with access control, TLS and an arbiter', fun
       60_000,
     );
     await ask({ createUser: 'quorate', pwd: 'first', roles: ['clusterMonitor'] });
+    writeFileSync(join(fleet.dir, 'password'), 'first', { mode: 0o600 });
     await watch({ tls: { verify: false } });
   });
   beforeEach(() => fleet.settle(GROUP));
@@ -213,6 +214,17 @@ describe('a replica set of MongoDB with access control, TLS and an arbiter', fun
     await ask({ updateUser: 'quorate', pwd: 'second' });
     await fleet.shows(1, GROUP, /\.5 master .* wrong password/);
     await ask({ updateUser: 'quorate', pwd: 'first' });
+  });
+
+  it('logs in with the new content of its password file', async () => {
+    await ask({ updateUser: 'quorate', pwd: 'third' });
+    await fleet.shows(1, GROUP, /\.5 master .* wrong password/);
+    writeFileSync(join(fleet.dir, 'password'), 'third');
+    await fleet.settle(GROUP);
+    await set.kill(2);
+    await fleet.shows(1, GROUP, /\.6 replica .* down/);
+    await set.start(2);
+    await fleet.settle(GROUP, 60_000);
   });
 
   it('reports why it refuses a certificate', async () => {

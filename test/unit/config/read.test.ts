@@ -43,10 +43,22 @@ describe('readConfig', () => {
     throw new Error('nothing was refused');
   };
 
+  it("reads a group's password file at each use, and keeps the last password while it is empty or missing", () => {
+    const auth = read().groups[0]?.auth;
+    put('pw', 'second\n', 0o600);
+    expect(auth?.password).to.equal('second');
+    put('pw', '\n', 0o600);
+    expect(auth?.password).to.equal('second');
+    rmSync(join(directory, 'pw'));
+    expect(auth?.password).to.equal('second');
+    put('pw', 'third', 0o600);
+    expect(auth?.password).to.equal('third');
+  });
+
   it('reads the files named in it, relative to its own directory', () => {
     const config = read();
     expect(config.secrets).to.deep.equal(['0123456789abcdef']);
-    expect(config.groups[0]?.auth).to.deep.equal({ user: null, password: 'pass word' });
+    expect(config.groups[0]?.auth).to.deep.equal({ user: null, password: 'pass word', file: join(directory, 'pw') });
     expect(config.groups[0]?.tls).to.deep.equal({
       ca: '-----BEGIN CERTIFICATE-----\n',
       cert: null,

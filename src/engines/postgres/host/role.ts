@@ -2,7 +2,7 @@
 
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 import * as z from 'zod/mini';
-import { firstValue, identifier, literal, type Login, type Session } from '../sql/session.js';
+import { firstValue, identifier, literal, passwordOf, type Login, type Session } from '../sql/session.js';
 
 /** Needed by `pg_rewind` and `ts check config`. */
 const FUNCTIONS = [
@@ -23,7 +23,9 @@ const COMMENT = 'made by Quorate';
 const schema = z.nullable(z.object({ is_ours: z.boolean(), has_privileges: z.boolean(), verifier: z.string() }));
 
 /** The statements still needed to set up the role, which is not a superuser. */
-export async function missingRole(session: Session, { user, password }: Login): Promise<readonly string[]> {
+export async function missingRole(session: Session, login: Login): Promise<readonly string[]> {
+  const { user } = login;
+  const password = await passwordOf(login);
   const isOld = Number(firstValue(await session.query('show server_version_num'))) < 150_000;
   const functions = [...FUNCTIONS, ...BACKUP_FUNCTIONS[isOld ? 'old' : 'present']];
   const privileges = functions.map((name) => `has_function_privilege(oid, '${name}', 'execute')`).join(' and ');

@@ -30,7 +30,8 @@ export interface Session {
 /** The role with which monitors and standbys log in. */
 export interface Login {
   readonly user: string;
-  readonly password: string;
+  /** A function is called at each login. */
+  readonly password: string | (() => Promise<string>);
   readonly tls: Tls | null;
   /** The source address, which `pg_hba.conf` must admit. By default the kernel chooses. */
   readonly localAddress?: string | undefined;
@@ -50,7 +51,11 @@ export interface SessionOptions extends Address, Login {
 }
 
 export function loginOf({ auth, tls }: ServerAccess): Login {
-  return { user: auth?.user ?? 'quorate', password: auth?.password ?? '', tls };
+  return { user: auth?.user ?? 'quorate', password: async () => auth?.password ?? '', tls };
+}
+
+export async function passwordOf({ password }: Login): Promise<string> {
+  return typeof password === 'string' ? password : await password();
 }
 
 /** Keepalives free the connection slot of a dead peer. The `search_path` stops users from shadowing functions. */
@@ -127,14 +132,14 @@ async function copyOut(client: PgClient, sql: string): Promise<Buffer> {
 }
 
 function configOf(options: SessionOptions, socket: Socket): ClientConfig & { replication?: string } {
-  const { host, port, user, password, tls, name, database = 'postgres', settings = '' } = options;
+  const { host, port, user, tls, name, database = 'postgres', settings = '' } = options;
   const pem = { ca: tls?.ca ?? undefined, cert: tls?.cert ?? undefined, key: tls?.key ?? undefined };
   return {
     host,
     port,
     user,
     database,
-    password: () => password,
+    password: () => passwordOf(options),
     application_name: name,
     ssl: tls === null ? false : { ...pem, host, rejectUnauthorized: tls.isVerified },
     stream: () => socket,

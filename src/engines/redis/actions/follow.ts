@@ -2,7 +2,7 @@
 
 import type { ActionResult, ServerId, ServerReport } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
-import type { RedisAuth } from '../connection/greeting.js';
+import { authArguments, type RedisAuth } from '../connection/greeting.js';
 import { KILL_CLIENTS } from './fence.js';
 import type { Failure } from '../connection/failure.js';
 import { WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
@@ -15,13 +15,16 @@ export interface FollowRequest {
   readonly master: ServerId;
   readonly keepsClients: boolean;
   readonly auth: RedisAuth;
+  /** The passwords with which this process has logged in to the server. */
+  readonly usedPasswords: ReadonlySet<string>;
 }
 
-export async function follow(peer: RedisPeer, { master, keepsClients, auth }: FollowRequest): Promise<ActionResult> {
+export async function follow(peer: RedisPeer, request: FollowRequest): Promise<ActionResult> {
+  const { master, keepsClients } = request;
   const before = await readReport(peer);
   if (before.kind === 'failure') return { isDone: false, reason: before.why };
   if (isFollowing(before, master)) return { isDone: true, position: before.position };
-  if (peer.identity.isAuthenticated) await lendPassword(peer, auth);
+  if (peer.identity.password !== null) await lendPassword(peer, request);
   const { host, port } = splitAddress(master);
   // Replicas may be waiting for its stale data. Full syncs resume once it has the master's data.
   const withholding = peer.fullSync === null ? [] : [WITHHOLD_FULL_SYNC];
@@ -40,13 +43,25 @@ function isFollowing(report: ServerReport | Failure, master: ServerId): report i
 
 /**
  * A former master often has no replication password, so an empty `masterauth` is set to the server's own password.
- * Existing values are never changed. A server that forbids CONFIG must be configured by the operator.
+ * So is one that equals an earlier content of the password file. Other values are never changed. A server that forbids
+ * CONFIG must be configured by the operator.
  */
-async function lendPassword(peer: RedisPeer, { user, password }: RedisAuth): Promise<void> {
-  if (password === null || settingOf(await peer.link.call('CONFIG', 'GET', 'masterauth')) !== '') return;
+async function lendPassword(peer: RedisPeer, { auth, usedPasswords }: FollowRequest): Promise<void> {
+  const { user, password } = auth;
+  if (password === null) return;
+  const found = settingOf(await peer.link.call('CONFIG', 'GET', 'masterauth'));
+  if (found === null || found === password) return;
+  if (found !== '' && !(usedPasswords.has(found) && (await replacesLogin(peer, { user, password })))) return;
   const settings: Command[] = [['CONFIG', 'SET', 'masterauth', password]];
   if (user !== null) settings.unshift(['CONFIG', 'SET', 'masteruser', user]);
   await Promise.all(settings.map((args) => peer.link.call(...args)));
+}
+
+/** The file may have changed before the servers did. A failed AUTH leaves the connection logged in. */
+async function replacesLogin({ link }: RedisPeer, auth: RedisAuth): Promise<boolean> {
+  const replicationUser = settingOf(await link.call('CONFIG', 'GET', 'masteruser')) || 'default';
+  if (replicationUser !== (auth.user ?? 'default')) return false;
+  return (await link.call('AUTH', ...(authArguments(auth) ?? []))).kind !== 'error';
 }
 
 function whyNotFollowing(master: ServerId, reply: string | undefined): string {

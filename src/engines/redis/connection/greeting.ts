@@ -12,8 +12,8 @@ export interface RedisIdentity {
   readonly runId: string;
   /** The PID on the server's host; null if not reported. */
   readonly processId: number | null;
-  /** Whether AUTH succeeded; false if the server requires no password. */
-  readonly isAuthenticated: boolean;
+  /** The password that AUTH accepted; null if the server requires none. */
+  readonly password: string | null;
 }
 
 export interface Greeting {
@@ -36,7 +36,7 @@ export async function greet({ link, auth, clientName }: Greeting): Promise<Redis
   if (info.status === 'rejected') throw info.reason;
   if (info.value.kind === 'error') return failureOfReply('INFO', info.value);
   const isAuthenticated = loggedIn.status === 'fulfilled' && loggedIn.value?.kind === 'value';
-  return identify(parseInfo(textOf(info.value)), isAuthenticated);
+  return identify(parseInfo(textOf(info.value)), isAuthenticated ? (login?.at(-1) ?? null) : null);
 }
 
 /** Other errors are harmless: AUTH returns ERR without a password, and CLIENT SETNAME may be denied. */
@@ -46,7 +46,7 @@ function refusalIn(outcome: PromiseSettledResult<RedisReply | null>): ErrorReply
   return reply.code === 'WRONGPASS' || reply.code === 'DENIED' ? reply : null;
 }
 
-function identify(fields: InfoFields, isAuthenticated: boolean): RedisIdentity | Failure {
+function identify(fields: InfoFields, password: string | null): RedisIdentity | Failure {
   const version = fields.get('redis_version');
   const runId = fields.get('run_id');
   if (version === undefined || runId === undefined) {
@@ -56,7 +56,7 @@ function identify(fields: InfoFields, isAuthenticated: boolean): RedisIdentity |
   if (mode === 'sentinel') return faultyFailure('other-engine', 'is a Redis Sentinel or a monitor, not a Redis server');
   if (mode === 'cluster') return faultyFailure('other-engine', 'is a Redis Cluster node, which elects masters itself');
   if (isTooOld(version)) return faultyFailure('too-old', `is Redis ${version}; 6.2.7 or later is required`);
-  return { kind: 'identity', runId, processId: parseWhole(fields.get('process_id')), isAuthenticated };
+  return { kind: 'identity', runId, processId: parseWhole(fields.get('process_id')), password };
 }
 
 /** Up to 6.2.6, scripts can write to a fenced server. Before 6.2, refusing writes also meant refusing reads. */

@@ -4,6 +4,7 @@ import type { RedisAuth } from '../../../../../src/engines/redis/connection/gree
 import { answered, done, notDone } from '../../../../kit/contract/engine-contract.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
+import { runCommand } from '../../../../kit/run-command.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { attach, closeAttached, TIMEOUT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
 
@@ -62,6 +63,21 @@ describe('access to Redis', () => {
     const first = await startLocked(['masterauth of-the-operator']);
     done(await attach(first.id, { auth: DEFAULT_USER }).follow((await startLocked()).id, ORDER));
     expect(await first.cli('CONFIG', 'GET', 'masterauth')).to.equal('masterauth\nof-the-operator');
+  });
+
+  it('logs in with a changed password, and passes it on for replication once the server accepts it', async () => {
+    const [first, second, third] = [await startLocked(), await startLocked(), await startLocked()];
+    const auth = { user: null, password: PASSWORD };
+    const former = attach(first.id, { auth });
+    done(await former.follow(second.id, ORDER));
+    auth.password = 'new';
+    done(await former.follow(third.id, ORDER));
+    expect(await first.cli('CONFIG', 'GET', 'masterauth')).to.equal(`masterauth\n${PASSWORD}`);
+    await second.cli('CONFIG', 'SET', 'requirepass', 'new');
+    await first.cli('CONFIG', 'SET', 'requirepass', 'new');
+    await runCommand('redis-cli', ['-h', first.host, '-a', 'new', 'CLIENT', 'KILL', 'TYPE', 'normal']);
+    done(await former.follow(second.id, ORDER));
+    await waitFor('the link with the new password', () => isLinked(former));
   });
 
   describe('as the documented ACL user', () => {

@@ -1,0 +1,80 @@
+import { chmodSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { using } from '../../../src/engines/postgres/host/connect.js';
+import { openSession } from '../../../src/engines/postgres/sql/session.js';
+import { findPostgres, PostgresHost, POSTGRES_PORT } from '../../../tools/local-hosts/postgres/postgres-host.js';
+import { Fleet } from '../../kit/fleet/fleet.js';
+import { ROOT } from '../../kit/source/source-tree.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+describe('the password file of a PostgreSQL group', function () {
+  this.timeout(120_000);
+  let fleet: Fleet;
+  let hosts: PostgresHost[];
+  const passwordFile = () => join(fleet.dir, 'password');
+
+  /** Replaces the file, as configuration management does. The agent's user cannot read it. */
+  function setPassword(password: string): void {
+    writeFileSync(`${passwordFile()}.new`, `${password}\n`);
+    chmodSync(`${passwordFile()}.new`, 0o600);
+    renameSync(`${passwordFile()}.new`, passwordFile());
+  }
+
+  before(async () => {
+    fleet = new Fleet(142);
+    setPassword('first');
+    const servers = fleet.addresses.slice(0, 2);
+    hosts = servers.map(
+      (address, place) =>
+        new PostgresHost({
+          dir: fleet.home(place + 1),
+          binDir: findPostgres(),
+          lines: [`listen_addresses = '${address}'`],
+        }),
+    );
+    await hosts[0]?.create();
+    const auth = { password_file: passwordFile() };
+    await fleet.startMonitors((n) => [{ ...hosts[(n - 1) % 2]?.groupKeys(), name: 'orders', servers, auth }]);
+    for (const n of [1, 2])
+      await fleet.start(n, 'agent', [join(ROOT, 'bin/quorate-postgres'), '--config', fleet.configFile(n)]);
+    await fleet.settle('orders', 90_000);
+  });
+  afterEach(function () {
+    fleet?.explain(this.currentTest);
+  });
+  after(async () => {
+    await fleet.stop();
+    for (const host of hosts) host.signal('SIGQUIT');
+    await waitFor('the exit of the servers', () => hosts.every((host) => host.pids().length === 0));
+    await fleet.close();
+  });
+
+  it('takes effect for the role, the standby and the monitors without a restart', async () => {
+    setPassword('second');
+    const login = { port: POSTGRES_PORT, user: 'quorate', password: 'second', tls: null, name: 'test' };
+    for (const host of fleet.addresses.slice(0, 2)) {
+      const logIn = () => using(openSession({ ...login, host, localAddress: host }), ({ ready }) => ready);
+      await waitFor(`a login to ${host} with the new password`, () => logIn().then(() => true));
+    }
+    expect(readFileSync(`${hosts[1]?.dataDir}.quorate/pgpass`, 'utf8')).to.equal('*:*:*:*:second\n');
+    await reconnectAll();
+  });
+
+  it('leaves the last password in effect while it is empty', async () => {
+    setPassword('');
+    await reconnectAll();
+  });
+
+  /** The standby and the three monitors each have a replication connection to the primary. */
+  async function reconnectAll(): Promise<void> {
+    const [{ now } = {}] = (await hosts[0]?.sql('select now()')) ?? [];
+    const sessions = "from pg_stat_activity where usename = 'quorate' and backend_type = 'walsender'";
+    await hosts[0]?.sql(`select pg_terminate_backend(pid) ${sessions}`);
+    await waitFor('new logins of the standby and all monitors', async () => {
+      const rows = await hosts[0]?.sql(`select pid ${sessions} and backend_start > '${now}'`);
+      return (rows?.length ?? 0) >= 4;
+    });
+    expect(await fleet.settle('orders')).to.equal(1);
+  }
+});
