@@ -108,6 +108,7 @@ async function apply(conf: SentinelConf, { name, args }: Setting, host: Sentinel
     return joinAddress(await numeric(second), port);
   };
   const addReplica = async () => group().replicas.add(serverId(await endpoint()));
+  const setRebootAfter = () => (group().rebootAfterMs = integer(second, 0));
   const converters: Readonly<Record<string, () => unknown>> = {
     port: () => (conf.port = integer(first, 1, MAX_PORT)),
     // A leading "-" marks an address as optional.
@@ -122,7 +123,8 @@ async function apply(conf: SentinelConf, { name, args }: Setting, host: Sentinel
       conf.groups.set(first, { name: first, master, replicas: new Set(), quorum, ...defaults });
     },
     'sentinel down-after-milliseconds': () => (group().downAfterMs = integer(second, 1)),
-    'sentinel master-reboot-down-after-period': () => (group().rebootAfterMs = integer(second, 0)),
+    'sentinel master-reboot-down-after-period': setRebootAfter,
+    'sentinel primary-reboot-down-after-period': setRebootAfter,
     'sentinel parallel-syncs': () => (group().parallelSyncs = integer(second, 1)),
     'sentinel auth-user': () => (group().auth.user = second),
     'sentinel auth-pass': () => (group().auth.password = second),

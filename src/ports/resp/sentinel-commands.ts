@@ -50,6 +50,15 @@ export const SENTINEL_COMMANDS: readonly Command[] = [
       help: ['', 'Show a list of monitored masters and their state.'],
       run: masters,
     },
+    {
+      name: 'get-primary-addr-by-name',
+      arity: 3,
+      access: 'public',
+      help: ['<master-name>', 'An alias of GET-MASTER-ADDR-BY-NAME.'],
+      run: masterAddress,
+    },
+    { name: 'primary', arity: 3, access: 'public', help: ['<master-name>', 'An alias of MASTER.'], run: master },
+    { name: 'primaries', arity: 2, access: 'public', help: ['', 'An alias of MASTERS.'], run: masters },
     { name: 'myid', arity: 2, access: 'public', help: ['', 'Return the ID of this monitor.'], run: myId },
     {
       name: 'replicas',

@@ -53,6 +53,17 @@ describe('resp/sentinel-commands', () => {
     expect(await client.ask('SENTINEL', 'MASTERS')).to.match(/^\*1\r\n%20\r\n/);
   });
 
+  for (const words of [['PRIMARY', 'telemetry'], ['PRIMARIES'], ['GET-PRIMARY-ADDR-BY-NAME', 'telemetry']]) {
+    it(`Valkey's ${words[0]} has the reply of the command for masters`, async () => {
+      const older = words.map((word) => word.replace('PRIMARY', 'MASTER').replace('PRIMARIES', 'MASTERS'));
+      const ask = async (args: readonly string[]) =>
+        (await client.ask('SENTINEL', ...args)).replace(/role-reported-time\r\n\$\d+\r\n\d+/, '');
+      expect(await ask(words))
+        .to.include('127.0.0.5')
+        .and.equal(await ask(older));
+    });
+  }
+
   it('a failed master has the optional fields in the right positions', async () => {
     bed.supervisor.snapshots = [
       groupSnapshot({

@@ -138,6 +138,7 @@ groups:
     ['an include with a pattern', 'include /x/*.conf', /patterns are not expanded/],
     ['a user', 'sentinel auth-user telemetry bob', /auth:\n {6}password: for-servers\n {6}user: bob\n/],
     ['a password that looks like a number', 'sentinel auth-pass telemetry 0123', /password: "0123"\n/],
+    ["Valkey's reboot period", 'sentinel primary-reboot-down-after-period telemetry 70000', /reboot_after: 70s\n/],
     [
       'a master-reboot-down-after-period',
       'sentinel master-reboot-down-after-period telemetry 60000',
