@@ -51,6 +51,7 @@ import { onDivergedWritesDiscarded, onSaveProgress, onSaveResult } from './repai
 import { maybeSavePause } from './state/pause.js';
 import { healthOf } from './state/server-health.js';
 import { emitEvent, type State } from './state/state.js';
+import { maybeAdoptLongerLease, onReconfigured } from './reconfigure.js';
 import { maybeTilt } from './tilt.js';
 import { evaluateServers, onConnectionLost, onProbeResult, probeDue, probeSoon } from './detection/probe.js';
 import { reportLastingEvents } from './show/lasting-events.js';
@@ -103,6 +104,7 @@ export function create(config: CoreConfig, start: Start): State {
     votedHighWaterMark: null,
     tenureSinceMs: start.now,
     tenure: newTenure(),
+    enforcement: null,
     lastingUnfenceFailure: null,
     localMonitors: { groupState: null, byServer: new Map(), own: null },
     joining: new Map(),
@@ -223,6 +225,7 @@ function communicate(state: State): void {
   expireRequests(state);
   reportLastingEvents(state);
   probeDue(state);
+  maybeAdoptLongerLease(state);
   maybeSendHeartbeat(state);
 }
 
@@ -265,6 +268,8 @@ function onInput(state: State, input: Input): void {
       state.isDrained = input.isDrained;
       state.isHeartbeatDue = true;
       return;
+    case 'reconfigured':
+      return onReconfigured(state, input);
     case 'clockSet':
       state.unixOffsetMs = input.unixOffsetMs;
       return;

@@ -1,12 +1,13 @@
 // Decides whether the group needs an election, and when it is this monitor's turn to campaign.
 
+import { acknowledgementsStep } from '../detection/acknowledgements.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
 import { currentPause } from '../state/pause.js';
 import { highestKnown } from './epoch-check.js';
 import type { Campaigning, Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { awaitsToken, isFencedHere } from '../fencing/guard.js';
-import { isUnusable, localMaster, leaseEndMs, leaseForbids } from '../lease/lease.js';
+import { holdsLease, isUnusable, localMaster, leaseEndMs, leaseForbids, leaseInUse } from '../lease/lease.js';
 import {
   canLead,
   isEnough,
@@ -120,11 +121,12 @@ function causeToCampaign(state: State): Cause | null {
   const { groupState } = state.record;
   if (groupState === null) return soleMaster(state) === null ? null : 'bootstrap';
   if (groupState.phase === 'switchover' && isReachable(state, groupState.master)) return 'resume';
-  if (isMemberChangeOrphaned(state, groupState)) return 'resume';
+  if (isMemberChangeOrphaned(state, groupState) || groupState.proposal !== undefined) return 'resume';
   if (isEpochSuperseded(state, groupState)) return 'confirm';
   if (groupState.phase === 'stable' && awaitsToken(state) && presentMaster(state) !== null) return 'confirm';
   const isPaused = currentPause(state) !== null;
   if (groupState.phase === 'stable' && !isPaused && autoSwitchover(state) !== null) return 'auto-switchover';
+  if (acknowledgementsStep(state) !== null && holdsLease(state)) return 'amend';
   if (!isFencedHere(state, groupState.master)) return null;
   if (groupState.phase !== 'stable') return 'resume';
   return isFailoverAllowed(state) && state.isOdown && canBeAgreed(state, groupState.master) ? 'failover' : null;
@@ -144,7 +146,7 @@ function isMemberChangeOrphaned(state: State, { phase, next, master }: GroupStat
  */
 function isEpochSuperseded(state: State, groupState: GroupState): boolean {
   if (groupState.phase !== 'stable' || localMaster(state) === null) return false;
-  const isExpiring = leaseEndMs(state) - state.now < EXPIRING_FRACTION * (state.config.lease?.lengthMs ?? 0);
+  const isExpiring = leaseEndMs(state) - state.now < EXPIRING_FRACTION * (leaseInUse(state)?.lengthMs ?? 0);
   if (!isExpiring || highestKnown(state) <= groupState.epoch) return false;
   if (usableVoters(state).some((voter) => hasNewerGroupState(state, voter))) return false;
   return presentMaster(state) !== null && !shouldAbandon(state, groupState.master);
@@ -196,7 +198,7 @@ function canHelp(state: State, cause: Cause): boolean {
   if (cause !== 'failover' && cause !== 'resume') return true;
   if (successors(state).some((server) => isAcceptable(state, server))) return true;
   if (cause === 'failover' || groupState === null) return false;
-  if (groupState.target === null) return groupState.next !== null;
+  if (groupState.target === null) return !isAtRest(groupState);
   if (forcedTarget(groupState) !== null && canServe(state, groupState.target)) return true;
   const isPromoted = isSeenPromoted(state, groupState.target);
   return (
@@ -245,7 +247,7 @@ export function promisesLeftMs(state: State, { votes }: Campaigning): number {
 }
 
 function waitMs(state: State, cause: Cause): number {
-  if (cause === 'confirm') return 0;
+  if (cause === 'confirm' || cause === 'amend') return 0;
   const index = line(state, cause).indexOf(state.config.self);
   return index <= 0 ? 0 : index * candidateStepMs(state) + roll(state.random, JITTER_MS);
 }

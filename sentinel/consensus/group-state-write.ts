@@ -28,6 +28,7 @@ import {
   compareGroupStates,
   isSameOrder,
   isWellFormed,
+  type Amendment,
   type Membership,
   type Pause,
   type Phase,
@@ -49,6 +50,8 @@ export interface GroupStateChange {
   readonly next?: Membership | null;
   /** If omitted, retained for as long as that server is the master. */
   readonly forced?: ServerId | undefined;
+  /** Settings that it omits are unchanged. */
+  readonly amendment?: Amendment;
 }
 
 /** The next version of the group state, as the leader of `epoch` writes it. */
@@ -70,9 +73,21 @@ export function nextGroupState(state: State, epoch: Epoch, change: GroupStateCha
     pause: change.pause === undefined ? currentPause(state) : change.pause,
     next: change.next === undefined ? (groupState?.next ?? null) : change.next,
     ...(forced === undefined ? {} : { forced }),
+    ...settingsAfter(state, change),
     ...shortLivedAfter(state, change),
     ...failedAfter(state, change, order),
     sinceUnixMs: isSame ? groupState.sinceUnixMs : Math.round(state.now + state.unixOffsetMs),
+  };
+}
+
+function settingsAfter({ config, record }: State, { amendment }: GroupStateChange): Amendment {
+  const count = config.acknowledgements;
+  const first: Amendment = count === undefined ? {} : { acknowledgements: { required: count, guaranteed: count } };
+  const { acknowledgements, configuration, proposal } = { ...(record.groupState ?? first), ...amendment };
+  return {
+    ...(acknowledgements && { acknowledgements }),
+    ...(configuration && { configuration }),
+    ...(proposal && { proposal }),
   };
 }
 
@@ -242,6 +257,7 @@ function adopt(state: State, groupState: GroupState, from: MonitorId | null, ext
   // Only a new group gets a grace period for its first lease. A monitor that lost its disk had one at startup.
   if (before === null && !isFounded(state)) state.groupStateSinceMs = state.now;
   state.corrections.clear();
+  state.enforcement = null;
   reportMemberChanges(state, before, groupState);
   maybeReportRemoval(state, before);
   wantReports(state);

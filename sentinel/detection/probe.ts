@@ -1,6 +1,7 @@
 // Schedules probes, processes their results, and updates each server's health (sdown).
 
 import { maybeAcceptLoss, maybeRaiseHighWaterMark } from './high-water-mark.js';
+import { noteEnforcement } from './acknowledgements.js';
 import { noteTimeline } from './timeline.js';
 import { hasLostData } from './lost-data.js';
 import { missingBytes } from './selection.js';
@@ -19,7 +20,7 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import { isLocalServer, localMonitorOf, localServer, serversOf } from '../members/members.js';
 import { holdsLease, localMaster } from '../lease/lease.js';
 import { firstLeaseMs, probePeriodMs, usualMs } from '../members/pace.js';
-import { isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
+import { healthyReport, isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
 import { emit, emitEvent, sendAll, type State } from '../state/state.js';
 import type { View } from '../model/message.js';
@@ -123,7 +124,8 @@ function probe(state: State, health: ServerHealth): void {
   const depth = isPingEnough(state, health) ? 'ping' : 'report';
   health.askedAtMs = state.now;
   health.isReportWanted = false;
-  emit(state, { kind: 'probe', server: health.server, depth, timeoutMs: timeoutMs(state, health.server) });
+  if (state.config.isCluster === true) onProbeResult(state, health.server, healthyReport(health.server, null));
+  else emit(state, { kind: 'probe', server: health.server, depth, timeoutMs: timeoutMs(state, health.server) });
 }
 
 /** The probe timeout. On a slow network, a new connection needs several round trips before the first response. */
@@ -195,6 +197,7 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
   health.isKeepingUp = isKeepingUp(state, report);
   maybeRaiseHighWaterMark(state, health, { before, report });
   noteTimeline(state, health.server, report);
+  noteEnforcement(state, health.server, report);
 }
 
 /**

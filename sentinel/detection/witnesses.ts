@@ -6,14 +6,15 @@ import type { Heartbeat } from '../model/message.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
+import { acknowledgementsOf } from './acknowledgements.js';
 
 /**
  * How many other servers a successor must compare its writes with; 0 if replication is asynchronous. An acknowledged
- * write is on the master and `acknowledgements` replicas, and hence on the successor or one of these witnesses.
+ * write is on the master and `guaranteed` replicas, and hence on the successor or one of these witnesses.
  */
 export function neededWitnesses(state: State): number {
-  const { acknowledgements = 0 } = state.config;
-  return acknowledgements === 0 ? 0 : Math.max(0, serversOf(state).length - acknowledgements - 1);
+  const { guaranteed } = acknowledgementsOf(state);
+  return guaranteed === 0 ? 0 : Math.max(0, serversOf(state).length - guaranteed - 1);
 }
 
 /** A failover for which a replica must stop acknowledging the writes of the lost master. */
@@ -77,7 +78,7 @@ export function isCoveredBySync(state: State): boolean {
   const master = state.record.groupState?.master;
   if (master === undefined) return false;
   const { isDown, report } = healthOf(state, master);
-  return isDown && report?.isSyncAssured === true;
+  return isDown && report?.isSyncAssured === true && acknowledgementsOf(state).guaranteed > 0;
 }
 
 /** Whether a pending failover request accepts the loss of writes. */

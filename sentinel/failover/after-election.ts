@@ -10,9 +10,10 @@ import { furthest, sharedLineage } from '../model/position.js';
 import { soleObserver } from '../detection/reach.js';
 import type { Change } from '../model/request.js';
 import { nextGroupState, startWrite, type GroupStateChange } from '../consensus/group-state-write.js';
+import { acknowledgementsStep } from '../detection/acknowledgements.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
 import { leavingServer } from './data-quorum.js';
-import { endRequests } from './request-replies.js';
+import { endRequests, isNextRevision, revisionConflict } from './request-replies.js';
 import { emitEvent, type State } from '../state/state.js';
 import {
   canServe,
@@ -24,7 +25,7 @@ import {
   whyUnfit,
 } from '../detection/successor.js';
 import { masterDown, noReplica } from '../detection/force.js';
-import { forcedTarget, type Pause, type GroupState } from '../model/group-state.js';
+import { forcedTarget, type Configuration, type Pause, type GroupState } from '../model/group-state.js';
 import { emitPromote } from './underway.js';
 import { healthOf } from '../state/server-health.js';
 import { isRefusing } from '../detection/selection.js';
@@ -64,6 +65,7 @@ export function begin(state: State, epoch: Epoch, given: Pick<Underway, 'task' |
 
 function planOf(state: State, task: Exclude<Task, { kind: 'rollback' }>): GroupStateChange {
   if (task.kind === 'members') return membersPlan(state, task);
+  if (task.kind === 'amend') return { phase: 'stable', master: task.master, target: null, amendment: task.proposed };
   if (task.kind === 'update') {
     return { phase: 'stable', master: task.master, target: null, order: task.order, pause: task.pause };
   }
@@ -113,6 +115,7 @@ function forcedTask(state: State, { intent }: Campaigning): Task | null {
 /** The task that a dead leader left unfinished; null if there is none. */
 function unfinishedTask(state: State, groupState: GroupState | null): Task | null {
   if (groupState === null) return null;
+  if (groupState.proposal !== undefined) return configureTask(groupState, groupState.proposal, null);
   if (groupState.target === null) return unfinishedMembers(state, groupState);
   const isUndone = groupState.phase === 'switchover' && wasRolledBack(state, groupState.master, groupState.target);
   const isPromoted = isSeenPromoted(state, groupState.target);
@@ -171,7 +174,10 @@ function intendedTask(state: State, leadership: Campaigning): Task | null {
   const successor = intent.kind === 'auto-switchover' ? autoSwitchover(state) : null;
   if (successor !== null) return autoSwitchoverTask(state, successor);
   const master = state.record.groupState === null ? soleMaster(state) : confirmedMaster(state);
-  return master === null ? null : { kind: 'update', master, order: serversOf(state), request: null };
+  if (master === null) return null;
+  const amendments = acknowledgementsStep(state);
+  if (amendments !== null) return { kind: 'amend', master, request: null, ...amendments };
+  return { kind: 'update', master, order: serversOf(state), request: null };
 }
 
 function autoSwitchoverTask(state: State, target: ServerId): Task | null {
@@ -230,6 +236,7 @@ function requestedTask(state: State, id: string): Task | null {
   const task = change === undefined ? null : taskFor(state, change, id);
   if (task === null && change?.kind === 'failover') endRequests(state, noReplica(state));
   if (task === null && change?.kind === 'force') endRequests(state, { kind: 'changeEnding' });
+  if (task === null && change?.kind === 'configure') endRequests(state, revisionConflict(state));
   return task;
 }
 
@@ -244,6 +251,11 @@ export function taskFor(state: State, change: Change, request: string): Task | n
       return changeMasterTask(state, change.acceptLossBytes, request);
     case 'reset':
       return null;
+    case 'configure': {
+      const { groupState } = state.record;
+      const isNext = groupState !== null && isNextRevision(state, change.configuration);
+      return isNext ? configureTask(groupState, change.configuration, request) : null;
+    }
     case 'force': {
       // No lease is promised under a group state in the phase `promoting`.
       const isFree = canReplace(state) || state.record.groupState?.phase === 'promoting';
@@ -252,6 +264,11 @@ export function taskFor(state: State, change: Change, request: string): Task | n
     default:
       return membersTask(state, change, request);
   }
+}
+
+function configureTask({ master }: GroupState, proposal: Configuration, request: string | null): Task {
+  const decided = { configuration: proposal, proposal: undefined };
+  return { kind: 'amend', master, proposed: { proposal }, decided, request };
 }
 
 function membersTask(state: State, change: MemberChange, request: string): Task | null {

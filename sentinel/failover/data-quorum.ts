@@ -1,5 +1,6 @@
 // Delays a removal from a synchronous group until enough remaining replicas have every acknowledged write.
 
+import { acknowledgementsOf } from '../detection/acknowledgements.js';
 import { isReachable } from '../detection/successor.js';
 import { serversOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
@@ -26,13 +27,13 @@ const PROBE_MS = 50;
  */
 export function leavingServer(state: State, order = state.record.groupState?.next?.order): ServerId | null {
   const { config } = state;
-  if (order === undefined || (config.acknowledgements ?? 0) === 0 || !isRuleOn(config, 'data-quorum')) return null;
+  if (order === undefined || acknowledgementsOf(state).required === 0 || !isRuleOn(config, 'data-quorum')) return null;
   return serversOf(state).find((server) => !order.includes(server)) ?? null;
 }
 
 /** The refusal if too few replicas would be left to acknowledge a write; null otherwise. */
 export function fewAcknowledgers(state: State, order: readonly ServerId[]): Outcome | null {
-  const { acknowledgements = 0 } = state.config;
+  const acknowledgements = acknowledgementsOf(state).required;
   const left = order.length - 1;
   if (leavingServer(state, order) === null || left >= acknowledgements) return null;
   return { kind: 'tooFewAcknowledgers', acknowledgements, left };
@@ -83,7 +84,7 @@ export function whyNotRemovable(state: State, { task }: Underway): Outcome | nul
 }
 
 function shortfall(state: State, server: ServerId, mark: Position | null): Outcome | null {
-  const { acknowledgements = 0 } = state.config;
+  const acknowledgements = acknowledgementsOf(state).required;
   const staying = serversOf(state).filter((each) => each !== server && each !== state.record.groupState?.master);
   const behind = staying.filter((each) => {
     const position = healthOf(state, each).report?.position ?? null;

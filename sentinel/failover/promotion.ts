@@ -29,7 +29,9 @@ export function afterRecording(state: State, leadership: Underway): Leadership {
   if (task.kind === 'failover') return proceedPromoting(state, leadership, task.target);
   if (task.kind === 'switchover') return approach(state, leadership);
   if (task.kind === 'members') return enterMembers(state, leadership, task);
-  return finish(state, leadership);
+  if (task.kind !== 'amend' || task.decided === null) return finish(state, leadership);
+  const decision = { phase: 'stable', master: task.master, target: null, amendment: task.decided } as const;
+  return proceedWriting(state, leadership, 'committing', nextGroupState(state, leadership.epoch, decision));
 }
 
 /** Both majorities have agreed, so the new membership replaces the old. */

@@ -25,12 +25,12 @@ import {
 import { isElectionOpen, mayVote } from '../consensus/candidacy.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
-import { answer, isUnderway, requestTimeoutMs } from './request-replies.js';
+import { answer, isNextRevision, isUnderway, requestTimeoutMs, revisionConflict } from './request-replies.js';
 import { isRefusing } from '../detection/selection.js';
 import { send, sendAll, type PendingRequest, type State } from '../state/state.js';
 import { isReachable, isSeenSince, successors, whyUnfit } from '../detection/successor.js';
 import { masterDown, noReplica, whyNotForcible } from '../detection/force.js';
-import { isAtRest, isSameOrder, type Pause } from '../model/group-state.js';
+import { isAtRest, isSameOrder, type Configuration, type Pause } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 import { currentPause } from '../state/pause.js';
 import { probeNow } from '../detection/probe.js';
@@ -191,6 +191,8 @@ function whyLate(state: State, { to }: PendingRequest): Outcome {
 function coordinatorOf(state: State): MonitorId {
   const localMonitor = usableLocalMonitor(state);
   if (localMonitor !== null) return localMonitor;
+  // No lease binds the voters of the cluster, so its requests need not depend on a leader that may be gone.
+  if (state.config.isCluster === true && canLead(state)) return state.config.self;
   const usable = usableVoters(state);
   const leader = usable.find((voter) => (state.peers.get(voter)?.heartbeat?.leads ?? null) !== null);
   return leader ?? (canLead(state) ? state.config.self : (usable[0] ?? state.config.self));
@@ -280,6 +282,7 @@ function impossible(state: State, change: Change): Outcome | null {
   if (change.kind === 'order') return impossibleOrder(state, change.order);
   if (change.kind === 'pause') return impossiblePause(state, change.pause);
   if (change.kind === 'reset') return null;
+  if (change.kind === 'configure') return impossibleRevision(state, change.configuration);
   if (change.kind === 'force') return impossibleForce(state, change.server);
   if (change.kind !== 'failover') return impossibleMemberChange(state, change);
   if (groupState === null) return { kind: 'noMaster' };
@@ -290,6 +293,12 @@ function impossible(state: State, change: Change): Outcome | null {
   if (fit.length > 0) return state.isOdown ? null : writeLoss(state, master, fit);
   if (groupState.order.length === 1) return { kind: 'onlyServer', server: master };
   return noReplica(state);
+}
+
+/** This monitor may have missed a revision, so the leader checks again after its election. */
+function impossibleRevision(state: State, configuration: Configuration): Outcome | null {
+  if (state.record.groupState === null) return { kind: 'noMaster' };
+  return isNextRevision(state, configuration) ? null : revisionConflict(state);
 }
 
 /** Force overrides the eligibility rules, but never those that stop the old master from accepting writes. */
@@ -348,7 +357,7 @@ function writeLoss(state: State, master: ServerId, fit: readonly ServerId[]): Ou
 
 function isSameChange(a: Change, b: Change): boolean {
   if (a.kind === 'order') return b.kind === 'order' && isSameOrder(a.order, b.order);
-  if (a.kind === 'reset' || b.kind === 'reset') return false;
+  if (a.kind === 'reset' || b.kind === 'reset' || a.kind === 'configure' || b.kind === 'configure') return false;
   if (a.kind === 'force') return b.kind === 'force' && a.server === b.server;
   if (a.kind === 'pause' || b.kind === 'pause' || b.kind === 'force') return false;
   if (a.kind === 'failover') return b.kind === 'failover' && a.isPlanned === b.isPlanned;

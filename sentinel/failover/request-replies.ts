@@ -1,6 +1,7 @@
 // Replies to operator requests, directly or through the monitor that forwarded them.
 
 import type { Task } from '../state/leadership.js';
+import type { Configuration } from '../model/group-state.js';
 import type { MonitorId } from '../model/ids.js';
 import { membershipOf } from '../members/membership.js';
 import { agreementMs } from '../members/pace.js';
@@ -45,9 +46,23 @@ export function finishRequests(state: State, task: Task): void {
   endRequests(state, outcomeOf(state, task));
 }
 
+/** Whether no other change has been stored since the revision on which this one is based. */
+export function isNextRevision(state: State, { revision }: Configuration): boolean {
+  return revision === revisionOf(state) + 1;
+}
+
+export function revisionConflict(state: State): Outcome {
+  return { kind: 'revisionConflict', revision: revisionOf(state) };
+}
+
+function revisionOf({ record }: State): number {
+  return record.groupState?.configuration?.revision ?? 0;
+}
+
 function outcomeOf(state: State, task: Task): Outcome {
   if (task.kind === 'rollback') return { kind: 'rolledBack', master: task.master, abortCause: task.abortCause };
   if (task.request === null) return { kind: 'otherChangeFinished' };
+  if (task.kind === 'amend') return { kind: 'configured', revision: revisionOf(state) };
   const { order: servers, voters } = membershipOf(state);
   if (task.kind === 'members') return { kind: 'membersSet', servers, voters };
   const { master, order } = state.record.groupState ?? { master: masterAfter(task), order: servers };

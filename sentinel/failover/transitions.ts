@@ -255,10 +255,11 @@ function campaignForRequest(state: State, _leadership: Leadership, event: On<'re
 /**
  * Some requests need a new election even under the current leader. A lost master may still hold a lease, and a remote
  * master its virtual addresses; only an election proves that these have expired. Also, a monitor that has promised a
- * later epoch rejects writes in this one.
+ * later epoch rejects writes in this one. In the cluster, the election proves that a majority is there before a
+ * proposal is written that a later leader would complete.
  */
 function serveRequest(state: State, leadership: Leading, event: On<'requested'>): Leadership {
-  const isOver = state.isOdown || highestKnown(state) > leadership.epoch;
+  const isOver = state.isOdown || highestKnown(state) > leadership.epoch || state.config.isCluster === true;
   if (isOver || movesRemoteVirtualAddress(state, event.id)) return campaign(state, { kind: 'request', id: event.id });
   return beginRequested(state, leadership.epoch, event.id);
 }

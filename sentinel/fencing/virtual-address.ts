@@ -6,7 +6,7 @@ import { emit, emitEvent, type State } from '../state/state.js';
 import { newVirtualAddressHold, type VirtualAddressHold } from '../state/virtual-address-state.js';
 import type { Action } from '../model/action.js';
 import type { VirtualAddressResult } from '../model/input.js';
-import { holdsLease, isAcquiringLease, leaseEndMs } from '../lease/lease.js';
+import { holdsLease, isAcquiringLease, leaseEndMs, leaseInUse } from '../lease/lease.js';
 import type { Position } from '../model/report.js';
 import { hostOf } from '../model/ids.js';
 import type { VirtualAddressNote } from '../model/message.js';
@@ -93,7 +93,7 @@ const BEFORE_PROMOTION: ReadonlySet<string> = new Set([
 function maybeClaim(state: State): void {
   const { virtualAddress: address } = state;
   const untilMs = leaseEndMs(state);
-  const stepMs = (state.config.lease?.lengthMs ?? 0) / 8;
+  const stepMs = (leaseInUse(state)?.lengthMs ?? 0) / 8;
   if (address.state === 'releasing') return;
   const isBegun = address.state === 'claiming' || address.state === 'held';
   if (isBegun && untilMs < address.untilMs + stepMs) return;

@@ -2,6 +2,7 @@
 // not to vote for anyone else. README.md has the safety argument.
 
 import type { ServerHealth } from '../state/detector.js';
+import type { LeaseLength } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Given } from '../state/lease-state.js';
 import { requestedLengthMs, maxLengthMs, noteLength } from './lease-length.js';
@@ -21,6 +22,11 @@ export function localMaster(state: State): ServerId | null {
   const { groupState } = state.record;
   if (state.config.lease === null || groupState === null || groupState.phase === 'promoting') return null;
   return localMonitorOf(state, groupState.master) === state.config.self ? groupState.master : null;
+}
+
+/** The lease setting from which this monitor's periods are derived; null if leases are disabled. */
+export function leaseInUse({ config, lease }: State): LeaseLength | null {
+  return lease.shorter ?? config.lease;
 }
 
 /** Whether a majority's promises will outlast the time needed to fence. */
@@ -48,7 +54,8 @@ export function isAcquiringLease({ now, periods, groupStateSinceMs }: State): bo
 export function requestLease(state: State, seq: number): LeaseRequest | null {
   const master = localMaster(state);
   const { groupState } = state.record;
-  const length = state.config.lease;
+  // Voters may not be ready to grant a longer lease, so the requests alternate until they are.
+  const length = (seq % 2 === 0 ? state.lease.shorter : null) ?? state.config.lease;
   if (master === null || groupState === null || length === null) return null;
   if (!canPromise(state, state.config.self) || isLockedOut(viewOf(state, healthOf(state, master)))) return null;
   if (healthOf(state, master).isDown && !mayGetLease(state, groupState)) return null;
@@ -156,8 +163,8 @@ export function onLeased(state: State, from: MonitorId, seq: number): void {
 /**
  * Safety margin for clocks that run at different rates: the configured one, or a tenth of the lease if that is more.
  */
-function marginMs({ config }: State, lengthMs: number): number {
-  return isRuleOn(config, 'margin') ? Math.max(config.lease?.marginMs ?? 0, lengthMs / 10) : 0;
+function marginMs(state: State, lengthMs: number): number {
+  return isRuleOn(state.config, 'margin') ? Math.max(leaseInUse(state)?.marginMs ?? 0, lengthMs / 10) : 0;
 }
 
 /** Frees the voters immediately, because the local server can no longer serve. */

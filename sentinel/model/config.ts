@@ -6,6 +6,8 @@ import type { Rule } from './switchable-rules.js';
 export interface CoreConfig {
   readonly group: string;
   readonly self: MonitorId;
+  /** This instance stores the cluster configuration, and has no real server (`cluster.ts`). */
+  readonly isCluster?: true;
   /** The initial order. Once there is a group state, its order applies instead. */
   readonly servers: readonly ServerId[];
   /** Every monitor that votes, this one included. */
@@ -31,7 +33,8 @@ export interface CoreConfig {
   /** With fewer linked replicas the master itself refuses writes; null: half of the current servers. */
   readonly minHealthyReplicas: number | null;
   /**
-   * How many replicas must have a write before the master acknowledges it. Absent or 0: replication is asynchronous.
+   * How many replicas should have a write before the master acknowledges it; 0: replication is asynchronous. The group
+   * state holds the number in force. Absent if the engine has no such setting.
    */
   readonly acknowledgements?: number;
   /** Probe frequency of the local server, as a multiple of that of remote servers. Default: 10. */

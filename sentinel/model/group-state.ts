@@ -9,7 +9,7 @@ import type { Epoch, MonitorId, ServerId } from './ids.js';
  * - `promoting`: `master` is lost and `target` is being promoted in its place.
  * - `switchover`: `master` is healthy and gives its role to `target` without losing a write.
  */
-export interface GroupState {
+export interface GroupState extends Amendment {
   /** Epoch of the leader that wrote this version. */
   readonly epoch: Epoch;
   /** Incremented by every write. Group states are ordered by (epoch, version). */
@@ -47,6 +47,35 @@ export interface GroupState {
   /** When the master or the order last changed: Unix time in ms, by the clock of the leader that wrote it. */
   readonly sinceUnixMs: number;
 }
+
+/** The settings that monitors must agree on. A leader changes them without touching the servers. */
+export interface Amendment {
+  /** Absent if the engine has no synchronous replication. */
+  readonly acknowledgements?: Acknowledgements | undefined;
+  /** The cluster configuration in force. A majority had stored it as the proposal before any monitor saw it here. */
+  readonly configuration?: Configuration | undefined;
+  /** Its next revision. A leader that finds one completes it. */
+  readonly proposal?: Configuration | undefined;
+}
+
+/** Numbers of synchronous replicas. They differ only during a change, and `required` is never the smaller. */
+export interface Acknowledgements {
+  /** How many the master is told to wait for. */
+  readonly required: number;
+  /** How many have every acknowledged write. A failover relies on this number. */
+  readonly guaranteed: number;
+}
+
+/** One revision of the cluster configuration. */
+export interface Configuration {
+  /** Counts from 1. */
+  readonly revision: number;
+  /** Opaque to the core; at most `MAX_CONFIGURATION_LENGTH` characters. */
+  readonly text: string;
+}
+
+/** Two revisions must fit into one message between monitors. */
+export const MAX_CONFIGURATION_LENGTH = 300_000;
 
 /** A suspension of automatic failover. */
 export interface Pause {
@@ -105,9 +134,9 @@ export interface Version {
   readonly version: number;
 }
 
-/** Whether no change is in progress, neither of the master nor of the members. */
-export function isAtRest({ phase, next }: GroupState): boolean {
-  return phase === 'stable' && next === null;
+/** Whether no change of the master, the members or the cluster configuration is in progress. */
+export function isAtRest({ phase, next, proposal }: GroupState): boolean {
+  return phase === 'stable' && next === null && proposal === undefined;
 }
 
 /** The server whose forced promotion is in progress; null if there is none. */

@@ -1,6 +1,7 @@
 // The inputs that the shell feeds to the core.
 
 import type { Action, ActionResult, Requester } from './action.js';
+import type { CoreConfig } from './config.js';
 import type { MonitorId, ServerId } from './ids.js';
 import type { Message } from './message.js';
 import type { DurableRecord } from './record.js';
@@ -53,6 +54,12 @@ export type Input =
   | { readonly kind: 'connectionLost'; readonly server: ServerId }
   /** This host was drained or undrained. */
   | { readonly kind: 'drained'; readonly isDrained: boolean }
+  /** New settings. `hasNewAddresses`: the previous virtual addresses were released, and the group now has others or none. */
+  | {
+      readonly kind: 'reconfigured';
+      readonly config: Omit<CoreConfig, 'unixOffsetMs'>;
+      readonly hasNewAddresses?: true;
+    }
   /** The host's clock was set; see `State.unixOffsetMs`. */
   | { readonly kind: 'clockSet'; readonly unixOffsetMs: number };
 

@@ -38,6 +38,8 @@ export type Done =
   /** Null: automatic failovers are on. */
   | { readonly kind: 'pauseSet'; readonly pause: Pause | null }
   | { readonly kind: 'membersSet'; readonly servers: readonly ServerId[]; readonly voters: readonly MonitorId[] }
+  /** This revision of the cluster configuration is in force. */
+  | { readonly kind: 'configured'; readonly revision: number }
   /** The host was added, or removed, earlier. */
   | { readonly kind: 'memberSettled'; readonly change: 'add' | 'remove'; readonly member: Member };
 
@@ -71,6 +73,8 @@ export type Busy =
   /** A change that was found unfinished was executed in place of the request. */
   | { readonly kind: 'otherChangeFinished' }
   | { readonly kind: 'otherLeader' }
+  /** The request is not based on the cluster configuration in force, which has this revision. */
+  | { readonly kind: 'revisionConflict'; readonly revision: number }
   /** A reset takes effect when it is repeated at least `waitMs` after the first request. */
   | { readonly kind: 'resetWaits'; readonly waitMs: number }
   /** The master does not respond, and the quorum has not agreed on that. */

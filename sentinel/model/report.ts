@@ -105,6 +105,8 @@ export interface ServerReport {
   readonly detachedInEpoch?: number;
   /** The replicas whose acknowledgement a synchronous master may count. Absent on all other servers. */
   readonly acknowledgers?: readonly ServerId[];
+  /** How many replicas a master's commits wait for now. Absent: none. */
+  readonly waitsFor?: number;
   /** It has received much more than it has applied. As a master it would accept no write until it has caught up. */
   readonly hasBacklog?: true;
   /**

@@ -1,7 +1,7 @@
 // The changes that an operator can request.
 
 import type { MonitorId, ServerId } from './ids.js';
-import type { Pause } from './group-state.js';
+import type { Configuration, Pause } from './group-state.js';
 
 export type Change =
   /** Make this the order; its first server becomes master by a switchover. */
@@ -15,6 +15,8 @@ export type Change =
   | { readonly kind: 'force'; readonly server: ServerId }
   /** Continue without an absent majority, which the operator declares permanently lost. */
   | { readonly kind: 'reset' }
+  /** Store the cluster configuration, if it is the successor of the revision in force. */
+  | { readonly kind: 'configure'; readonly configuration: Configuration }
   /** Pause automatic failover, or resume it (null). */
   | { readonly kind: 'pause'; readonly pause: Pause | null }
   /**

@@ -24,6 +24,10 @@ export type Rule =
   | 'detach-witnesses'
   /** A server leaves a synchronous group only when enough others have all writes that it has acknowledged. */
   | 'data-quorum'
+  /** Masters and failovers take the number of synchronous replicas from the group state, not from the settings. */
+  | 'agreed-acknowledgements'
+  /** A failover relies on a higher number only when that many replicas have all earlier writes. */
+  | 'replicate-before-guarantee'
   /** A pause is counted on monotonic clocks, and voters check it, too. */
   | 'counted-pause'
   | 'confirm-delay'

@@ -4,7 +4,7 @@ import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { Vote } from '../model/message.js';
 import type { AbortCause } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
-import type { Membership, Pause, GroupState } from '../model/group-state.js';
+import type { Amendment, Membership, Pause, GroupState } from '../model/group-state.js';
 
 /** Times are monotonic ms; `sinceMs` is when the state was entered. */
 export type Leadership = Idle | Looking | Campaigning | Leading | Underway;
@@ -71,7 +71,7 @@ export interface Underway {
 }
 
 /** Why the group needs a leader. */
-export type Cause = 'failover' | 'resume' | 'bootstrap' | 'confirm' | 'auto-switchover';
+export type Cause = 'failover' | 'resume' | 'bootstrap' | 'confirm' | 'auto-switchover' | 'amend';
 
 export type Intent =
   | { readonly kind: Cause }
@@ -126,6 +126,8 @@ export type Task =
       readonly mark?: Position;
       readonly request: string | null;
     }
+  /** Change the agreed settings. */
+  | ({ readonly kind: 'amend'; readonly master: ServerId; readonly request: string | null } & Amendments)
   /** Undo a switchover: the old master stays. */
   | {
       readonly kind: 'rollback';
@@ -135,6 +137,16 @@ export type Task =
       /** The number of failed attempts. Default: 0. */
       readonly failures?: number;
     };
+
+/**
+ * Monitors act on a group state as soon as they have it. So `decided` is written only when a majority has stored
+ * `proposed` in the same epoch, and every later leader will find it.
+ */
+export interface Amendments {
+  readonly proposed: Amendment;
+  /** Null if the proposal is the whole change. */
+  readonly decided: Amendment | null;
+}
 
 /** A version of the group state that is being replicated. */
 export interface Write {

@@ -1,6 +1,6 @@
 // The lease promises that a monitor has given and received. The rules are in lease/lease.ts.
 
-import type { CoreConfig } from '../model/config.js';
+import type { CoreConfig, LeaseLength } from '../model/config.js';
 import type { MonitorId } from '../model/ids.js';
 import type { DurableRecord } from '../model/record.js';
 import type { GroupState } from '../model/group-state.js';
@@ -28,6 +28,8 @@ export interface LeaseState {
   readonly promisedUntilMs: Map<MonitorId, number>;
   /** When the majority's promises expire. */
   heldUntilMs: number;
+  /** The previous setting, while the configured length has been raised but is not granted yet; otherwise null. */
+  shorter: LeaseLength | null;
 }
 
 /** A promise, and the group state under which it was given. */
@@ -53,5 +55,6 @@ export function newLeaseState(config: CoreConfig, start: { now: number; record: 
     asked: new Map(),
     promisedUntilMs: new Map(),
     heldUntilMs: Number.NEGATIVE_INFINITY,
+    shorter: null,
   };
 }

@@ -23,8 +23,8 @@ import type { Version } from '../model/group-state.js';
 
 /** Plain data, so it can be copied and compared. */
 export interface State {
-  readonly config: CoreConfig;
-  readonly periods: Periods;
+  config: CoreConfig;
+  periods: Periods;
   /** Monotonic ms of the step in progress. */
   now: number;
   readonly startedAtMs: number;
@@ -91,6 +91,11 @@ export interface State {
    */
   tenureSinceMs: number;
   tenure: Tenure;
+  /**
+   * Since when the local master waits for a raised number of replicas, and its position shortly afterwards; null if it
+   * does not. Reset by every new group state.
+   */
+  enforcement: { readonly sinceMs: number; readonly mark: Position | null } | null;
   /** Why the local server could not be unfenced for a long time, and when that was last tried; null if it could. */
   lastingUnfenceFailure: { readonly reason: string; readonly atMs: number } | null;
   /** Cached, because each step looks them up many times. */

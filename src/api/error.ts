@@ -41,6 +41,7 @@ const CLIENT_MESSAGES: Readonly<Record<number, string>> = {
 
 const STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   E_USAGE: 400,
+  E_CONFIG: 400,
   E_HOST_NAME: 400,
   E_UNKNOWN_SERVER: 400,
   E_DUPLICATE_SERVER: 400,
@@ -49,6 +50,7 @@ const STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   E_UNKNOWN_GROUP: 404,
   E_NO_DIVERGED_WRITES: 404,
   E_BUSY: 409,
+  E_CONFLICT: 409,
   E_NO_REPLICA: 409,
   E_NOT_ELIGIBLE: 409,
   E_IS_MASTER: 409,

@@ -1,29 +1,41 @@
 // Keeps an engine informed of the lease and the group state.
 
 import {
+  acknowledgementsOf,
   detachmentHere,
   holdsLease,
   leaseEndMs,
+  leaseInUse,
   leavingServer,
   mayHaveUnfenced,
   serversOf,
   votersOf,
+  type CoreConfig,
   type State,
   type GroupState,
 } from '../../sentinel/index.js';
 import type { Engine } from '../engines/contract/engine.js';
 
-/** Call the result after each step. It always reports the lease, and reports the group when it has changed. */
+/** Call the result after each step. It always reports the lease, and reports the group when it or the settings have changed. */
 export function engineNotifier(engine: Engine): (state: State) => void {
   let notified: GroupState | null | undefined;
+  let notifiedConfig: CoreConfig | undefined;
   let wasWitness = false;
   let notifiedTimeline: number | undefined;
   return (state) => {
     const { groupState, highestTimeline } = state.record;
     const untilMs = holdsLease(state) ? leaseEndMs(state) : 0;
-    engine.noteLease?.({ untilMs, hasGroupState: groupState !== null, mayHaveUnfenced: mayHaveUnfenced(state) });
+    const lengthMs = leaseInUse(state)?.lengthMs;
+    engine.noteLease?.({
+      untilMs,
+      lengthMs,
+      hasGroupState: groupState !== null,
+      mayHaveUnfenced: mayHaveUnfenced(state),
+    });
     const detachment = detachmentHere(state);
-    if (groupState === notified && wasWitness === (detachment !== null) && highestTimeline === notifiedTimeline) return;
+    const isKnown = groupState === notified && state.config === notifiedConfig;
+    if (isKnown && wasWitness === (detachment !== null) && highestTimeline === notifiedTimeline) return;
+    notifiedConfig = state.config;
     notifiedTimeline = highestTimeline;
     notified = groupState;
     wasWitness = detachment !== null;
@@ -36,6 +48,11 @@ export function engineNotifier(engine: Engine): (state: State) => void {
       master,
       ...(detachment && { detachment }),
       ...(highestTimeline === undefined ? {} : { highestTimeline }),
+      policy: {
+        acknowledgements: acknowledgementsOf(state).required,
+        minHealthyReplicas: state.config.minHealthyReplicas,
+        leaseMs: state.config.lease?.lengthMs ?? 0,
+      },
     });
   };
 }

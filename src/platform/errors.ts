@@ -22,6 +22,7 @@ export const ERROR_CODES = [
   'E_MISSING_SERVER',
   'E_NO_QUORUM',
   'E_BUSY',
+  'E_CONFLICT',
   'E_NO_REPLICA',
   'E_NO_MASTER',
   'E_NOT_ELIGIBLE',

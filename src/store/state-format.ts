@@ -18,7 +18,7 @@ export interface StoredState {
 }
 
 const FORMAT = 'quorate-state';
-const VERSION = 7;
+const VERSION = 8;
 
 export function formatState({ runId, sequence, records }: StoredState): string {
   const groups = Object.fromEntries(records);

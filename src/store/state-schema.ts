@@ -2,6 +2,7 @@
 
 import * as z from 'zod/mini';
 import {
+  AMENDMENT_FIELDS,
   ancestorsSchema as ANCESTORS,
   countSchema as COUNT,
   epochSchema as EPOCH,
@@ -34,6 +35,7 @@ const groupState = z.strictObject({
   forced: z.optional(SERVER),
   failed: z.optional(z.strictObject({ server: SERVER, by: MONITOR, atUnixMs: TIME_MS })),
   shortLived: z.optional(z.array(SERVER)),
+  ...AMENDMENT_FIELDS,
   sinceUnixMs: TIME_MS,
 });
 

@@ -20,6 +20,7 @@ export type RefusalCode = Extract<
   | 'E_MISSING_SERVER'
   | 'E_NO_QUORUM'
   | 'E_BUSY'
+  | 'E_CONFLICT'
   | 'E_NO_REPLICA'
   | 'E_NO_MASTER'
   | 'E_NOT_ELIGIBLE'
@@ -54,6 +55,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   masterSettled: ['done', ({ master }) => `${master} is the master already.`],
   pauseSet: ['done', ({ pause }) => (pause === null ? 'Automatic failovers are enabled.' : `${pauseText(pause)}.`)],
   membersSet: ['done', membersText],
+  configured: ['done', ({ revision }) => `Revision ${revision} of the cluster configuration is stored.`],
   memberSettled: [
     'done',
     ({ change, member }) =>
@@ -97,6 +99,10 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   otherRequest: ['E_BUSY', ({ change }) => `another request is in progress: ${changeText(change)}`],
   otherChangeFinished: ['E_BUSY', () => 'an earlier change had to be completed first; try again'],
   otherLeader: ['E_BUSY', () => 'another monitor is now the leader; check ts show server and try again'],
+  revisionConflict: [
+    'E_CONFLICT',
+    ({ revision }) => `the cluster configuration has changed in the meantime, and is at revision ${revision}`,
+  ],
   resetWaits: [
     'E_BUSY',
     ({ waitMs }) => `the lost hosts must stay silent for ${durationText(waitMs)}, until all leases have expired`,
@@ -276,6 +282,7 @@ function changeText(change: Change): string {
   if (change.kind === 'order') return `the order ${change.order.join(', ')}`;
   if (change.kind === 'failover') return change.isPlanned === true ? 'a switchover' : 'a failover';
   if (change.kind === 'reset') return 'a cluster reset';
+  if (change.kind === 'configure') return 'a change of the cluster configuration';
   if (change.kind === 'force') return `the forced promotion of ${change.server}`;
   if (change.kind === 'pause') return change.pause === null ? 'to end the pause' : 'a pause';
   return `to ${change.kind} ${splitAddress(change.server ?? change.monitor ?? '').host}`;

@@ -20,6 +20,9 @@ export const RULES: Readonly<Record<BreakableRule, string>> = {
   'high-water-mark': 'a server that is too far behind the high-water mark is not promoted',
   'save-before-follow': 'an old master follows its successor only after its diverged writes are saved',
   'detach-witnesses': 'a witness stops acknowledging commits before its position is read',
+  'agreed-acknowledgements': 'masters and failovers take the number of synchronous replicas from the group state',
+  'replicate-before-guarantee':
+    'a failover relies on more acknowledgements only when that many replicas have all earlier commits',
   'data-quorum': 'a server leaves a synchronous group only when enough others have the commits that it acknowledged',
   'counted-pause': 'a pause is timed on monotonic clocks, and voters refuse a failover during it',
   'confirm-delay': 'a master is replaced only after it has been down for confirm_delay',

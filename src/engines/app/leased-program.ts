@@ -70,7 +70,8 @@ export class LeasedProgram implements LocalMember {
     this.#context = context;
     this.#inheritedUntilMs = context.timers.nowMs() + context.leaseMs;
     this.#socket = new MemberSocket({
-      ...context,
+      timers: context.timers,
+      periodMs: () => context.periodMs,
       path: memberSocketOf(context.home.directory, context.home.group),
       schema: heartbeatSchema,
       admit: (heartbeat) => this.#admit(heartbeat),

@@ -62,7 +62,8 @@ export class ScriptedServer implements LocalMember {
     this.#context = context;
     const { home, timers, onChange } = context;
     this.#socket = new MemberSocket({
-      ...context,
+      timers: context.timers,
+      periodMs: () => context.periodMs,
       path: memberSocketOf(home.directory, home.group),
       schema: agentHeartbeatSchema,
       admit: () => (timers.after(0, onChange), null),

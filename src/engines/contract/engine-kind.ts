@@ -17,6 +17,11 @@ interface AnyKind<Name extends string, Keys extends EngineKeys> {
   readonly keys: Keys;
   /** Keys that are required unless the group is only watched. */
   readonly neededKeys?: readonly string[];
+  /**
+   * The keys that belong to the cluster configuration, such as `http.path`. All others stay in each host's file. Never
+   * list a path, a command or a secret.
+   */
+  readonly sharedKeys?: readonly string[];
   /** Non-secret string keys that must match on all hosts. Numbers and booleans are always compared. */
   readonly sharedTexts?: readonly string[];
 }
@@ -58,7 +63,7 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   /** Uses a marker to verify that writes reach each replica, and that replicas refuse direct writes. */
   verify?(this: void, settings: EngineSettings<Keys>, request: VerifyRequest): Promise<readonly VerifyStep[]>;
   /** Creates the engine for one group. Throws `E_CONFIG` if a certificate or key cannot be read. */
-  open(settings: EngineSettings<Keys>, caller: Caller): Engine;
+  open(settings: EngineSettings<Keys>, caller: Caller): Engine<EngineSettings<Keys>>;
 }
 
 /**

@@ -43,12 +43,14 @@ export interface WatchedServer {
 }
 
 /** The engine of a led group. */
-export interface Engine extends WatchedEngine {
+export interface Engine<Settings = never> extends WatchedEngine {
   /** Connects lazily, on the first call to the returned server. */
   attach(server: ServerId): EngineServer;
   /** Sets how many healthy replicas a master needs, from its next unfence. Only for servers that enforce this. */
   requireReplicas?(minReplicas: number): void;
-  /** Called at startup and whenever the group state changes. */
+  /** Applies changed shared settings. The credentials and the host's own keys never change in a running engine. */
+  reconfigure?(settings: Settings): void;
+  /** Called at startup, and whenever the group state or the settings change. */
   noteGroup?(group: GroupNote): void;
   /** Called after each step of the core, for servers that stop on their own when the lease expires. */
   noteLease?(lease: LeaseNote): void;
@@ -77,6 +79,8 @@ export interface Caution {
 export interface LeaseNote {
   /** Until when the local server may accept writes, on the monitor's clock; 0 without a lease. */
   readonly untilMs: number;
+  /** The length that margins and intervals must be derived from. Default: the configured length. */
+  readonly lengthMs?: number | undefined;
   /** False until the group has its first master. */
   readonly hasGroupState: boolean;
   /** Whether this monitor may have unfenced the server before it restarted. Only for engines with fencing tokens. */
@@ -95,6 +99,17 @@ export interface GroupNote {
   readonly detachment?: Detachment | undefined;
   /** The next promotion must use a higher timeline than this. */
   readonly highestTimeline?: number | undefined;
+  /** The settings in force. Default: those with which the engine was opened. */
+  readonly policy?: ReplicationPolicy | undefined;
+}
+
+/** The settings that decide when a master accepts and acknowledges writes. */
+export interface ReplicationPolicy {
+  /** How many replicas a commit must wait for. */
+  readonly acknowledgements: number;
+  /** Null: half of the servers. */
+  readonly minHealthyReplicas: number | null;
+  readonly leaseMs: number;
 }
 
 /** One server of a led group, with its own connections. */

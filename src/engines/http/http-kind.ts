@@ -41,6 +41,7 @@ export const httpKind: WatchedKind<'http', typeof KEYS> = {
   elects: 'servers',
   isActiveActive: true,
   keys: KEYS,
+  sharedKeys: ['http.path', 'http.min_healthy'],
   sharedTexts: ['http.path'],
   minWorking: ({ http }) => http?.min_healthy ?? 1,
   open: (settings, { clientName, timers }) => {

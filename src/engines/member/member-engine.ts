@@ -22,6 +22,7 @@ export interface LocalMember {
   close(): void;
 }
 
+/** The times and `joinsAsStandby` change while the engine runs, so they must be read at each use. */
 export interface MemberContext {
   readonly server: ServerId;
   readonly home: Home;
@@ -35,8 +36,10 @@ export interface MemberContext {
   readonly onChange: () => void;
 }
 
+type MemberSettings = Pick<EngineSettings, 'servers' | 'downAfterMs' | 'lease' | 'rejoin'>;
+
 export interface MemberEngineOptions {
-  readonly settings: Pick<EngineSettings, 'servers' | 'downAfterMs' | 'lease' | 'rejoin'>;
+  readonly settings: MemberSettings;
   readonly caller: Caller;
   readonly createLocal: (context: MemberContext) => LocalMember;
   /** Observes each server's state, and may extend its report. */
@@ -46,15 +49,15 @@ export interface MemberEngineOptions {
 const RELAYED_TIMEOUT_MS = 1000;
 const GAP_MS = 4;
 
-export function createMemberEngine({ settings, caller, createLocal, complete }: MemberEngineOptions): Engine {
+export function createMemberEngine(options: MemberEngineOptions): Engine<MemberSettings> {
+  const { caller, createLocal, complete } = options;
+  let { settings } = options;
   const { home, timers } = caller;
-  const { servers = [], downAfterMs = 5000, lease } = settings;
-  const localServer = servers.find((server) => hostOf(server).replace(/^\[|]$/g, '') === home?.address);
+  const localServer = settings.servers?.find((server) => hostOf(server).replace(/^\[|]$/g, '') === home?.address);
   const listeners = new Set<() => void>();
   const onChange = (): void => listeners.forEach((listener) => listener());
-  const times = { timers, leaseMs: lease?.lengthMs ?? downAfterMs, periodMs: Math.min(1000, downAfterMs / 4) };
-  const joinsAsStandby = settings.rejoin !== 'manual';
-  const local = home && localServer && createLocal({ server: localServer, home, onChange, joinsAsStandby, ...times });
+  const context = home && localServer && { server: localServer, home, timers, onChange, ...variablePart(settings) };
+  const local = context && createLocal(context);
   if (local !== undefined) home?.relay?.serve(() => local.readState(RELAYED_TIMEOUT_MS));
   const readState = async (server: ServerId, timeoutMs: number): Promise<MemberState> => {
     if (server === localServer && local !== undefined) return local.readState(timeoutMs);
@@ -86,10 +89,18 @@ export function createMemberEngine({ settings, caller, createLocal, complete }: 
       };
     },
     noteGroup: (group) => local?.noteGroup?.(group),
-    noteLease: (note) => local?.noteLease(note),
+    reconfigure: (changed) => void (settings = changed),
+    noteLease: (note) => {
+      if (context !== undefined) Object.assign(context, variablePart(settings, note.lengthMs));
+      local?.noteLease(note);
+    },
     start: async () => await local?.start(),
     close: () => Promise.resolve(local?.close()),
   };
+}
+
+function variablePart({ downAfterMs = 5000, lease, rejoin }: MemberSettings, leaseMs = lease?.lengthMs ?? downAfterMs) {
+  return { leaseMs, periodMs: Math.min(1000, downAfterMs / 4, leaseMs / 4), joinsAsStandby: rejoin !== 'manual' };
 }
 
 export function doneAt(offset: number | null): Extract<ActionResult, { isDone: true }> {

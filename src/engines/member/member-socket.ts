@@ -25,7 +25,7 @@ export interface MemberSocketOptions<Heartbeat> {
   readonly path: string;
   readonly timers: Timers;
   /** The maximum time that a request is held, so that a hung program is detected. */
-  readonly periodMs: number;
+  readonly periodMs: () => number;
   readonly schema: z.ZodMiniType<Heartbeat>;
   /** Admits a new program and returns null, or returns the reason for rejecting it. */
   readonly admit: (heartbeat: Heartbeat) => string | null;
@@ -137,7 +137,7 @@ export class MemberSocket<Heartbeat> {
     if (typeof session === 'string') return refuse(response, 409, session);
     if (session.waiting !== null) return refuse(response, 409, 'send one request at a time');
     session.heartbeat = read.data;
-    session.waiting = { response, sinceMs, cancel: timers.after(periodMs, () => this.notify()) };
+    session.waiting = { response, sinceMs, cancel: timers.after(periodMs(), () => this.notify()) };
     onHeartbeat(read.data);
     if (session.isDue) this.notify();
   }

@@ -13,6 +13,7 @@ export const mongodbKind: WatchedKind<'mongodb', typeof MONGODB_KEYS> = {
   elects: 'servers',
   isActiveActive: false,
   keys: MONGODB_KEYS,
+  sharedKeys: ['replica_set', 'auth_source', 'max_delay', 'stuck_after'].map((key) => `mongodb.${key}`),
   sharedTexts: ['mongodb.replica_set', 'mongodb.auth_source'],
   minWorking: (_values, servers) => majorityOf(servers),
   open: ({ auth, tls, engineKeys, servers = [] }, caller) => {

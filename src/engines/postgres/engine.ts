@@ -5,17 +5,20 @@ import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Engine, EngineServer, GroupNote } from '../contract/engine.js';
 import type { Caller } from '../contract/engine-kind.js';
 import { agentSocket } from './agent-link/protocol.js';
-import type { PostgresGroup } from './host/keys.js';
+import type { CommitSettings, PostgresGroup } from './host/keys.js';
 import { LocalServer } from './local-server.js';
 import { ClientCheck } from './sql/client-check.js';
 import { Prober } from './sql/prober.js';
 import { loginOf } from './sql/session.js';
 
-export function createPostgresEngine(settings: PostgresGroup, caller: Caller): Engine {
+export function createPostgresEngine(settings: PostgresGroup, caller: Caller): Engine<PostgresGroup> {
   const { clientName, home, timers } = caller;
-  const { postgres } = settings.engineKeys;
-  const acknowledgements = postgres?.acknowledgements ?? 0;
+  let { postgres } = settings.engineKeys;
   let group: GroupNote | null = null;
+  const commits = (): CommitSettings => ({
+    acknowledgements: group?.policy?.acknowledgements ?? postgres?.acknowledgements ?? 0,
+    when_alone: postgres?.when_alone ?? 'wait',
+  });
   let local: LocalServer | null = null;
   const attach = (server: ServerId): EngineServer => {
     const listeners = new Set<() => void>();
@@ -25,8 +28,7 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
       server,
       login: { ...loginOf(settings), localAddress: caller.localAddress },
       clientName,
-      acknowledgements,
-      waitsWhenAlone: postgres?.when_alone === 'wait',
+      commits,
       isRemote,
       timers,
       onLost,
@@ -39,7 +41,15 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
     }
     const agent = { socket: agentSocket(home), timers };
     const clientCheck = new ClientCheck({ server, login: loginOf(settings), timers });
-    return (local = new LocalServer({ server, prober, clientCheck, agent, group: () => group, onConnectionLost }));
+    return (local = new LocalServer({
+      server,
+      prober,
+      clientCheck,
+      agent,
+      group: () => group,
+      commits,
+      onConnectionLost,
+    }));
   };
   return {
     attach,
@@ -48,6 +58,7 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
       const { cautionsOf } = await import('./advice/cautions.js');
       return cautionsOf({ socket: agentSocket(home), login: loginOf(settings), timers }, change);
     },
+    reconfigure: (changed) => void ({ postgres } = changed.engineKeys),
     noteGroup: (note) => {
       group = note;
       local?.pollAgent();

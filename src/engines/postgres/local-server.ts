@@ -21,6 +21,7 @@ import type { CopyRequest, CopyResult } from '../contract/diverged-writes.js';
 import { faulty } from '../contract/faults.js';
 import { AgentLink, sendCommand, copyThroughAgent, type AgentEndpoint, type NoResponse } from './agent-link/client.js';
 import type { AgentResponse, AgentCommand } from './agent-link/protocol.js';
+import type { CommitSettings } from './host/keys.js';
 import type { ClientCheck } from './sql/client-check.js';
 import type { Prober } from './sql/prober.js';
 
@@ -30,6 +31,7 @@ export interface LocalServerOptions {
   readonly clientCheck: ClientCheck;
   readonly agent: AgentEndpoint;
   readonly group: () => GroupNote | null;
+  readonly commits: () => CommitSettings;
   readonly onConnectionLost: (listener: () => void) => void;
 }
 
@@ -62,17 +64,19 @@ export class LocalServer implements EngineServer {
 
   /** Sends the group to the agent and fetches its status. This doubles as the monitor's heartbeat. */
   pollAgent(): void {
-    const { agent, group } = this.#options;
+    const { agent, group, commits } = this.#options;
     this.#isUpdatePending = this.#isPolling;
     if (this.#isPolling) return;
     this.#isPolling = true;
     this.#polledAtMs = agent.timers.nowMs();
-    void this.#statusLink.send({ kind: 'status', group: group() }, STATUS_TIMEOUT_MS).then((response) => {
-      this.#isPolling = false;
-      this.#fault = faultIn(response);
-      this.#concerns = response.kind === 'status' ? response.concerns : [];
-      if (this.#isUpdatePending) this.pollAgent();
-    });
+    void this.#statusLink
+      .send({ kind: 'status', group: group(), commits: commits() }, STATUS_TIMEOUT_MS)
+      .then((response) => {
+        this.#isPolling = false;
+        this.#fault = faultIn(response);
+        this.#concerns = response.kind === 'status' ? response.concerns : [];
+        if (this.#isUpdatePending) this.pollAgent();
+      });
   }
 
   probe(timeoutMs: number): Promise<ProbeResult> {
@@ -86,7 +90,7 @@ export class LocalServer implements EngineServer {
   }
 
   async promote({ timeoutMs, unfences }: PromoteOptions): Promise<ActionResult> {
-    const promoted = await this.#act({ kind: 'promote' }, timeoutMs);
+    const promoted = await this.#act({ kind: 'promote', commits: this.#options.commits() }, timeoutMs);
     return this.#withPosition(promoted.isDone && unfences ? await this.#sendUnfence(timeoutMs) : promoted, timeoutMs);
   }
 

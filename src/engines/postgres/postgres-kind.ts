@@ -15,6 +15,7 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   hasData: true,
   heldWrites: 'fail',
   keys: POSTGRES_KEYS,
+  sharedKeys: ['postgres.acknowledgements', 'postgres.when_alone'],
   sharedTexts: ['postgres.when_alone', 'postgres.allow_from'],
   neededKeys: ['postgres', 'auth'],
   actionTimeoutMs: 5000,

@@ -13,6 +13,9 @@ export const rabbitmqKind: WatchedKind<'rabbitmq', typeof RABBITMQ_KEYS> = {
   elects: 'servers',
   isActiveActive: true,
   keys: RABBITMQ_KEYS,
+  sharedKeys: ['management_port', 'distribution_port', 'cluster_name', 'vhost', 'queues', 'check_interval'].map(
+    (key) => `rabbitmq.${key}`,
+  ),
   neededKeys: ['auth'],
   sharedTexts: ['rabbitmq.cluster_name', 'rabbitmq.vhost', 'rabbitmq.queues'],
   minWorking: (_values, servers) => majorityOf(servers),

@@ -20,8 +20,12 @@ export interface RedisEngineOptions extends MasterLimitsOptions {
   readonly isAudited?: boolean;
 }
 
+interface RedisSettings {
+  readonly engineKeys: { readonly replica_timeout: number };
+}
+
 /** Throws `E_CONFIG` if a certificate or key cannot be read. */
-export function createRedisEngine(options: RedisEngineOptions): Engine {
+export function createRedisEngine(options: RedisEngineOptions): Engine<RedisSettings> {
   const tls = options.tls === null ? null : readTls(options.tls);
   const profiles: Profiles = new Map();
   const limits = new MasterLimits(options);
@@ -40,6 +44,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine {
         hasLeases: options.hasLeases === true,
       }),
     requireReplicas: (minReplicas) => void (limits.minReplicas = minReplicas),
+    reconfigure: ({ engineKeys }) => void (limits.replicaTimeoutSeconds = engineKeys.replica_timeout / 1000),
     start: () => limits.load(),
     close: () => limits.close(),
   };

@@ -24,6 +24,7 @@ export const redisKind: LedKind<'redis', typeof keys> = {
   hasData: true,
   heldWrites: 'wait',
   keys,
+  sharedKeys: ['replica_timeout'],
   unfenceableMs: ({ replica_timeout }) => replica_timeout + COUNT_PERIOD_MS,
   open: ({ auth, tls, engineKeys, lease = null }, caller) =>
     createRedisEngine({

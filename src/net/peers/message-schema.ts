@@ -17,6 +17,7 @@ import {
   type View,
 } from '../../../sentinel/index.js';
 import {
+  AMENDMENT_FIELDS,
   ancestorsSchema as ancestors,
   countSchema as count,
   epochSchema as epoch,
@@ -60,6 +61,7 @@ const groupState: z.ZodMiniType<GroupState> = z.object({
   forced: z.optional(server),
   failed: z.optional(z.object({ server, by: monitor, atUnixMs: timeMs })),
   shortLived: z.optional(list(server)),
+  ...AMENDMENT_FIELDS,
   sinceUnixMs: timeMs,
 });
 

@@ -13,6 +13,7 @@ import {
   type WriteRefusal,
 } from '../../../sentinel/index.js';
 import {
+  configurationSchema as configuration,
   countSchema as count,
   epochSchema as epoch,
   listSchema as list,
@@ -43,6 +44,7 @@ export const changeSchema: z.ZodMiniType<Change> = z.discriminatedUnion('kind', 
   z.object({ kind: z.literal('failover'), acceptLossBytes: count, isPlanned: z.optional(z.literal(true)) }),
   z.object({ kind: z.literal('force'), server }),
   z.object({ kind: z.literal('pause'), pause: z.nullable(pauseSchema) }),
+  z.object({ kind: z.literal('configure'), configuration }),
   z.object({ kind: z.literal('add'), ...host, before: z.nullable(server) }),
   z.object({ kind: z.literal('remove'), ...host }),
 ]);
@@ -114,6 +116,8 @@ const OUTCOMES: { readonly [K in Outcome['kind']]: z.ZodMiniType<Extract<Outcome
   pauseSet: of('pauseSet', { pause: z.nullable(pauseSchema) }),
   membersSet: of('membersSet', { servers: list(server), voters: list(monitor) }),
   memberSettled: of('memberSettled', { change: z.enum(['add', 'remove']), member: server }),
+  configured: of('configured', { revision: count }),
+  revisionConflict: of('revisionConflict', { revision: count }),
   notMember: of('notMember', { monitor, group: name, voters: list(monitor) }),
   onlyWatched: of('onlyWatched', { group: name }),
   noHostNamed: of('noHostNamed', {}),

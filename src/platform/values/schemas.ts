@@ -2,7 +2,14 @@
 // that it would reject after a restart.
 
 import * as z from 'zod/mini';
-import { MAX_ANCESTORS, MAX_MEMBERS, type Epoch, type MonitorId, type ServerId } from '../../../sentinel/index.js';
+import {
+  MAX_ANCESTORS,
+  MAX_CONFIGURATION_LENGTH,
+  MAX_MEMBERS,
+  type Epoch,
+  type MonitorId,
+  type ServerId,
+} from '../../../sentinel/index.js';
 import { readAddress } from '../endpoint/host-port.js';
 import { LAST_UNIX_MS } from './times.js';
 
@@ -29,6 +36,19 @@ export const ancestorsSchema = z
 
 const MAX_TEXT_LENGTH = 4096;
 export const textSchema = z.string().check(z.maxLength(MAX_TEXT_LENGTH));
+
+export const configurationSchema = z.object({
+  revision: countSchema,
+  text: z.string().check(z.maxLength(MAX_CONFIGURATION_LENGTH)),
+});
+
+/** The fields of a group state that hold agreed settings. */
+export const AMENDMENT_FIELDS = {
+  acknowledgements: z.optional(z.object({ required: countSchema, guaranteed: countSchema })),
+  configuration: z.optional(configurationSchema),
+  proposal: z.optional(configurationSchema),
+};
+
 /** A list with one entry per server or monitor of a group. */
 export const listSchema = <T extends z.ZodMiniType>(item: T): z.ZodMiniArray<T> =>
   z.array(item).check(z.maxLength(MAX_MEMBERS));

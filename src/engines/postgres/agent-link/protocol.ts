@@ -25,11 +25,16 @@ const group = z.object({
   voters: z.readonly(z.array(monitor).check(z.maxLength(MAX_MEMBERS))),
   master: z.nullable(server),
   detachment: z.optional(z.object({ master: server, epoch: z.pipe(z.int().check(z.gte(0)), z.transform(epoch)) })),
+  policy: z.optional(
+    z.object({ acknowledgements: z.uint32(), minHealthyReplicas: z.nullable(z.uint32()), leaseMs: z.number() }),
+  ),
 });
+const commits = z.optional(z.object({ acknowledgements: z.uint32(), when_alone: z.enum(['wait', 'continue']) }));
 
 const commandSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('status'), group: z.nullable(group) }),
-  z.object({ kind: z.enum(['ended', 'promote', 'fence', 'dismiss', 'resume', 'stop']) }),
+  z.object({ kind: z.literal('status'), group: z.nullable(group), commits }),
+  z.object({ kind: z.literal('promote'), commits }),
+  z.object({ kind: z.enum(['ended', 'fence', 'dismiss', 'resume', 'stop']) }),
   z.object({ kind: z.literal('unfence'), highestTimeline: z.optional(z.uint32()) }),
   z.object({
     kind: z.literal('follow'),

@@ -76,14 +76,14 @@ export class Agent {
       isGroupKnown: () => this.#lastContactAtMs !== null,
       lastContactAtMs: () => this.#lastContactAtMs ?? startedAtMs,
       isUnfit: () => this.#reconciler.readiness.isUnfit,
-      minStandbys: config.minHealthyReplicas,
+      minStandbys: () => (group().policy ?? config).minHealthyReplicas,
     });
     this.#context = context;
     this.#watchdog = watchdog;
     this.#reconciler = new Reconciler({
       ...context,
       watchdog,
-      leaseMs: config.lease?.lengthMs ?? 0,
+      leaseMs: () => group().policy?.leaseMs ?? config.lease?.lengthMs ?? 0,
       changer: () => this.#changer(),
     });
     void this.#repeat(WATCHDOG_INTERVAL_MS, () => watchdog.check());
@@ -118,6 +118,8 @@ export class Agent {
 
   async #execute(command: AgentCommand, call: Call): Promise<AgentResponse | void> {
     const { site, rejoin, postmaster } = this.#context;
+    // A promotion repeats these settings, because it may overtake the status request that changed them.
+    if ('commits' in command) Object.assign(site.settings, command.commits);
     if (command.kind === 'status') return this.#onStatusRequest(command.group);
     if (command.kind === 'ended') return this.#confirmExit();
     if ('master' in command) requireTrusted(command.master, site.server, this.#listed);

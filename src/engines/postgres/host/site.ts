@@ -8,6 +8,7 @@ import { loginOf, type Login } from '../sql/session.js';
 
 export interface Site {
   readonly server: ServerId;
+  /** The agent overwrites the `CommitSettings` with those of its monitor. */
   readonly settings: PostgresSettings;
   readonly dataDir: string;
   /** Holds credentials, markers and partial clones. It is outside the data directory, so that copies exclude it. */
@@ -28,7 +29,7 @@ export function siteOf(
 ): Site {
   return {
     ...given,
-    settings,
+    settings: { ...settings },
     dataDir: settings.data_dir,
     workDir: workDirOf(settings),
     login: loginOf(group),

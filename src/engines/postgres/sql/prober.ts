@@ -17,14 +17,14 @@ import {
 } from './facts.js';
 import { probeStartup, noDataReport, type StartupProbe } from './startup-probe.js';
 import { openSession, type Login, type Session } from './session.js';
+import type { CommitSettings } from '../host/keys.js';
 import type { WalLocation } from './timeline.js';
 
 export interface ProberOptions {
   readonly server: ServerId;
   readonly login: Login;
   readonly clientName: string;
-  readonly acknowledgements: number;
-  readonly waitsWhenAlone: boolean;
+  readonly commits: () => CommitSettings;
   readonly isRemote: boolean;
   readonly timers: Timers;
   readonly onLost: () => void;
@@ -121,7 +121,7 @@ export class Prober {
   }
 
   async #report(link: Link): Promise<ProbeResult> {
-    const { server, acknowledgements, waitsWhenAlone, timers } = this.#options;
+    const { server, commits, timers } = this.#options;
     const facts = await link.reader.facts();
     if (facts.version < OLDEST_VERSION) return faulty('too-old', 'it is older than PostgreSQL 13');
     if (hasAgentFlag(facts, 'unfencing')) return { kind: 'loading' };
@@ -135,12 +135,13 @@ export class Prober {
     this.#isStandby = facts.is_standby;
     const nowMs = timers.nowMs();
     if (isStreaming(facts) || !facts.is_standby || this.#linkedAtMs === null) this.#linkedAtMs = nowMs;
+    const { acknowledgements, when_alone: whenAlone } = commits();
     return reportOf({
       server,
       facts,
       location,
       acknowledgements,
-      waitsWhenAlone,
+      waitsWhenAlone: whenAlone === 'wait',
       downMs: Math.round(nowMs - this.#linkedAtMs),
     });
   }

@@ -60,7 +60,7 @@ export function reportOf(reading: Reading): ServerReport {
     details: detailsOf(reading),
     ...(hasFlag('as-found') ? { isNeverUnfenced: true } : {}),
     ...(isSync && reading.waitsWhenAlone ? { isSyncAssured: true } : {}),
-    ...(reading.acknowledgements > 0 && !facts.is_standby ? { acknowledgers: acknowledgersOf(facts) } : {}),
+    ...(reading.acknowledgements > 0 && !facts.is_standby ? synchronousFactsOf(facts) : {}),
     ...failoverFactsOf(reading),
   };
 }
@@ -78,10 +78,11 @@ function failoverFactsOf({ server, facts }: Reading): Partial<ServerReport> {
 }
 
 /** A WAL sender applies a new setting slightly later than other sessions, so its own state also counts. */
-function acknowledgersOf({ sync_names, standbys }: Facts): readonly ServerId[] {
+function synchronousFactsOf({ sync_names, standbys }: Facts): Pick<ServerReport, 'acknowledgers' | 'waitsFor'> {
   const named = [...sync_names.matchAll(/"([^"]+)"/g)].map(([, name = '']) => name);
   const counted = standbys.filter(({ sync_state }) => sync_state !== 'async').map(({ name }) => name);
-  return [...new Set([...named, ...counted])].map(serverId);
+  const waitsFor = Number(/^ANY (\d+) /.exec(sync_names)?.[1] ?? 0);
+  return { acknowledgers: [...new Set([...named, ...counted])].map(serverId), waitsFor };
 }
 
 function shortageOf({ facts, acknowledgements: needed }: Reading): Shortage | null {

@@ -21,11 +21,13 @@ export type SaveLimits = (found: WriteLimits) => Promise<void>;
 export class MasterLimits {
   /** How many healthy replicas the group currently requires. */
   minReplicas = 0;
+  replicaTimeoutSeconds: number;
   readonly #options: MasterLimitsOptions;
   #file: LimitsFile | undefined;
 
   constructor(options: MasterLimitsOptions) {
     this.#options = options;
+    this.replicaTimeoutSeconds = options.replicaTimeoutSeconds;
   }
 
   async load(): Promise<void> {
@@ -36,7 +38,7 @@ export class MasterLimits {
   of(server: ServerId): WriteLimits {
     return stricter(this.#file?.own.of(server) ?? null, {
       min_replicas_to_write: this.minReplicas,
-      min_replicas_max_lag: this.#options.replicaTimeoutSeconds,
+      min_replicas_max_lag: this.replicaTimeoutSeconds,
     });
   }
 

@@ -21,7 +21,7 @@ import type { Watchdog } from './watchdog.js';
 
 export interface ReconcilerOptions extends AgentContext {
   readonly watchdog: Watchdog;
-  readonly leaseMs: number;
+  readonly leaseMs: () => number;
   /** Returns a function that applies a change, unless the monitor has sent a command since this call. */
   readonly changer: () => Following['change'];
 }
@@ -185,7 +185,7 @@ export class Reconciler {
     const aloneMs =
       site.timers.nowMs() - watchdog.standbys.lastEnoughAtMs(group().servers, site.settings.acknowledgements);
     // Without its monitor a master cannot know whether its standbys were detached for a failover.
-    const isLongAlone = aloneMs > Math.max(STANDBY_SILENCE_MS, 2 * leaseMs) && !watchdog.isMonitorSilent();
+    const isLongAlone = aloneMs > Math.max(STANDBY_SILENCE_MS, 2 * leaseMs()) && !watchdog.isMonitorSilent();
     const names = syncNamesNow(this.#options, facts, { isLongAlone, hasWaited: noteWaiting(this.#options, facts) });
     if (names === facts.sync_names || (names === '' && writes.fencedMs() !== null)) return;
     await change(() => sessions.set({ synchronous_standby_names: names }));

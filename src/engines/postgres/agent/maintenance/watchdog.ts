@@ -21,7 +21,7 @@ export interface WatchdogOptions extends AgentContext {
   /** Whether a promotion would fail. */
   readonly isUnfit: () => boolean;
   /** `min_healthy_replicas`; null for the default. */
-  readonly minStandbys: number | null;
+  readonly minStandbys: () => number | null;
 }
 
 /** A monitor polls at least every two seconds. */
@@ -148,7 +148,7 @@ export class Watchdog {
     const { site, log, postmaster, writes, group, minStandbys } = this.#options;
     const { servers } = group();
     const nowMs = site.timers.nowMs();
-    const min = minStandbys ?? Math.floor(servers.length / 2);
+    const min = minStandbys() ?? Math.floor(servers.length / 2);
     if (!this.isMonitorSilent() || nowMs - this.standbys.lastEnoughAtMs(servers, min) < STANDBY_SILENCE_MS) return;
     if (this.facts !== null && !writes.isPrimary(this.facts)) return;
     if (writes.fencedMs() !== null || writes.flags().includes('as-found') || postmaster.running()?.status !== 'ready')

@@ -1,0 +1,64 @@
+// Changes the number of synchronous replicas while the group runs. A failover must never rely on more acknowledgements
+// than the lost master waited for, so the group state holds both numbers. README.md has the safety argument.
+
+import { localMaster } from '../lease/lease.js';
+import { serversOf } from '../members/members.js';
+import { isAtRest, type Acknowledgements } from '../model/group-state.js';
+import type { ServerId } from '../model/ids.js';
+import { lagBehind } from '../model/position.js';
+import type { Position, ServerReport } from '../model/report.js';
+import { isRuleOn } from '../model/switchable-rules.js';
+import type { Amendments } from '../state/leadership.js';
+import { healthOf } from '../state/server-health.js';
+import type { State } from '../state/state.js';
+
+/** The numbers in force: those of the group state or, before there is one, the configured number. */
+export function acknowledgementsOf({ config, record }: State): Acknowledgements {
+  const { acknowledgements: configured = 0 } = config;
+  const own = { required: configured, guaranteed: configured };
+  return isRuleOn(config, 'agreed-acknowledgements') ? (record.groupState?.acknowledgements ?? own) : own;
+}
+
+/** The next step towards the configured number, or null. Only the master's local monitor takes these steps. */
+export function acknowledgementsStep(state: State): Amendments | null {
+  const { groupState } = state.record;
+  const wanted = state.config.acknowledgements;
+  if (groupState?.acknowledgements === undefined || wanted === undefined) return null;
+  const { required, guaranteed } = groupState.acknowledgements;
+  if (wanted === required && wanted === guaranteed) return null;
+  const master = localMaster(state);
+  if (master === null || !isAtRest(groupState) || healthOf(state, master).isDown) return null;
+  const decided = { acknowledgements: { required: wanted, guaranteed: wanted } };
+  if (wanted <= guaranteed) return { proposed: { acknowledgements: { required, guaranteed: wanted } }, decided };
+  const proposed = { acknowledgements: { required: wanted, guaranteed } };
+  if (wanted !== required) return { proposed, decided: null };
+  return isReplicated(state, master, wanted) ? { proposed, decided } : null;
+}
+
+/**
+ * Records the master's position once it waits for the required number. Earlier writes may be on fewer replicas. The
+ * grace period covers server processes that apply the setting later than the one that reports it.
+ */
+export function noteEnforcement(state: State, server: ServerId, { waitsFor = 0, position }: ServerReport): void {
+  const { required, guaranteed } = acknowledgementsOf(state);
+  if (required === guaranteed || localMaster(state) !== server) return;
+  if (waitsFor < required) {
+    state.enforcement = null;
+    return;
+  }
+  const { sinceMs, mark } = state.enforcement ?? { sinceMs: state.now, mark: null };
+  state.enforcement = { sinceMs, mark: mark ?? (state.now - sinceMs >= state.periods.graceMs ? position : null) };
+}
+
+/** Whether this many replicas have every write from before the master waited for that many. */
+function isReplicated(state: State, master: ServerId, count: number): boolean {
+  const mark = state.enforcement?.mark ?? null;
+  if (!isRuleOn(state.config, 'replicate-before-guarantee')) return true;
+  return mark !== null && serversOf(state).filter((each) => each !== master && has(state, each, mark)).length >= count;
+}
+
+function has(state: State, server: ServerId, mark: Position): boolean {
+  const { report, isDown } = healthOf(state, server);
+  const position = isDown ? null : (report?.position ?? null);
+  return position !== null && lagBehind(mark, position) === 0;
+}

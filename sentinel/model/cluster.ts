@@ -1,0 +1,31 @@
+// The settings of the core instance that stores the cluster configuration. It elects leaders, replicates its group
+// state and changes its voters like any group, but supervises no servers (ADR 0079).
+
+import type { CoreConfig } from './config.js';
+import { serverId } from './ids.js';
+
+/** Not a valid group name, so it cannot collide with one. */
+export const CLUSTER = '@cluster';
+
+/** A group state needs a master. The core answers the probes of this one itself, so it never fails. */
+const PLACEHOLDER = serverId('0.0.0.0:1');
+
+export function clusterConfig(members: Pick<CoreConfig, 'self' | 'voters'>): Omit<CoreConfig, 'unixOffsetMs'> {
+  return {
+    ...members,
+    group: CLUSTER,
+    isCluster: true,
+    servers: [PLACEHOLDER],
+    quorum: null,
+    // Yields one heartbeat a second.
+    downAfterMs: 4000,
+    rebootAfterMs: 4000,
+    maxLagBytes: 0,
+    switchoverTimeoutMs: 0,
+    actionTimeoutMs: 0,
+    lease: null,
+    hasVirtualAddress: false,
+    minHealthyReplicas: 0,
+    parallelSyncs: 1,
+  };
+}

@@ -1,0 +1,47 @@
+// Applies new settings to a running monitor. Monitors receive them at different times, so no guarantee may depend on two
+// monitors having the same ones; README.md explains why none does.
+
+import { periodsOf, type CoreConfig } from './model/config.js';
+import type { Input } from './model/input.js';
+import { save, type State } from './state/state.js';
+import { newVirtualAddressHold } from './state/virtual-address-state.js';
+
+export function onReconfigured(state: State, input: Extract<Input, { kind: 'reconfigured' }>): void {
+  const before = state.config;
+  const config: CoreConfig = { ...input.config, unixOffsetMs: before.unixOffsetMs };
+  state.config = config;
+  const relied = state.lease.shorter ?? before.lease;
+  state.lease.shorter = relied !== null && relied.lengthMs < (config.lease?.lengthMs ?? 0) ? relied : null;
+  setPeriods(state);
+  // A voter grants a longer lease only once that length is on its disk.
+  if ((config.lease?.lengthMs ?? 0) > state.record.longestLeaseMs) save(state, {});
+  // Makes the local monitor pass the new limits to an unfenced master.
+  if (config.lease?.unfenceableMs !== before.lease?.unfenceableMs && state.guard.state === 'unfenced')
+    state.guard = { ...state.guard, minReplicas: null };
+  if (input.hasNewAddresses === true) state.virtualAddress = newVirtualAddressHold(config.hasVirtualAddress, state.now);
+  // Before the first group state, the members come from the settings.
+  state.connections.isStale = true;
+  state.localMonitors.byServer.clear();
+  state.localMonitors.own = null;
+}
+
+/**
+ * The periods of a longer lease would fence the master at once, because the current lease ends sooner than they allow.
+ * So they apply only when the longer lease is held, or when there is no lease to lose.
+ */
+export function maybeAdoptLongerLease(state: State): void {
+  const { config, lease, now, guard } = state;
+  if (lease.shorter === null || config.lease === null) return;
+  const isLong = lease.heldUntilMs - now > config.lease.lengthMs / 2;
+  if (!isLong && (lease.heldUntilMs > now || guard.state === 'fencing')) return;
+  lease.shorter = null;
+  setPeriods(state);
+}
+
+function setPeriods(state: State): void {
+  const { shorter } = state.lease;
+  const periods = periodsOf(shorter === null ? state.config : { ...state.config, lease: shorter });
+  // Only every other heartbeat renews the shorter lease.
+  state.periods = shorter === null ? periods : { ...periods, heartbeatMs: periods.heartbeatMs / 2 };
+  state.isHeartbeatDue = true;
+}
