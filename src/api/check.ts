@@ -4,13 +4,13 @@ import * as z from 'zod/mini';
 import type { MonitorId, ServerSnapshot } from '../../sentinel/index.js';
 import { certificateWarnings, hasExpired } from '../config/checks/certificate-checks.js';
 import type { MonitorConfig } from '../config/config.js';
-import { driftIssues, type Records } from '../config/drift.js';
 import { pathText } from '../config/file/path.js';
 import { warningsAbout } from '../config/warnings.js';
 import type { HostView } from '../host/preflight/host-view.js';
 import { findingsOf } from '../host/preflight/preflight.js';
 import type { LinkState } from '../net/peers/peer.js';
 import { toSeconds } from '../platform/values/times.js';
+import type { HostFinding } from './config.js';
 import { boolean, documentSchema, numberOrNull, orNull, string, stringOrNull, type Infer } from './schema.js';
 
 export const checkDocumentSchema = documentSchema(() => ({
@@ -106,8 +106,8 @@ export type FindingDocument = Infer<typeof findingDocumentSchema>;
 export interface HostFindingsOptions {
   readonly config: MonitorConfig;
   readonly host: HostView;
-  /** The current membership of each group. */
-  readonly records: Records;
+  /** How this host's file differs from what is in force. */
+  readonly ofFile: readonly HostFinding[];
   /** The active certificate as PEM; null without TLS. */
   readonly certificate: string | null;
   readonly nowUnixMs: number;
@@ -115,10 +115,14 @@ export interface HostFindingsOptions {
 
 /** Runs the checks of `ts check config` against the running configuration. */
 export async function hostFindings(options: HostFindingsOptions): Promise<readonly FindingDocument[]> {
-  const { config, host, records, certificate, nowUnixMs } = options;
-  const drift = driftIssues(config, records).map((issue) => ({ ...issue, isBlocking: false }));
-  const placed = [...drift, ...(await findingsOf({ config, host }))];
+  const { config, host, ofFile, certificate, nowUnixMs } = options;
+  const placed = await findingsOf({ config, host });
   return [
+    ...ofFile.map(({ kind, text }) => ({
+      text,
+      hint: '',
+      is_blocking: kind === 'group-unusable' || kind === 'not-allowed',
+    })),
     ...warningsAbout(config).map((text) => ({ text, hint: '', is_blocking: false })),
     ...(certificate === null ? [] : certificateFindings(certificate, nowUnixMs)),
     ...placed.map(({ path, problem, hint, isBlocking }) => ({

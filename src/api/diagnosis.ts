@@ -41,7 +41,8 @@ export const diagnosisDocumentSchema = documentSchema(() => ({
 export type DiagnosisDocument = Infer<typeof diagnosisDocumentSchema>;
 
 export interface DiagnosisOptions {
-  readonly config: MonitorConfig;
+  /** The configuration in force. */
+  readonly config: () => MonitorConfig;
   readonly supervisor: Supervisor;
   readonly links: Pick<PeerLinks, 'stateOf'>;
   readonly host: HostView;
@@ -62,7 +63,8 @@ export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
   const inspect = () =>
     hostFindings({
       ...options,
-      records: recordsOf(supervisor),
+      config: config(),
+      ofFile: supervisor.cluster.hosts().find(({ monitor }) => monitor === supervisor.monitor)?.findings ?? [],
       certificate: certificate(),
       nowUnixMs: nowUnixMs(),
     });
@@ -74,7 +76,7 @@ export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
     check: async (snapshot) => {
       const { group, self, monitors, servers } = snapshot;
       const received_at = isoTime(nowUnixMs());
-      const settings = config.groups.find(({ name }) => name === group);
+      const settings = config().groups.find(({ name }) => name === group);
       const found = await findings.get('');
       return {
         group,
@@ -95,20 +97,8 @@ export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
       monitor: supervisor.monitor,
       version: supervisor.version,
       started_at: isoTime(supervisor.startedUnixMs),
-      configuration: shownConfig(config),
+      configuration: shownConfig(config()),
       log: options.lastLines(),
     }),
   };
-}
-
-/** Omits groups that have no group state yet, or have a membership change in progress. */
-function recordsOf(supervisor: Supervisor) {
-  const snapshots = supervisor.groupNames().flatMap((name) => supervisor.snapshot(name) ?? []);
-  const settled = snapshots.filter(({ version, nextVoters }) => version > 0 && nextVoters === null);
-  return new Map(
-    settled.map(({ group, order, monitors }) => [
-      group,
-      { groupState: { order, voters: monitors.map(({ monitor }) => monitor) } },
-    ]),
-  );
 }

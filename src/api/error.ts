@@ -35,7 +35,7 @@ const CLIENT_HINT = 'Send a JSON object of at most 64 KiB with Content-Type: app
 
 const CLIENT_MESSAGES: Readonly<Record<number, string>> = {
   400: 'invalid request',
-  413: 'the body is larger than 64 KiB',
+  413: 'the body is too large',
   415: 'unsupported body encoding',
 };
 

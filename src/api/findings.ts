@@ -12,7 +12,7 @@ import { documentSchema, string, stringOrNull, type Infer } from './schema.js';
 import { bySeverity, SEVERITIES } from './severity.js';
 
 export const findingSchema = documentSchema(() => ({
-  /** For programs: `host-unreachable`, `monitor-down`, `group`, or the kind of a [note](#notes). */
+  /** For programs: `host-unreachable`, `monitor-down`, `group`, or the kind of a [note](#notes) or of a [finding about a host's file](../guides/configuration.md#the-file-on-each-host). */
   kind: string,
   /** `critical`, `warning`, or `notice` if it affects neither clients nor failover. */
   severity: z.enum(SEVERITIES),
@@ -33,6 +33,7 @@ const FINDERS: readonly ((cluster: ClusterView) => readonly Finding[])[] = [
   drainedHosts,
   pauses,
   otherNotes,
+  hostFiles,
   failingChannels,
 ];
 
@@ -214,6 +215,22 @@ function otherNotes(cluster: ClusterView): readonly Finding[] {
     const scope = groups.length === cluster.groups.length ? '' : `${groupsText(namesOf(groups))}: `;
     return about(groups, { kind: note.kind, text: scope + note.text, advice: null });
   });
+}
+
+/** Hosts that have the same file usually have the same finding. */
+function hostFiles({ supervisor, hosts }: ClusterView): readonly Finding[] {
+  const found = supervisor.cluster.hosts().flatMap(({ monitor, findings }) => {
+    const name = hosts.find((host) => isOn(host, monitor))?.name ?? splitAddress(monitor).host;
+    return findings.map((finding) => ({ name, ...finding }));
+  });
+  return mergeBy(found, ({ text }) => text).map((same) => ({
+    kind: same[0].kind,
+    // It is normal for a file to fall behind when the cluster is changed with commands.
+    severity: same[0].kind === 'file-outdated' ? 'notice' : 'warning',
+    text: `On ${listText(same.map(({ name }) => name))}, ${same[0].text}`,
+    advice: null,
+    groups: [],
+  }));
 }
 
 function failingChannels({ groups }: ClusterView): readonly Finding[] {

@@ -17,6 +17,7 @@ import type { AuditEntry } from '../net/client-limits/audit.js';
 import { AppError } from '../platform/errors.js';
 import type { Answer } from '../texts/refusals.js';
 import type { Labels } from '../texts/status-text.js';
+import type { ConfigChangeDocument, ConfigDocument, ConfigRequest, HostChange } from './config.js';
 import type { ReportedEvent } from './event-id.js';
 import type { EventDocument } from './event.js';
 import type { HostDocument } from './host.js';
@@ -50,6 +51,7 @@ export interface Supervisor {
   /** Executes an operator's request. Enforces its own timeout and never rejects. */
   request(group: string, change: Change): Promise<Answer>;
   readonly host: HostControl;
+  readonly cluster: ClusterControl;
   /** Subscribes to the events of all groups, in order. Returns the unsubscribe function. */
   listen(listener: (group: string, event: ReportedEvent) => void): () => void;
   /** The events reported by all of the group's monitors, oldest first. */
@@ -70,6 +72,20 @@ export interface Supervisor {
   /** The state of the virtual addresses on this host; undefined if the group is not running. */
   addresses(group: string): Promise<readonly VirtualAddressReport[] | undefined>;
   statistics(group: string): GroupStatistics | undefined;
+}
+
+/** Reads and changes the cluster configuration. */
+export interface ClusterControl {
+  describe(): ConfigDocument;
+  /** The part of that document which changes with the hosts. It is much cheaper. */
+  hosts(): ConfigDocument['hosts'];
+  /**
+   * Replaces the configuration, and waits briefly until the hosts have applied it.
+   * @throws AppError E_CONFIG, E_CONFLICT, E_UNSAFE, E_NO_QUORUM, or E_TIMEOUT if the outcome is unknown
+   */
+  apply(request: ConfigRequest): Promise<ConfigChangeDocument>;
+  /** Changes the voters of the cluster, but not those of its groups. Never rejects. */
+  changeHosts(change: HostChange): Promise<Answer>;
 }
 
 /** Prepares this host for a restart. No method rejects, except `mark` if the disk fails. */
@@ -116,7 +132,7 @@ export interface GroupStatistics {
 export function findSnapshot(supervisor: Supervisor, name: string): GroupSnapshot {
   if (supervisor.groupNames().includes(name)) return snapshotOf(supervisor, name);
   throw new AppError('E_UNKNOWN_GROUP', `there is no group "${name.slice(0, 256)}"`, {
-    hint: `The groups are ${supervisor.groupNames().join(', ')}.`,
+    hint: `The groups are ${supervisor.groupNames().join(', ') || 'none yet; see ts add group --help'}.`,
   });
 }
 

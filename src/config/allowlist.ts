@@ -1,9 +1,11 @@
-// The allowlist that confines the privileged helpers. Root writes it before the monitor starts
+// The allowlist that confines the privileged helpers. Root writes it before each start and reload
 // (conf/systemd/quorated.service), so a faulty or compromised monitor cannot affect anything else.
 
+import { existsSync, readFileSync } from 'node:fs';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { MonitorConfig } from './config.js';
-import { isOwnAddress, type Interfaces } from '../platform/endpoint/own-address.js';
+import { isOwnAddress, ownInterfaces, type Interfaces } from '../platform/endpoint/own-address.js';
+import { allowlistFile } from '../platform/processes/launcher.js';
 
 /** One item per line: the local servers, their virtual addresses, and the watchdog device. */
 export function allowlistOf({ address, groups }: MonitorConfig, interfaces: Interfaces | null): string {
@@ -18,4 +20,14 @@ export function allowlistOf({ address, groups }: MonitorConfig, interfaces: Inte
     ];
   });
   return lines.map((line) => `${line}\n`).join('');
+}
+
+/** The lines that these groups need and root has not written. Empty if the monitor does not use the confined programs. */
+export function unallowedIn(config: MonitorConfig): readonly string[] {
+  const file = allowlistFile();
+  if (file === null) return [];
+  const allowed = new Set((existsSync(file) ? readFileSync(file, 'utf8') : '').split('\n'));
+  return allowlistOf(config, ownInterfaces())
+    .split('\n')
+    .filter((line) => line !== '' && !allowed.has(line));
 }

@@ -2,8 +2,9 @@
 // change, until the file is updated. The group state takes precedence: only a monitor without a state file starts from
 // the configuration.
 
-import { hostOf, type GroupState } from '../../sentinel/index.js';
+import { CLUSTER, hostOf, type GroupState } from '../../sentinel/index.js';
 import { AppError } from '../platform/errors.js';
+import { groupNameOf } from './cluster/revision.js';
 import type { GroupConfig, MonitorConfig } from './config.js';
 import { describeIssue, type Issue } from './file/problem.js';
 import { existsSync, readFileSync } from 'node:fs';
@@ -13,6 +14,11 @@ import { parseSource } from './file/source.js';
 /** The members of each group, from the state file or the running monitor. */
 export type Records = ReadonlyMap<string, { readonly groupState: Members | null }>;
 type Members = Pick<GroupState, 'voters' | 'order'>;
+
+/** The state file has them by key. */
+export function byGroupName(records: Records): Records {
+  return new Map([...records].map(([key, record]) => [groupNameOf(key), record]));
+}
 
 export function driftIssues(config: MonitorConfig, records: Records): Issue[] {
   const known = config.groups.flatMap((group, index) => {
@@ -38,13 +44,13 @@ export function driftIssues(config: MonitorConfig, records: Records): Issue[] {
  * @throws AppError E_CONFIG
  */
 export function requireKnownPort({ monitor, groups }: MonitorConfig, records: Records): void {
-  for (const { name, isWatched } of groups) {
+  for (const { name, isWatched } of [...groups, { name: CLUSTER, isWatched: false }]) {
     const voters = records.get(name)?.groupState?.voters ?? [];
     const [known, ...more] = voters.filter((voter) => hostOf(voter) === hostOf(monitor));
     if (known === undefined || known === monitor || more.length > 0 || isWatched) continue;
     throw new AppError(
       'E_CONFIG',
-      `monitor.resp_port: this monitor votes in group ${name} as ${known}, not as ${monitor}`,
+      `monitor.resp_port: this monitor votes in ${name === CLUSTER ? 'the cluster' : `group ${name}`} as ${known}, not as ${monitor}`,
       {
         hint: `Restore the previous port. To change it, remove this host and add it with the new port (docs/guides/members.md), one host at a time.`,
       },
@@ -131,7 +137,7 @@ function readRecords(stateFile: string) {
       text: readFileSync(stateFile, 'utf8'),
       journal: existsSync(journal) ? readFileSync(journal, 'utf8') : '',
     };
-    return stateIn(texts, stateFile).records;
+    return byGroupName(stateIn(texts, stateFile).records);
   } catch {
     return null;
   }

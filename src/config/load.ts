@@ -8,9 +8,9 @@ import { crossIssues } from './checks/cross-checks.js';
 import { isLocalAddressUnknown, withLocalAddress } from './checks/monitor-address.js';
 import { describeIssue, fromSchema, type Issue } from './file/problem.js';
 import { withPasswordFile } from './file/password-file.js';
-import { pathText } from './file/path.js';
+import { isMapping, pathText, type Mapping } from './file/path.js';
 import { configSchema } from './file/schema.js';
-import { resolveConfig } from './resolve.js';
+import { resolveConfig, type ExternalValues } from './resolve.js';
 import { readReferencedFiles, type ReferencedFile } from './file/referenced-files.js';
 import { parseSource, type Problem, type Source } from './file/source.js';
 
@@ -24,11 +24,26 @@ export interface HostContext {
   readReferencedFile(path: string): ReferencedFile;
 }
 
+/** A valid quorate.yaml. */
+export interface HostFile {
+  readonly path: string;
+  /** As parsed, with `monitor.address` filled in. */
+  readonly data: Mapping;
+  readonly external: ExternalValues;
+  /** What the file alone describes, without the cluster configuration. */
+  readonly config: MonitorConfig;
+}
+
+/** Throws like `loadHostFile`. */
+export function loadConfig(text: string, file: string, context: HostContext): MonitorConfig {
+  return loadHostFile(text, file, context).config;
+}
+
 /**
  * @throws AppError E_CONFIG, with one line per problem: `FILE:LINE:COLUMN key: problem; hint`. Its cause is the first
  * error from reading a referenced file.
  */
-export function loadConfig(text: string, file: string, context: HostContext): MonitorConfig {
+export function loadHostFile(text: string, file: string, context: HostContext): HostFile {
   if (/^[ \t]*sentinel[ \t]+monitor[ \t]/im.test(text)) throw sentinelConfError(file);
   const source = parseSource(text);
   if (source.problems.length > 0) throw configError(file, source.problems);
@@ -47,14 +62,15 @@ export function loadConfig(text: string, file: string, context: HostContext): Mo
     throw localAddressError(file);
   if (!parsed.success || issues.length > 0) throw configError(file, inOrder(issues, source), referenced.fault);
   const warnings = [...referenced.warnings, ...certificate.warnings];
-  const config = resolveConfig(parsed.data, { hostName: context.hostName, texts: referenced.texts, warnings });
+  const external = { hostName: context.hostName, texts: referenced.texts, warnings };
+  const config = resolveConfig(parsed.data, external);
   const groups = config.groups.map((group, index) => {
     const path = parsed.data.groups[index]?.auth?.password_file;
     if (path === undefined || group.auth === null) return group;
     const read = (): string => context.readReferencedFile(path).text;
     return { ...group, auth: withPasswordFile(group.auth, resolve(dirname(file), path), read) };
   });
-  return { ...config, groups };
+  return { path: file, data: isMapping(data) ? data : {}, external, config: { ...config, groups } };
 }
 
 function sentinelConfError(file: string): AppError {

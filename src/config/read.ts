@@ -5,17 +5,22 @@ import { dirname, resolve } from 'node:path';
 import { AppError, errorMessage } from '../platform/errors.js';
 import { isOwnAddress, ownInterfaces } from '../platform/endpoint/own-address.js';
 import type { MonitorConfig } from './config.js';
-import { loadConfig } from './load.js';
+import { loadHostFile, type HostFile } from './load.js';
 import { restrictCommand, type ReferencedFile } from './file/referenced-files.js';
 
 /** Also applies to referenced files. */
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
+/** What the file alone describes. Throws like `readHostFile`. */
+export function readConfig(file: string, host: { hostName: string }): MonitorConfig {
+  return readHostFile(file, host).config;
+}
+
 /**
  * Referenced files are relative to the directory of `file`.
  * @throws AppError E_CONFIG_FILE if the file is unreadable, E_CONFIG if it is invalid
  */
-export function readConfig(file: string, { hostName }: { hostName: string }): MonitorConfig {
+export function readHostFile(file: string, { hostName }: { hostName: string }): HostFile {
   const main = readConfigFile(file, 'Specify a readable file with --config; conf/quorate.yaml shows every key.');
   const directory = dirname(resolve(file));
   const interfaces = ownInterfaces();
@@ -25,16 +30,17 @@ export function readConfig(file: string, { hostName }: { hostName: string }): Mo
     referencedTexts.add(file.text.trim());
     return file;
   };
-  const config = loadConfig(main.text, file, {
+  const loaded = loadHostFile(main.text, file, {
     hostName,
     isOwnAddress: (host) => isOwnAddress(host, interfaces),
     readReferencedFile,
   });
+  const { config } = loaded;
   const passwords = [config.password, ...config.groups.map(({ auth }) => auth?.password ?? null)];
   const holdsPassword = passwords.some((password) => password !== null && !referencedTexts.has(password));
-  if (!holdsPassword || !main.isWorldAccessible) return config;
+  if (!holdsPassword || !main.isWorldAccessible) return loaded;
   const warning = `${file} contains a password and is world-readable; run: ${restrictCommand(file)}`;
-  return { ...config, warnings: [...config.warnings, warning] };
+  return { ...loaded, config: { ...config, warnings: [...config.warnings, warning] } };
 }
 
 /** @throws AppError E_CONFIG_FILE, with this hint. */

@@ -6,13 +6,11 @@ import { dirname, join } from 'node:path';
 import { QUORATED_HELP, parseDaemonArguments } from '../monitor/arguments.js';
 import { errorStack, AppError, EXIT } from '../platform/errors.js';
 import { readVersion } from '../platform/files/package-file.js';
-import type { MonitorConfig } from '../config/config.js';
-import { driftIssues, requireKnownPort, type Records } from '../config/drift.js';
-import { pathText } from '../config/file/path.js';
-import { readConfig } from '../config/read.js';
-import type { GroupDependencies, WatchedDependencies } from '../monitor/build-group.js';
-import { createCredentials, reload, type Credentials } from '../monitor/credentials.js';
+import { byGroupName, requireKnownPort, type Records } from '../config/drift.js';
+import { readHostFile } from '../config/read.js';
+import { createCredentials, type Credentials } from '../monitor/credentials.js';
 import { Daemon } from '../monitor/daemon.js';
+import { TrackedFile } from '../monitor/host-file.js';
 import { createMonitorPorts } from '../monitor/open-ports.js';
 import { createLog, type Log, type OwnedLog } from '../platform/log.js';
 import { withoutArguments } from '../platform/logged-error.js';
@@ -38,16 +36,17 @@ export async function runQuorated(argv: readonly string[]): Promise<void> {
 }
 
 async function serve(configFile: string, allowsSimulatedFailures: boolean): Promise<void> {
-  const read = () => readConfig(configFile, { hostName: hostname() });
-  const config = read();
-  const { log, close, lastLines } = createLog({
+  const read = () => readHostFile(configFile, { hostName: hostname() });
+  const file = new TrackedFile({ initial: read(), read, timers: systemTimers });
+  const { config } = file.started;
+  const { log, setLevel, close, lastLines } = createLog({
     level: config.logLevel,
     name: config.name,
     onFault: reportLogFailure,
   });
   const credentials = createCredentials(config);
-  const { daemon, records } = await openDaemon(config, credentials, log);
-  process.on('SIGHUP', () => reload({ credentials, readAgain: read, links: daemon.links, log }));
+  const { daemon, records } = await openDaemon(file, credentials, log);
+  process.on('SIGHUP', () => daemon.reload() && setLevel(file.loaded.config.logLevel));
   const ports = createMonitorPorts({
     config,
     daemon,
@@ -70,13 +69,9 @@ async function serve(configFile: string, allowsSimulatedFailures: boolean): Prom
       await close();
     });
     exitOnBug(log, close);
-    const warnings = [
-      ...config.warnings,
-      ...driftWarnings(config, records),
-      ...(allowsSimulatedFailures ? [UNSAFE] : []),
-    ];
+    const warnings = [...config.warnings, ...(allowsSimulatedFailures ? [UNSAFE] : [])];
     for (const warning of warnings) log.warn({ warning }, 'configuration');
-    daemon.start(await loadGroupDependencies(config, daemon, log));
+    await daemon.start();
   } catch (error) {
     // A failed start leaves no open port and no lock behind.
     await stop();
@@ -88,10 +83,11 @@ async function serve(configFile: string, allowsSimulatedFailures: boolean): Prom
 
 /** Locks and reads the data directory. `records` is the state that was found there. */
 async function openDaemon(
-  config: MonitorConfig,
+  file: TrackedFile,
   credentials: Credentials,
   log: Log,
 ): Promise<{ daemon: Daemon; records: Records }> {
+  const { config } = file.started;
   const version = await readVersion();
   const store = await openStore({
     file: config.stateFile,
@@ -105,19 +101,20 @@ async function openDaemon(
     timers: systemTimers,
   });
   const daemon = new Daemon({
-    config,
+    file,
     credentials,
     version,
     store,
     eventFile,
     progressFile,
-    channels: createChannels({
-      config: credentials.notifications,
-      hostName: config.name,
-      run: createRunCommand({ timers: systemTimers }),
-      timers: systemTimers,
-      nowUnixMs: Date.now,
-    }),
+    channels: () =>
+      createChannels({
+        config: credentials.notifications,
+        hostName: config.name,
+        run: createRunCommand({ timers: systemTimers }),
+        timers: systemTimers,
+        nowUnixMs: Date.now,
+      }),
     runId: store.runId,
     timers: systemTimers,
     log,
@@ -125,40 +122,10 @@ async function openDaemon(
     nowUnixMs: Date.now,
     crash: () => process.exit(99),
   });
-  return { daemon, records: store.records };
+  return { daemon, records: byGroupName(store.records) };
 }
 
 const UNSAFE = '--allow-simulated-failures: an authenticated client can crash this monitor; use it only in tests';
-
-/** After a membership change the file may differ from the group state, which takes precedence. */
-function driftWarnings(config: MonitorConfig, records: Records): readonly string[] {
-  return driftIssues(config, records).map(({ path, problem, hint }) => `${pathText(path)}: ${problem}; ${hint}`);
-}
-
-/** Imported after the RESP port is open, because it is the bulk of the program. */
-async function loadGroupDependencies(
-  config: MonitorConfig,
-  daemon: Daemon,
-  log: Log,
-): Promise<ReadonlyMap<string, GroupDependencies | WatchedDependencies>> {
-  const { buildGroupDependencies } = await import('../monitor/build-group.js');
-  return buildGroupDependencies({
-    config,
-    timers: systemTimers,
-    log,
-    nowUnixMs: Date.now,
-    relayOf: (group) => daemon.relays.of(group),
-    onFenceAttempt: (group, report) => daemon.reportFenceAttempt(group, report),
-    onVirtualAddress: (group, { kind, text }) => {
-      log.warn({ group, kind, text }, 'virtual address');
-      daemon.reportVirtualAddress(group, { kind, text });
-    },
-    onVirtualAddressWarning: (group, text) => {
-      log.warn({ group, text }, text === null ? 'virtual addresses recovered' : 'virtual address');
-      daemon.reportVirtualAddressWarning(group, text);
-    },
-  });
-}
 
 const STOP_TIMEOUT_MS = 5000;
 

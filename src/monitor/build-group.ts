@@ -6,6 +6,7 @@ import { HooksMover } from '../host/virtual-address/hooks-mover.js';
 import type { VirtualAddressFinding, VirtualAddressMover } from '../host/virtual-address/mover.js';
 import { QuorateMover } from '../host/virtual-address/own/quorate-mover.js';
 import { createRunCommand } from '../platform/processes/run-command.js';
+import { unallowedIn } from '../config/allowlist.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import type { Engine, WatchedEngine } from '../engines/contract/engine.js';
 import { engineOf } from '../engines/registry.js';
@@ -19,12 +20,12 @@ import { createLostStore, type LostStore } from '../host/lost-and-found/lost-sto
 import { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import { createCoprocessPool, type CoprocessPool } from '../platform/processes/coprocess.js';
 import type { Timers } from '../platform/timers.js';
-import type { Caller, Identity, Relay } from '../engines/contract/engine-kind.js';
-import type { ServerId } from '../../sentinel/index.js';
+import type { Caller, EngineSettings, Identity, Relay } from '../engines/contract/engine-kind.js';
+import type { ProbeResult, ServerId } from '../../sentinel/index.js';
 import { withDependency } from './dependent-engine.js';
 
 export interface GroupDependencies {
-  readonly engine: Engine;
+  readonly engine: Engine<EngineSettings>;
   /** Null if leases are disabled. */
   readonly fencer: Fencer | null;
   readonly watchdogs: readonly Watchdog[];
@@ -40,7 +41,8 @@ export interface WatchedDependencies {
 }
 
 export interface BuildGroupOptions {
-  readonly config: MonitorConfig;
+  /** What this host's file says. keepalived.conf is generated from that, and the directories never change. */
+  readonly file: () => MonitorConfig;
   readonly timers: Timers;
   readonly log: Log;
   readonly nowUnixMs: () => number;
@@ -54,38 +56,39 @@ export interface BuildGroupOptions {
 /** Timeout for finding the ports that a previous run left blocked. */
 const RETAIN_TIMEOUT_MS = 1000;
 
-/** Also adopts the port blocks of a previous run. */
-export async function buildGroupDependencies(
-  options: BuildGroupOptions,
-): Promise<ReadonlyMap<string, GroupDependencies | WatchedDependencies>> {
-  const { config, log, timers } = options;
-  const programs = createCoprocessPool(options);
-  const portBlock = createPortBlock(() => programs('quorate-block'));
-  const guarded = config.groups.filter(({ lease }) => lease !== null);
-  const preparing = watchdogOptionsOf(options, guarded);
-  if (guarded.length > 0) {
-    const left = await portBlock.retain(
-      guarded.flatMap(({ servers }) => servers),
-      RETAIN_TIMEOUT_MS,
-    );
-    log.debug({ ...left }, 'port block');
+const PROBE_TIMEOUT_MS = 2000;
+
+export class GroupBuilder {
+  readonly #options: BuildGroupOptions;
+  readonly #programs: CoprocessPool;
+  readonly #portBlock: PortBlock;
+  readonly #identities = new Map<ServerId, Identity>();
+  readonly #lostStore: Promise<LostStore>;
+  /** Null until the first led group is built. */
+  #watchdogOptions: Promise<WatchdogOptions | null> | null = null;
+
+  constructor(options: BuildGroupOptions) {
+    this.#options = options;
+    this.#programs = createCoprocessPool(options);
+    this.#portBlock = createPortBlock(() => this.#programs('quorate-block'));
+    this.#lostStore = openLostStore(options);
   }
-  const store = await openLostStore(options);
-  const forWatchdogs = await preparing;
-  const dependencies = new Map<string, GroupDependencies | WatchedDependencies>();
-  const caller = { clientName: `quorate-${config.name}`, timers, address: config.address };
-  const identities = new Map<ServerId, Identity>();
-  for (const group of config.groups) {
+
+  /** Rejects if a certificate is unusable or a socket cannot be opened. Nothing stays open in that case. */
+  async build(config: MonitorConfig, group: GroupConfig): Promise<GroupDependencies | WatchedDependencies> {
+    const { log, timers, relayOf } = this.#options;
     const kind = engineOf(group.engine);
-    if (group.isWatched || kind.elects === 'servers') {
-      dependencies.set(group.name, { watched: watchedEngineOf(config, group, caller) });
-      continue;
-    }
-    const mover = await moverOf(options, group);
-    await mover?.start();
+    if (group.isWatched || kind.elects === 'servers')
+      return { watched: watchedEngineOf(config, group, this.#caller(config)) };
+    const forWatchdogs = await (this.#watchdogOptions ??= this.#adoptFences(config));
     const home = { address: config.address, directory: dirname(config.stateFile), group: group.name, log };
-    const engine = kind.open(group, { ...caller, home: { ...home, relay: options.relayOf(group.name), identities } });
+    const engine = kind.open(group, {
+      ...this.#caller(config),
+      home: { ...home, relay: relayOf(group.name), identities: this.#identities },
+    });
     await engine.start?.();
+    const mover = await this.openMover(config, group);
+    const programs = this.#programs;
     const { hasWatchdog, watchdogDevice: device } = group;
     const watchdogs = [
       ...(hasWatchdog === true && forWatchdogs !== null ? [new Watchdog(forWatchdogs)] : []),
@@ -94,24 +97,68 @@ export async function buildGroupDependencies(
     const powerFence =
       group.powerFence &&
       new PowerFence({ ...group.powerFence, address: config.address, run: createRunCommand({ timers }), timers, log });
-    const fencer = fencerOf(options, group, { engine, portBlock, programs, watchdogs });
-    const lostAndFound = kind.hasData ? lostAndFoundOf(options, group, store) : null;
-    dependencies.set(group.name, { engine, fencer, watchdogs, powerFence, mover, lostAndFound });
+    const fencer = fencerOf(this.#options, group, { engine, portBlock: this.#portBlock, programs, watchdogs });
+    const lostAndFound = kind.hasData ? lostAndFoundOf(this.#options, group, await this.#lostStore) : null;
+    return { engine, fencer, watchdogs, powerFence, mover, lostAndFound };
   }
-  return dependencies;
+
+  /** Null if the group has no virtual addresses. */
+  async openMover(config: MonitorConfig, group: GroupConfig): Promise<VirtualAddressMover | null> {
+    const file = this.#options.file();
+    // The previous mover's warning no longer applies.
+    this.#options.onVirtualAddressWarning(group.name, null);
+    const mover = await moverOf({ ...this.#options, config: file.keepalived === null ? config : file }, group);
+    await mover?.start();
+    return mover;
+  }
+
+  /** Probes the servers of a led group once, without changing them. Empty unless any monitor can act on them. */
+  async probe(config: MonitorConfig, group: GroupConfig): Promise<ReadonlyMap<ServerId, ProbeResult>> {
+    if (group.isWatched || group.actsFrom === 'own-host') return new Map();
+    const engine = watchedEngineOf(config, { ...group, lease: null }, this.#caller(config));
+    const probes = group.servers.map(async (server) => {
+      const attached = engine.attach(server);
+      try {
+        return [server, await attached.probe(PROBE_TIMEOUT_MS)] as const;
+      } finally {
+        await attached.close();
+      }
+    });
+    return new Map(await Promise.all(probes));
+  }
+
+  #caller({ name, address }: MonitorConfig): Caller {
+    return { clientName: `quorate-${name}`, timers: this.#options.timers, address };
+  }
+
+  /** Retains the port blocks and watchdogs that a previous run left for these groups, and removes all others. */
+  async #adoptFences(config: MonitorConfig): Promise<WatchdogOptions | null> {
+    const guarded = config.groups.filter(({ lease }) => lease !== null);
+    const preparing = watchdogOptionsOf({ ...this.#options, config }, guarded);
+    const left = await this.#portBlock.retain(
+      guarded.flatMap(({ servers }) => servers),
+      RETAIN_TIMEOUT_MS,
+    );
+    this.#options.log.debug({ ...left }, 'port block');
+    return preparing;
+  }
 }
+
+type WithConfig = BuildGroupOptions & { readonly config: MonitorConfig };
 
 /** Null if this host cannot run a watchdog. A loopback cluster needs none, because it cannot be partitioned. */
 async function watchdogOptionsOf(
-  options: BuildGroupOptions,
+  options: WithConfig,
   guarded: readonly GroupConfig[],
 ): Promise<WatchdogOptions | null> {
   const { config, log, timers } = options;
-  if (guarded.length === 0 || isLoopback(config.address)) return null;
+  if (isLoopback(config.address)) return null;
   const found = { program: createCoprocessPool(options)('quorate-block'), timers, log };
+  // A watchdog that the monitor may not renew would block its server for good.
+  const unallowed = unallowedIn(config);
   const local = guarded
     .flatMap(({ hasWatchdog, servers }) => (hasWatchdog === true ? servers : []))
-    .filter((server) => splitAddress(server).host === config.address);
+    .filter((server) => splitAddress(server).host === config.address && !unallowed.includes(`server ${server}`));
   return (await prepareWatchdogs(found, local)) ? found : null;
 }
 
@@ -124,8 +171,8 @@ function watchedEngineOf({ groups }: MonitorConfig, group: GroupConfig, caller: 
 }
 
 /** Cleans up after a previous run. An unreadable directory is logged now, and again when it is needed. */
-async function openLostStore({ config, log, nowUnixMs, timers }: BuildGroupOptions): Promise<LostStore> {
-  const store = createLostStore({ ...config.lostAndFound, nowUnixMs, nowMs: () => timers.nowMs(), log });
+async function openLostStore({ file, log, nowUnixMs, timers }: BuildGroupOptions): Promise<LostStore> {
+  const store = createLostStore({ ...file().lostAndFound, nowUnixMs, nowMs: () => timers.nowMs(), log });
   await store
     .sweep({ isStart: true })
     .catch((err: unknown) => log.warn({ err }, 'cannot remove expired lost-and-found entries'));
@@ -133,7 +180,8 @@ async function openLostStore({ config, log, nowUnixMs, timers }: BuildGroupOptio
 }
 
 function lostAndFoundOf(options: BuildGroupOptions, group: GroupConfig, store: LostStore): LostAndFound | null {
-  const { config, log, nowUnixMs, timers } = options;
+  const { log, nowUnixMs, timers } = options;
+  const config = options.file();
   if (group.lease === null) return null;
   const { retentionMs } = config.lostAndFound;
   return new LostAndFound({
@@ -147,7 +195,7 @@ function lostAndFoundOf(options: BuildGroupOptions, group: GroupConfig, store: L
   });
 }
 
-async function moverOf(options: BuildGroupOptions, group: GroupConfig): Promise<VirtualAddressMover | null> {
+async function moverOf(options: WithConfig, group: GroupConfig): Promise<VirtualAddressMover | null> {
   const { timers, log, onVirtualAddress, onVirtualAddressWarning } = options;
   const { name, addressMode, virtualAddresses: addresses, addressHooks: hooks, servers, voters } = group;
   if (addresses.length === 0) return null;

@@ -1,41 +1,47 @@
-// A running monitor: connects the groups to the store and the peer links, and exposes them to the ports.
+// A running monitor: connects the cluster and its groups to the store and the peer links, and exposes them to the ports.
 
 import { randomBytes } from 'node:crypto';
-import type { Change, DurableRecord, MonitorId } from '../../sentinel/index.js';
-import type { VirtualAddressFinding } from '../host/virtual-address/mover.js';
-import type { GroupDependencies, WatchedDependencies } from './build-group.js';
-import type { GroupConfig, MonitorConfig } from '../config/config.js';
-import { createDuplicateIdentities, type DuplicateIdentities } from './duplicate-identity.js';
-import type { FenceAttempt } from '../host/fence/method.js';
-import { createEventFunnel, type EventFunnel } from './event-funnel.js';
-import { startGroup, type Group } from './group.js';
-import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
-import { PeerLinks } from '../net/peers/links.js';
-import { createWantedPeers } from '../net/peers/wanted-peers.js';
-import { HostController } from './host-control.js';
-import { createRequests } from './pending-requests.js';
-import { createRelays, type Relays } from './relay.js';
-import type { Supervisor } from '../api/supervisor.js';
-import { watchGroup, type GroupContext } from './watched-group.js';
-import { remarkOn } from '../texts/events.js';
+import { isDeepStrictEqual } from 'node:util';
+import { CLUSTER, type Change, type DurableRecord, type Input, type MonitorId } from '../../sentinel/index.js';
 import { requestEvent } from '../api/event.js';
-import { answerOf, type Answer } from '../texts/refusals.js';
-import type { Credentials } from './credentials.js';
-import type { Log } from '../platform/log.js';
+import type { Supervisor } from '../api/supervisor.js';
+import { groupKey } from '../config/cluster/revision.js';
+import type { MonitorConfig } from '../config/config.js';
+import type { EventFile } from '../events/history/event-file.js';
 import type { Channel } from '../events/notifications/channels/channel.js';
 import type { ProgressFile } from '../events/notifications/progress-file.js';
-import type { Store } from '../store/store.js';
+import { PeerLinks, type PeerInfo } from '../net/peers/links.js';
+import { createWantedPeers } from '../net/peers/wanted-peers.js';
+import type { Log } from '../platform/log.js';
 import type { Timers } from '../platform/timers.js';
-import type { EventFile } from '../events/history/event-file.js';
+import type { Store } from '../store/store.js';
+import { remarkOn } from '../texts/events.js';
+import { answerOf, type Answer } from '../texts/refusals.js';
+import type { GroupBuilder } from './build-group.js';
+import { Applier } from './cluster/applier.js';
+import { ClusterController } from './cluster/cluster-control.js';
+import { Cluster } from './cluster/cluster.js';
+import { HostReports } from './cluster/host-reports.js';
+import type { CoreLoopOptions } from './core-loop.js';
+import type { Credentials } from './credentials.js';
+import { createDuplicateIdentities, type DuplicateIdentities } from './duplicate-identity.js';
+import { createEventFunnel, type EventFunnel } from './event-funnel.js';
+import type { Group } from './group.js';
+import { Groups } from './groups.js';
+import { HostController } from './host-control.js';
+import type { TrackedFile } from './host-file.js';
+import { createRequests } from './pending-requests.js';
+import { createRelays, type Relays } from './relay.js';
 
 export interface DaemonOptions {
-  readonly config: MonitorConfig;
+  readonly file: TrackedFile;
   readonly credentials: Credentials;
   readonly version: string;
   readonly store: Store;
   readonly eventFile: EventFile;
   readonly progressFile: ProgressFile;
-  readonly channels: readonly Channel[];
+  /** Builds the notification channels from the current credentials. */
+  readonly channels: () => readonly Channel[];
   readonly runId: string;
   readonly timers: Timers;
   readonly log: Log;
@@ -51,108 +57,175 @@ type FenceListener = Parameters<Supervisor['listenToFenceAttempts']>[0];
 export class Daemon {
   readonly supervisor: Supervisor;
   readonly links: PeerLinks;
-  readonly relays: Relays;
   readonly #options: DaemonOptions;
-  readonly #groups = new Map<string, Group>();
+  readonly #self: MonitorId;
+  /** By group key. */
   readonly #records: Map<string, DurableRecord>;
-  readonly #runIds = new Map<MonitorId, string>();
-  readonly #names = new Map<MonitorId, string>();
-  readonly #lostAndFound = new Map<string, LostAndFound | null>();
+  readonly #peerInfo = new Map<MonitorId, PeerInfo>();
   /** Warnings can arrive before the group has started. */
   readonly #addressWarnings = new Map<string, string | null>();
   readonly #fenceListeners = new Set<FenceListener>();
-  readonly #duplicates: DuplicateIdentities;
-  readonly #host: HostController;
   readonly #requests;
-  readonly #wanted;
+  readonly #duplicates: DuplicateIdentities;
+  readonly #groups: Groups;
+  readonly #cluster: Cluster;
+  readonly #reports: HostReports;
+  readonly #applier: Applier;
   readonly #events: EventFunnel;
+  readonly #host: HostController;
+  readonly #controller: ClusterController;
+  readonly #relays: Relays;
+  readonly #wanted;
+  #builder: GroupBuilder | null = null;
+  #hasStarted = false;
 
   constructor(options: DaemonOptions) {
     this.#options = options;
-    const { config } = options;
-    const monitorsOf = (group: string) => this.#groups.get(group)?.snapshot().monitors ?? [];
+    const { file, timers } = options;
+    const send = (...given: Parameters<PeerLinks['sendOnTopic']>) => this.links.sendOnTopic(...given);
+    this.#self = file.started.config.monitor;
+    this.#records = new Map(options.store.records);
+    this.#requests = createRequests({ timers });
+    this.#duplicates = createDuplicateIdentities(options);
+    this.#groups = new Groups({
+      ...options,
+      contextOf: (key) => this.#contextOf(key),
+      recordOf: (key) => this.#records.get(key),
+      onStarted: (name, group) => this.#onStarted(name, group),
+      onStopped: (key) => this.#wanted.releaseAll(key),
+    });
+    this.#cluster = new Cluster({
+      ...options,
+      ...this.#contextOf(CLUSTER),
+      file: () => file.running(),
+      requests: this.#requests,
+      onChange: () => this.#applier.schedule(),
+    });
+    const problemsWith: ConstructorParameters<typeof HostReports>[0]['problemsWith'] = (document) =>
+      Object.values(this.#applier.problemsWith(document)).flat();
+    this.#reports = new HostReports({ self: this.#self, send, problemsWith, timers });
+    this.#applier = new Applier({
+      ...options,
+      cluster: this.#cluster,
+      groups: this.#groups,
+      reports: this.#reports,
+      records: this.#records,
+      onGroups: (names) => this.#events.setGroups(names),
+    });
     this.#events = createEventFunnel({
       ...options,
-      monitor: config.monitor,
-      groups: config.groups.map(({ name }) => name),
-      send: (to, message) => this.links.sendOnTopic(to, message),
-      isLive: (group, monitor) => monitorsOf(group).some((each) => each.monitor === monitor && each.isLive),
+      monitor: this.#self,
+      groups: this.#cluster.revision().document.groups.map(({ name }) => name),
+      channels: options.channels(),
+      send,
+      isLive: (group, monitor) =>
+        this.#groups
+          .get(group)
+          ?.snapshot()
+          .monitors.some((each) => each.monitor === monitor && each.isLive) === true,
     });
-    this.#records = new Map(options.store.records);
-    this.#requests = createRequests({ timers: options.timers });
-    this.#duplicates = createDuplicateIdentities(options);
     this.#host = new HostController({
-      config,
+      config: () => this.config(),
       groups: this.#groups,
       submitToCore: (...given) => this.#submitToCore(...given),
     });
-    this.relays = createRelays({
-      timers: options.timers,
+    this.#controller = this.#createController();
+    this.#relays = createRelays({
+      timers,
+      send,
       linkedIn: (group) => this.#votersOf(group).filter((voter) => this.links.isLinked(voter)),
-      send: (to, message) => this.links.sendOnTopic(to, message),
     });
     this.supervisor = this.#createSupervisor();
     this.links = this.#createLinks();
     this.#wanted = createWantedPeers({ links: this.links });
   }
 
-  /** Call once the ports are open. */
-  start(dependencies: ReadonlyMap<string, GroupDependencies | WatchedDependencies>): void {
-    const { config } = this.#options;
-    for (const group of config.groups) {
-      const own = dependencies.get(group.name);
-      if (own === undefined) continue;
-      this.#lostAndFound.set(group.name, 'watched' in own ? null : own.lostAndFound);
-      this.#groups.set(group.name, this.#startGroup(group, own));
-      this.reportVirtualAddressWarning(group.name, this.#addressWarnings.get(group.name) ?? null);
+  /** The configuration in force: the cluster's, combined with this host's file. */
+  config(): MonitorConfig {
+    return this.#applier.config();
+  }
+
+  /** Call once the ports are open. Rejects if a group of this host's file cannot start. */
+  async start(): Promise<void> {
+    const { file, log } = this.#options;
+    // Imported only now, because it is the bulk of the program.
+    const { GroupBuilder } = await import('./build-group.js');
+    this.#builder = new GroupBuilder({
+      ...this.#options,
+      file: () => file.running().config,
+      relayOf: (group) => this.#relays.of(group),
+      onFenceAttempt: (group, report) => this.#fenceListeners.forEach((listener) => listener(group, report)),
+      onVirtualAddress: (group, { kind, text }) => {
+        log.warn({ group, kind, text }, 'virtual address');
+        if (kind !== 'problem')
+          this.#groups.get(group)?.feed({ kind: kind === 'conflict' ? 'addressConflict' : 'addressRepaired', text });
+      },
+      onVirtualAddressWarning: (group, text) => this.#onAddressWarning(group, text),
+    });
+    await this.#applier.start(this.#builder);
+    this.#hasStarted = true;
+    this.#cluster.start();
+    file.watch(() => this.#applier.report());
+  }
+
+  /** Applies this host's file again. Returns false, and changes nothing, if it is invalid. */
+  reload(): boolean {
+    const { file, credentials, channels, log } = this.#options;
+    try {
+      const [before, loaded] = [file.loaded, file.read()];
+      credentials.replace(loaded.config);
+      file.loaded = loaded;
+      if (!isDeepStrictEqual(loaded.data['notifications'], before.data['notifications']))
+        this.#events.notifier.update({ channels: channels() });
+      log.info({ secrets: loaded.config.secrets.length, tls: loaded.config.tls !== null }, 'configuration reloaded');
+    } catch (error) {
+      log.error({ err: error }, 'cannot reload the configuration: keeping the previous one');
+      this.#applier.report();
+      return false;
     }
-    this.#host.notifyGroups();
-  }
-
-  reportFenceAttempt(group: string, report: FenceAttempt): void {
-    for (const listener of this.#fenceListeners) listener(group, report);
-  }
-
-  reportVirtualAddress(group: string, { kind, text }: VirtualAddressFinding): void {
-    if (kind === 'problem') return;
-    const incident = kind === 'conflict' ? 'addressConflict' : 'addressRepaired';
-    this.#groups.get(group)?.feed({ kind: incident, text });
-  }
-
-  /** A null `text` clears the warning. */
-  reportVirtualAddressWarning(group: string, text: string | null): void {
-    this.#addressWarnings.set(group, text);
-    this.#groups.get(group)?.feed({ kind: 'virtualAddressWarning', text });
+    this.links.renew();
+    if (this.#hasStarted) this.#cluster.noteFile();
+    this.#applier.schedule();
+    return true;
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#groups.values()].map((group) => group.close()));
+    this.#options.file.close();
+    await Promise.all([this.#cluster.close(), this.#applier.close().then(() => this.#groups.close())]);
     await this.#events.close();
     await this.links.close();
     await this.#options.store.close();
   }
 
-  #startGroup(group: GroupConfig, dependencies: GroupDependencies | WatchedDependencies): Group {
-    const { config, nowUnixMs, random, timers } = this.#options;
-    const context: GroupContext = {
-      config: { ...group, group: group.name, self: config.monitor },
+  /** `key` is that of a group, or CLUSTER. */
+  #contextOf(key: string): Omit<CoreLoopOptions, 'config'> {
+    const { nowUnixMs, random, timers } = this.#options;
+    return {
+      record: this.#records.get(key) ?? null,
+      seed: Math.floor(random() * 2 ** 31),
       unixOffsetMs: () => Math.round(nowUnixMs() - timers.nowMs()),
       timers,
-      send: (to, message) => this.links.send(to, group.name, message),
-      link: (peer, isFormer) => this.#link(group.name, peer, isFormer),
-      emitEvent: (event) => this.#events.emitEvent(group.name, event, remarkOn(event, this.#groups.get(group.name))),
+      persist: (record) => this.#persist(key, record),
+      send: (to, message) => this.links.send(to, key, message),
+      link: (peer, isFormer) => this.#link(key, peer, isFormer),
+      unlink: (peer) => this.#wanted.release(key, peer),
+      contact: (peer) => this.links.contact(peer),
+      emitEvent: (event) => this.#events.emitEvent(key, event, remarkOn(event, this.#groups.byKey(key))),
       answer: (id, outcome) => this.#requests.settle(id, outcome),
     };
-    if ('watched' in dependencies) return watchGroup({ ...context, engine: dependencies.watched });
-    return startGroup({
-      ...context,
-      ...dependencies,
-      record: this.#records.get(group.name) ?? null,
-      seed: Math.floor(random() * 2 ** 31),
-      persist: (record) => this.#persist(group.name, record),
-      unlink: (peer) => this.#wanted.release(group.name, peer),
-      contact: (peer) => this.links.contact(peer),
-    });
+  }
+
+  #onStarted(name: string, group: Group): void {
+    group.feed({ kind: 'virtualAddressWarning', text: this.#addressWarnings.get(name) ?? null });
+    this.#host.notify(group);
+  }
+
+  /** A null `text` clears the warning. */
+  #onAddressWarning(group: string, text: string | null): void {
+    if (text === (this.#addressWarnings.get(group) ?? null)) return;
+    this.#options.log.warn({ group, text }, text === null ? 'virtual addresses recovered' : 'virtual address');
+    this.#addressWarnings.set(group, text);
+    this.#groups.get(group)?.feed({ kind: 'virtualAddressWarning', text });
   }
 
   async #submitToCore(group: string, change: Change): Promise<Answer> {
@@ -162,64 +235,99 @@ export class Daemon {
   }
 
   #votersOf(group: string): readonly MonitorId[] {
-    const groupState = this.#records.get(group)?.groupState;
-    return groupState?.next?.voters ?? groupState?.voters ?? this.#options.config.peers;
+    const groupState = this.#records.get(groupKey(this.#cluster.revision(), group))?.groupState;
+    return groupState?.next?.voters ?? groupState?.voters ?? this.#cluster.hosts();
   }
 
   /** The link may exist already, for another group. */
-  #link(group: string, peer: MonitorId, isFormer: boolean): void {
-    this.#wanted.want(group, peer, isFormer);
+  #link(key: string, peer: MonitorId, isFormer: boolean): void {
+    this.#wanted.want(key, peer, isFormer);
     this.#options.timers.after(0, () => {
-      if (this.links.isLinked(peer)) this.#groups.get(group)?.feed({ kind: 'linked', peer });
+      if (this.links.isLinked(peer)) this.#feed(key, { kind: 'linked', peer });
     });
   }
 
+  #feed(key: string, input: Input): void {
+    if (key !== CLUSTER) this.#groups.byKey(key)?.feed(input);
+    else if (this.#hasStarted) this.#cluster.feed(input);
+  }
+
+  /** The groups come first, because a lease or a failover may depend on the input. */
+  #feedAll(input: Input): void {
+    for (const group of this.#groups.values()) group.feed(input);
+    this.#feed(CLUSTER, input);
+  }
+
   /** All groups share one file, so each write includes the latest record of every group. */
-  #persist(group: string, record: DurableRecord): Promise<void> {
-    this.#records.set(group, record);
+  #persist(key: string, record: DurableRecord): Promise<void> {
+    const isRelisted = !isDeepStrictEqual(
+      this.#records.get(key)?.groupState?.order.toSorted(),
+      record.groupState?.order.toSorted(),
+    );
+    this.#records.set(key, record);
+    if (isRelisted && key !== CLUSTER) this.#applier.schedule();
     return this.#options.store.write(new Map(this.#records));
   }
 
+  #createController(): ClusterController {
+    const applier = this.#applier;
+    return new ClusterController({
+      cluster: this.#cluster,
+      reports: this.#reports,
+      nowUnixMs: this.#options.nowUnixMs,
+      local: {
+        members: () => applier.members(),
+        config: () => applier.config(),
+        effectiveWith: (document) => applier.effectiveWith(document),
+        problemsWith: (document) => applier.problemsWith(document),
+        snapshot: (group) => this.#groups.get(group)?.snapshot(),
+        request: (group, change) => this.#host.request(group, change),
+        probe: async (config, group) => (await this.#builder?.probe(config, group)) ?? new Map(),
+        nameOf: (monitor) => this.supervisor.nameOf(monitor),
+      },
+    });
+  }
+
   #createLinks(): PeerLinks {
-    const { config, credentials, log, random, runId, timers, version } = this.#options;
-    const { monitor, name } = config;
-    const voters = config.groups.flatMap((group) => this.#records.get(group.name)?.groupState?.voters ?? []);
+    const { credentials, log, random, runId, timers, version } = this.#options;
+    const { monitor, name, peers, address } = this.config();
+    const voters = [...this.#records.values()].flatMap(({ groupState }) => groupState?.voters ?? []);
     return new PeerLinks({
       self: { monitor, runId, instance: randomBytes(16).toString('hex'), name, version },
       ...credentials,
-      expected: [...config.peers, ...voters].filter((peer) => peer !== monitor),
-      localAddress: config.address,
+      expected: [...peers, ...voters].filter((peer) => peer !== monitor),
+      localAddress: address,
       timers,
       log,
       random,
-      onMessage: (from, group, message) => this.#groups.get(group)?.feed({ kind: 'received', from, message }),
-      onTopicMessage: (from, message) => [this.#events, this.relays].forEach((part) => part.receive(from, message)),
-      onContacted: (peer) => {
-        for (const [, group] of this.#groups) group.feed({ kind: 'contacted', peer });
-      },
+      onMessage: (from, key, message) => this.#feed(key, { kind: 'received', from, message }),
+      onTopicMessage: (from, message) =>
+        [this.#events, this.#relays, this.#reports].forEach((part) => part.receive(from, message)),
+      onContacted: (peer) => this.#feedAll({ kind: 'contacted', peer }),
       onDuplicate: (peer, names) => this.#duplicates.found(peer, names),
       onLinked: (peer, info) => {
-        this.#runIds.set(peer, info.runId);
-        this.#names.set(peer, info.name);
-        for (const [, group] of this.#groups) group.feed({ kind: 'linked', peer });
+        this.#peerInfo.set(peer, info);
+        this.#feedAll({ kind: 'linked', peer });
         this.#events.greet(peer);
+        this.#reports.greet(peer);
       },
       onUnlinked: (peer, reason, isClosed) => {
         log.info({ peer, reason }, 'link lost');
-        for (const [, group] of this.#groups) group.feed({ kind: 'unlinked', peer, isClosed });
+        this.#feedAll({ kind: 'unlinked', peer, isClosed });
       },
     });
   }
 
   #createSupervisor(): Supervisor {
-    const { config, nowUnixMs, runId, version } = this.#options;
+    const { nowUnixMs, runId, version } = this.#options;
+    const config = this.config();
     return {
       monitor: config.monitor,
       name: config.name,
       runId,
       version,
       startedUnixMs: nowUnixMs(),
-      groupNames: () => config.groups.map((group) => group.name),
+      groupNames: () => this.config().groups.map((group) => group.name),
       snapshot: (group) => {
         const snapshot = this.#groups.get(group)?.snapshot();
         const notes = [...(snapshot?.notes ?? []), ...this.#events.notifier.notes(group)];
@@ -229,11 +337,13 @@ export class Daemon {
       preview: (group, change) =>
         this.#groups.get(group)?.preview(change) ?? { kind: 'answered', outcome: { kind: 'noMaster' } },
       cautions: async (group, change) => (await this.#groups.get(group)?.cautions?.(change)) ?? [],
-      settings: (group) => config.groups.find((each) => each.name === group),
-      runIdOf: (monitor) => (monitor === config.monitor ? runId : (this.#runIds.get(monitor) ?? null)),
-      nameOf: (monitor) => (monitor === config.monitor ? config.name : (this.#names.get(monitor) ?? null)),
-      request: (group, change) => this.#host.request(group, change),
+      settings: (group) => this.#groups.settings(group) ?? this.config().groups.find(({ name }) => name === group),
+      runIdOf: (monitor) => (monitor === config.monitor ? runId : (this.#peerInfo.get(monitor)?.runId ?? null)),
+      nameOf: (monitor) => (monitor === config.monitor ? config.name : (this.#peerInfo.get(monitor)?.name ?? null)),
+      request: (group, change) =>
+        change.kind === 'add' ? this.#controller.addToGroup(group, change) : this.#host.request(group, change),
       host: this.#host,
+      cluster: this.#controller,
       listen: (listener) => this.#events.listen(listener),
       notifications: (group) => this.#events.notifier.states(group),
       testNotifications: (sample) => this.#events.notifier.test(sample),
@@ -247,7 +357,7 @@ export class Daemon {
         return () => this.#fenceListeners.delete(listener);
       },
       simulateFailure: (points) => this.#events.simulateFailure(points),
-      lost: (group) => this.#lostAndFound.get(group) ?? null,
+      lost: (group) => this.#groups.lostAndFoundOf(group),
       discardDivergedWrites: (group, server) => {
         const snapshot = this.#groups.get(group)?.snapshot();
         const views = snapshot?.servers.find((each) => each.server === server)?.views ?? [];

@@ -6,6 +6,7 @@ import { eventDocument } from '../api/event.js';
 import type { EventRemark } from '../texts/events.js';
 import type { CrashPoint, Supervisor } from '../api/supervisor.js';
 import { createEventIds } from '../api/event-id.js';
+import { groupNameOf } from '../config/cluster/revision.js';
 import type { EventFile } from '../events/history/event-file.js';
 import { EventHistory } from '../events/history/event-history.js';
 import type { Channel } from '../events/notifications/channels/channel.js';
@@ -16,7 +17,9 @@ import type { Log } from '../platform/log.js';
 import type { Timers } from '../platform/timers.js';
 
 export interface EventFunnel extends Pick<Supervisor, 'listen' | 'simulateFailure'> {
-  emitEvent(group: string, event: GroupEvent, remark: EventRemark | null): void;
+  /** `key` is that of the group in the state file. */
+  emitEvent(key: string, event: GroupEvent, remark: EventRemark | null): void;
+  setGroups(groups: readonly string[]): void;
   readonly history: EventHistory;
   readonly notifier: Notifier;
   /** Call when a link to `peer` is established. */
@@ -65,8 +68,13 @@ export function createEventFunnel(options: EventFunnelOptions): EventFunnel {
   return {
     history,
     notifier,
-    emitEvent: (group, event, remark) => {
-      const reported = withId(group, event);
+    setGroups: (groups) => {
+      history.setGroups(groups);
+      notifier.update({ groups });
+    },
+    emitEvent: (key, event, remark) => {
+      // A group that is added again counts its epochs from the start, so its IDs must differ in another way.
+      const [group, reported] = [groupNameOf(key), withId(key, event)];
       for (const listener of listeners) listener(group, reported);
       history.add(eventDocument(group, reported, monitor, remark));
       const point = CRASH_POINTS.get(event.kind);

@@ -1,42 +1,26 @@
-// Runs a led group: feeds inputs and time to the core, and executes its effects.
+// Runs a led group: executes the core's effects on its servers, fences and virtual addresses.
 
 import {
   actionTimeoutMs,
-  create,
-  deadline,
-  endWrite,
   forecast,
-  inspect,
   isFenceConfirmed,
   followsFormerGroup,
   finalWatchdogCommand,
   MAX_CONCERNS,
-  newPipeline,
   previewOf,
-  pushEffects,
   requiredReplicas,
-  step,
-  takeEffects,
-  tick,
   watchdogCommand,
   type Action,
   type ActionResult,
-  type GroupEvent,
-  type CoreConfig,
-  type DurableRecord,
   type Effect,
   type Forecast,
   type GroupSnapshot,
   type Input,
-  type Message,
   type ProbeResult,
-  type MonitorId,
-  type Outcome,
-  type OutgoingEffect,
-  type Performer,
   type Preview,
   type PreviewedChange,
   type ServerId,
+  type State,
 } from '../../sentinel/index.js';
 import type { VirtualAddressMover, VirtualAddressReport } from '../host/virtual-address/mover.js';
 import type { Caution, Engine, EngineServer, MasterChange, Steering } from '../engines/contract/engine.js';
@@ -44,19 +28,13 @@ import type { Fencer } from '../host/fence/fencer.js';
 import type { PowerFence } from '../host/fence/power-fence.js';
 import type { Watchdog } from '../host/fence/watchdog.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
-import { errorMessage } from '../platform/errors.js';
-import type { Cancel, Timers } from '../platform/timers.js';
+import type { EngineSettings } from '../engines/contract/engine-kind.js';
+import { CoreLoop, type CoreLoopOptions, type ServerEffect } from './core-loop.js';
 import { actOnServer } from './server-action.js';
 import { engineNotifier } from './engine-notifier.js';
 
-export interface GroupOptions {
-  readonly config: Omit<CoreConfig, 'unixOffsetMs'>;
-  /** The persisted state; null on first start. */
-  readonly record: DurableRecord | null;
-  readonly seed: number;
-  /** The current difference between Unix time and the monotonic clock. */
-  readonly unixOffsetMs: () => number;
-  readonly engine: Engine;
+export interface GroupOptions extends CoreLoopOptions {
+  readonly engine: Engine<EngineSettings>;
   /** Null if leases are disabled. */
   readonly fencer: Fencer | null;
   readonly watchdogs?: readonly Watchdog[];
@@ -65,14 +43,6 @@ export interface GroupOptions {
   readonly lostAndFound: LostAndFound | null;
   /** Null if the group has no virtual addresses. */
   readonly mover: VirtualAddressMover | null;
-  readonly timers: Timers;
-  readonly persist: (record: DurableRecord) => Promise<void>;
-  readonly send: (to: MonitorId, message: Message) => void;
-  readonly link: (peer: MonitorId, isFormer: boolean) => void;
-  readonly unlink: (peer: MonitorId) => void;
-  readonly contact: (peer: MonitorId) => void;
-  readonly emitEvent: (event: GroupEvent) => void;
-  readonly answer: (id: string, outcome: Outcome) => void;
 }
 
 /** A led or watched group on this monitor. */
@@ -95,52 +65,53 @@ export interface Group {
 }
 
 /** Starts probing immediately; everything else is driven by input. */
-export function startGroup(options: GroupOptions): Group {
-  return new RunningGroup(options);
-}
-
-/** Times are displayed in seconds, so smaller clock steps do not matter. */
-const CLOCK_STEP_MS = 1000;
-
-class RunningGroup implements Group {
+export class LedGroup implements Group {
   readonly #options: GroupOptions;
-  readonly #state;
-  readonly #pipeline = newPipeline();
-  readonly #performer: Performer = {
-    write: (record) => this.#write(record),
-    perform: (effect) => this.#perform(effect),
-  };
-  #writing: Promise<void> = Promise.resolve();
+  readonly #core: CoreLoop;
+  readonly #state: State;
   readonly #servers = new Map<ServerId, EngineServer>();
   readonly #probeMs = new Map<ServerId, number | null>();
   /** Server actions in progress. */
   readonly #actions = new Set<Promise<ActionResult>>();
-  readonly #inputs: Input[] = [];
-  #isStepping = false;
-  #isClosed = false;
-  #cancelTick: Cancel = () => undefined;
-  #unixOffsetMs: number;
-  readonly #noteGroup;
+  #mover: VirtualAddressMover | null;
+  /** Settles when `#mover` has been replaced; null unless that is in progress. */
+  #replacing: Promise<void> | null = null;
 
   constructor(options: GroupOptions) {
     this.#options = options;
-    const { seed, record, timers } = options;
-    this.#unixOffsetMs = options.unixOffsetMs();
-    this.#noteGroup = engineNotifier(options.engine);
-    const config = { ...options.config, unixOffsetMs: this.#unixOffsetMs };
-    this.#state = create(config, { seed, now: timers.nowMs(), record });
-    this.#turn();
+    this.#mover = options.mover;
+    const notifyEngine = engineNotifier(options.engine);
+    this.#core = new CoreLoop(options, {
+      afterSteps: (state) => {
+        notifyEngine(state);
+        for (const watchdog of options.watchdogs ?? []) watchdog.follow(watchdogCommand(state));
+      },
+      perform: (effect) => this.#perform(effect),
+    });
+    this.#state = this.#core.state;
+    this.#core.start();
   }
 
   feed(input: Input): void {
-    if (this.#isClosed) return;
-    this.#inputs.push(input);
-    if (!this.#isStepping) this.#turn();
+    this.#core.feed(input);
   }
 
-  /** Uses the current time: after the process was suspended, a query may arrive before the core's next step. */
+  /**
+   * Applies new settings without interrupting the lease. With `openMover` the virtual addresses are released, and those
+   * of the new mover are claimed. Call it only after the previous call has settled.
+   */
+  async reconfigure(
+    config: CoreLoopOptions['config'] & EngineSettings,
+    openMover?: () => Promise<VirtualAddressMover | null>,
+  ): Promise<void> {
+    if (openMover !== undefined) await (this.#replacing = this.#replaceMover(openMover));
+    this.#replacing = null;
+    this.#options.engine.reconfigure?.(config);
+    this.feed({ kind: 'reconfigured', config, ...(openMover && { hasNewAddresses: true }) });
+  }
+
   snapshot(): GroupSnapshot {
-    return inspect({ ...this.#state, now: this.#options.timers.nowMs() });
+    return this.#core.snapshot();
   }
 
   forecast(): Forecast {
@@ -160,85 +131,37 @@ class RunningGroup implements Group {
   }
 
   addresses(): Promise<readonly VirtualAddressReport[]> {
-    return this.#options.mover?.report() ?? Promise.resolve([]);
+    return this.#mover?.report() ?? Promise.resolve([]);
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
-    this.#cancelTick();
+    const written = this.#core.stop();
     const { watchdogs = [] } = this.#options;
     for (const watchdog of watchdogs) watchdog.end(finalWatchdogCommand(this.#state));
     this.#options.lostAndFound?.close();
-    await this.#options.mover?.close();
-    while (this.#pipeline.writing !== null) await this.#writing;
+    await this.#mover?.close();
+    await written;
     await this.#options.fencer?.close();
     for (const watchdog of watchdogs) await watchdog.settled();
     await Promise.all([...this.#servers.values()].map((server) => server.close()));
     await this.#options.engine.close?.();
   }
 
-  /** Runs one step for each input, one at a time, and then the effects of all steps. */
-  #turn(): void {
-    this.#isStepping = true;
-    const { timers } = this.#options;
-    this.#noteClock();
-    if (this.#inputs.length === 0) tick(this.#state, timers.nowMs());
-    for (let input = this.#inputs.shift(); input !== undefined; input = this.#inputs.shift()) {
-      step(this.#state, input, timers.nowMs());
-    }
-    this.#isStepping = false;
-    this.#noteGroup(this.#state);
-    for (const watchdog of this.#options.watchdogs ?? []) watchdog.follow(watchdogCommand(this.#state));
-    pushEffects(this.#pipeline, takeEffects(this.#state), this.#performer);
-    this.#planTick();
+  async #replaceMover(open: () => Promise<VirtualAddressMover | null>): Promise<void> {
+    const previous = this.#mover;
+    this.#mover = null;
+    await previous?.close();
+    this.#mover = await open();
   }
 
-  #noteClock(): void {
-    const unixOffsetMs = this.#options.unixOffsetMs();
-    if (Math.abs(unixOffsetMs - this.#unixOffsetMs) < CLOCK_STEP_MS) return;
-    this.#unixOffsetMs = unixOffsetMs;
-    this.#inputs.unshift({ kind: 'clockSet', unixOffsetMs });
-  }
-
-  #planTick(): void {
-    this.#cancelTick();
-    if (this.#isClosed) return;
-    const { timers } = this.#options;
-    this.#cancelTick = timers.after(Math.max(0, deadline(this.#state) - timers.nowMs()), () => this.#turn());
-  }
-
-  #write(record: DurableRecord): void {
-    const end = (reason: string | null): void => {
-      endWrite(this.#pipeline, reason === null, this.#performer);
-      this.feed(reason === null ? { kind: 'persisted', record } : { kind: 'persistFailed', reason });
-    };
-    this.#writing = this.#options.persist(record).then(
-      () => end(null),
-      (error: unknown) => end(errorMessage(error)),
-    );
-  }
-
-  #perform(effect: OutgoingEffect): void {
-    if (this.#isClosed) return;
+  #perform(effect: ServerEffect): void {
     switch (effect.kind) {
-      case 'send':
-        return this.#options.send(effect.to, effect.message);
-      case 'event':
-        return this.#options.emitEvent(effect.event);
-      case 'answer':
-        return this.#options.answer(effect.id, effect.outcome);
-      case 'link':
-        return this.#options.link(effect.peer, effect.isFormer);
-      case 'unlink':
-        return this.#options.unlink(effect.peer);
-      case 'contact':
-        return this.#options.contact(effect.peer);
       case 'detach':
         return this.#detach(effect.server);
       case 'probe':
         return void this.#probe(effect);
       case 'prepareVirtualAddress':
-        return this.#options.mover?.prepare();
+        return this.#mover?.prepare();
       case 'claimVirtualAddress':
       case 'releaseVirtualAddress':
         return void this.#moveAddress(effect);
@@ -274,7 +197,8 @@ class RunningGroup implements Group {
   async #moveAddress(
     effect: Extract<Effect, { kind: 'claimVirtualAddress' | 'releaseVirtualAddress' }>,
   ): Promise<void> {
-    const { mover } = this.#options;
+    if (this.#replacing !== null) await this.#replacing;
+    const mover = this.#mover;
     const moving =
       effect.kind === 'claimVirtualAddress'
         ? mover?.claim(effect.untilMs, effect.timeoutMs)
@@ -294,7 +218,7 @@ class RunningGroup implements Group {
   }
 
   #execute(effect: Extract<Effect, { kind: Action }>): Promise<ActionResult> {
-    const { config, fencer, powerFence, lostAndFound, timers } = this.#options;
+    const { fencer, powerFence, lostAndFound, timers } = this.#options;
     fencer?.require(requiredReplicas(this.#state));
     const epoch = this.#state.record.promised;
     const acting = actOnServer(effect, {
@@ -309,7 +233,7 @@ class RunningGroup implements Group {
       fencer,
       powerFence,
       lostAndFound,
-      fenceTimeoutMs: config.actionTimeoutMs,
+      fenceTimeoutMs: this.#state.config.actionTimeoutMs,
       onSaveProgress: (percent) => this.feed({ kind: 'saveProgress', server: effect.server, percent }),
     });
     this.#actions.add(acting);

@@ -22,8 +22,9 @@ export interface ControlledGroup {
 }
 
 export interface HostControllerOptions {
-  readonly config: MonitorConfig;
-  readonly groups: ReadonlyMap<string, ControlledGroup>;
+  /** The configuration in force. */
+  readonly config: () => MonitorConfig;
+  readonly groups: { get(name: string): ControlledGroup | undefined; values(): Iterable<ControlledGroup> };
   readonly submitToCore: (group: string, change: Change) => Promise<Answer>;
 }
 
@@ -36,13 +37,12 @@ export class HostController implements HostControl {
 
   constructor(options: HostControllerOptions) {
     this.#options = options;
-    this.#record = new DrainRecord(join(dirname(options.config.stateFile), 'drained'));
+    this.#record = new DrainRecord(join(dirname(options.config().stateFile), 'drained'));
   }
 
-  /** Reports the drain status to all groups. Call after starting them. */
-  notifyGroups(): void {
-    const isDrained = this.#record.drain !== null;
-    for (const group of this.#options.groups.values()) group.feed({ kind: 'drained', isDrained });
+  /** Reports the drain status to a group. Call after starting it. */
+  notify(group: ControlledGroup): void {
+    group.feed({ kind: 'drained', isDrained: this.#record.drain !== null });
   }
 
   request(name: string, change: Change): Promise<Answer> {
@@ -53,7 +53,7 @@ export class HostController implements HostControl {
   }
 
   check(): HostDocument {
-    const { config } = this.#options;
+    const config = this.#options.config();
     const groups = config.groups.map((group) => this.#evaluate(group));
     const is_safe = groups.every(({ needs_drain, blocker }) => !needs_drain && blocker === null);
     const { drain } = this.#record;
@@ -62,7 +62,7 @@ export class HostController implements HostControl {
 
   async mark(isDrained: boolean, claim: DrainClaim): Promise<void> {
     await (isDrained ? this.#record.begin(claim) : this.#record.end(claim));
-    this.notifyGroups();
+    for (const group of this.#options.groups.values()) this.notify(group);
   }
 
   async drain(name: string, claim: DrainClaim): Promise<Answer> {
@@ -72,7 +72,7 @@ export class HostController implements HostControl {
     const group = this.#options.groups.get(name);
     // A member that leads nothing now could be elected at any moment.
     if (group?.steering !== undefined) return this.#steerLocal(name, 'drain');
-    const isManual = this.#options.config.groups.some((each) => each.name === name && each.rejoin === 'manual');
+    const isManual = this.#options.config().groups.some((each) => each.name === name && each.rejoin === 'manual');
     const snapshot = isManual ? group?.snapshot() : undefined;
     const order = snapshot === undefined ? null : localLast(snapshot);
     if (snapshot === undefined || order === null) {
@@ -158,7 +158,7 @@ const NOTHING = 'Nothing to do.';
 const STARTING = 'the monitor is still starting';
 
 /** The master, and the replicas without which it refuses writes. */
-function minServers(
+export function minServers(
   { engine, minHealthyReplicas, acknowledgements = 0 }: GroupConfig,
   { servers }: GroupSnapshot,
 ): number {

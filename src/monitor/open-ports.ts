@@ -23,6 +23,7 @@ import { TlsAcceptor } from '../net/tls/acceptor.js';
 const RESOLV_CONF = '/etc/resolv.conf';
 
 export interface MonitorPortsOptions {
+  /** As at the start: the addresses and ports do not change. */
   readonly config: MonitorConfig;
   readonly daemon: Daemon;
   readonly credentials: Credentials;
@@ -70,7 +71,7 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
     ...shared,
     host: config.address,
     port: config.respPort,
-    password: config.password,
+    password: credentials.password,
     acceptPeer: (socket, args, rest) => daemon.links.accept(socket, args, rest),
   });
   let http: HttpPorts = { servers: [], sources: [] };
@@ -139,6 +140,7 @@ async function openDiagnosis(options: MonitorPortsOptions, { supervisor }: Share
   const host = createSystemHost({ timers, findKeepalived });
   return createDiagnosis({
     ...options,
+    config: () => daemon.config(),
     supervisor,
     links: daemon.links,
     // The monitor needs no capabilities: a privileged helper accesses the network for it.

@@ -17,6 +17,7 @@ type Without<K extends string> = { readonly [Each in K]?: never };
 
 export interface OwnedLog {
   readonly log: Log;
+  readonly setLevel: (level: LogOptions['level']) => void;
   /** Flushes the backlog. Waits indefinitely for a stalled reader. */
   readonly close: () => Promise<void>;
   /** Oldest first, including lines that could not be written. */
@@ -52,7 +53,7 @@ export function createLog({ level, descriptor = STDOUT, name, onFault }: LogOpti
       stream.once('close', resolve);
       stream.end();
     });
-  return { log, close, lastLines: () => lastLines.read() };
+  return { log, setLevel: (changed) => void (log.level = changed), close, lastLines: () => lastLines.read() };
 }
 
 function reportDroppedLines(stream: ReturnType<typeof openDestination>, log: Pick<Log, 'warn'>): void {

@@ -19,6 +19,8 @@ const COMMANDS = [
   'add arbiter',
   'remove host',
   'replace host',
+  'config set',
+  'config unset',
 ];
 
 /** Matches such a command, unless `--group` follows before the next command or line. */

@@ -110,7 +110,7 @@ function monitorText(note: MonitorNote): string {
       return `Monitor ${monitor} is overloaded and running ${note.lateMs} ms late: check the CPU load on that host.`;
     case 'leaseTooLong': {
       const lengths = `${Math.ceil(note.requestedMs / 1000)} s, but this monitor grants at most ${Math.floor(note.maxMs / 1000)} s`;
-      return `Monitor ${monitor} requests a lease of ${lengths}: set the same lease on all hosts.`;
+      return `Monitor ${monitor} requests a lease of ${lengths}: check in ts status that all hosts have applied the configuration.`;
     }
     case 'duplicateIdentity':
       return `Two processes are running as monitor ${monitor} (${note.names.join(' and ')}), possibly because a configuration was copied: stop one of them.`;

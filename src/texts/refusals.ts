@@ -178,13 +178,13 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
     'E_NOT_ELIGIBLE',
     ({ min, left }) =>
       `min_healthy_replicas is ${min}, and ${left} would be left: the master would refuse writes; ` +
-      'add a host first, or lower it in quorate.yaml on every host and restart the monitors',
+      `add a host first, or lower it: ts config set min_healthy_replicas ${left}`,
   ],
   tooFewAcknowledgers: [
     'E_NOT_ELIGIBLE',
     ({ acknowledgements, left }) =>
       `acknowledgements is ${acknowledgements}, and ${left} replicas would be left; nothing was changed; ` +
-      'use ts replace host OLD NEW, or lower it in quorate.yaml on every host and restart the monitors and agents',
+      `use ts replace host OLD NEW, or lower it: ts config set postgres.acknowledgements ${left}`,
   ],
   noDataQuorum: [
     'E_NOT_ELIGIBLE',
@@ -202,7 +202,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
     'E_NOT_ELIGIBLE',
     ({ quorum, left }) =>
       `the quorum is ${quorum}, more than the ${left} remaining voters; ` +
-      'lower `quorum` in quorate.yaml on every host, or unset it, and restart the monitors first',
+      'return to a majority first: ts config unset quorum',
   ],
 
   newMonitorSilent: [
@@ -267,16 +267,14 @@ function switchedText({ master, former, followers }: OutcomeOf<'masterSwitched'>
 
 function membersText({ servers, voters }: OutcomeOf<'membersSet'>): string {
   const warning = evenText(voters.length);
-  return `The group now has ${countText(servers.length, 'server')} (${servers.join(', ')}) and ${countText(voters.length, 'voter')}.${warning === null ? '' : ` ${warning}`} ${FILES}`;
+  return `The group now has ${countText(servers.length, 'server')} (${servers.join(', ')}) and ${countText(voters.length, 'voter')}.${warning === null ? '' : ` ${warning}`}`;
 }
 
 /** The warning about an even number of voters; null for an odd number. */
-export function evenText(voters: number): string | null {
+export function evenText(voters: number, subject = 'group'): string | null {
   if (voters % 2 === 1) return null;
-  return `With ${voters} voters the group tolerates no more failures than with ${voters - 1}: add an arbiter, or remove a voter.`;
+  return `With ${voters} voters the ${subject} tolerates no more failures than with ${voters - 1}: add an arbiter, or remove a voter.`;
 }
-
-const FILES = 'Update quorate.yaml on every host; `ts check config` lists the differences.';
 
 function changeText(change: Change): string {
   if (change.kind === 'order') return `the order ${change.order.join(', ')}`;

@@ -78,7 +78,7 @@ export const CHECK: Family = {
         });
         if (tests.length === 0) {
           throw new AppError('E_USAGE', `${monitor} has no notification channels`, {
-            hint: 'Add notifications to quorate.yaml on every host, and restart the monitors.',
+            hint: 'Add notifications to quorate.yaml on every host, and run: systemctl reload quorated',
           });
         }
         const lines = tests.map(({ channel, problem }) => {

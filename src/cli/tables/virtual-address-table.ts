@@ -57,7 +57,7 @@ function unconfiguredHosts(
 }
 
 const NONE =
-  'No virtual addresses are configured. Add virtual_addresses to a group in quorate.yaml on every host and restart the monitors.\n';
+  'No virtual addresses are configured. To add virtual_addresses to a group, see docs/guides/virtual-address.md\n';
 const HEADERS = ['Group', 'Address', 'Should Be At', 'Is At', 'Since', 'Kernel Lease', 'Confirmed By'];
 
 export function renderVirtualAddressTable(views: readonly VirtualAddressView[], style?: Style): string {

@@ -21,9 +21,10 @@ export function keyNamesUnder(prefix: string): readonly string[] {
 }
 
 /** The table of all keys for docs/reference/configuration.md. */
-export function describeConfig(): string {
+export function describeConfig(isShared: (key: string) => boolean): string {
   const rows = configKeys().map(
-    ({ key, form, default: fallback, text }) => `| \`${key}\` | ${form} | ${fallback ?? 'required'} | ${text} |`,
+    ({ key, form, default: fallback, text }) =>
+      `| \`${key}\` | ${form} | ${fallback ?? 'required'} | ${isShared(key) ? '**Shared.** ' : ''}${text} |`,
   );
   return ['| key | value | default | meaning |', '| --- | --- | --- | --- |', ...rows, ''].join('\n');
 }

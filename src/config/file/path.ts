@@ -3,12 +3,24 @@
 /** Mapping keys and list indexes. */
 export type Path = readonly (string | number)[];
 
+export type Mapping = Readonly<Record<string, unknown>>;
+
+export function isMapping(value: unknown): value is Mapping {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
 /** `groups[0].servers[1]` */
 export function pathText(path: Path): string {
   return path
     .map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`))
     .join('')
     .replace(/^\./, '');
+}
+
+/** Empty if the path does not lead to a mapping. */
+export function mappingAt(data: unknown, path: Path): Mapping {
+  const value = valueAt(data, path);
+  return isMapping(value) ? value : {};
 }
 
 /** Undefined if the path does not exist. */

@@ -63,7 +63,7 @@ const REPLACED_KEYS = new Map([
   ['groups[].rabbitmq.look_every', 'use "check_interval" instead'],
 ]);
 
-function unknownKey(path: Path): Issue {
+export function unknownKey(path: Path): Issue {
   const name = String(path.at(-1));
   const parent = pathText(path.slice(0, -1)).replace(/\[\d+\]/g, '[]');
   const known = keyNamesUnder(parent);

@@ -255,10 +255,7 @@ const labels = z.strictObject({
 const defaultPorts = Object.values(ENGINES).map(({ name, defaultPort }) => `${defaultPort} for ${name}`);
 
 const group = z.strictObject({
-  name: required(
-    plainName,
-    'Group name, which Sentinel clients use as the master name. Must be the same on every monitor.',
-  ),
+  name: required(plainName, 'Group name, which Sentinel clients use as the master name.'),
   engine: withDefault(oneOf(...ENGINE_NAMES), DEFAULT_ENGINE, 'Type of service.'),
   watch_only: withDefault(
     flag,
@@ -267,7 +264,7 @@ const group = z.strictObject({
   ),
   servers: requiredList(
     endpoint,
-    `The servers in order: the first is the preferred master. Default port: ${defaultPorts.join(', ')}. Must be the same on every monitor.`,
+    `The servers in order: the first is the preferred master. Default port: ${defaultPorts.join(', ')}.`,
     MAX_MEMBERS,
   ),
   quorum: optional(
@@ -348,7 +345,7 @@ const group = z.strictObject({
   ),
   never_promote: optionalList(
     endpoint,
-    'Servers that are never promoted, such as a reporting or remote replica. Same format as `servers`. Must be the same on every monitor.',
+    'Servers that are never promoted, such as a reporting or remote replica. Same format as `servers`.',
     MAX_MEMBERS,
   ),
   depends_on: optional(
@@ -364,7 +361,7 @@ const group = z.strictObject({
 export const configSchema = z.strictObject({
   monitor,
   notifications: z.prefault(notifications, {}),
-  groups: z.array(group).check(z.minLength(1), z.maxLength(10_000)),
+  groups: z.array(group).check(z.maxLength(10_000)),
 });
 
 /** The validated file, with its original key names. */

@@ -21,9 +21,8 @@ import type { CopyRequest, CopyResult } from '../contract/diverged-writes.js';
 import { faulty } from '../contract/faults.js';
 import { AgentLink, sendCommand, copyThroughAgent, type AgentEndpoint, type NoResponse } from './agent-link/client.js';
 import type { AgentResponse, AgentCommand } from './agent-link/protocol.js';
-import type { CommitSettings } from './host/keys.js';
 import type { ClientCheck } from './sql/client-check.js';
-import type { Prober } from './sql/prober.js';
+import type { CommitSettings, Prober } from './sql/prober.js';
 
 export interface LocalServerOptions {
   readonly server: ServerId;

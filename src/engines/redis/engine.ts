@@ -2,6 +2,7 @@
 
 import { AppError } from '../../platform/errors.js';
 import type { Engine } from '../contract/engine.js';
+import type { EngineSettings } from '../contract/engine-kind.js';
 import type { Profiles } from './audit/fit.js';
 import type { RedisAuth } from './connection/greeting.js';
 import { createRedisServer } from './server.js';
@@ -20,12 +21,8 @@ export interface RedisEngineOptions extends MasterLimitsOptions {
   readonly isAudited?: boolean;
 }
 
-interface RedisSettings {
-  readonly engineKeys: { readonly replica_timeout: number };
-}
-
 /** Throws `E_CONFIG` if a certificate or key cannot be read. */
-export function createRedisEngine(options: RedisEngineOptions): Engine<RedisSettings> {
+export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSettings> {
   const tls = options.tls === null ? null : readTls(options.tls);
   const profiles: Profiles = new Map();
   const limits = new MasterLimits(options);
@@ -44,7 +41,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<RedisSett
         hasLeases: options.hasLeases === true,
       }),
     requireReplicas: (minReplicas) => void (limits.minReplicas = minReplicas),
-    reconfigure: ({ engineKeys }) => void (limits.replicaTimeoutSeconds = engineKeys.replica_timeout / 1000),
+    reconfigure: ({ engineKeys }) => void (limits.replicaTimeoutSeconds = Number(engineKeys['replica_timeout']) / 1000),
     start: () => limits.load(),
     close: () => limits.close(),
   };

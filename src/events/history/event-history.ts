@@ -45,7 +45,7 @@ const BATCH_CHARACTERS = 16_384;
 
 export class EventHistory {
   readonly #options: EventHistoryOptions;
-  readonly #lists: ReadonlyMap<string, EventList>;
+  #lists: ReadonlyMap<string, EventList>;
   readonly #listeners = new Set<(event: EventDocument) => void>();
   readonly #limitedLog;
   /** Not yet persisted or announced. */
@@ -57,6 +57,13 @@ export class EventHistory {
     this.#limitedLog = new RateLimitedLog(options);
     this.#lists = new Map(options.groups.map((group) => [group, createEventList()]));
     for (const entry of options.file.entries) this.#lists.get(entry.event.group)?.add(entry);
+  }
+
+  /** Forgets the events of all other groups, and asks the peers for those of the new ones. */
+  setGroups(groups: readonly string[]): void {
+    const known = this.#lists;
+    this.#lists = new Map(groups.map((group) => [group, known.get(group) ?? createEventList()]));
+    for (const group of groups) if (!known.has(group)) this.#sendKnown('all', group);
   }
 
   /** Adds a local event. */

@@ -11,7 +11,7 @@ import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import { textSchema, timeMsSchema } from '../../platform/values/schemas.js';
 import { messageOf, problemText, type Channel } from './channels/channel.js';
 import { Delivery, type Report } from './delivery.js';
-import { doneSchema, type ProgressFile } from './progress-file.js';
+import { doneSchema, type AllDone, type ProgressFile } from './progress-file.js';
 
 export interface Notifier {
   states(group: string): readonly ChannelDocument[];
@@ -19,6 +19,8 @@ export interface Notifier {
   notes(group: string): readonly Note[];
   /** Sends `sample` on every channel immediately. */
   test(sample: EventDocument): Promise<readonly ChannelTest[]>;
+  /** Changes the groups or the channels. A channel of the same name continues where the previous one stopped. */
+  update(changed: Partial<Pick<NotifierOptions, 'groups' | 'channels'>>): void;
   /** Call when a peer connects. */
   greet(peer: MonitorId): void;
   receive(from: MonitorId, group: string, body: unknown): void;
@@ -40,6 +42,8 @@ export interface NotifierOptions {
 
 export interface Message extends Report {
   readonly channel: string;
+  /** The sender has just started this delivery, and asks for the report of the receiver. */
+  readonly isNew?: true | undefined;
 }
 
 const messageSchema: z.ZodMiniType<Message> = z.object({
@@ -48,65 +52,117 @@ const messageSchema: z.ZodMiniType<Message> = z.object({
   lastSentUnixMs: z.nullable(timeMsSchema),
   problem: z.nullable(textSchema),
   isFailing: z.boolean(),
+  isNew: z.optional(z.literal(true)),
 });
 
 const TEST_TIMEOUT_MS = 30_000;
 
 /** Delivery starts after a few seconds. */
 export function createNotifier(options: NotifierOptions): Notifier {
-  const { channels, groups, history, file, log, send, timers } = options;
-  const limitedLog = new RateLimitedLog({ log, timers });
-  const start = (group: string, channel: Channel): Delivery => {
-    const delivery = new Delivery({
-      ...options,
-      group,
-      channel,
-      done: file.done[group]?.[channel.name] ?? null,
-      onAttempt: () => {
-        const report = delivery.report();
-        send('all', group, { channel: channel.name, ...report });
-        file.save(allDone);
-        const fields = { group, channel: channel.name, reason: report.problem };
-        if (report.problem !== null) limitedLog.warnOnceAMinute(channel.name, fields, 'cannot send notifications');
-      },
-    });
-    return delivery;
-  };
+  return new Deliveries(options);
+}
+
+class Deliveries implements Notifier {
+  readonly #options: NotifierOptions;
+  readonly #limitedLog: RateLimitedLog;
+  readonly #stopListening: () => void;
+  #channels: readonly Channel[];
   /** By group, then by channel name. */
-  const deliveries = new Map(
-    groups.map((group) => [group, new Map(channels.map((channel) => [channel.name, start(group, channel)]))]),
-  );
-  const deliveriesOf = (group: string): readonly Delivery[] => [...(deliveries.get(group)?.values() ?? [])];
-  const allDone = () => objectOf(deliveries, (ofGroup) => objectOf(ofGroup, (delivery) => delivery.report().done));
-  const stopListening = history.listen(({ group }) => deliveries.get(group)?.forEach((delivery) => delivery.wake()));
-  const testChannel = async (channel: Channel, sample: EventDocument): Promise<ChannelTest> => {
-    const work = channel.send([messageOf(sample, () => [])]).then(() => null, problemText);
+  #all: ReadonlyMap<string, ReadonlyMap<string, Delivery>>;
+
+  constructor(options: NotifierOptions) {
+    this.#options = options;
+    this.#limitedLog = new RateLimitedLog(options);
+    this.#channels = options.channels;
+    this.#all = new Map(options.groups.map((group) => [group, this.#start(group, options.file.done)]));
+    this.#stopListening = options.history.listen(({ group }) => this.#of(group).forEach((each) => each.wake()));
+  }
+
+  states(group: string): readonly ChannelDocument[] {
+    return this.#of(group).map((delivery) => delivery.state());
+  }
+
+  notes(group: string): readonly Note[] {
+    return this.#of(group).flatMap((delivery) => delivery.notes());
+  }
+
+  test(sample: EventDocument): Promise<readonly ChannelTest[]> {
+    const { timers } = this.#options;
     const onTimeout = (): string => `timed out after ${TEST_TIMEOUT_MS} ms`;
-    return { channel: channel.name, problem: await within({ timers, timeoutMs: TEST_TIMEOUT_MS, work, onTimeout }) };
-  };
-  return {
-    states: (group) => deliveriesOf(group).map((delivery) => delivery.state()),
-    notes: (group) => deliveriesOf(group).flatMap((delivery) => delivery.notes()),
-    test: (sample) => Promise.all(channels.map((channel) => testChannel(channel, sample))),
-    greet: (peer) => {
-      for (const [group, ofGroup] of deliveries) {
-        for (const [channel, delivery] of ofGroup) {
-          delivery.forget(peer);
-          send(peer, group, { channel, ...delivery.report() });
-        }
+    const tests = this.#channels.map(async (channel) => {
+      const work = channel.send([messageOf(sample, () => [])]).then(() => null, problemText);
+      return { channel: channel.name, problem: await within({ timers, timeoutMs: TEST_TIMEOUT_MS, work, onTimeout }) };
+    });
+    return Promise.all(tests);
+  }
+
+  update({ groups = [...this.#all.keys()], channels }: Parameters<Notifier['update']>[0]): void {
+    const [before, done] = [this.#all, this.#done()];
+    const keptOf = (group: string) =>
+      channels === undefined && groups.includes(group) ? before.get(group) : undefined;
+    for (const group of before.keys()) if (keptOf(group) === undefined) this.#of(group).forEach((each) => each.close());
+    this.#channels = channels ?? this.#channels;
+    this.#all = new Map(groups.map((group) => [group, keptOf(group) ?? this.#start(group, done)]));
+    for (const [group, ofGroup] of this.#all) {
+      if (ofGroup === before.get(group)) continue;
+      for (const [channel, each] of ofGroup)
+        this.#options.send('all', group, { channel, ...each.report(), isNew: true });
+    }
+  }
+
+  greet(peer: MonitorId): void {
+    for (const [group, ofGroup] of this.#all) {
+      for (const [channel, delivery] of ofGroup) {
+        delivery.forget(peer);
+        this.#options.send(peer, group, { channel, ...delivery.report() });
       }
-    },
-    receive: (from, group, body) => {
-      const message = messageSchema.safeParse(body);
-      if (message.success) deliveries.get(group)?.get(message.data.channel)?.learn(from, message.data);
-    },
-    close: async () => {
-      stopListening();
-      for (const ofGroup of deliveries.values()) for (const delivery of ofGroup.values()) delivery.close();
-      if (channels.length > 0) file.save(allDone);
-      await file.close();
-    },
-  };
+    }
+  }
+
+  receive(from: MonitorId, group: string, body: unknown): void {
+    const message = messageSchema.safeParse(body).data;
+    const delivery = message && this.#all.get(group)?.get(message.channel);
+    if (message === undefined || delivery === undefined) return;
+    delivery.learn(from, message);
+    if (message.isNew === true) this.#options.send(from, group, { channel: message.channel, ...delivery.report() });
+  }
+
+  async close(): Promise<void> {
+    const { file } = this.#options;
+    this.#stopListening();
+    for (const group of this.#all.keys()) this.#of(group).forEach((delivery) => delivery.close());
+    if (this.#channels.length > 0) file.save(() => this.#done());
+    await file.close();
+  }
+
+  #start(group: string, progress: AllDone): ReadonlyMap<string, Delivery> {
+    const started = this.#channels.map((channel) => {
+      const done = progress[group]?.[channel.name] ?? null;
+      const onAttempt = (): void => this.#onAttempt(group, channel.name, delivery.report());
+      const delivery: Delivery = new Delivery({ ...this.#options, group, channel, done, onAttempt });
+      return [channel.name, delivery] as const;
+    });
+    return new Map(started);
+  }
+
+  #onAttempt(group: string, channel: string, report: Report): void {
+    this.#options.send('all', group, { channel, ...report });
+    this.#options.file.save(() => this.#done());
+    if (report.problem !== null)
+      this.#limitedLog.warnOnceAMinute(
+        channel,
+        { group, channel, reason: report.problem },
+        'cannot send notifications',
+      );
+  }
+
+  #of(group: string): readonly Delivery[] {
+    return [...(this.#all.get(group)?.values() ?? [])];
+  }
+
+  #done(): AllDone {
+    return objectOf(this.#all, (ofGroup) => objectOf(ofGroup, (delivery) => delivery.report().done));
+  }
 }
 
 function objectOf<T, U>(map: ReadonlyMap<string, T>, valueOf: (item: T) => U): Readonly<Record<string, U>> {

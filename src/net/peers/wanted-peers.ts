@@ -7,6 +7,8 @@ export interface WantedPeers {
   /** `isFormer`: the group only needs to notify the peer of its removal. */
   want(group: string, peer: MonitorId, isFormer: boolean): void;
   release(group: string, peer: MonitorId): void;
+  /** For a group that has stopped. */
+  releaseAll(group: string): void;
 }
 
 export function createWantedPeers({ links }: { readonly links: Pick<PeerLinks, 'add' | 'remove'> }): WantedPeers {
@@ -27,6 +29,9 @@ export function createWantedPeers({ links }: { readonly links: Pick<PeerLinks, '
     },
     release: (group, peer) => {
       if (wantedBy.get(peer)?.delete(group) === true) follow(peer);
+    },
+    releaseAll: (group) => {
+      for (const [peer, wanting] of wantedBy) if (wanting.delete(group)) follow(peer);
     },
   };
 }

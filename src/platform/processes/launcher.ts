@@ -36,6 +36,11 @@ export function launcherFor(name: ProgramName): Launcher {
   return { name, command: [PERL, fileURLToPath(packageFile(`bin/${name}`))], socket: hasSocket ? socket : null };
 }
 
+/** The file to which root has confined the privileged programs; null if they run with the monitor's own privileges. */
+export function allowlistFile(): string | null {
+  return launcherFor('quorate-block').socket === null ? null : `${SOCKETS}/allowed`;
+}
+
 export function socketOf(name: ProgramName): string {
   return `${SOCKETS}/${name}`;
 }

@@ -115,7 +115,6 @@ function addRoutes(app: Express, options: AppOptions, requireHost: RequestHandle
     access.verifyBody(request, body);
     requireText(body);
   };
-  const readBody = express.json({ limit: '64kb', inflate: false, verify });
   const context: RouteContext = {
     supervisor,
     diagnosis,
@@ -135,7 +134,7 @@ function addRoutes(app: Express, options: AppOptions, requireHost: RequestHandle
     if (permission !== 'public') route.all(requireHost);
     if (path.startsWith('/api/')) route.all(allowQueryKeys(Object.keys(query)));
     if (permission === 'admin') use(authorize, markAuthorized);
-    if (body !== undefined) use(readBody);
+    if (body !== undefined) use(express.json({ limit: body.maxBytes ?? '64kb', inflate: false, verify }));
     use(async (request, response, next) => {
       const result = handle({ ...context, request, response, next });
       // A synchronous result is sent at once, so that the scheduler charges its serialization to this client.

@@ -5,6 +5,7 @@ import { isUtf8 } from 'node:buffer';
 import type { Request, RequestHandler } from 'express';
 import * as z from 'zod/mini';
 import {
+  MAX_CONFIGURATION_LENGTH,
   MAX_MEMBERS,
   monitorId,
   serverId,
@@ -14,6 +15,8 @@ import {
   type PreviewedChange,
   type ServerId,
 } from '../../../sentinel/index.js';
+import type { HostChange } from '../../api/config.js';
+import type { Supervisor } from '../../api/supervisor.js';
 import { joinAddress, parseAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { printable } from '../../platform/values/printable.js';
@@ -24,6 +27,8 @@ export interface BodySchema<Body> {
   readonly schema: z.ZodMiniType<Body>;
   /** Shown in the reference, and as the hint of a validation error. */
   readonly example: string;
+  /** Default: 64 KiB. */
+  readonly maxBytes?: number;
   /** More specific hints, by field. */
   readonly hints?: Readonly<Record<string, string>>;
 }
@@ -179,16 +184,16 @@ export function addChange({ host, arbiter, before }: BodyOf<typeof addBody>, sna
   return { kind: 'add', monitor, server, before: serverAt(snapshot, before) };
 }
 
-export const removeBody = {
+export const hostBody = {
   schema: z.strictObject({
-    /** The host to remove. */
+    /** The host. The monitor of a new one must have the same `resp_port` as this one. */
     host: addressField,
   }),
   example: '{"host": "10.0.0.7"}',
 };
 
 /** Also matches a former member, so that the request can be repeated. */
-export function removeChange({ host: text }: BodyOf<typeof removeBody>, snapshot: GroupSnapshot): Change {
+export function removeChange({ host: text }: BodyOf<typeof hostBody>, snapshot: GroupSnapshot): Change {
   const { host } = parseAddress(text);
   const former = snapshot.former.findLast((each) => isOn(host, each.monitor) || isOn(host, each.server));
   return {
@@ -198,6 +203,35 @@ export function removeChange({ host: text }: BodyOf<typeof removeBody>, snapshot
     server: serverAt(snapshot, text) ?? former?.server ?? null,
   };
 }
+
+export function hostChange(
+  kind: 'add' | 'remove',
+  body: BodyOf<typeof hostBody>,
+  { monitor, cluster }: Supervisor,
+): HostChange {
+  const { host } = parseAddress(body.host);
+  const known = cluster.hosts().find((each) => isOn(host, each.monitor))?.monitor;
+  return { kind, monitor: monitorId(known ?? joinAddress(host, splitAddress(monitor).port)) };
+}
+
+const FLAG_ERROR = 'must be true or false';
+
+export const configBody = {
+  schema: z.strictObject({
+    /** The revision from which `configuration` was derived. If another one is in force, the result is `E_CONFLICT`. */
+    base_revision: z.int(BYTES_ERROR).check(z.gte(0, BYTES_ERROR)),
+    /** The whole configuration, as `GET /api/v1/config` returns it. `hosts` may be omitted, and cannot be changed. */
+    configuration: z.looseObject({}, 'must be an object'),
+    /** For the history. One line of at most 256 characters. */
+    reason: z.prefault(lineField(0, 256), ''),
+    /** Accepts a change that would stop writes or lose a quorum. */
+    force: z.prefault(z.boolean(FLAG_ERROR), false),
+    /** Validates the change on all reachable hosts, but does not store it. */
+    dry_run: z.prefault(z.boolean(FLAG_ERROR), false),
+  }),
+  example: '{"base_revision": 4, "configuration": {"groups": []}}',
+  maxBytes: MAX_CONFIGURATION_LENGTH,
+};
 
 function usualPort({ order }: GroupSnapshot): number {
   const ports = [...new Set(order.map((server) => splitAddress(server).port))];

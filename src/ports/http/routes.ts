@@ -4,6 +4,7 @@
 import type { Change } from '../../../sentinel/index.js';
 import { doneDocumentSchema, nonceDocumentSchema, type DoneDocument } from '../../api/change.js';
 import { checkDocumentSchema } from '../../api/check.js';
+import { configChangeDocumentSchema, configDocumentSchema } from '../../api/config.js';
 import { diagnosisDocumentSchema } from '../../api/diagnosis.js';
 import { sampleEvent } from '../../api/event.js';
 import { factDocument, factDocumentSchema, type FactDocument } from '../../api/fact.js';
@@ -23,10 +24,13 @@ import { answerOf, type Answer } from '../../texts/refusals.js';
 import {
   addBody,
   addChange,
+  configBody,
   drainBody,
   emptyBody,
   failoverBody,
   failoverChange,
+  hostBody,
+  hostChange,
   LIMIT_QUERY,
   limitOf,
   orderBody,
@@ -34,7 +38,6 @@ import {
   pauseBody,
   PREVIEW_QUERY,
   previewedChange,
-  removeBody,
   removeChange,
   resolveServer,
   serverBody,
@@ -251,7 +254,7 @@ export const ROUTES: readonly Route[] = [
     path: '/members/remove',
     permission: 'admin',
     summary: 'Removes a host.',
-    body: removeBody,
+    body: hostBody,
     response: doneDocumentSchema,
     handle: (call, body) => submit(call, removeChange(body, call.snapshot)),
   }),
@@ -349,6 +352,62 @@ export const ROUTES: readonly Route[] = [
       await supervisor.host.mark(false, claim);
       return done('This host is no longer drained.');
     },
+  }),
+  route({
+    method: 'GET',
+    path: '/api/v1/config',
+    permission: 'read',
+    summary:
+      'The [cluster configuration](../guides/configuration.md), its history, and how far each host has applied it.',
+    response: configDocumentSchema,
+    handle: ({ supervisor }) => supervisor.cluster.describe(),
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/config/apply',
+    permission: 'admin',
+    summary: 'Replaces the cluster configuration.',
+    body: configBody,
+    response: configChangeDocumentSchema,
+    handle: ({ supervisor, access, request }, { base_revision, configuration, reason, force, dry_run }) =>
+      supervisor.cluster.apply({
+        baseRevision: base_revision,
+        configuration,
+        by: `${access.operatorOf(request).user ?? 'unknown'} on ${request.socket.remoteAddress ?? '?'}`,
+        reason,
+        isForced: force,
+        isDryRun: dry_run,
+      }),
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/hosts/add',
+    permission: 'admin',
+    summary: 'Adds a host to the cluster, but to none of its led groups.',
+    body: hostBody,
+    response: doneDocumentSchema,
+    handle: async ({ supervisor }, body) =>
+      resultOf(await supervisor.cluster.changeHosts(hostChange('add', body, supervisor))),
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/hosts/remove',
+    permission: 'admin',
+    summary: 'Removes a host that has left all led groups from the cluster.',
+    body: hostBody,
+    response: doneDocumentSchema,
+    handle: async ({ supervisor }, body) =>
+      resultOf(await supervisor.cluster.changeHosts(hostChange('remove', body, supervisor))),
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/hosts/reset',
+    permission: 'admin',
+    summary:
+      'Removes the lost majority of the hosts from the cluster. Returns `E_BUSY` at first; retry every few seconds.',
+    body: emptyBody,
+    response: doneDocumentSchema,
+    handle: async ({ supervisor }) => resultOf(await supervisor.cluster.changeHosts({ kind: 'reset' })),
   }),
   route({
     method: 'GET',

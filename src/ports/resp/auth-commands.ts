@@ -23,14 +23,14 @@ export const AUTH_COMMANDS: readonly Command[] = [
 function auth(call: Call): Reply {
   const [, first = '', second] = call.args;
   if (call.args.length > 3) return SYNTAX_ERROR;
-  if (second === undefined && call.context.password === null) return error(NO_PASSWORD);
+  if (second === undefined && call.context.password() === null) return error(NO_PASSWORD);
   return (second === undefined ? authenticate(call, DEFAULT_USER, first) : authenticate(call, first, second)) ?? OK;
 }
 
 /** Returns null on success. If no password is configured, any password is accepted but grants nothing. */
 function authenticate(call: Call, user: string, given: string): Reply | null {
   const { client, context } = call;
-  const { password } = context;
+  const password = context.password();
   if (password === null) return user === DEFAULT_USER ? null : error(WRONG_PASSWORD);
   if (!context.authFailures.hasRoom(client.sender)) {
     context.limits.reach('passwords', client.address);

@@ -13,7 +13,7 @@ import type { Statistics } from './statistics.js';
 export interface Context {
   readonly supervisor: Supervisor;
   /** Null disables authentication, and with it the admin commands. */
-  readonly password: string | null;
+  readonly password: () => string | null;
   /** Failed authentication attempts per sender. */
   readonly authFailures: Budgets;
   readonly limits: ClientLimits;

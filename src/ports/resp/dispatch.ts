@@ -40,7 +40,7 @@ function execute(command: Command, call: Call): Result | Promise<Result> {
 /** Null if the client may run the command. */
 function authorizationError(command: Command, { client, args, context }: Call): string | null {
   if (client.isAuthenticated || command.access === 'public') return null;
-  if (context.password !== null) return 'NOAUTH Authentication required.';
+  if (context.password() !== null) return 'NOAUTH Authentication required.';
   const name = command.name.replace('|', ' ').toUpperCase();
   const groups = context.supervisor.groupNames();
   const group = groupToName(groups.find((each) => each === args[2]) ?? 'NAME', groups);

@@ -24,8 +24,8 @@ import { wireAddress, runIdOf } from './identity.js';
 import { masterFields, peerFields, replicaFields, type Field, type GroupView, type MasterView } from './instances.js';
 import { compileGlob } from './glob.js';
 
-const SETTINGS_HINT = 'Change the configuration file and restart the monitor.';
-const GROUPS_HINT = 'Add or remove the group in the configuration file and restart the monitor.';
+const SETTINGS_HINT = 'Use ts config set.';
+const GROUPS_HINT = 'Use ts add group or ts remove group.';
 
 export const SENTINEL_COMMANDS: readonly Command[] = [
   container('sentinel', [

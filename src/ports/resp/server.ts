@@ -36,7 +36,7 @@ export interface RespServerOptions {
   /** 0 selects a free port. */
   readonly port: number;
   /** Null disables authentication, and with it the admin commands. */
-  readonly password: string | null;
+  readonly password: () => string | null;
   readonly allowsSimulatedFailures: boolean;
   /** Takes over a connection from another monitor (`QUORATE LINK ...`). Must attach its listeners synchronously. */
   readonly acceptPeer: AcceptPeer;

@@ -10,7 +10,7 @@ import {
   type Message,
   type ServerId,
 } from '../../../sentinel/index.js';
-import { startGroup } from '../../../src/monitor/group.js';
+import { LedGroup } from '../../../src/monitor/group.js';
 import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
 import { decodeBatch, encodeBatch, encodeMessage } from '../../../src/net/peers/message-codec.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
@@ -74,7 +74,7 @@ function startLocalMonitor(engine: Engine, server: ServerId, actionTimeoutMs: nu
   const waiting = new Map<number, (result: ActionResult) => void>();
   let heard = { seq: 0, agoMs: 0 };
   let seq = 0;
-  const group = startGroup({
+  const group = new LedGroup({
     config: smallGroup({ self, servers: [server], voters: [self, LEADER], actionTimeoutMs, actsFrom: 'own-host' }),
     unixOffsetMs: () => 0,
     record: null,

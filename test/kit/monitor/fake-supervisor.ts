@@ -2,6 +2,7 @@
 
 import { epoch, type Change, type GroupSnapshot, type EventData, type ServerId } from '../../../sentinel/index.js';
 import type { CrashPoint, Supervisor } from '../../../src/api/supervisor.js';
+import type { ConfigRequest, HostChange } from '../../../src/api/config.js';
 import { createEventIds } from '../../../src/api/event-id.js';
 import type { Answer } from '../../../src/texts/refusals.js';
 import { NOW_UNIX_MS, sampleSnapshot } from './sample-snapshot.js';
@@ -11,6 +12,8 @@ export interface FakeSupervisor extends Supervisor {
   snapshots: GroupSnapshot[];
   /** Every request that arrived. */
   readonly requests: { readonly group: string; readonly change: Change }[];
+  /** Every change of the cluster configuration or of its hosts that arrived. */
+  readonly clusterRequests: (ConfigRequest | HostChange)[];
   /** How requests end. */
   answer: Answer | Promise<Answer>;
   crashPoints: readonly CrashPoint[];
@@ -28,6 +31,7 @@ export function createFakeSupervisor(
   const fake: FakeSupervisor = {
     snapshots,
     requests: [],
+    clusterRequests: [],
     answer: { isDone: true, text: 'the order is set' },
     crashPoints: [],
     listeners,
@@ -59,6 +63,24 @@ export function createFakeSupervisor(
       drain: async () => fake.answer,
       undrain: async () => fake.answer,
       rebalance: async () => fake.answer,
+    },
+    cluster: {
+      hosts: () => [],
+      describe: () => {
+        const configuration = {
+          hosts: [],
+          groups: fake.snapshots.map(({ group, order }) => ({ name: group, servers: order })),
+        };
+        return { monitor: fake.monitor, revision: 1, has_quorum: true, configuration, hosts: [], history: [] };
+      },
+      apply: async (request) => {
+        fake.clusterRequests.push(request);
+        return { done: !request.isDryRun, revision: 2, changes: [], warnings: [], text: 'Revision 2 is in force.' };
+      },
+      changeHosts: async (change) => {
+        fake.clusterRequests.push(change);
+        return { isDone: true, text: 'The cluster has its hosts.' };
+      },
     },
     listenToFenceAttempts: () => () => undefined,
     listen: (listener) => {

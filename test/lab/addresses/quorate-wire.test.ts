@@ -13,7 +13,7 @@ import { waitFor } from '../../kit/wait-for.js';
 
 const TIMEOUT_MS = 5000;
 const MAC = Buffer.from('020000000005', 'hex');
-const REFUSED = 'quorated.service was started with another configuration: systemctl restart quorated';
+const REFUSED = 'root has not allowed it: list it in quorate.yaml, and run systemctl reload quorated';
 
 describe('quorate-wire with an allowlist', function () {
   let wire: Wire;

@@ -40,7 +40,7 @@ describe('the secret', () => {
     const change = async () => {
       for (const [place, step] of [both, alone].entries()) {
         runOn(site, 1, step);
-        await waitFor('all have read it', () => ALL.every((n) => countIn(n, 'credentials reloaded') === place + 1));
+        await waitFor('all have read it', () => ALL.every((n) => countIn(n, 'configuration reloaded') === place + 1));
         await pause(timers, 1000);
       }
       state.isOver = true;
@@ -62,7 +62,7 @@ describe('the secret', () => {
   it('does not change if the new file is invalid', async () => {
     writeFileSync(join(hostDir(site, 1), 'secret'), 'too short\n');
     site.monitor(1).kill('SIGHUP');
-    await waitFor('the complaint', () => countIn(1, 'cannot reload credentials: keeping the previous ones') === 1);
+    await waitFor('the complaint', () => countIn(1, 'cannot reload the configuration: keeping the previous one') === 1);
     await site.settle();
     expect(countIn(1, 'link lost')).to.equal(0);
   });

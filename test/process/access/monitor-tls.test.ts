@@ -41,11 +41,11 @@ describe('TLS for monitors', () => {
   };
   const reload = async (change: (tls: Record<string, string>) => object): Promise<void> => {
     const [, switchOn = ''] = blocksOf(site, PAGE);
-    const before = countIn(1, 'credentials reloaded');
+    const before = countIn(1, 'configuration reloaded');
     for (const n of ALL) {
       const file = site.writeConfig(n, settings(change(guidedTls(n))));
       runOn(site, n, switchOn.replace('./quorate.yaml', file));
-      await waitFor('the reload', () => countIn(n, 'credentials reloaded') === before + 1);
+      await waitFor('the reload', () => countIn(n, 'configuration reloaded') === before + 1);
     }
   };
   /** Uses a new connection for each request. */

@@ -93,7 +93,7 @@ describe('the passwords for notifications', () => {
 
     writeFileSync(file, 'new\n');
     site.monitor(1).kill('SIGHUP');
-    await waitFor('the reload', () => site.log(1).includes('credentials reloaded'));
+    await waitFor('the reload', () => site.log(1).includes('configuration reloaded'));
     await site.ts(1, 'check', 'notifications');
     expect(got).to.deep.equal({ amqp: 'new', mail: 'new', webhook: 'new' });
   });

@@ -25,11 +25,11 @@ describe('the self-diagnosis', () => {
   const self = monitorId('10.0.0.5:26379');
   const diagnose = (
     host: Partial<HostView> = {},
-    { timers = createManualTimers(), snapshot = sampleSnapshot() } = {},
+    { timers = createManualTimers(), supervisor = createFakeSupervisor() } = {},
   ) =>
     createDiagnosis({
-      config: CONFIG,
-      supervisor: createFakeSupervisor([snapshot]),
+      config: () => CONFIG,
+      supervisor,
       links: {
         stateOf: (peer) =>
           peer.startsWith('10.0.0.6') ? REFUSED : { isCaller: true, linkedForMs: 50_000, failure: null },
@@ -69,12 +69,14 @@ describe('the self-diagnosis', () => {
     });
   }
 
-  it('includes the problems of its host, and the members missing from its configuration', async () => {
-    const snapshot = sampleSnapshot({ order: [...sampleSnapshot().order, serverId('10.0.0.8:6379')] });
-    const diagnosis = diagnose({ adviseOn: async () => [{ problem: 'is slow', hint: 'add a line' }] }, { snapshot });
-    const { findings } = await diagnosis.check(snapshot);
+  it('includes the problems of its host, and how its file differs from the cluster configuration', async () => {
+    const ofFile = [{ kind: 'file-outdated', text: 'quorate.yaml lists other hosts' }] as const;
+    const hosts = () => [{ monitor: self, name: 'ts01', is_live: true, revision: 1, findings: ofFile }];
+    const supervisor = createFakeSupervisor(undefined, { cluster: { ...createFakeSupervisor().cluster, hosts } });
+    const diagnosis = diagnose({ adviseOn: async () => [{ problem: 'is slow', hint: 'add a line' }] }, { supervisor });
+    const { findings } = await diagnosis.check(sampleSnapshot());
     expect(findings?.map(({ text }) => text)).to.deep.equal([
-      'groups[0].servers: is missing 10.0.0.8:6379 from group telemetry',
+      'quorate.yaml lists other hosts',
       'groups[0].servers[0]: is slow',
     ]);
   });

@@ -230,11 +230,6 @@ describe('loadConfig', () => {
       '1:10  monitor.address: is missing; add a numeric IPv4 or IPv6 address',
     ],
     [
-      'no groups',
-      'monitor: {address: 10.0.0.5}\ngroups: []',
-      '2:9  groups: is empty (found a list); at least one entry',
-    ],
-    [
       'an invalid group name',
       MINIMAL.replace('telemetry', 'tele metry'),
       '4:11  groups[0].name: is not a name (found "tele metry"); at most 128 letters, digits and the characters . _ -, the first a letter or digit',

@@ -3,7 +3,7 @@ import { monitorId, smallGroup, type ActionResult } from '../../../sentinel/inde
 import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
 import type { Fencer } from '../../../src/host/fence/fencer.js';
 import { createRedisEngine } from '../../../src/engines/redis/engine.js';
-import { startGroup, type Group } from '../../../src/monitor/group.js';
+import { LedGroup, type Group } from '../../../src/monitor/group.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { masterReplies, startRedisStub } from '../../kit/servers/redis-stub.js';
 import { M, S, reportOf, groupStateOf } from '../../kit/worlds/lab.js';
@@ -40,7 +40,7 @@ describe('a group on this monitor', () => {
     unixOffsetMs = 0;
     pauseMs = 0;
     const timers = { ...systemTimers, nowMs: () => systemTimers.nowMs() + pauseMs };
-    group = startGroup({
+    group = new LedGroup({
       ...IDLE,
       config: smallGroup({ self, servers: [server.id], voters: [self] }),
       unixOffsetMs: () => unixOffsetMs,
@@ -90,7 +90,7 @@ describe('a monitor that has yet to be added to its group', () => {
     };
     const hosts = [5, 6, 7, 8];
     const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
-    const group = startGroup({
+    const group = new LedGroup({
       ...IDLE,
       config: { ...smallGroup({ self: M(8), servers: hosts.map(S), voters: hosts.map(M) }), lease },
       unixOffsetMs: () => 0,

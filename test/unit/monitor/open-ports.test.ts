@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { monitorId } from '../../../sentinel/index.js';
-import { readConfig } from '../../../src/config/read.js';
-import { buildGroupDependencies } from '../../../src/monitor/build-group.js';
+import { readHostFile } from '../../../src/config/read.js';
 import { createCredentials } from '../../../src/monitor/credentials.js';
 import { Daemon } from '../../../src/monitor/daemon.js';
+import { TrackedFile } from '../../../src/monitor/host-file.js';
 import { createMonitorPorts } from '../../../src/monitor/open-ports.js';
 import { openEventFile } from '../../../src/events/history/event-file.js';
 import { openProgressFile } from '../../../src/events/notifications/progress-file.js';
@@ -32,18 +32,20 @@ async function startMonitor(directory: string, address: string) {
 groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${CLUSTER_SECRET.slice(0, 9)} } }]
 `,
   );
-  const config = readConfig(file, { hostName: 'ts01' });
+  const read = () => readHostFile(file, { hostName: 'ts01' });
+  const { config } = read();
   const newRunId = () => randomBytes(20).toString('hex');
   const store = await openStore({ file: config.stateFile, lockFile: config.lockFile, newRunId });
   const credentials = createCredentials(config);
   const surroundings = { config, credentials, timers, log, nowUnixMs: Date.now };
   const daemon = new Daemon({
     ...surroundings,
+    file: new TrackedFile({ initial: read(), read, timers }),
     version: '0.1.0',
     store,
     eventFile: await openEventFile({ file: config.eventFile, log, timers }),
     progressFile: await openProgressFile({ file: join(dir, 'progress'), log, timers }),
-    channels: [],
+    channels: () => [],
     runId: store.runId,
     random: Math.random,
     crash: () => undefined,
@@ -56,16 +58,7 @@ groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${CLUSTER_
     allowsSimulatedFailures: false,
   });
   await ports.listen();
-  const ignore = () => undefined;
-  daemon.start(
-    await buildGroupDependencies({
-      ...surroundings,
-      relayOf: (group) => daemon.relays.of(group),
-      onFenceAttempt: ignore,
-      onVirtualAddress: ignore,
-      onVirtualAddressWarning: ignore,
-    }),
-  );
+  await daemon.start();
   ports.admitPeers();
   const close = async () => {
     await ports.close();

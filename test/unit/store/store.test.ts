@@ -131,11 +131,11 @@ describe('openStore', () => {
       ['a list', '[]', 'E_STATE_FOREIGN', /does not contain "format"/],
       [
         'a newer version',
-        changed((state) => (state['version'] = 8)),
+        changed((state) => (state['version'] = 9)),
         'E_STATE_FOREIGN',
-        /has format version 8, but this build supports only version 7/,
+        /has format version 9, but this build supports only version 8/,
       ],
-      ['an older version', changed((state) => (state['version'] = 6)), 'E_STATE_FOREIGN', /has format version 6, but/],
+      ['an older version', changed((state) => (state['version'] = 7)), 'E_STATE_FOREIGN', /has format version 7, but/],
     ];
     for (const [title, content, code, text] of cases) {
       it(`refuses ${title} and does not change it`, async () => {

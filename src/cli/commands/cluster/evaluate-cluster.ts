@@ -96,7 +96,7 @@ function differingSettings(ofGroup: readonly CompletedCheck[]): readonly CheckRe
   return [...names].flatMap((name): readonly CheckResult[] => {
     const values = byValue(ofGroup, ({ document }) => JSON.stringify(document.settings[name] ?? null));
     const text = `${name} differs: ${spread(values)}`;
-    const hint = 'use the same value in every quorate.yaml, and restart the monitors one at a time';
+    const hint = 'see ts status; if it is a key of the host, use the same value in every quorate.yaml';
     return values.size === 1 ? [] : [{ result: 'warn', hosts: hostsOf(ofGroup), text, hint }];
   });
 }

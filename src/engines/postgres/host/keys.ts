@@ -87,9 +87,6 @@ export type PostgresGroup = EngineSettings<typeof POSTGRES_KEYS>;
 
 export type PostgresSettings = z.output<typeof postgres>;
 
-/** The part that the agent takes from its monitor, because it belongs to the cluster configuration. */
-export type CommitSettings = Pick<PostgresSettings, 'acknowledgements' | 'when_alone'>;
-
 /** The agent fences a master that has no monitor when too few standbys have replied for this long. */
 export const STANDBY_SILENCE_MS = 5000;
 

@@ -17,8 +17,13 @@ import {
 } from './facts.js';
 import { probeStartup, noDataReport, type StartupProbe } from './startup-probe.js';
 import { openSession, type Login, type Session } from './session.js';
-import type { CommitSettings } from '../host/keys.js';
 import type { WalLocation } from './timeline.js';
+
+/** The settings that the agent takes from its monitor, because they belong to the cluster configuration. */
+export interface CommitSettings {
+  readonly acknowledgements: number;
+  readonly when_alone: 'wait' | 'continue';
+}
 
 export interface ProberOptions {
   readonly server: ServerId;

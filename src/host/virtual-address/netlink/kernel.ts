@@ -108,7 +108,7 @@ function explained({ reason }: { readonly reason: string }): { readonly isDone: 
 
 const MEANINGS: ReadonlyMap<string, string> = new Map([
   ['EPERM', 'this process is missing the capability CAP_NET_ADMIN: see docs/guides/virtual-address.md'],
-  ['EACCES', 'quorated.service was started with another configuration: systemctl restart quorated'],
+  ['EACCES', 'root has not allowed it: list it in quorate.yaml, and run systemctl reload quorated'],
   ['ENODEV', 'the interface no longer exists'],
   ['ENOTSUP', 'this kernel cannot reset connections (CONFIG_INET_DIAG_DESTROY)'],
 ]);

@@ -1,6 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parse } from 'yaml';
+import { sharedKeysOf } from '../../../../src/config/cluster/document.js';
+import { ENGINE_NAMES } from '../../../../src/engines/registry.js';
 import { configKeys, describeConfig, keyNamesUnder } from '../../../../src/config/file/describe.js';
 import { loadConfig } from '../../../../src/config/load.js';
 import { makeCertificates, type Certificates } from '../../../kit/certificates.js';
@@ -67,8 +69,13 @@ describe('the configuration reference', () => {
 
   it('docs/reference/configuration.md has the table of the schema', () => {
     const page = () => readFileSync(PAGE, 'utf8');
-    if (process.env['UPDATE_DOCS'] === '1') writeFileSync(PAGE, page().replace(TABLE, describeConfig));
-    expect(TABLE.exec(page())?.[0]).to.equal(describeConfig());
+    const shared = ENGINE_NAMES.flatMap(sharedKeysOf).map((key) => `groups[].${key}`);
+    const table = () =>
+      describeConfig((key) =>
+        shared.some((each) => key.startsWith(each) && /^(?:$|[.[])/.test(key.slice(each.length))),
+      );
+    if (process.env['UPDATE_DOCS'] === '1') writeFileSync(PAGE, page().replace(TABLE, table));
+    expect(TABLE.exec(page())?.[0]).to.equal(table());
   });
 
   it('lists the keys of a mapping', () => {

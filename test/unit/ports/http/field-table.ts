@@ -62,6 +62,8 @@ function describeType(schema: Schema, options: FieldTableOptions, isRoot = false
       return { text: alternatives(Object.values(def.entries).map((value) => `\`${value}\``)) };
     case 'literal':
       return { text: alternatives(def.values.map((value) => `\`${value}\``)) };
+    case 'unknown':
+      return { text: 'any' };
     case 'record':
       return { text: 'object' };
     case 'object':

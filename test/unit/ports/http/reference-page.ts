@@ -3,6 +3,7 @@
 
 import { doneDocumentSchema, nonceDocumentSchema } from '../../../../src/api/change.js';
 import { checkDocumentSchema } from '../../../../src/api/check.js';
+import { configChangeDocumentSchema, configDocumentSchema } from '../../../../src/api/config.js';
 import { diagnosisDocumentSchema } from '../../../../src/api/diagnosis.js';
 import { errorDocumentSchema } from '../../../../src/api/error.js';
 import { eventDocumentSchema } from '../../../../src/api/event.js';
@@ -41,6 +42,8 @@ const DOCUMENTS: Readonly<Record<string, Schema>> = {
   event: eventDocumentSchema,
   forecast: whyDocumentSchema,
   host: hostDocumentSchema,
+  configuration: configDocumentSchema,
+  'configuration change': configChangeDocumentSchema,
   lost: lostDocumentSchema,
   manifest: manifestSchema,
   addresses: virtualAddressesDocumentSchema,

@@ -82,7 +82,7 @@ const CASES: readonly Case[] = [
   ['SENTINEL SIMULATE-FAILURE nonsense', '-ERR Unknown failure simulation specified\r\n'],
   [
     'SENTINEL REMOVE telemetry',
-    '-ERR SENTINEL REMOVE is not supported by this monitor. Add or remove the group in the configuration file and restart the monitor.\r\n',
+    '-ERR SENTINEL REMOVE is not supported by this monitor. Use ts add group or ts remove group.\r\n',
   ],
 ];
 

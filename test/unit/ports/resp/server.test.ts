@@ -252,7 +252,7 @@ async function listenError(host: string, port: number): Promise<unknown> {
     supervisor: fakeSupervisor(),
     host,
     port,
-    password: null,
+    password: () => null,
     allowsSimulatedFailures: false,
     acceptPeer: (socket) => socket.destroy(),
     log: pino({ level: 'silent' }),

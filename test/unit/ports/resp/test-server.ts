@@ -18,8 +18,10 @@ export interface TestServer {
 
 export const PASSWORD = 'secret';
 
+export type TestOptions = Partial<Omit<RespServerOptions, 'password'> & { readonly password: string | null }>;
+
 /** Clients are authenticated automatically, unless the test sets `password`. */
-export async function startTestServer(changes: Partial<RespServerOptions> = {}): Promise<TestServer> {
+export async function startTestServer(changes: TestOptions = {}): Promise<TestServer> {
   const supervisor = fakeSupervisor();
   const reception = createReception();
   const clients: WireClient[] = [];
@@ -28,11 +30,11 @@ export async function startTestServer(changes: Partial<RespServerOptions> = {}):
     supervisor,
     host: '127.0.0.1',
     port: 0,
-    password: PASSWORD,
     allowsSimulatedFailures: true,
     acceptPeer: (socket) => socket.destroy(),
     log: pino({ level: 'silent' }),
     ...changes,
+    password: () => (changes.password === undefined ? PASSWORD : changes.password),
   });
   await server.listen();
   return {

@@ -1,0 +1,111 @@
+// The cluster configuration as a resource, and the result of changing it.
+
+import * as z from 'zod/mini';
+import type { MonitorId } from '../../sentinel/index.js';
+import { boolean, documentSchema, number, numberOrNull, string, stringOrNull, type Infer } from './schema.js';
+
+export const HOST_FINDING_KINDS = [
+  'group-unusable',
+  'not-allowed',
+  'file-invalid',
+  'file-differs',
+  'file-outdated',
+  'reload-pending',
+  'restart-pending',
+] as const;
+
+export const configDocumentSchema = documentSchema(() => ({
+  /** The responding monitor. */
+  monitor: string,
+  /** The revision in force there. It is 0 until the cluster has formed; the monitor's own file applies until then. */
+  revision: number,
+  /** Whether a majority of the hosts can vote. If not, the revision may be out of date, and cannot be changed. */
+  has_quorum: boolean,
+  /** The shared settings, in the syntax of `quorate.yaml`. */
+  configuration: z.object({
+    /** The monitors of all hosts. */
+    hosts: z.array(string),
+    /** The shared keys of each group. */
+    groups: z.array(z.looseObject({ name: string })),
+  }),
+  /** How far each host has applied it. */
+  hosts: z.array(configHostSchema),
+  /** The latest revisions, oldest first; at most 100. */
+  history: z.array(historyEntrySchema),
+}));
+export type ConfigDocument = Infer<typeof configDocumentSchema>;
+
+const configHostSchema = documentSchema(() => ({
+  /** Its monitor. */
+  monitor: string,
+  /** The name of that monitor; null if it has not connected yet. */
+  name: stringOrNull,
+  /** Whether it is connected now. */
+  is_live: boolean,
+  /** The revision that it last reported; null if none. */
+  revision: numberOrNull,
+  /** Where its file, or what it runs, differs from the cluster configuration. */
+  findings: z.array(hostFindingSchema),
+}));
+
+const hostFindingSchema = documentSchema(() => ({
+  /** The difference, and the command that resolves it on that host. */
+  text: string,
+  /**
+   * `group-unusable`, `not-allowed`, `file-invalid`, `file-differs`, `file-outdated`, `reload-pending` or
+   * `restart-pending`; see [the guide](../guides/configuration.md#the-file-on-each-host).
+   */
+  kind: z.enum(HOST_FINDING_KINDS),
+}));
+export type HostFinding = Infer<typeof hostFindingSchema>;
+
+const historyEntrySchema = documentSchema(() => ({
+  /** Its number. */
+  revision: number,
+  /** When it was requested. */
+  at: string,
+  /** Who requested it. */
+  by: string,
+  /** The reason that was given; may be empty. */
+  reason: string,
+  /** How it differs from the revision before. */
+  changes: z.array(differenceSchema),
+}));
+
+export const differenceSchema = documentSchema(() => ({
+  /** The section, the name of the entry, and the keys within it, as in `["groups", "telemetry", "lease"]`. */
+  path: z.array(string),
+  /** The previous value; absent if there was none. */
+  before: z.optional(z.unknown()),
+  /** The new value; absent if it was removed. */
+  after: z.optional(z.unknown()),
+}));
+
+export const configChangeDocumentSchema = documentSchema(() => ({
+  /** False for a dry run. */
+  done: boolean,
+  /** The revision that is in force afterwards. */
+  revision: number,
+  /** Empty if the configuration was as requested already. */
+  changes: z.array(differenceSchema),
+  /** The risks that `force` has accepted. */
+  warnings: z.array(string),
+  /** A human-readable result. */
+  text: string,
+}));
+export type ConfigChangeDocument = Infer<typeof configChangeDocumentSchema>;
+
+/** A request to replace the cluster configuration. */
+export interface ConfigRequest {
+  /** The revision from which `configuration` was derived. */
+  readonly baseRevision: number;
+  /** Not validated yet. */
+  readonly configuration: unknown;
+  readonly by: string;
+  readonly reason: string;
+  /** Accepts a change that would stop writes or lose a quorum. */
+  readonly isForced: boolean;
+  readonly isDryRun: boolean;
+}
+
+export type HostChange = { readonly kind: 'add' | 'remove'; readonly monitor: MonitorId } | { readonly kind: 'reset' };

@@ -1,0 +1,87 @@
+// Compares and edits documents of the cluster configuration. Entries are matched by name, so their order is no change.
+
+import { isDeepStrictEqual } from 'node:util';
+import { isMapping, valueAt, type Mapping } from '../file/path.js';
+import { isNamed, type ClusterDocument } from './document.js';
+
+/** A value that differs. `before` is absent if it was added, `after` if it was removed. */
+export interface Difference {
+  /** The section, the name of the entry, and the keys within it. */
+  readonly path: readonly string[];
+  readonly before?: unknown;
+  readonly after?: unknown;
+}
+
+/** An entry that was added or removed is one difference. Lists are compared as a whole. */
+export function differences(before: ClusterDocument, after: ClusterDocument): readonly Difference[] {
+  const [old, next] = [keyed(before), keyed(after)];
+  return keysOf(old, next).flatMap((section) =>
+    keysOf(valueAt(old, [section]), valueAt(next, [section])).flatMap((name) => {
+      const path = [section, name];
+      const [a, b] = [valueAt(old, path), valueAt(next, path)];
+      return a === undefined || b === undefined ? [differenceAt(path, a, b)] : valueDifferences(a, b, path);
+    }),
+  );
+}
+
+/** The leaves in which two values differ. An absent mapping counts as an empty one. */
+export function valueDifferences(before: unknown, after: unknown, path: readonly string[] = []): readonly Difference[] {
+  if (isDeepStrictEqual(before, after)) return [];
+  if (!isMapping(before ?? {}) || !isMapping(after ?? {}) || before === null || after === null)
+    return [differenceAt(path, before, after)];
+  return keysOf(before, after).flatMap((key) =>
+    valueDifferences(valueAt(before, [key]), valueAt(after, [key]), [...path, key]),
+  );
+}
+
+/** The document as it was before these changes. */
+export function undo(document: ClusterDocument, changes: readonly Difference[]): ClusterDocument {
+  return changes.reduce((each, { path, before }) => withValue(each, path, before), document);
+}
+
+/** Undefined removes the value, and every mapping that this leaves empty. A new entry is appended. */
+export function withValue(document: ClusterDocument, path: readonly string[], value: unknown): ClusterDocument {
+  const [section, name, ...keys] = path;
+  if (section !== 'groups' || name === undefined) return document;
+  const entries = document[section];
+  const old = entries.find((entry) => entry.name === name);
+  const entry = replaced(old, keys, value);
+  const kept = old === undefined ? [...entries, entry] : entries.map((each) => (each === old ? entry : each));
+  return { ...document, [section]: kept.filter(isNamed) };
+}
+
+/** For example `~ groups.telemetry.down_after: 5s -> 3s`. */
+export function differenceText({ path, before, after }: Difference): string {
+  const key = path.join('.');
+  if (before === undefined) return `+ ${key}: ${valueText(after)}`;
+  return after === undefined
+    ? `- ${key}: ${valueText(before)}`
+    : `~ ${key}: ${valueText(before)} -> ${valueText(after)}`;
+}
+
+function valueText(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(valueText).join(', ')}]`;
+  if (!isMapping(value)) return String(value);
+  return `{ ${Object.entries(value)
+    .map(([key, inner]) => `${key}: ${valueText(inner)}`)
+    .join(', ')} }`;
+}
+
+function replaced(old: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
+  if (key === undefined) return value;
+  const all = { ...(isMapping(old) ? old : {}), [key]: replaced(valueAt(old, [key]), rest, value) };
+  const left = Object.entries(all).filter(([, inner]) => inner !== undefined);
+  return left.length === 0 ? undefined : Object.fromEntries(left);
+}
+
+function keyed({ groups }: ClusterDocument): Mapping {
+  return { groups: Object.fromEntries(groups.map((entry) => [entry.name, entry])) };
+}
+
+function keysOf(...values: readonly unknown[]): readonly string[] {
+  return [...new Set(values.flatMap((value) => (isMapping(value) ? Object.keys(value) : [])))];
+}
+
+function differenceAt(path: readonly string[], before: unknown, after: unknown): Difference {
+  return { path, ...(before === undefined ? {} : { before }), ...(after === undefined ? {} : { after }) };
+}

@@ -1,0 +1,120 @@
+// Combines the cluster configuration with this host's file into the configuration that the monitor runs.
+
+import type { MonitorId } from '../../../sentinel/index.js';
+import { likelyEngine } from '../../engines/registry.js';
+import { splitAddress } from '../../platform/endpoint/host-port.js';
+import { crossIssues } from '../checks/cross-checks.js';
+import type { GroupConfig, MonitorConfig } from '../config.js';
+import { mappingAt, type Mapping } from '../file/path.js';
+import { describeIssue, fromSchema, type Issue } from '../file/problem.js';
+import { configSchema } from '../file/schema.js';
+import type { Source } from '../file/source.js';
+import type { HostFile } from '../load.js';
+import { resolveConfig } from '../resolve.js';
+import { groupsIn, joinGroup, sharedKeysOf, sharedPartOf, type ClusterDocument, type Named } from './document.js';
+
+/** What the cluster contributes. */
+export interface Shared {
+  readonly document: ClusterDocument;
+  /** All hosts of the cluster. */
+  readonly hosts: readonly MonitorId[];
+}
+
+export interface Effective {
+  /** Has only the groups that can run on this host. */
+  readonly config: MonitorConfig;
+  /** The combined keys of those groups, in the syntax of the file. */
+  readonly entries: ReadonlyMap<string, Named>;
+  /** Why each other group cannot run here. */
+  readonly unusable: ReadonlyMap<string, string>;
+}
+
+/**
+ * A rule that relates several values was checked when the revision was stored. It never stops a group later, when a
+ * change of members may have broken it.
+ */
+export function effectiveConfig(file: HostFile, shared: Shared): Effective {
+  const data = combined(file, shared);
+  const { invalid, related } = issuesIn(data);
+  const blocking = [...invalid, ...related.filter((issue) => isAboutHost(issue, data))];
+  const unusable = new Map<string, string>();
+  for (const issue of blocking.toReversed()) {
+    const group = data.groups[Number(issue.path[1])];
+    if (issue.path[0] === 'groups' && group !== undefined) unusable.set(group.name, issueText(issue, data));
+  }
+  const groups = data.groups.filter(({ name }) => !unusable.has(name)).map((group) => withOwnServer(group, file));
+  const tree = configSchema.parse({ ...data, groups });
+  const resolved = resolveConfig(tree, file.external);
+  const config = { ...resolved, groups: resolved.groups.map((group) => ({ ...group, ...credentialsOf(group, file) })) };
+  return { config, entries: new Map(groups.map((group) => [group.name, group])), unusable };
+}
+
+/** Everything that is wrong with the document on this host, as lines of the form `key: problem; hint`. */
+export function documentProblems(file: HostFile, shared: Shared): readonly string[] {
+  const data = combined(file, shared);
+  const { invalid, related } = issuesIn(data);
+  const ownHint = `; this key belongs in the entry of the group in ${file.path}, followed by: systemctl reload quorated`;
+  return [...invalid, ...related].map((issue) => issueText(issue, data) + (isOwnKey(issue, data) ? ownHint : ''));
+}
+
+/** The entry of this host's file that supplies the group's own keys, if it has one for the same engine. */
+export function ownEntry({ data }: HostFile, { name, engine }: Named): Named | undefined {
+  return groupsIn(data).find((each) => each.name === name && likelyEngine(each['engine']).name === engine);
+}
+
+type Combined = Mapping & { readonly groups: readonly Named[] };
+
+function combined(file: HostFile, { document, hosts }: Shared): Combined {
+  const monitor = { ...mappingAt(file.data, ['monitor']), peers: hosts };
+  const groups = document.groups.map((group) => joinGroup(group, ownEntry(file, group)));
+  return { ...file.data, monitor, groups };
+}
+
+/** `invalid`: values that cannot be parsed. `related`: violated rules that involve several keys. */
+function issuesIn(data: Combined): { invalid: readonly Issue[]; related: readonly Issue[] } {
+  const found = configSchema.safeParse(data).error?.issues ?? [];
+  return { invalid: found.flatMap((issue) => fromSchema(issue, sourceOf(data))), related: crossIssues(data) };
+}
+
+/** Whether the group lacks something that only this host's file can supply. */
+function isAboutHost(issue: Issue, data: Combined): boolean {
+  return isOwnKey(issue, data) || issue.path[2] === 'address_mode';
+}
+
+function isOwnKey({ path: [section, index, ...keys], isAboutKey }: Issue, { groups }: Combined): boolean {
+  if (section !== 'groups' || keys.length === 0 || isAboutKey === true) return false;
+  const key = `${keys.join('.')}.`;
+  return !sharedKeysOf(groups[Number(index)]?.['engine']).some((shared) => key.startsWith(`${shared}.`));
+}
+
+/** Groups are identified by name, because the document has no line numbers. */
+function issueText(issue: Issue, data: Combined): string {
+  const { text } = describeIssue(issue, sourceOf(data));
+  return text.replace(/groups\[(\d+)]/g, (_, index: string) => `groups.${data.groups[Number(index)]?.name ?? index}`);
+}
+
+function sourceOf(data: unknown): Source {
+  const nowhere = () => ({ line: 0, column: 0 });
+  return { data, problems: [], locate: nowhere, locateKey: nowhere };
+}
+
+/** A host that is about to join must already supervise its server, if no other monitor can. */
+function withOwnServer(group: Named, file: HostFile): Named {
+  const kind = likelyEngine(group['engine']);
+  if (kind.elects !== 'monitors' || kind.actsFrom !== 'own-host') return group;
+  const isHere = (server: string): boolean => splitAddress(server).host === file.config.address;
+  const servers = serversIn(group);
+  const own = serversIn(sharedPartOf({ groups: [ownEntry(file, group)] }).groups[0]).filter(isHere);
+  return servers.some(isHere) ? group : { ...group, servers: [...servers, ...own] };
+}
+
+export function serversIn(group: Named | undefined): readonly string[] {
+  const servers = group?.['servers'];
+  return Array.isArray(servers) ? servers.map(String) : [];
+}
+
+/** These were read from other files, and are found by the position of the group in the host's file. */
+function credentialsOf({ name, engine }: GroupConfig, { config }: HostFile): Pick<GroupConfig, 'auth' | 'tls'> {
+  const { auth = null, tls = null } = config.groups.find((each) => each.name === name && each.engine === engine) ?? {};
+  return { auth, tls };
+}

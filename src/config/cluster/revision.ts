@@ -1,0 +1,118 @@
+// One revision of the cluster configuration, with the history that led to it, and its encoding for the voting core.
+
+import * as z from 'zod/mini';
+import { MAX_CONFIGURATION_LENGTH, type Configuration } from '../../../sentinel/index.js';
+import { AppError } from '../../platform/errors.js';
+import { parseJson } from '../../platform/json.js';
+import { differences, undo, type Difference } from './changes.js';
+import { sharedPartOf, type ClusterDocument } from './document.js';
+
+export interface Revision {
+  /** 0 until the cluster has stored its first revision; this host's file applies until then. */
+  readonly number: number;
+  readonly document: ClusterDocument;
+  /** The revision that added each group, except for those that the first one has from a file. */
+  readonly added: ReadonlyMap<string, number>;
+  /** Oldest first. Old entries are dropped. */
+  readonly history: readonly HistoryEntry[];
+}
+
+export interface HistoryEntry {
+  readonly revision: number;
+  /** ISO 8601, by the clock of the monitor that received the request. */
+  readonly at: string;
+  readonly by: string;
+  /** Empty if none was given. */
+  readonly reason: string;
+  readonly changes: readonly Difference[];
+}
+
+const MAX_HISTORY = 100;
+
+export function revisionOfFile(data: unknown): Revision {
+  return { number: 0, document: sharedPartOf(data), added: new Map(), history: [] };
+}
+
+export function nextRevision(
+  base: Revision,
+  document: ClusterDocument,
+  author: Pick<HistoryEntry, 'at' | 'by' | 'reason'>,
+): Revision {
+  const number = base.number + 1;
+  const known = new Set(base.document.groups.map(({ name }) => name));
+  const added = document.groups.flatMap(({ name }) => {
+    const revision = known.has(name) ? base.added.get(name) : number;
+    return revision === undefined ? [] : [[name, revision] as const];
+  });
+  const entry = { revision: number, ...author, changes: differences(base.document, document) };
+  return { number, document, added: new Map(added), history: [...base.history, entry].slice(-MAX_HISTORY) };
+}
+
+/**
+ * Identifies a group in the state file and between monitors. A group that is removed and added again gets a new key, so
+ * a host that missed both changes cannot bring back the old group state.
+ */
+export function groupKey({ added }: Pick<Revision, 'added'>, name: string): string {
+  return added.has(name) ? `${name}@${added.get(name)}` : name;
+}
+
+export function groupNameOf(key: string): string {
+  return key.replace(/@\d+$/, '');
+}
+
+/** The document of each revision that the history reaches, newest first. */
+export function earlierDocuments({
+  number,
+  document,
+  history,
+}: Pick<Revision, 'number' | 'document' | 'history'>): ReadonlyMap<number, ClusterDocument> {
+  const documents = new Map([[number, document]]);
+  let earlier = document;
+  for (const { revision, changes } of history.toReversed()) {
+    earlier = undo(earlier, changes);
+    if (revision > 1) documents.set(revision - 1, earlier);
+  }
+  return documents;
+}
+
+/**
+ * Drops as much old history as the size limit requires.
+ * @throws AppError E_CONFIG if the document alone is too large
+ */
+export function encodeRevision({ number, document, added, history }: Revision): Configuration {
+  for (let dropped = 0; dropped <= history.length; dropped++) {
+    const text = JSON.stringify({ document, added: [...added], history: history.slice(dropped) });
+    // Messages and the state file quote the text once more.
+    if (Buffer.byteLength(JSON.stringify(text)) <= MAX_CONFIGURATION_LENGTH) return { revision: number, text };
+  }
+  throw new AppError('E_CONFIG', `the cluster configuration is larger than ${MAX_CONFIGURATION_LENGTH} bytes`, {
+    hint: 'Omit the settings that have their default value, or move some groups to another cluster.',
+  });
+}
+
+export const differenceSchema = z.object({
+  path: z.array(z.string()),
+  before: z.optional(z.unknown()),
+  after: z.optional(z.unknown()),
+});
+
+const encodedSchema = z.object({
+  document: z.unknown(),
+  added: z.array(z.tuple([z.string(), z.int()])),
+  history: z.array(
+    z.object({
+      revision: z.int(),
+      at: z.string(),
+      by: z.string(),
+      reason: z.string(),
+      changes: z.array(differenceSchema),
+    }),
+  ),
+});
+
+/** Null if the text is malformed. Keys that are not shared are dropped. */
+export function decodeRevision({ revision, text }: Configuration): Revision | null {
+  const { data } = encodedSchema.safeParse(parseJson(text));
+  if (data === undefined) return null;
+  return { number: revision, document: sharedPartOf(data.document), added: new Map(data.added), history: data.history };
+}

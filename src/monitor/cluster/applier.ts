@@ -1,0 +1,148 @@
+// Keeps this monitor in line with the cluster configuration and with its own file, and reports what remains to be done.
+
+import { CLUSTER, type DurableRecord } from '../../../sentinel/index.js';
+import { unallowedIn } from '../../config/allowlist.js';
+import type { ClusterDocument } from '../../config/cluster/document.js';
+import { documentProblems, effectiveConfig, type Effective } from '../../config/cluster/effective.js';
+import { withMembers, type Members } from '../../config/cluster/proposal.js';
+import { groupKey, type Revision } from '../../config/cluster/revision.js';
+import type { MonitorConfig } from '../../config/config.js';
+import { errorMessage } from '../../platform/errors.js';
+import type { Log } from '../../platform/log.js';
+import { createMutex } from '../../platform/mutex.js';
+import type { GroupBuilder } from '../build-group.js';
+import type { Groups } from '../groups.js';
+import type { TrackedFile } from '../host-file.js';
+import type { Cluster } from './cluster.js';
+import { hostFindings, unallowedText } from './host-findings.js';
+import type { HostReports } from './host-reports.js';
+
+export interface ApplierOptions {
+  readonly file: TrackedFile;
+  readonly cluster: Pick<Cluster, 'revision' | 'hosts'>;
+  readonly groups: Groups;
+  readonly reports: Pick<HostReports, 'publish'>;
+  /** The latest record of each group, by key. Those of removed groups are deleted. */
+  readonly records: Map<string, DurableRecord>;
+  /** Called before these groups are started. */
+  readonly onGroups: (names: readonly string[]) => void;
+  readonly log: Pick<Log, 'info' | 'warn'>;
+}
+
+export class Applier {
+  readonly #options: ApplierOptions;
+  readonly #inOrder = createMutex();
+  #builder: GroupBuilder | null = null;
+  #revision: Revision;
+  #effective: Effective;
+  #hasApplied = false;
+  #isScheduled = false;
+  #isClosed = false;
+
+  constructor(options: ApplierOptions) {
+    this.#options = options;
+    this.#revision = options.cluster.revision();
+    this.#effective = this.effectiveWith(this.#revision.document);
+  }
+
+  /** The configuration in force. Until the groups have started, it lists those that are about to. */
+  config(): MonitorConfig {
+    const { config } = this.#effective;
+    return this.#hasApplied ? { ...config, groups: this.#options.groups.configs() } : config;
+  }
+
+  members(): Members {
+    const { cluster, records } = this.#options;
+    const revision = cluster.revision();
+    const orders = revision.document.groups.flatMap(({ name }) => {
+      const order = records.get(groupKey(revision, name))?.groupState?.order;
+      return order === undefined ? [] : [[name, order] as const];
+    });
+    return { hosts: cluster.hosts(), servers: new Map(orders) };
+  }
+
+  effectiveWith(document: ClusterDocument): Effective {
+    const members = this.members();
+    return effectiveConfig(this.#options.file.running(), {
+      document: withMembers(document, members),
+      hosts: members.hosts,
+    });
+  }
+
+  /** A problem that exists already does not prevent other changes. */
+  problemsWith(document: ClusterDocument): {
+    readonly invalid: readonly string[];
+    readonly unallowed: readonly string[];
+  } {
+    const [file, members] = [this.#options.file.running(), this.members()];
+    const problemsOf = (each: ClusterDocument) =>
+      documentProblems(file, { document: withMembers(each, members), hosts: members.hosts });
+    const invalid = without(problemsOf(document), problemsOf(this.#revision.document));
+    const lines = without(unallowedIn(this.effectiveWith(document).config), unallowedIn(this.config()));
+    return { invalid, unallowed: lines.length === 0 ? [] : [unallowedText(lines, file.path)] };
+  }
+
+  /** Starts the groups. Rejects if one that this host's file lists cannot start. */
+  async start(builder: GroupBuilder): Promise<void> {
+    this.#builder = builder;
+    await this.#inOrder(() => this.#apply(builder));
+    const { file, groups } = this.#options;
+    for (const { name } of file.started.config.groups) if (groups.failures.has(name)) throw groups.failures.get(name);
+  }
+
+  /** Applies the latest revision and the loaded file, after any earlier run has ended. */
+  schedule(): void {
+    const builder = this.#builder;
+    if (builder === null || this.#isScheduled) return;
+    this.#isScheduled = true;
+    void this.#inOrder(async () => {
+      // The caller may be in the middle of a step of the core.
+      await Promise.resolve();
+      this.#isScheduled = false;
+      if (!this.#isClosed) await this.#apply(builder);
+    });
+  }
+
+  /** Tells all hosts which revision runs here, and how the file differs from it. */
+  report(): void {
+    const { file, groups, reports, log } = this.#options;
+    if (!this.#hasApplied) return;
+    const failures = [...groups.failures].map(([name, error]) => [name, errorMessage(error)] as const);
+    const findings = hostFindings({
+      file,
+      revision: this.#revision,
+      members: this.members(),
+      awaitingRestart: groups.awaitingRestart(),
+      unusable: new Map([...this.#effective.unusable, ...failures]),
+      unallowed: unallowedIn(this.config()),
+    });
+    if (!reports.publish({ revision: this.#revision.number, findings })) return;
+    for (const { kind, text } of findings) log.warn({ kind, warning: text }, 'configuration');
+  }
+
+  /** Resolves when no group is being started or stopped, and none will be. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#inOrder(() => Promise.resolve());
+  }
+
+  async #apply(builder: GroupBuilder): Promise<void> {
+    const { cluster, groups, records, onGroups, log } = this.#options;
+    const revision = cluster.revision();
+    const effective = this.effectiveWith(revision.document);
+    const names = revision.document.groups.map(({ name }) => name);
+    onGroups(names);
+    await groups.apply(effective, revision, builder);
+    const keys = new Set([CLUSTER, ...names.map((name) => groupKey(revision, name))]);
+    // Only the cluster removes a group. A file may just have omitted it.
+    if (revision.number > 0) for (const key of records.keys()) if (!keys.has(key)) records.delete(key);
+    if (revision.number !== this.#revision.number)
+      log.info({ revision: revision.number }, 'cluster configuration applied');
+    [this.#revision, this.#effective, this.#hasApplied] = [revision, effective, true];
+    this.report();
+  }
+}
+
+function without(lines: readonly string[], others: readonly string[]): readonly string[] {
+  return lines.filter((line) => !others.includes(line));
+}

@@ -1,0 +1,294 @@
+// Executes an operator's changes of the cluster configuration and of the hosts. A change is validated on every
+// reachable host before it is stored, and is stored as a whole or not at all.
+
+import {
+  hostOf,
+  monitorId,
+  type Change,
+  type GroupSnapshot,
+  type MonitorId,
+  type Outcome,
+  type ProbeResult,
+  type ServerId,
+} from '../../../sentinel/index.js';
+import type { ConfigChangeDocument, ConfigDocument, ConfigRequest, HostChange, HostFinding } from '../../api/config.js';
+import type { ClusterControl } from '../../api/supervisor.js';
+import { differences, differenceText, type Difference } from '../../config/cluster/changes.js';
+import type { ClusterDocument } from '../../config/cluster/document.js';
+import type { Effective } from '../../config/cluster/effective.js';
+import { readProposal, refuse, withMembers, type Members } from '../../config/cluster/proposal.js';
+import { nextRevision, type Revision } from '../../config/cluster/revision.js';
+import type { GroupConfig, MonitorConfig } from '../../config/config.js';
+import { AppError } from '../../platform/errors.js';
+import { countText } from '../../platform/values/measure-text.js';
+import { isoTime } from '../../platform/values/times.js';
+import { answerOf, evenText, type Answer } from '../../texts/refusals.js';
+import type { Cluster } from './cluster.js';
+import type { HostReports } from './host-reports.js';
+import { additionRisks, changeRisks } from './risks.js';
+
+/** What this monitor knows and runs. */
+export interface Local {
+  members(): Members;
+  /** The configuration in force. */
+  config(): MonitorConfig;
+  effectiveWith(document: ClusterDocument): Effective;
+  /** The problems that the document has on this host and the one in force does not. */
+  problemsWith(document: ClusterDocument): {
+    readonly invalid: readonly string[];
+    readonly unallowed: readonly string[];
+  };
+  snapshot(group: string): GroupSnapshot | undefined;
+  request(group: string, change: Change): Promise<Answer>;
+  /** Probes the servers of a group that is not running. Empty if only their local monitors could. */
+  probe(config: MonitorConfig, group: GroupConfig): Promise<ReadonlyMap<ServerId, ProbeResult>>;
+  nameOf(monitor: MonitorId): string | null;
+}
+
+export interface ClusterControllerOptions {
+  readonly cluster: Cluster;
+  readonly reports: HostReports;
+  readonly local: Local;
+  readonly nowUnixMs: () => number;
+}
+
+/** How long the response waits for the hosts to apply a revision. */
+const APPLY_TIMEOUT_MS = 5000;
+
+/** The longest pause. It has to last until every host has learned of the removal. */
+const REMOVAL_PAUSE_MS = 7 * 86_400_000;
+
+export class ClusterController implements ClusterControl {
+  readonly #options: ClusterControllerOptions;
+
+  constructor(options: ClusterControllerOptions) {
+    this.#options = options;
+  }
+
+  hosts(): ConfigDocument['hosts'] {
+    const { cluster, reports, local } = this.#options;
+    return cluster.snapshot().monitors.map(({ monitor, isLive }) => ({
+      monitor,
+      name: local.nameOf(monitor),
+      is_live: isLive,
+      revision: reports.of(monitor)?.revision ?? null,
+      findings: isLive ? (reports.of(monitor)?.findings ?? []) : [],
+    }));
+  }
+
+  describe(): ConfigDocument {
+    const { cluster, local } = this.#options;
+    const { number, document, history } = this.#current();
+    const { self, hasQuorum } = cluster.snapshot();
+    const configuration = { hosts: local.members().hosts.toSorted(), ...document };
+    return { monitor: self, revision: number, has_quorum: hasQuorum, configuration, hosts: this.hosts(), history };
+  }
+
+  async apply(request: ConfigRequest): Promise<ConfigChangeDocument> {
+    const { local, nowUnixMs } = this.#options;
+    this.#requireQuorum();
+    const current = this.#current();
+    if (request.baseRevision !== current.number) throw conflict(request.baseRevision, current);
+    const document = readProposal(request.configuration, current.document, local.members());
+    const changes = differences(current.document, document);
+    const unchanged = { done: !request.isDryRun, revision: current.number, changes, warnings: [] };
+    if (changes.length === 0)
+      return { ...unchanged, text: `Nothing to change: revision ${current.number} stays in force.` };
+    const warnings = await this.#risksOf(document, changes);
+    if (warnings.length > 0 && !request.isForced) {
+      throw new AppError('E_UNSAFE', warnings.join('\n'), {
+        hint: 'Nothing was changed. To accept this, repeat the command with --force.',
+      });
+    }
+    const next = nextRevision(current, document, { at: isoTime(nowUnixMs()), by: request.by, reason: request.reason });
+    if (request.isDryRun) return { ...unchanged, warnings, text: `This would become revision ${next.number}.` };
+    const led = removedBy(changes).filter((name) => local.members().servers.has(name));
+    await this.#store(next, led, request.isForced);
+    const text = [await this.#awaitHosts(next.number), ...led.map(leftoverText), ...this.#remainingWork()].join('\n');
+    return { done: true, revision: next.number, changes, warnings, text };
+  }
+
+  async changeHosts(change: HostChange): Promise<Answer> {
+    const { cluster, local } = this.#options;
+    if (change.kind === 'reset') return this.#answer(await cluster.request(change));
+    const { kind, monitor } = change;
+    if (kind === 'add') return this.#answer(await cluster.request({ kind, monitor, server: null, before: null }));
+    if (!cluster.hosts().includes(monitor))
+      return { isDone: true, text: `${hostOf(monitor)} is not a host of the cluster.` };
+    const voting = local
+      .config()
+      .groups.filter(
+        ({ name, isWatched }) => !isWatched && local.snapshot(name)?.monitors.some((each) => each.monitor === monitor),
+      );
+    if (voting.length === 0) return this.#answer(await cluster.request({ kind, monitor, server: null }));
+    const names = voting.map(({ name }) => name).join(', ');
+    return {
+      isDone: false,
+      code: 'E_NOT_ELIGIBLE',
+      text: `${hostOf(monitor)} still votes in ${names}; run: ts remove host ${hostOf(monitor)}`,
+    };
+  }
+
+  /** A voter of a group must be a host of the cluster, or it would not receive the group's settings. */
+  async addToGroup(group: string, change: Extract<Change, { kind: 'add' }>): Promise<Answer> {
+    const { cluster, local } = this.#options;
+    const { monitor } = change;
+    const isLed = local.config().groups.some(({ name, isWatched }) => name === group && !isWatched);
+    if (monitor === null || !isLed || cluster.hosts().includes(monitor)) return local.request(group, change);
+    const joined = await this.changeHosts({ kind: 'add', monitor });
+    if (!joined.isDone) return joined;
+    const answer = await local.request(group, change);
+    if (!answer.isDone && answer.code !== 'E_TIMEOUT') await this.changeHosts({ kind: 'remove', monitor });
+    return answer;
+  }
+
+  #current(): Revision {
+    const { cluster, local } = this.#options;
+    const revision = cluster.revision();
+    return { ...revision, document: withMembers(revision.document, local.members()) };
+  }
+
+  #requireQuorum(): void {
+    const { self, monitors, hasQuorum, version } = this.#options.cluster.snapshot();
+    const voters = monitors.map(({ monitor }) => monitor);
+    if (!this.#options.cluster.hosts().includes(self))
+      throw errorOf({ kind: 'notMember', monitor: self, group: 'the cluster', voters });
+    if (hasQuorum && version > 0) return;
+    const absent = monitors
+      .filter(({ isLive, muted }) => !isLive || muted !== null)
+      .map(({ monitor }) => this.#nameOf(monitor));
+    const missing = absent.length === 0 ? '' : `; ${absent.join(', ')} cannot vote`;
+    throw new AppError(
+      'E_NO_QUORUM',
+      `${version > 0 ? 'a change needs a majority of the hosts' : 'the cluster has not formed yet'}${missing}`,
+      {
+        hint: 'Nothing was changed. Start the missing monitors or repair the network, and try again.',
+      },
+    );
+  }
+
+  /** Throws E_CONFIG if the document is invalid. A host that is away is not asked. */
+  async #risksOf(document: ClusterDocument, changes: readonly Difference[]): Promise<readonly string[]> {
+    const { cluster, reports, local } = this.#options;
+    const { invalid, unallowed } = local.problemsWith(document);
+    refuse(invalid);
+    const [before, after] = [local.config(), local.effectiveWith(document).config];
+    const ofHosts = cluster.snapshot().monitors.map(async ({ monitor, isSelf, isLive }) => {
+      const problems = isSelf ? unallowed : isLive ? await reports.check(monitor, document) : null;
+      return (problems ?? []).map((problem) => `${this.#nameOf(monitor)}: ${problem}`);
+    });
+    const ofGroups = [...new Set(changes.map(({ path }) => path[1] ?? ''))].map(async (name) => {
+      const [old, next] = [before, after].map(({ groups }) => groups.find((group) => group.name === name));
+      const snapshot = local.snapshot(name);
+      if (old !== undefined && snapshot !== undefined) return changeRisks(snapshot, old, next);
+      if (next === undefined) return [`${name}: it does not run on this host, so the effect of the change is unknown`];
+      return additionRisks(next, await local.probe(after, next));
+    });
+    return (await Promise.all([...ofHosts, ...ofGroups])).flat();
+  }
+
+  /**
+   * A removed group leaves its master unfenced. Hosts learn of the removal at different times, so failovers are paused
+   * first: otherwise those that still run the group could elect a second master.
+   */
+  async #store(next: Revision, removed: readonly string[], isForced: boolean): Promise<void> {
+    const { cluster, local, nowUnixMs } = this.#options;
+    const pause = {
+      forMs: REMOVAL_PAUSE_MS,
+      untilUnixMs: nowUnixMs() + REMOVAL_PAUSE_MS,
+      reason: 'the group is being removed',
+    };
+    const paused: string[] = [];
+    const resume = () => Promise.all(paused.map((name) => local.request(name, { kind: 'pause', pause: null })));
+    for (const name of removed.filter((each) => local.snapshot(each) !== undefined)) {
+      const wasPaused = local.snapshot(name)?.notes.some(({ kind }) => kind === 'paused') === true;
+      const answer = await local.request(name, { kind: 'pause', pause });
+      if (answer.isDone && !wasPaused) paused.push(name);
+      if (answer.isDone || isForced) continue;
+      await resume();
+      throw new AppError(answer.code, `the failovers of ${name} cannot be paused for its removal: ${answer.text}`, {
+        hint: 'Nothing was changed. With --force the group is removed anyway, and may be left without a master.',
+      });
+    }
+    const outcome = await cluster.store(next);
+    if (outcome.kind === 'configured') return;
+    if (UNDECIDED.includes(outcome.kind)) {
+      throw new AppError('E_TIMEOUT', 'the majority was lost while the change was being stored', {
+        hint: 'It takes effect on all hosts or on none. When the majority is back, see: ts config history',
+      });
+    }
+    await resume();
+    throw outcome.kind === 'revisionConflict' ? conflict(next.number - 1, this.#current()) : errorOf(outcome);
+  }
+
+  async #awaitHosts(revision: number): Promise<string> {
+    const live = this.#options.cluster.snapshot().monitors.flatMap(({ monitor, isLive }) => (isLive ? monitor : []));
+    await this.#options.reports.awaitRevision(live, revision, APPLY_TIMEOUT_MS);
+    const hosts = this.hosts();
+    const behind = hosts.filter((host) => (host.revision ?? 0) < revision).map(({ monitor }) => this.#nameOf(monitor));
+    if (behind.length === 0)
+      return `Revision ${revision} is in force on ${hosts.length === 1 ? 'the host' : `all ${hosts.length} hosts`}.`;
+    return `Revision ${revision} is in force on ${hosts.length - behind.length} of ${hosts.length} hosts; ${behind.join(', ')} will catch up automatically.`;
+  }
+
+  /** What keeps a host from running with the settings in force. */
+  #remainingWork(): readonly string[] {
+    return this.hosts().flatMap(({ monitor, findings }) =>
+      findings.filter(({ kind }) => BLOCKING.includes(kind)).map(({ text }) => `On ${this.#nameOf(monitor)}, ${text}`),
+    );
+  }
+
+  #answer(outcome: Outcome): Answer {
+    if (outcome.kind === 'noMaster')
+      return { isDone: false, code: 'E_NO_QUORUM', text: 'the cluster has not formed yet; start all its monitors' };
+    if (outcome.kind === 'notMember') return answerOf({ ...outcome, group: 'the cluster' });
+    if (outcome.kind !== 'membersSet' && outcome.kind !== 'memberSettled') return answerOf(outcome);
+    const hosts = this.#options.cluster.hosts();
+    const text = `The cluster has ${countText(hosts.length, 'host')}: ${hosts.map(hostOf).join(', ')}.`;
+    return { isDone: true, text: [text, evenText(hosts.length, 'cluster') ?? []].flat().join(' ') };
+  }
+
+  #nameOf(monitor: string): string {
+    const id = monitorId(monitor);
+    const name = this.#options.local.nameOf(id);
+    return name === null ? hostOf(id) : `${name} (${hostOf(id)})`;
+  }
+}
+
+/** A proposal may have been written, which a later leader would complete. */
+const UNDECIDED: readonly Outcome['kind'][] = [
+  'majorityLost',
+  'late',
+  'paused',
+  'unanswered',
+  'coordinatorTimeout',
+  'coordinatorLost',
+];
+
+const BLOCKING: readonly HostFinding['kind'][] = ['group-unusable', 'not-allowed', 'restart-pending'];
+
+function leftoverText(group: string): string {
+  return `The servers of ${group} keep their roles, but no longer fail over. Before you restart one, see docs/guides/configuration.md#remove-a-group`;
+}
+
+function removedBy(changes: readonly Difference[]): readonly string[] {
+  return changes.flatMap(({ path: [, name, ...keys], after }) =>
+    keys.length === 0 && after === undefined ? (name ?? []) : [],
+  );
+}
+
+function conflict(base: number, { number, history }: Revision): AppError {
+  const since = history.filter(({ revision }) => revision > base);
+  const lines = since.flatMap(({ revision, by, changes }) => [
+    `revision ${revision}, by ${by}:`,
+    ...changes.map((each) => `  ${differenceText(each)}`),
+  ]);
+  return new AppError('E_CONFLICT', `the change is based on revision ${base}, but revision ${number} is in force`, {
+    hint: [...lines, 'Nothing was changed.'].join('\n'),
+  });
+}
+
+function errorOf(outcome: Outcome): AppError {
+  const answer = answerOf(outcome);
+  return new AppError(answer.isDone ? 'E_INTERNAL' : answer.code, answer.text, { hint: 'Nothing was changed.' });
+}

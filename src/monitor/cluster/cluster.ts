@@ -1,0 +1,172 @@
+// The cluster's own instance of the voting core. Its voters are the hosts, and its group state holds the cluster
+// configuration. No group ever waits for it.
+
+import { isDeepStrictEqual } from 'node:util';
+import {
+  clusterConfig,
+  votersOf,
+  type Change,
+  type GroupSnapshot,
+  type GroupState,
+  type Input,
+  type MonitorId,
+  type Outcome,
+} from '../../../sentinel/index.js';
+import {
+  decodeRevision,
+  encodeRevision,
+  nextRevision,
+  revisionOfFile,
+  type Revision,
+} from '../../config/cluster/revision.js';
+import type { HostFile } from '../../config/load.js';
+import type { Log } from '../../platform/log.js';
+import { pause, type Cancel } from '../../platform/timers.js';
+import { isoTime } from '../../platform/values/times.js';
+import { CoreLoop, type CoreLoopOptions } from '../core-loop.js';
+import type { Requests } from '../pending-requests.js';
+
+export interface ClusterOptions extends Omit<CoreLoopOptions, 'config' | 'emitEvent'> {
+  /** This host's file, as last loaded. */
+  readonly file: () => HostFile;
+  readonly requests: Requests;
+  /** Called when the revision or the hosts have changed. */
+  readonly onChange: () => void;
+  readonly random: () => number;
+  readonly nowUnixMs: () => number;
+  readonly log: Pick<Log, 'debug' | 'error'>;
+}
+
+/** Each host waits this much longer than the one before it to propose the first revision. */
+const FOUNDING_STEP_MS = 200;
+
+/** Outcomes that mean that another monitor was leading at the same moment. */
+const CONTENDED: ReadonlySet<Outcome['kind']> = new Set<Outcome['kind']>([
+  'changeEnding',
+  'failoverUnderway',
+  'otherRequest',
+  'otherChangeFinished',
+  'otherLeader',
+  'notElected',
+  'majorityLost',
+]);
+const RETRY_MS = { every: 100, for: 5000 };
+
+export class Cluster {
+  readonly #options: ClusterOptions;
+  readonly #core: CoreLoop;
+  #seen: GroupState | null = null;
+  #stored: Revision | null = null;
+  #cancelFounding: Cancel = () => undefined;
+  #isClosed = false;
+
+  constructor(options: ClusterOptions) {
+    this.#options = options;
+    const emitEvent: CoreLoopOptions['emitEvent'] = ({ kind }) => options.log.debug({ kind }, 'cluster event');
+    this.#core = new CoreLoop(
+      { ...options, config: this.#coreConfig(), emitEvent },
+      { afterSteps: () => void (this.#notice() && options.onChange()), perform: () => undefined },
+    );
+    this.#notice();
+  }
+
+  start(): void {
+    this.#core.start();
+    this.#planFounding();
+  }
+
+  feed(input: Input): void {
+    this.#core.feed(input);
+  }
+
+  /** Until the cluster has formed, its hosts are those in the file. */
+  noteFile(): void {
+    this.feed({ kind: 'reconfigured', config: this.#coreConfig() });
+  }
+
+  /** The latest revision that this host knows to be in force. */
+  revision(): Revision {
+    return this.#stored ?? revisionOfFile(this.#options.file().data);
+  }
+
+  hosts(): readonly MonitorId[] {
+    return votersOf(this.#core.state);
+  }
+
+  snapshot(): GroupSnapshot {
+    return this.#core.snapshot();
+  }
+
+  /** Retries while other changes are in progress. Never rejects. */
+  async request(change: Change): Promise<Outcome> {
+    const { requests, timers, random } = this.#options;
+    const untilMs = timers.nowMs() + RETRY_MS.for;
+    let wasWritten = false;
+    for (;;) {
+      const outcome = await requests.ask((id) => this.feed({ kind: 'requested', id, change }));
+      wasWritten ||= outcome.kind === 'majorityLost';
+      const isOver = !CONTENDED.has(outcome.kind) || timers.nowMs() >= untilMs || this.#isClosed;
+      // A later leader may still complete what an earlier attempt wrote.
+      if (isOver)
+        return wasWritten && ['noQuorum', ...CONTENDED].includes(outcome.kind) ? { kind: 'majorityLost' } : outcome;
+      await pause(timers, RETRY_MS.every * (0.5 + random()));
+    }
+  }
+
+  /** Throws AppError E_CONFIG if the revision is too large. */
+  async store(revision: Revision): Promise<Outcome> {
+    const outcome = await this.request({ kind: 'configure', configuration: encodeRevision(revision) });
+    const own = revision.history.at(-1);
+    // Another leader may have completed it.
+    const isStored = this.#stored?.history.some((entry) => isDeepStrictEqual(entry, own)) === true;
+    return isStored ? { kind: 'configured', revision: revision.number } : outcome;
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    this.#cancelFounding();
+    return this.#core.stop();
+  }
+
+  #coreConfig(): CoreLoopOptions['config'] {
+    const { monitor, peers } = this.#options.file().config;
+    return clusterConfig({ self: monitor, voters: [monitor, ...peers] });
+  }
+
+  /** Whether the revision or the hosts have changed since the last call. */
+  #notice(): boolean {
+    const [before, { groupState }] = [this.#seen, this.#core.state.record];
+    if (groupState === before || groupState === null) return false;
+    this.#seen = groupState;
+    const { configuration } = groupState;
+    if (configuration === undefined || isDeepStrictEqual(configuration, before?.configuration))
+      return !isDeepStrictEqual([groupState.voters, groupState.next], [before?.voters, before?.next]);
+    const decoded = decodeRevision(configuration);
+    if (decoded === null)
+      this.#options.log.error({ revision: configuration.revision }, 'malformed cluster configuration');
+    this.#stored = decoded ?? this.#stored;
+    return true;
+  }
+
+  #planFounding(): void {
+    if (this.#stored !== null || this.#isClosed) return;
+    const place = this.hosts().toSorted().indexOf(this.#core.state.config.self);
+    const delayMs = FOUNDING_STEP_MS * (1 + Math.max(0, place));
+    this.#cancelFounding = this.#options.timers.after(
+      delayMs,
+      () => void this.#found().then(() => this.#planFounding()),
+    );
+  }
+
+  /** The first file with groups that a majority stores becomes revision 1. */
+  async #found(): Promise<void> {
+    const { file, nowUnixMs, log } = this.#options;
+    if (this.#stored !== null || this.#seen === null || file().config.groups.length === 0) return;
+    const base = this.revision();
+    const author = { at: isoTime(nowUnixMs()), by: file().config.name, reason: `created from ${file().path}` };
+    await this.store(nextRevision(base, base.document, author)).catch((err: unknown) => {
+      this.#isClosed = true;
+      log.error({ err }, 'cannot create the cluster configuration: each host keeps using its own file');
+    });
+  }
+}

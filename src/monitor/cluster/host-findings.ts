@@ -1,0 +1,145 @@
+// Compares this host's file with what is in force, and says which command resolves each difference.
+
+import type { HostFinding } from '../../api/config.js';
+import { differences, valueDifferences } from '../../config/cluster/changes.js';
+import { groupsIn, sharedPartOf, splitGroup, type ClusterDocument } from '../../config/cluster/document.js';
+import { inOrderOf, isSameSet, withMembers, type Members } from '../../config/cluster/proposal.js';
+import { earlierDocuments, type Revision } from '../../config/cluster/revision.js';
+import { mappingAt, valueAt } from '../../config/file/path.js';
+import type { HostFile } from '../../config/load.js';
+import { RELOADED_KEYS, type TrackedFile } from '../host-file.js';
+
+export interface HostFacts {
+  readonly file: Pick<TrackedFile, 'started' | 'loaded' | 'onDisk'>;
+  readonly revision: Revision;
+  readonly members: Members;
+  /** Changed keys that the running groups cannot apply. */
+  readonly awaitingRestart: readonly string[];
+  /** Why a group does not run with the settings in force, by name. */
+  readonly unusable: ReadonlyMap<string, string>;
+  /** The lines that the allowlist of the privileged programs lacks. */
+  readonly unallowed: readonly string[];
+}
+
+/** The texts do not name the host, so that equal findings of several hosts can be shown as one. */
+export function hostFindings(facts: HostFacts): readonly HostFinding[] {
+  const { path } = facts.file.started;
+  const fix = `Correct its entry in ${path}, and run: systemctl reload quorated`;
+  return [
+    ...[...facts.unusable].map(([name, why]) =>
+      finding('group-unusable', `the settings of ${name} cannot be used (${why}). ${fix}`),
+    ),
+    ...(facts.unallowed.length === 0 ? [] : [finding('not-allowed', unallowedText(facts.unallowed, path))]),
+    ...fileFindings(facts),
+    ...restartFindings(facts),
+  ];
+}
+
+export function unallowedText(lines: readonly string[], path: string): string {
+  return `root has not allowed the monitor to fence or move ${keysText(lines)}. List the group with these in ${path}, and run: systemctl reload quorated`;
+}
+
+function fileFindings(facts: HostFacts): readonly HostFinding[] {
+  const { onDisk, loaded } = facts.file;
+  const { path } = loaded;
+  if (onDisk === null)
+    return [
+      finding(
+        'file-invalid',
+        `${path} is not valid, so the monitor would not start again. Run: ts check config ${path}`,
+      ),
+    ];
+  const changed = changedKeys(ownPartOf(loaded), ownPartOf(onDisk));
+  const isEarly = facts.revision.number === 0;
+  const unloaded = isEarly
+    ? [
+        ...changed,
+        ...differences(sharedPartOf(loaded.data), sharedPartOf(onDisk.data)).map((each) => each.path.join('.')),
+      ]
+    : changed;
+  return [
+    ...(unloaded.length === 0
+      ? []
+      : [finding('reload-pending', `${path} has changed in ${keysText(unloaded)}. Run: systemctl reload quorated`)]),
+    ...(isEarly ? [] : driftFindings(onDisk, facts)),
+  ];
+}
+
+/** A file without groups leaves everything to the cluster. */
+function driftFindings({ path, data, config }: HostFile, { revision, members }: HostFacts): readonly HostFinding[] {
+  const written = sharedPartOf(data);
+  if (written.groups.length === 0) return [];
+  const changesFrom = (document: ClusterDocument) => {
+    const current = withMembers(document, members);
+    return differences(current, inOrderOf(current, withMembers(written, members)));
+  };
+  const hasMembers =
+    isSameSet([config.monitor, ...config.peers], members.hosts) &&
+    differences(written, withMembers(written, members)).length === 0;
+  const changes = changesFrom(revision.document);
+  const stale = hasMembers
+    ? []
+    : [
+        finding(
+          'file-outdated',
+          `${path} lists other hosts or servers than the cluster has. Copy them from: ts config show`,
+        ),
+      ];
+  if (changes.length === 0) return stale;
+  const isRemoval = changes.some((each) => each.path.length === 2 && each.after === undefined);
+  const apply = `ts config apply ${path}${isRemoval ? ' --prune' : ''}`;
+  const keys = keysText(changes.map((each) => each.path.join('.')));
+  const [earlier] = [...earlierDocuments(revision)].find(([, document]) => changesFrom(document).length === 0) ?? [];
+  const drift =
+    earlier === undefined
+      ? finding(
+          'file-differs',
+          `${path} differs from the cluster configuration in ${keys}. To apply the file, run: ${apply}`,
+        )
+      : finding(
+          'file-outdated',
+          `${path} has the settings of revision ${earlier}, and differs from those in force in ${keys}. Update the file, or return to it with: ${apply}`,
+        );
+  return [...stale, drift];
+}
+
+function restartFindings({ file: { started, loaded }, awaitingRestart }: HostFacts): readonly HostFinding[] {
+  const ofMonitor = valueDifferences(valueAt(started.data, ['monitor']), valueAt(loaded.data, ['monitor']))
+    .filter(({ path: [key = ''] }) => !RELOADED_KEYS.includes(key))
+    .map(({ path }) => `monitor.${path.join('.')}`);
+  const keys = [...ofMonitor, ...awaitingRestart];
+  if (keys.length === 0) return [];
+  const agents = keys.flatMap((key) => {
+    const [, group, engine] = /^groups\.(.+)\.(postgres|command)\.\w+$/.exec(key) ?? [];
+    return engine === undefined ? [] : engine === 'postgres' ? 'quorate-postgres' : `quorate-command@${group}`;
+  });
+  const units = ['quorated', ...new Set(agents)].join(' ');
+  return [
+    finding(
+      'restart-pending',
+      `a change of ${keysText(keys)} needs a restart. Run, on one host at a time: systemctl restart ${units}`,
+    ),
+  ];
+}
+
+/** Everything in the file that does not belong to the cluster configuration. */
+function ownPartOf({ data }: HostFile): unknown {
+  const groups = Object.fromEntries(groupsIn(data).map((group) => [group.name, splitGroup(group).own]));
+  return { ...data, monitor: { ...mappingAt(data, ['monitor']), peers: undefined }, groups };
+}
+
+/** Only the keys, because the values may be passwords. */
+function changedKeys(before: unknown, after: unknown): readonly string[] {
+  return valueDifferences(before, after).map(({ path }) => path.join('.'));
+}
+
+const MAX_NAMED_KEYS = 4;
+
+function keysText(keys: readonly string[]): string {
+  const more = keys.length - MAX_NAMED_KEYS;
+  return keys.slice(0, MAX_NAMED_KEYS).join(', ') + (more > 0 ? ` and ${more} more` : '');
+}
+
+function finding(kind: HostFinding['kind'], text: string): HostFinding {
+  return { kind, text };
+}

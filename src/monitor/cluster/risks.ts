@@ -1,0 +1,65 @@
+// Predicts whether a change of the cluster configuration would stop writes or lose a quorum.
+
+import { isDeepStrictEqual } from 'node:util';
+import type { GroupSnapshot, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import { isServing } from '../../api/group-status.js';
+import { virtualAddressText, type GroupConfig } from '../../config/config.js';
+import { engineOf } from '../../engines/registry.js';
+import { countText } from '../../platform/values/measure-text.js';
+import { minServers } from '../host-control.js';
+
+/** For a led group that is running. `after` is undefined if the group is removed. Each risk is one sentence. */
+export function changeRisks(
+  snapshot: GroupSnapshot,
+  before: GroupConfig,
+  after: GroupConfig | undefined,
+): readonly string[] {
+  if (before.isWatched || snapshot.version === 0) return [];
+  const risks = after === undefined ? removalRisks(before) : settingRisks(snapshot, before, after);
+  return risks.filter((risk) => risk !== false).map((risk) => `${before.name}: ${risk}`);
+}
+
+function removalRisks({ engine, virtualAddresses }: GroupConfig): readonly (string | false)[] {
+  const kind = engineOf(engine);
+  return [
+    virtualAddresses.length > 0 &&
+      `its virtual addresses would be removed (${virtualAddresses.map(virtualAddressText).join(', ')})`,
+    kind.elects === 'monitors' &&
+      !kind.hasData &&
+      'its master would stop working, because nothing would renew its lease',
+  ];
+}
+
+function settingRisks(snapshot: GroupSnapshot, before: GroupConfig, after: GroupConfig): readonly (string | false)[] {
+  const voters = snapshot.monitors.filter(({ isLive, muted }) => isLive && muted === null).length;
+  const replicas = snapshot.servers.filter((each) => each.role === 'replica' && isServing(each)).length;
+  const [needed, neededBefore] = [minServers(after, snapshot) - 1, minServers(before, snapshot) - 1];
+  const addressing = (group: GroupConfig) => [group.virtualAddresses, group.addressMode, group.virtualAddressConflict];
+  return [
+    after.quorum !== before.quorum &&
+      (after.quorum ?? 0) > voters &&
+      `a quorum of ${after.quorum} would stop writes, because only ${countText(voters, 'monitor')} can vote now`,
+    needed > neededBefore &&
+      needed > replicas &&
+      `the master would need ${countText(needed, 'replica')} for each write, and has ${replicas} that are healthy`,
+    before.virtualAddresses.length > 0 &&
+      !isDeepStrictEqual(addressing(before), addressing(after)) &&
+      'its virtual addresses would be released for a moment, which resets the connections to them',
+  ];
+}
+
+/** A monitor fences every server that it cannot confirm as the master, so a new group must be in order already. */
+export function additionRisks({ name }: GroupConfig, probes: ReadonlyMap<ServerId, ProbeResult>): readonly string[] {
+  const masters = [...probes].flatMap(([server, result]) =>
+    result.kind === 'answered' && result.role === 'master' ? server : [],
+  );
+  const unusable = [...probes].flatMap(([server, result]) => {
+    if (result.kind === 'faulty') return `${server} cannot be supervised: ${result.detail}`;
+    return result.kind === 'silent' || result.kind === 'refused' ? `${server} does not respond` : [];
+  });
+  const rivals =
+    masters.length > 1
+      ? [`${masters.join(', ')} are all masters, and would refuse writes until you choose one with ts add server`]
+      : [];
+  return [...unusable, ...rivals].map((risk) => `${name}: ${risk}`);
+}

@@ -1,0 +1,166 @@
+// Runs one instance of the voting core: feeds it inputs and time, and executes the effects that concern disk and peers.
+
+import {
+  create,
+  deadline,
+  endWrite,
+  inspect,
+  newPipeline,
+  pushEffects,
+  step,
+  takeEffects,
+  tick,
+  type CoreConfig,
+  type DurableRecord,
+  type GroupEvent,
+  type GroupSnapshot,
+  type Input,
+  type Message,
+  type MonitorId,
+  type Outcome,
+  type OutgoingEffect,
+  type Performer,
+  type State,
+} from '../../sentinel/index.js';
+import { errorMessage } from '../platform/errors.js';
+import type { Cancel, Timers } from '../platform/timers.js';
+
+export interface CoreLoopOptions {
+  readonly config: Omit<CoreConfig, 'unixOffsetMs'>;
+  /** The persisted state; null on first start. */
+  readonly record: DurableRecord | null;
+  readonly seed: number;
+  /** The current difference between Unix time and the monotonic clock. */
+  readonly unixOffsetMs: () => number;
+  readonly timers: Timers;
+  readonly persist: (record: DurableRecord) => Promise<void>;
+  readonly send: (to: MonitorId, message: Message) => void;
+  readonly link: (peer: MonitorId, isFormer: boolean) => void;
+  readonly unlink: (peer: MonitorId) => void;
+  readonly contact: (peer: MonitorId) => void;
+  readonly emitEvent: (event: GroupEvent) => void;
+  readonly answer: (id: string, outcome: Outcome) => void;
+}
+
+/** An effect on a server or a virtual address. */
+export type ServerEffect = Exclude<
+  OutgoingEffect,
+  { kind: 'send' | 'event' | 'answer' | 'link' | 'unlink' | 'contact' }
+>;
+
+export interface CoreHooks {
+  /** Called after each batch of steps, before their effects start. */
+  readonly afterSteps: (state: State) => void;
+  readonly perform: (effect: ServerEffect) => void;
+}
+
+/** Times are displayed in seconds, so smaller clock steps do not matter. */
+const CLOCK_STEP_MS = 1000;
+
+export class CoreLoop {
+  readonly state: State;
+  readonly #options: CoreLoopOptions;
+  readonly #hooks: CoreHooks;
+  readonly #pipeline = newPipeline();
+  readonly #performer: Performer = {
+    write: (record) => this.#write(record),
+    perform: (effect) => this.#perform(effect),
+  };
+  #writing: Promise<void> = Promise.resolve();
+  readonly #inputs: Input[] = [];
+  #isStepping = false;
+  #isStopped = false;
+  #cancelTick: Cancel = () => undefined;
+  #unixOffsetMs: number;
+
+  constructor(options: CoreLoopOptions, hooks: CoreHooks) {
+    this.#options = options;
+    this.#hooks = hooks;
+    const { seed, record, timers } = options;
+    this.#unixOffsetMs = options.unixOffsetMs();
+    this.state = create({ ...options.config, unixOffsetMs: this.#unixOffsetMs }, { seed, now: timers.nowMs(), record });
+  }
+
+  start(): void {
+    this.#turn();
+  }
+
+  /** The effects start before this returns, unless the core is in the middle of a step. */
+  feed(input: Input): void {
+    if (this.#isStopped) return;
+    this.#inputs.push(input);
+    if (!this.#isStepping) this.#turn();
+  }
+
+  /** Uses the current time: after the process was suspended, a query may arrive before the core's next step. */
+  snapshot(): GroupSnapshot {
+    return inspect({ ...this.state, now: this.#options.timers.nowMs() });
+  }
+
+  /** No step and no effect follows. Resolves when the writes in progress have ended. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#cancelTick();
+    while (this.#pipeline.writing !== null) await this.#writing;
+  }
+
+  /** Runs one step for each input, one at a time, and then the effects of all steps. */
+  #turn(): void {
+    this.#isStepping = true;
+    const { timers } = this.#options;
+    this.#noteClock();
+    if (this.#inputs.length === 0) tick(this.state, timers.nowMs());
+    for (let input = this.#inputs.shift(); input !== undefined; input = this.#inputs.shift()) {
+      step(this.state, input, timers.nowMs());
+    }
+    this.#isStepping = false;
+    this.#hooks.afterSteps(this.state);
+    pushEffects(this.#pipeline, takeEffects(this.state), this.#performer);
+    this.#planTick();
+  }
+
+  #noteClock(): void {
+    const unixOffsetMs = this.#options.unixOffsetMs();
+    if (Math.abs(unixOffsetMs - this.#unixOffsetMs) < CLOCK_STEP_MS) return;
+    this.#unixOffsetMs = unixOffsetMs;
+    this.#inputs.unshift({ kind: 'clockSet', unixOffsetMs });
+  }
+
+  #planTick(): void {
+    this.#cancelTick();
+    if (this.#isStopped) return;
+    const { timers } = this.#options;
+    this.#cancelTick = timers.after(Math.max(0, deadline(this.state) - timers.nowMs()), () => this.#turn());
+  }
+
+  #write(record: DurableRecord): void {
+    const end = (reason: string | null): void => {
+      endWrite(this.#pipeline, reason === null, this.#performer);
+      this.feed(reason === null ? { kind: 'persisted', record } : { kind: 'persistFailed', reason });
+    };
+    this.#writing = this.#options.persist(record).then(
+      () => end(null),
+      (error: unknown) => end(errorMessage(error)),
+    );
+  }
+
+  #perform(effect: OutgoingEffect): void {
+    if (this.#isStopped) return;
+    switch (effect.kind) {
+      case 'send':
+        return this.#options.send(effect.to, effect.message);
+      case 'event':
+        return this.#options.emitEvent(effect.event);
+      case 'answer':
+        return this.#options.answer(effect.id, effect.outcome);
+      case 'link':
+        return this.#options.link(effect.peer, effect.isFormer);
+      case 'unlink':
+        return this.#options.unlink(effect.peer);
+      case 'contact':
+        return this.#options.contact(effect.peer);
+      default:
+        return this.#hooks.perform(effect);
+    }
+  }
+}

@@ -1,0 +1,90 @@
+// This host's quorate.yaml: the version that the monitor started with, the one it last loaded, and the one on disk.
+
+import { stat } from 'node:fs/promises';
+import { mappingAt } from '../config/file/path.js';
+import type { HostFile } from '../config/load.js';
+import { AppError } from '../platform/errors.js';
+import type { Cancel, Timers } from '../platform/timers.js';
+
+export interface TrackedFileOptions {
+  readonly initial: HostFile;
+  /** Throws AppError if the file, or one that it refers to, is invalid. */
+  readonly read: () => HostFile;
+  readonly timers: Timers;
+}
+
+/** Polling works on every file system, and also when the file is replaced by a rename or a symbolic link. */
+const POLL_MS = 2000;
+
+/** The keys under `monitor` that a reload applies. `peers` counts only until the cluster has formed. */
+export const RELOADED_KEYS = [
+  'secret_file',
+  'without_secret',
+  'password',
+  'password_file',
+  'tls',
+  'log_level',
+  'peers',
+];
+
+export class TrackedFile {
+  readonly started: HostFile;
+  loaded: HostFile;
+  /** Null if it is invalid. */
+  onDisk: HostFile | null;
+  readonly #options: TrackedFileOptions;
+  /** Identifies the version in `onDisk`; null before the first poll. */
+  #stamp: string | null = null;
+  #cancelPoll: Cancel = () => undefined;
+  #isClosed = false;
+
+  constructor(options: TrackedFileOptions) {
+    this.#options = options;
+    this.started = this.loaded = this.onDisk = options.initial;
+  }
+
+  /** The loaded file, except that the keys which need a restart have their values from the start. */
+  running(): HostFile {
+    const { started, loaded } = this;
+    const keysOf = ({ data }: HostFile, isReloaded: boolean) =>
+      Object.entries(mappingAt(data, ['monitor'])).filter(([key]) => RELOADED_KEYS.includes(key) === isReloaded);
+    const monitor = Object.fromEntries([...keysOf(started, false), ...keysOf(loaded, true)]);
+    const { groups, keepalived } = loaded.config;
+    const peers = loaded.config.peers.filter((peer) => peer !== started.config.monitor);
+    return { ...loaded, data: { ...loaded.data, monitor }, config: { ...started.config, peers, groups, keepalived } };
+  }
+
+  /** Reads the file into `onDisk`. Throws AppError if it is invalid. */
+  read(): HostFile {
+    this.onDisk = null;
+    return (this.onDisk = this.#options.read());
+  }
+
+  /** Calls `onChange` whenever `onDisk` has been read again. */
+  watch(onChange: () => void): void {
+    this.#cancelPoll = this.#options.timers.after(POLL_MS, () => void this.#poll(onChange));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelPoll();
+  }
+
+  async #poll(onChange: () => void): Promise<void> {
+    const stamp = await stat(this.started.path).then(
+      ({ ino, ctimeMs, size }) => `${ino} ${ctimeMs} ${size}`,
+      () => '',
+    );
+    if (this.#isClosed) return;
+    this.watch(onChange);
+    // An invalid file may become valid through another one, such as a missing password file.
+    if (stamp === this.#stamp && this.onDisk !== null) return;
+    this.#stamp = stamp;
+    try {
+      this.read();
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+    }
+    onChange();
+  }
+}
