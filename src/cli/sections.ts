@@ -2,6 +2,7 @@
 
 import { EXIT } from '../platform/errors.js';
 import { CHECK } from './commands/check.js';
+import { CONFIG } from './commands/config/definitions.js';
 import { defineCommand, JSON_OUTPUT, type Definition, type Entry } from './commands/definition.js';
 import { HISTORY_COMMANDS } from './commands/history.js';
 import { MAINTENANCE_COMMANDS } from './commands/maintain.js';
@@ -33,7 +34,7 @@ export const SECTIONS: Readonly<Record<string, readonly Entry[]>> = {
   Look: [STATUS, SHOW, WATCH, ...HISTORY_COMMANDS, CHECK],
   'Move the master': MASTER_COMMANDS,
   Maintain: MAINTENANCE_COMMANDS,
-  'Set up': MEMBER_COMMANDS,
+  'Set up': [CONFIG, ...MEMBER_COMMANDS],
   Tools: [...TOOL_COMMANDS, COMPLETION],
 };
 

@@ -5,7 +5,9 @@ import { COMMANDS } from '../../src/cli/sections.js';
 /** An option, an address, a number, a path, a placeholder in capitals, or a quoted value. */
 const ARGUMENT = String.raw`--group [\w-]+|--[a-z-]+|'[^']*'|[\d/[A-Z](?:[\w.:/[\]-]*\w)?(?<![A-Z][a-z]+)\b`;
 const NAMES = COMMANDS.map(({ name }) => name).join('|');
-const COMMAND = new RegExp(String.raw`\bts ((?:${NAMES})\b(?: (?:${ARGUMENT}))*)`, 'g');
+/** The only operand in lower case is the key of a setting. */
+const SETTING = String.raw`config (?:set|unset)(?: --group [\w-]+)? (?!or\b|and\b)[a-z][\w.]*\w`;
+const COMMAND = new RegExp(String.raw`\bts ((?:${SETTING}|${NAMES})\b(?: (?:${ARGUMENT}))*)`, 'g');
 
 /** The words of each command, without the program name. */
 export function suggestedCommands(text: string): string[][] {

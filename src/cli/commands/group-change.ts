@@ -12,7 +12,7 @@ import { exitCodeOfError } from '../terminal/exit-code.js';
 import type { Io } from '../terminal/io.js';
 import { renderDone, renderJson } from '../terminal/json-output.js';
 
-interface GroupChange {
+export interface GroupChange {
   /** Completes "Would request to ...". Throws an AppError if the request would be refused. */
   readonly describe: (group: GroupDocument) => string;
   /** Returns the monitor's description of the result. */
@@ -24,26 +24,51 @@ export async function changeGroup(io: Io, options: ChangeOptions, change: GroupC
   return EXIT.ok;
 }
 
-/**
- * Changes the selected group, or else every led group. A refusal in one group does not stop the others, and the worst
- * determines the exit code.
- */
-export async function changeLedGroups(io: Io, options: ChangeOptions, change: GroupChange): Promise<number> {
+/** A change for every group, or for the selected one. */
+export interface ClusterChange {
+  /** The change for this group, or the reason for skipping it. `isOnly`: no other group is changed. */
+  readonly changeOf: (group: GroupDocument, isOnly: boolean) => GroupChange | string;
+  /** Throws an AppError to refuse the change before any of several groups is touched. */
+  readonly check?: (groups: readonly GroupDocument[]) => void;
+  /** The last step, if no group was selected and none has refused. Returns a description of the result. */
+  readonly finish?: (client: MonitorClient) => Promise<string>;
+}
+
+export function changeLedGroups(io: Io, options: ChangeOptions, change: GroupChange): Promise<number> {
   if (options.group !== undefined) return changeGroup(io, options, change);
-  const all = await withMonitor(io, options, (client) => fetchGroups(client, undefined));
-  if (all.length === 1) return changeGroup(io, options, change);
+  const changeOf: ClusterChange['changeOf'] = (group, isOnly) =>
+    isWatched(group) && !isOnly ? 'Skipped, because Quorate only watches it.' : change;
+  return changeCluster(io, options, { changeOf });
+}
+
+/** A refusal in one group does not stop the others, and the worst determines the exit code. */
+export async function changeCluster(io: Io, options: ChangeOptions, change: ClusterChange): Promise<number> {
+  const all = await withMonitor(io, options, (client) => fetchGroups(client, options.group));
+  const { finish } = options.group === undefined && options.dryRun !== true ? change : {};
+  const [only, second] = all;
+  if (only !== undefined && second === undefined) {
+    const own = change.changeOf(only, true);
+    const text = typeof own === 'string' ? own : await applyChange(io, { ...options, group: only.group }, own);
+    const last = finish === undefined ? null : await withMonitor(io, options, finish);
+    // The members of a single led group are those of the cluster.
+    io.stdout.write(renderDone(last !== null && isWatched(only) ? `${text}\n${last}` : text, options));
+    return EXIT.ok;
+  }
+  change.check?.(all);
   const groups: GroupResult[] = [];
   for (const document of all) {
-    const result = await tryChange(io, options, change, document);
+    const result = await tryChange(io, options, change.changeOf(document, false), document.group);
     groups.push(result);
     if (result.error !== null) io.stderr.write(`${lineOf(result)}\n`);
     else if (options.json !== true) io.stdout.write(`${lineOf(result)}\n`);
   }
-  const text = groups.map(lineOf).join('\n') || 'There are no groups.';
   const exitCodes = groups.flatMap(({ error }) => (error === null ? [] : exitCodeOfError(error)));
+  const fallback = groups.length === 0 ? ['There are no groups.'] : [];
+  const last = finish === undefined || exitCodes.length > 0 ? fallback : [await withMonitor(io, options, finish)];
   const done = options.dryRun !== true && exitCodes.length === 0;
-  if (options.json === true) io.stdout.write(renderJson({ done, text, groups }));
-  else if (groups.length === 0) io.stdout.write(`${text}\n`);
+  if (options.json === true)
+    io.stdout.write(renderJson({ done, text: [...groups.map(lineOf), ...last].join('\n'), groups }));
+  else for (const line of last) io.stdout.write(`${printable(line)}\n`);
   return Math.max(EXIT.ok, ...exitCodes);
 }
 
@@ -57,12 +82,10 @@ interface GroupResult {
 async function tryChange(
   io: Io,
   options: ChangeOptions,
-  change: GroupChange,
-  document: GroupDocument,
+  change: GroupChange | string,
+  group: string,
 ): Promise<GroupResult> {
-  const { group } = document;
-  if (isWatched(document))
-    return { group, done: false, text: 'Skipped, because Quorate only watches it.', error: null };
+  if (typeof change === 'string') return { group, done: false, text: change, error: null };
   try {
     const text = await applyChange(io, { ...options, group }, change);
     return { group, done: options.dryRun !== true, text, error: null };

@@ -1,25 +1,28 @@
-// The commands that change the membership of a group.
+// The commands that change the hosts of the cluster: in all groups, or in the selected one. Each skips the steps that
+// are complete, so that it can be repeated after an interruption.
 
 import { AppError } from '../../platform/errors.js';
 import { parseAddress, joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Io } from '../terminal/io.js';
 import type { ChangeOptions } from '../client/session.js';
 import { requestAddMember, requestRemoveMember, fetchGroup } from '../client/requests.js';
-import type { GroupDocument } from '../../api/group.js';
+import { isWatched, type GroupDocument } from '../../api/group.js';
 import { pause, systemTimers, type Timers } from '../../platform/timers.js';
 import type { MonitorClient } from '../client/monitor-client.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, type Entry } from './definition.js';
-import { changeGroup, requireQuorum } from './group-change.js';
+import { editConfig, requestHosts } from '../client/cluster-config.js';
+import { ADD_GROUP, REMOVE_GROUP } from './config/definitions.js';
+import { changeCluster, requireQuorum, type GroupChange } from './group-change.js';
 
 export const MEMBER_COMMANDS: readonly Entry[] = [
   {
     name: 'add',
-    summary: 'add a host or an arbiter to a group',
+    summary: 'add a host, an arbiter or a group',
     commands: [
       defineCommand({
         name: 'add host',
         args: '<address>',
-        summary: 'add a voting monitor and its replica',
+        summary: 'add a voting monitor and its replicas',
         example: 'add host 10.0.0.8',
         options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },
         isChange: true,
@@ -34,22 +37,24 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
         isChange: true,
         run: (io, options, address) => addMember(io, 'arbiter', address, options),
       }),
+      ADD_GROUP,
     ],
   },
   {
     name: 'remove',
-    summary: 'remove a host from a group',
+    summary: 'remove a host or a group',
     commands: [
       defineCommand({
         name: 'remove host',
         args: '<address>',
-        summary: 'remove a host or an arbiter from a group',
+        summary: 'remove a host or an arbiter',
         example: 'remove host 10.0.0.7',
         options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },
         isChange: true,
         completes: 'servers',
         run: removeHost,
       }),
+      REMOVE_GROUP,
     ],
   },
   {
@@ -72,28 +77,48 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
 
 function addMember(io: Io, kind: 'host' | 'arbiter', address: string, options: ChangeOptions): Promise<number> {
   const { host } = parseAddress(address);
-  return changeGroup(io, options, {
+  const led: GroupChange = {
     describe(group) {
       requireQuorum(group);
       return `add ${kind} ${address} to ${group.group}${isMember(group, host) ? ', of which it is already a member' : ''}`;
     },
     send: (client, group) => requestAddMember(client, group, { [kind]: address }),
+  };
+  return changeCluster(io, options, {
+    check: () => refusePort(address),
+    changeOf(group) {
+      if (!isWatched(group)) return led;
+      const isOnHosts = group.servers.some((server) =>
+        group.monitors.some(({ monitor }) => isOn(server.host, monitor)),
+      );
+      if (kind === 'arbiter' || (!isOnHosts && options.group === undefined)) return SAME_SERVERS;
+      const added = serverOf(address, group.servers[0]?.port);
+      return relist((servers) => (servers.some((each) => isOn(host, each)) ? servers : [...servers, added]));
+    },
+    finish: (client) => requestHosts(client, 'add', host),
   });
 }
 
 function removeHost(io: Io, options: ChangeOptions, address: string): Promise<number> {
   const { host } = parseAddress(address);
-  return changeGroup(io, options, {
+  const led: GroupChange = {
     describe(group) {
       requireQuorum(group);
       refuseMaster(group, host);
       return `remove ${address} from ${group.group}${isMember(group, host) ? '' : ', of which it is not a member'}`;
     },
     send: (client, group) => requestRemoveMember(client, group, address),
+  };
+  return changeCluster(io, options, {
+    check: (groups) => checkDeparture(groups, address),
+    changeOf(group, isOnly) {
+      if (!isWatched(group)) return isOnly || isMember(group, host) ? led : NOT_A_MEMBER;
+      return hasServer(group, host) ? relist((servers) => servers.filter((each) => !isOn(host, each))) : SAME_SERVERS;
+    },
+    finish: (client) => requestHosts(client, 'remove', host),
   });
 }
 
-/** Skips completed steps, so that an interrupted replacement can be repeated. */
 function replaceHost(
   io: Io,
   options: ChangeOptions & { readonly timeout: string | undefined },
@@ -105,7 +130,7 @@ function replaceHost(
     throw new AppError('E_USAGE', 'a host cannot replace itself', { hint: 'Specify two different hosts.' });
   const timeoutMs = readTimeoutMs(options.timeout);
   const timers = io.timers ?? systemTimers;
-  return changeGroup(io, options, {
+  const led: GroupChange = {
     describe(group) {
       const addition = planReplacement(group, oldHost, next);
       requireQuorum(group);
@@ -121,6 +146,71 @@ function replaceHost(
       await waitForSync({ client, name, timers, untilMs }, newHost);
       return requestRemoveMember(client, name, former);
     },
+  };
+  const replaced = (server: string): string =>
+    isOn(oldHost, server) ? serverOf(next, splitAddress(server).port) : server;
+  return changeCluster(io, options, {
+    check(groups) {
+      refusePort(next);
+      checkDeparture(groups, former);
+    },
+    changeOf(group, isOnly) {
+      if (!isWatched(group)) return isOnly || isMember(group, oldHost) ? led : NOT_A_MEMBER;
+      return hasServer(group, oldHost) ? relist((servers) => [...new Set(servers.map(replaced))]) : SAME_SERVERS;
+    },
+    async finish(client) {
+      await requestHosts(client, 'add', newHost);
+      return requestHosts(client, 'remove', oldHost);
+    },
+  });
+}
+
+const SAME_SERVERS = 'Its servers stay as they are.';
+const NOT_A_MEMBER = 'The host is not a member of it.';
+
+/** The servers of a watched group are listed in the cluster configuration. Their own cluster is not changed. */
+function relist(edit: (servers: readonly string[]) => readonly string[]): GroupChange {
+  return {
+    describe: ({ group, servers }) => `watch ${edit(servers.map(({ server }) => server)).join(', ')} in ${group}`,
+    async send(client, name) {
+      let servers: readonly string[] = [];
+      const relisted = (group: { readonly name: string; readonly servers?: unknown }) => {
+        if (group.name !== name || !Array.isArray(group.servers)) return group;
+        servers = edit(group.servers.map(String));
+        return { ...group, servers };
+      };
+      await editConfig(
+        client,
+        ({ configuration }) => ({ ...configuration, groups: configuration.groups.map(relisted) }),
+        {},
+      );
+      return `Quorate now watches ${servers.join(', ')}. Change the members of that service with its own tools.`;
+    },
+  };
+}
+
+function serverOf(address: string, usualPort = 0): string {
+  const { host, port } = parseAddress(address);
+  return joinAddress(host, port ?? usualPort);
+}
+
+function refusePort(address: string): void {
+  if (parseAddress(address).port === null) return;
+  throw new AppError('E_USAGE', `${address} has a port, which can apply to only one group`, {
+    hint: 'Omit the port, or add --group.',
+  });
+}
+
+/** A host leaves all groups or none, as far as that can be known beforehand. */
+function checkDeparture(groups: readonly GroupDocument[], address: string): void {
+  refusePort(address);
+  const { host } = parseAddress(address);
+  if (groups.length > 0 && !groups.some((group) => isMember(group, host) || wasMember(group, host)))
+    throw new AppError('E_UNKNOWN_SERVER', `${host} is not a member of any group`, { hint: 'See ts status.' });
+  const led = groups.filter((group) => !isWatched(group) && isMasterOn(group, host)).map(({ group }) => group);
+  if (led.length === 0) return;
+  throw new AppError('E_IS_MASTER', `${host} is the master of ${led.join(', ')}; nothing was changed`, {
+    hint: `Move its masters to other hosts first: ts drain ${host}`,
   });
 }
 
@@ -133,22 +223,25 @@ interface Step {
   readonly untilMs: number;
 }
 
-function refuseMaster({ group, servers }: GroupDocument, host: string): void {
-  if (!servers.some((server) => server.host === host && server.role === 'master')) return;
+function isMasterOn({ servers }: GroupDocument, host: string): boolean {
+  return servers.some((server) => server.host === host && server.role === 'master');
+}
+
+function refuseMaster(group: GroupDocument, host: string): void {
+  if (!isMasterOn(group, host)) return;
   throw new AppError('E_IS_MASTER', `${host} is the master; nothing was changed`, {
-    hint: `Switch over first: ts switchover --group ${group}`,
+    hint: `Switch over first: ts switchover --group ${group.group}`,
   });
 }
 
 /** An arbiter replaces an arbiter; a server takes its predecessor's rank in the order. */
 function planReplacement(group: GroupDocument, oldHost: string, newAddress: string): Record<string, string> | null {
   refuseMaster(group, oldHost);
-  const { group: name, servers, monitors, former } = group;
+  const { group: name, servers, monitors } = group;
   const server = servers.find(({ host }) => host === oldHost);
   if (server !== undefined) return { host: newAddress, before: joinAddress(server.host, server.port) };
   if (isMember(group, oldHost)) return { arbiter: newAddress };
-  const isGone = former.some(({ monitor, server: gone }) => isOn(oldHost, monitor) || isOn(oldHost, gone));
-  if (!isGone) {
+  if (!wasMember(group, oldHost)) {
     throw new AppError('E_UNKNOWN_SERVER', `${oldHost} is not a member of ${name}`, {
       hint: `Its monitors are ${monitors.map(({ monitor }) => monitor).join(', ')}.`,
     });
@@ -170,8 +263,16 @@ async function waitForSync(step: Step, host: string): Promise<void> {
   }
 }
 
-function isMember({ servers, monitors }: GroupDocument, host: string): boolean {
-  return servers.some((server) => server.host === host) || monitors.some(({ monitor }) => isOn(host, monitor));
+function isMember(group: GroupDocument, host: string): boolean {
+  return hasServer(group, host) || group.monitors.some(({ monitor }) => isOn(host, monitor));
+}
+
+function hasServer({ servers }: GroupDocument, host: string): boolean {
+  return servers.some((server) => server.host === host);
+}
+
+function wasMember({ former }: GroupDocument, host: string): boolean {
+  return former.some(({ monitor, server }) => isOn(host, monitor) || isOn(host, server));
 }
 
 function isOn(host: string, id: string | null): boolean {

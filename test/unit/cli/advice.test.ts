@@ -156,8 +156,8 @@ function stringsOf({ text, comments }: SourceFile): string {
 }
 
 /** These would write files, start programs or wait for input. */
-function isHarmless([name]: readonly string[]): boolean {
-  return !['report', 'run', 'rolling', 'watch', 'simulate'].includes(name ?? '');
+function isHarmless([name, action]: readonly string[]): boolean {
+  return action !== 'edit' && !['report', 'run', 'rolling', 'watch', 'simulate'].includes(name ?? '');
 }
 
 /** Prose may name a command without its operands, which are then taken from its example. */

@@ -5,6 +5,7 @@ import { isWatched, type GroupDocument } from '../../../api/group.js';
 import type { ServerDocument } from '../../../api/server.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { factDocumentSchema, type FactDocument } from '../../../api/fact.js';
+import { fetchConfig, requestHosts } from '../../client/cluster-config.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
 import { withMonitor, type ChangeOptions } from '../../client/session.js';
 import { retry } from '../../client/retry.js';
@@ -17,6 +18,7 @@ import { doneDocumentSchema } from '../../../api/change.js';
 
 interface ConfirmedOptions extends ChangeOptions {
   readonly yes: boolean | undefined;
+  readonly configOnly: boolean | undefined;
 }
 
 type Log = (text: string) => void;
@@ -31,9 +33,15 @@ export async function resetCluster(io: Io, options: ConfirmedOptions): Promise<n
     (options.json === true ? io.stderr : io.stdout).write(`${printable(text)}\n`);
   };
   const previews = await withMonitor(io, options, async (client) => {
+    if (options.configOnly === true) {
+      await resetHosts(io, client, false, { ...options, log });
+      if (printed.length === 0) log('The configuration can be changed: there is nothing to reset.');
+      return [];
+    }
     const found = await previewResets(client, options);
     if (found.length > 0) await reset(io, client, found, { ...options, log });
-    else await removeGone(client, options, log);
+    const hasRemoved = found.length > 0 || (await removeGone(client, options, log));
+    if (options.group === undefined) await resetHosts(io, client, hasRemoved, { ...options, log });
     return found;
   });
   const result = { done: options.dryRun !== true, text: printed.join('\n'), previews };
@@ -52,7 +60,9 @@ async function previewResets(client: MonitorClient, options: ConfirmedOptions): 
       .get(`${groupPath(group)}/preview?reset`, factDocumentSchema)
       .catch((error: unknown) => {
         if (error instanceof AppError && error.code === 'E_WATCH_ONLY') return null;
-        throw error;
+        if (!(error instanceof AppError) || !error.message.includes('ts config')) throw error;
+        const hint = 'A change of settings needs a majority too. First run: ts reset-cluster --config-only --yes';
+        throw new AppError(error.code, error.message, { cause: error, hint });
       });
     if (preview?.kind === 'reset') previews.push({ ...preview, group });
   }
@@ -101,14 +111,42 @@ function awaitMaster(io: Io, client: MonitorClient, name: string): Promise<strin
   });
 }
 
-/** Removes the hosts one at a time, like `ts remove host`. The monitors refuse unsafe removals. */
-async function removeGone(client: MonitorClient, options: ConfirmedOptions, log: Log): Promise<void> {
+/**
+ * The cluster follows its groups, so that its configuration can be changed again. `isAnnounced`: the operator has been
+ * told which hosts the groups lose.
+ */
+async function resetHosts(
+  io: Io,
+  client: MonitorClient,
+  isAnnounced: boolean,
+  { dryRun, yes, log }: ConfirmedOptions & { readonly log: Log },
+): Promise<void> {
+  const { hosts, has_quorum } = await fetchConfig(client);
+  const groups = (await fetchGroups(client, undefined)).filter((group) => !isWatched(group));
+  const votes = (monitor: string) => groups.some(({ monitors }) => monitors.some((each) => each.monitor === monitor));
+  const gone = hosts
+    .filter(({ monitor, is_live }) => !is_live && !(has_quorum && votes(monitor)))
+    .map(({ monitor }) => splitAddress(monitor).host);
+  if (gone.length === 0 || (dryRun === true && isAnnounced)) return;
+  const plan = `these hosts would be removed from the cluster: ${gone.join(', ')}`;
+  if (dryRun === true) return log(`${plan[0]?.toUpperCase()}${plan.slice(1)}`);
+  if (yes !== true) throw new AppError('E_USAGE', plan, { hint: 'To confirm, repeat the command with --yes.' });
+  let text = has_quorum ? '' : await retry(io, RETRY_POLICY, () => requestHosts(client, 'reset'));
+  for (const host of has_quorum ? gone : []) text = await requestHosts(client, 'remove', host);
+  log(text);
+}
+
+/**
+ * Removes the hosts one at a time, like `ts remove host`. The monitors refuse unsafe removals.
+ * @returns whether any host is gone
+ */
+async function removeGone(client: MonitorClient, options: ConfirmedOptions, log: Log): Promise<boolean> {
   const all = await fetchGroups(client, options.group);
   const groups = all.length === 1 ? all : all.filter((group) => !isWatched(group));
   const affected = groups.filter((group) => goneHosts(group).length > 0);
   if (affected.length === 0) {
     for (const { group } of groups) log(`Every host of ${group} is reachable: there is nothing to remove.`);
-    return;
+    return false;
   }
   const prefixOf = ({ group }: GroupDocument): string => (all.length === 1 ? '' : `${group}: `);
   const gone = [...new Set(affected.flatMap(goneHosts))].join(', ');
@@ -116,7 +154,7 @@ async function removeGone(client: MonitorClient, options: ConfirmedOptions, log:
   if (options.dryRun === true) {
     log(`Unreachable hosts that would be removed one at a time: ${gone}`);
     for (const effect of effects) log(effect);
-    return;
+    return true;
   }
   if (options.yes !== true) {
     const names = affected.map(({ group }) => group).join(', ');
@@ -131,6 +169,7 @@ async function removeGone(client: MonitorClient, options: ConfirmedOptions, log:
       if (isStillGone) log(prefixOf(group) + (await requestRemoveMember(client, group.group, host)));
     }
   }
+  return true;
 }
 
 /** Predicts a certain refusal, or else the effect on voting. The monitors may refuse for other reasons. */

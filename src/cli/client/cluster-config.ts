@@ -1,0 +1,63 @@
+// Typed requests for the cluster configuration and the hosts of the cluster.
+
+import { doneDocumentSchema } from '../../api/change.js';
+import {
+  configChangeDocumentSchema,
+  configDocumentSchema,
+  type ConfigChangeDocument,
+  type ConfigDocument,
+} from '../../api/config.js';
+import { AppError } from '../../platform/errors.js';
+import type { MonitorClient } from './monitor-client.js';
+
+export interface ConfigOptions {
+  readonly force?: boolean | undefined;
+  readonly dryRun?: boolean | undefined;
+  readonly reason?: string | undefined;
+}
+
+/** Derives the wanted configuration from the one in force. */
+export type ConfigEdit = (current: ConfigDocument) => object;
+
+/** Bounds the attempts while other changes keep arriving. */
+const MAX_ATTEMPTS = 20;
+
+export function fetchConfig(client: MonitorClient): Promise<ConfigDocument> {
+  return client.get('/api/v1/config', configDocumentSchema);
+}
+
+/** Applies `edit` again if another change comes between the read and the write, so that neither is lost. */
+export async function editConfig(
+  client: MonitorClient,
+  edit: ConfigEdit,
+  options: ConfigOptions,
+): Promise<ConfigChangeDocument> {
+  for (let attempt = 1; ; attempt++) {
+    const current = await fetchConfig(client);
+    try {
+      return await requestConfig(client, current.revision, edit(current), options);
+    } catch (error) {
+      if (!(error instanceof AppError) || error.code !== 'E_CONFLICT' || attempt === MAX_ATTEMPTS) throw error;
+    }
+  }
+}
+
+/** Rejects with E_CONFLICT unless revision `base` is in force. */
+export function requestConfig(
+  client: MonitorClient,
+  base: number,
+  configuration: object,
+  { force = false, dryRun = false, reason = '' }: ConfigOptions,
+): Promise<ConfigChangeDocument> {
+  const body = { base_revision: base, configuration, reason, force, dry_run: dryRun };
+  return client.change('POST', '/api/v1/config/apply', { body, read: configChangeDocumentSchema });
+}
+
+export async function requestHosts(
+  client: MonitorClient,
+  verb: 'add' | 'remove' | 'reset',
+  host?: string,
+): Promise<string> {
+  const body = host === undefined ? {} : { host };
+  return (await client.change('POST', `/api/v1/hosts/${verb}`, { body, read: doneDocumentSchema })).text;
+}
