@@ -1,6 +1,7 @@
 # Sample Quorate configuration. Commented-out keys show their default or an example.
 # All hosts can share the same file. Reference:
 # docs/reference/configuration.md
+# Once the cluster has formed, apply changes of the groups with: ts config apply FILE
 
 monitor:
   # Display name of this monitor.
@@ -89,7 +90,7 @@ monitor:
     #events: [master-changed]
 
 groups:
-    # The name must be the same on every monitor. Sentinel clients use it as the master name.
+    # Sentinel clients use the name as the master name.
   - name: telemetry
     engine: redis
 

@@ -189,8 +189,9 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     for (const host of site.hosts) {
       await host.run(`cat >> /etc/quorate/quorate.yaml <<'END'\n${groupsIn('applications')}${groupsIn('commands')}END
         mkdir -p /srv/volumes/10.0.0.5/data /srv/volumes/10.0.0.6/data && echo 10.0.0.5:2049 > /srv/volumes/10.0.0.6/follows
-        groupadd --system quorate-app-reports && systemctl restart quorated`);
+        groupadd --system quorate-app-reports && systemctl reload quorated`);
     }
+    await site.host('10.0.0.7').run('ts add group reports && ts add group volume');
     for (const host of pair) {
       await host.run(`systemctl enable --now quorate-command@volume
         systemd-run --unit reports -p User=nobody -p Delegate=yes -p SupplementaryGroups=quorate-app-reports ts run --group reports -- sleep 1000`);
