@@ -179,12 +179,13 @@ function advance(state: State): void {
   checkInvariants(state, before);
 }
 
-/** Comes first, because it settles whether this monitor may vote, and which peers and servers count. */
+/** Comes first, because it settles whether this monitor may vote, and which periods, peers and servers count. */
 function maintain(state: State): void {
   maybeRecoverState(state);
   noteSpentGroupStates(state);
   maybeRetryPersist(state);
   maybeSavePause(state);
+  maybeAdoptLongerLease(state);
   reconcileConnections(state);
 }
 
@@ -225,7 +226,6 @@ function communicate(state: State): void {
   expireRequests(state);
   reportLastingEvents(state);
   probeDue(state);
-  maybeAdoptLongerLease(state);
   maybeSendHeartbeat(state);
 }
 

@@ -1,8 +1,10 @@
 // Applies new settings to a running monitor. Monitors receive them at different times, so no guarantee may depend on two
 // monitors having the same ones; README.md explains why none does.
 
+import { isEnough, localServer } from './members/members.js';
 import { periodsOf, type CoreConfig } from './model/config.js';
 import type { Input } from './model/input.js';
+import type { MonitorId } from './model/ids.js';
 import { save, type State } from './state/state.js';
 import { newVirtualAddressHold } from './state/virtual-address-state.js';
 
@@ -12,13 +14,15 @@ export function onReconfigured(state: State, input: Extract<Input, { kind: 'reco
   state.config = config;
   const relied = state.lease.shorter ?? before.lease;
   state.lease.shorter = relied !== null && relied.lengthMs < (config.lease?.lengthMs ?? 0) ? relied : null;
+  state.lease.grantedMs.clear();
   setPeriods(state);
   // A voter grants a longer lease only once that length is on its disk.
   if ((config.lease?.lengthMs ?? 0) > state.record.longestLeaseMs) save(state, {});
   // Makes the local monitor pass the new limits to an unfenced master.
   if (config.lease?.unfenceableMs !== before.lease?.unfenceableMs && state.guard.state === 'unfenced')
     state.guard = { ...state.guard, minReplicas: null };
-  if (input.hasNewAddresses === true) state.virtualAddress = newVirtualAddressHold(config.hasVirtualAddress, state.now);
+  if (input.hasNewAddresses === true || config.hasVirtualAddress !== before.hasVirtualAddress)
+    state.virtualAddress = newVirtualAddressHold(config.hasVirtualAddress, state.now);
   // Before the first group state, the members come from the settings.
   state.connections.isStale = true;
   state.localMonitors.byServer.clear();
@@ -27,13 +31,16 @@ export function onReconfigured(state: State, input: Extract<Input, { kind: 'reco
 
 /**
  * The periods of a longer lease would fence the master at once, because the current lease ends sooner than they allow.
- * So they apply only when the longer lease is held, or when there is no lease to lose.
+ * So they apply only when a majority has granted the longer lease, or when no server depends on the shorter one.
  */
 export function maybeAdoptLongerLease(state: State): void {
   const { config, lease, now, guard } = state;
   if (lease.shorter === null || config.lease === null) return;
-  const isLong = lease.heldUntilMs - now > config.lease.lengthMs / 2;
-  if (!isLong && (lease.heldUntilMs > now || guard.state === 'fencing')) return;
+  const { lengthMs } = config.lease;
+  const grants = (voter: MonitorId): boolean => voter === config.self || (lease.grantedMs.get(voter) ?? 0) >= lengthMs;
+  const isHeld = lease.heldUntilMs - now > lengthMs / 2 && isEnough(state, grants);
+  const isIdle = lease.heldUntilMs <= now && (guard.state === 'fenced' || localServer(state) === null);
+  if (!isHeld && !isIdle) return;
   lease.shorter = null;
   setPeriods(state);
 }
@@ -41,7 +48,12 @@ export function maybeAdoptLongerLease(state: State): void {
 function setPeriods(state: State): void {
   const { shorter } = state.lease;
   const periods = periodsOf(shorter === null ? state.config : { ...state.config, lease: shorter });
-  // Only every other heartbeat renews the shorter lease.
-  state.periods = shorter === null ? periods : { ...periods, heartbeatMs: periods.heartbeatMs / 2 };
+  state.periods = {
+    ...periods,
+    // Only every other heartbeat renews the shorter lease.
+    heartbeatMs: shorter === null ? periods.heartbeatMs : periods.heartbeatMs / 2,
+    // A grace period that has ended must not begin again.
+    acquireLeaseMs: Math.min(periods.acquireLeaseMs, state.periods.acquireLeaseMs),
+  };
   state.isHeartbeatDue = true;
 }

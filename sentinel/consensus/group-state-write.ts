@@ -34,6 +34,7 @@ import {
   type Phase,
   type GroupState,
 } from '../model/group-state.js';
+import { firstAcknowledgements } from '../detection/acknowledgements.js';
 import { probeSoon, wantReports } from '../detection/probe.js';
 
 /** The fields that a leader changes. */
@@ -80,10 +81,9 @@ export function nextGroupState(state: State, epoch: Epoch, change: GroupStateCha
   };
 }
 
-function settingsAfter({ config, record }: State, { amendment }: GroupStateChange): Amendment {
-  const count = config.acknowledgements;
-  const first: Amendment = count === undefined ? {} : { acknowledgements: { required: count, guaranteed: count } };
-  const { acknowledgements, configuration, proposal } = { ...(record.groupState ?? first), ...amendment };
+function settingsAfter(state: State, { master, amendment }: GroupStateChange): Amendment {
+  const before = state.record.groupState ?? firstAcknowledgements(state, master);
+  const { acknowledgements, configuration, proposal } = { ...before, ...amendment };
   return {
     ...(acknowledgements && { acknowledgements }),
     ...(configuration && { configuration }),

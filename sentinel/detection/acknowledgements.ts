@@ -3,7 +3,7 @@
 
 import { localMaster } from '../lease/lease.js';
 import { serversOf } from '../members/members.js';
-import { isAtRest, type Acknowledgements } from '../model/group-state.js';
+import { isAtRest, type Acknowledgements, type Amendment } from '../model/group-state.js';
 import type { ServerId } from '../model/ids.js';
 import { lagBehind } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
@@ -12,7 +12,10 @@ import type { Amendments } from '../state/leadership.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
-/** The numbers in force: those of the group state or, before there is one, the configured number. */
+/**
+ * The numbers in force: those of the group state or, before there is one, the configured number. A running master must
+ * take `required` only from a monitor that holds the lease, because any other may have an old group state, or none.
+ */
 export function acknowledgementsOf({ config, record }: State): Acknowledgements {
   const { acknowledgements: configured = 0 } = config;
   const own = { required: configured, guaranteed: configured };
@@ -28,11 +31,24 @@ export function acknowledgementsStep(state: State): Amendments | null {
   if (wanted === required && wanted === guaranteed) return null;
   const master = localMaster(state);
   if (master === null || !isAtRest(groupState) || healthOf(state, master).isDown) return null;
-  const decided = { acknowledgements: { required: wanted, guaranteed: wanted } };
-  if (wanted <= guaranteed) return { proposed: { acknowledgements: { required, guaranteed: wanted } }, decided };
-  const proposed = { acknowledgements: { required: wanted, guaranteed } };
-  if (wanted !== required) return { proposed, decided: null };
-  return isReplicated(state, master, wanted) ? { proposed, decided } : null;
+  if (wanted > required) return { proposed: numbers(wanted, guaranteed), decided: null };
+  // Also while a raise is incomplete: some monitor may have a version that completes it, which must be superseded first.
+  const lower = Math.min(wanted, guaranteed);
+  if (wanted < required) return { proposed: numbers(required, lower), decided: numbers(wanted, lower) };
+  if (!isReplicated(state, master, wanted)) return null;
+  return { proposed: numbers(required, guaranteed), decided: numbers(wanted, wanted) };
+}
+
+/** The numbers of the first group state. Its master may have waited for fewer replicas than this leader is set to. */
+export function firstAcknowledgements(state: State, master: ServerId): Amendment {
+  const count = state.config.acknowledgements;
+  if (count === undefined) return {};
+  const waitsFor = healthOf(state, master).report?.waitsFor ?? 0;
+  return numbers(count, waitsFor > 0 ? Math.min(count, waitsFor) : count);
+}
+
+function numbers(required: number, guaranteed: number): Amendment {
+  return { acknowledgements: { required, guaranteed } };
 }
 
 /**
@@ -40,7 +56,7 @@ export function acknowledgementsStep(state: State): Amendments | null {
  * grace period covers server processes that apply the setting later than the one that reports it.
  */
 export function noteEnforcement(state: State, server: ServerId, { waitsFor = 0, position }: ServerReport): void {
-  const { required, guaranteed } = acknowledgementsOf(state);
+  const { required = 0, guaranteed = 0 } = state.record.groupState?.acknowledgements ?? {};
   if (required === guaranteed || localMaster(state) !== server) return;
   if (waitsFor < required) {
     state.enforcement = null;

@@ -11,6 +11,7 @@ import type { MonitorId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
 import type { ActionRequest, Message } from '../model/message.js';
 import type { ActionRefusal, AbortCause } from '../model/outcome.js';
+import { compareGroupStates } from '../model/group-state.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { PendingAction } from '../state/remote-action-state.js';
 import { endAction } from './drive.js';
@@ -91,8 +92,12 @@ function maybeResendRequest(state: State): void {
   const isAwaited = epoch === leadsEpoch(state) && awaitedAction(state)?.action === action.kind;
   const [heard, withinMs] = [latestHeard(state, localMonitor), Math.floor(repeat.beginByMs - now)];
   repeat.atMs = now + writeMs(state);
-  if (isAwaited && heard !== null && withinMs > 0)
-    send(state, localMonitor, { kind: 'actionRequest', epoch, seq, heard, withinMs, action });
+  if (!isAwaited || heard === null || withinMs <= 0) return;
+  const { groupState } = state.record;
+  const known = state.peers.get(localMonitor)?.heartbeat?.version ?? null;
+  if (groupState !== null && compareGroupStates(groupState, known) > 0)
+    send(state, localMonitor, { kind: 'groupState', groupState });
+  send(state, localMonitor, { kind: 'actionRequest', epoch, seq, heard, withinMs, action });
 }
 
 /** The local monitor's latest heartbeat and a lower bound on its age; null if that monitor is absent. */
@@ -156,12 +161,22 @@ export function onActionRequest(state: State, from: MonitorId, act: ActionReques
     return;
   }
   const refusal = whyNot(state, act);
+  if (refusal === null && lacksPlan(state, act)) return;
   const reply = refusal && ({ kind: 'actionRefused', epoch, seq, refusal } as const);
   state.asked.received.set(from, { epoch, seq, reply });
   if (reply !== null) return send(state, from, reply);
   // A majority has voted for this leader, so all earlier epochs are over.
   if (epoch > state.record.promised) save(state, { promised: epoch, votedFor: null });
   emit(state, { kind: 'performFor', requester: { monitor: from, epoch, seq }, action });
+}
+
+/**
+ * Whether a promotion must wait for the leader to repeat it, with its plan. The successor would otherwise wait for the
+ * number of replicas in an older group state, which may be lower than the guaranteed one.
+ */
+function lacksPlan({ config, record: { groupState } }: State, { epoch, action }: ActionRequest): boolean {
+  if (action.kind !== 'promote' || config.acknowledgements === undefined) return false;
+  return groupState === null || (!action.isReturn && groupState.epoch < epoch);
 }
 
 /** Sends the action's result to the leader. */

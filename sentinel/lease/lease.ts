@@ -157,6 +157,7 @@ export function onLeased(state: State, from: MonitorId, seq: number): void {
   if (asked === undefined || !votersOf(state).includes(from) || localMaster(state) === null) return;
   const untilMs = asked.atMs + asked.lengthMs - marginMs(state, asked.lengthMs);
   state.lease.promisedUntilMs.set(from, Math.max(untilMs, state.lease.promisedUntilMs.get(from) ?? untilMs));
+  state.lease.grantedMs.set(from, Math.max(asked.lengthMs, state.lease.grantedMs.get(from) ?? 0));
   countLease(state);
 }
 
@@ -200,6 +201,7 @@ export function dropLease(state: State): void {
   const { lease } = state;
   lease.asked.clear();
   lease.promisedUntilMs.clear();
+  lease.grantedMs.clear();
   lease.heldUntilMs = Number.NEGATIVE_INFINITY;
 }
 

@@ -30,6 +30,8 @@ export interface LeaseState {
   heldUntilMs: number;
   /** The previous setting, while the configured length has been raised but is not granted yet; otherwise null. */
   shorter: LeaseLength | null;
+  /** The longest lease that each voter has granted since the settings last changed. */
+  readonly grantedMs: Map<MonitorId, number>;
 }
 
 /** A promise, and the group state under which it was given. */
@@ -56,5 +58,6 @@ export function newLeaseState(config: CoreConfig, start: { now: number; record: 
     promisedUntilMs: new Map(),
     heldUntilMs: Number.NEGATIVE_INFINITY,
     shorter: null,
+    grantedMs: new Map(),
   };
 }

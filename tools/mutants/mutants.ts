@@ -83,7 +83,7 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a margin is subtracted for clock drift',
     'lease/lease.ts',
-    'Math.max(config.lease?.marginMs ?? 0, lengthMs / 10) : 0',
+    'Math.max(leaseInUse(state)?.marginMs ?? 0, lengthMs / 10) : 0',
     '0 * lengthMs : 0',
   ),
   mutant(
