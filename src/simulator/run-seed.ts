@@ -4,7 +4,7 @@ import { InvariantError } from '../../sentinel/index.js';
 import { Ledger, watchCommits } from './checkers/acknowledged-writes.js';
 import { watchElections } from './checkers/elections.js';
 import { watchDurability } from './checkers/durability.js';
-import { recoveryTimeoutMs, excuseSlowRecovery, recoveredMaster } from './checkers/recovery.js';
+import { baseTimeoutMs, recoveryTimeoutMs, recoveredMaster } from './checkers/recovery.js';
 import { watchLateActions } from './checkers/late-actions.js';
 import { watchLeases } from './checkers/leases.js';
 import { watchDivergedWrites } from './checkers/diverged-writes.js';
@@ -175,6 +175,7 @@ function slowProbeMs({ conditions: { delayMs, jitterMs } }: PersistentFault): nu
 /** Waits for the group to recover, and returns its master. `lateAnswerMs` extends the timeout. */
 function awaitRecovery({ world, ledger }: Run, lateAnswerMs = 0): ModelServer {
   const beganMs = world.now;
+  const baseMs = baseTimeoutMs(world);
   let timeoutMs = 0;
   let master = recoveredMaster(world);
   while (master === null) {
@@ -186,7 +187,7 @@ function awaitRecovery({ world, ledger }: Run, lateAnswerMs = 0): ModelServer {
     master = recoveredMaster(world);
   }
   if (master === null) throw new Violation('recovery', `not recovered within ${timeoutMs} ms\n${summaryOf(world)}`);
-  excuseSlowRecovery(world, world.now - beganMs - POLL_MS);
+  if (world.now - beganMs - POLL_MS >= baseMs) world.excuse('recovery/extended-timeout');
   ledger.check(master);
   return master;
 }

@@ -52,6 +52,7 @@ function parseFlags(args: readonly string[], io: Io) {
     .option('--mixed', 'cycle through all kinds of worlds')
     .option('--arbiters', 'leave some monitors without a server')
     .option('--members', 'add and remove hosts')
+    .option('--settings', 'change timeouts, the quorum and the numbers of replicas, host by host')
     .option('--sync', 'use synchronous commits')
     .option('--policies', 'use confirm_delay, manual rejoin, pauses, drains and clock jumps')
     .option('--tokens', 'issue fencing tokens')
@@ -72,9 +73,9 @@ function parseFlags(args: readonly string[], io: Io) {
 }
 
 function toSimulation(flags: Flags): Simulation {
-  const { arbiters, members, sync, policies, tokens, leases, actions, fence, clocks, without } = flags;
+  const { arbiters, members, settings, sync, policies, tokens, leases, actions, fence, clocks, without } = flags;
   const base = parseSimulation(flags);
-  const kind = toArgs({ arbiters, members, sync, policies, tokens, leases, actions, fence });
+  const kind = toArgs({ arbiters, members, settings, sync, policies, tokens, leases, actions, fence });
   if (flags.mixed === true) rejectWithMixed(kind);
   const conflict = findConflict(flags);
   if (conflict !== null) throw new AppError('E_USAGE', conflict);
@@ -84,6 +85,7 @@ function toSimulation(flags: Flags): Simulation {
       ...base.scenario,
       hasArbiters: arbiters === true,
       hasMemberChanges: members === true,
+      hasSettingsChanges: settings === true,
       isSynchronous: sync === true,
       hasPolicies: policies === true,
       hasTokens: tokens === true,

@@ -1,11 +1,12 @@
 // Checks that acknowledged writes survive: those that all servers once had (`acknowledged-writes`), and every
 // synchronous commit (`lost-commit`).
 
+import type { GroupState, ServerId } from '../../../sentinel/index.js';
 import { holds, type Mark } from '../model/lineage.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Cluster } from '../model/cluster.js';
 import { Violation } from '../model/violation.js';
-import { newestGroupState } from '../model/voters.js';
+import { isNewer, newestGroupState } from '../model/voters.js';
 
 /** Records every write that a server has acknowledged to a client. */
 export class Ledger {
@@ -58,28 +59,57 @@ export class Ledger {
 }
 
 /**
- * With synchronous replication, a server must have every acknowledged commit whenever it acknowledges another one, or
- * accepts a write as the master of the newest group state. This rule has no excuses.
+ * A server must have every promised commit whenever it acknowledges another one, or accepts a write as the master of
+ * the newest group state. This rule has no excuses.
+ *
+ * While the newest group state guarantees replicas, every acknowledged commit is promised, however many the master
+ * really waited for. A group state that guarantees none ends all promises. The next one that guarantees some promises
+ * everything that its master has acknowledged so far. A master that was replaced without a guarantee promises nothing.
  */
 export function watchCommits(cluster: Cluster): Observer {
-  const latest = new Map<string, Mark>();
-  const check = ({ id, lineages, position }: ModelServer): void => {
-    for (const mark of latest.values()) {
-      if (holds(lineages, position.offset, mark)) continue;
-      throw new Violation('lost-commit', `${id} is missing acknowledged commits: ${mark.lineage} up to ${mark.offset}`);
+  const promised = new Map<string, Mark>();
+  const acknowledged = new Map<ServerId, Mark>();
+  const replaced = new Set<ServerId>();
+  let newest: GroupState | null = null;
+  const check = (server: ModelServer): void => {
+    for (const mark of promised.values()) {
+      if (isHeldBy(server, mark)) continue;
+      const text = `${server.id} is missing acknowledged commits: ${mark.lineage} up to ${mark.offset}`;
+      throw new Violation('lost-commit', text);
     }
   };
+  const onWritten = (groupState: GroupState | null): void => {
+    if (groupState === null || (newest !== null && !isNewer(groupState, newest))) return;
+    const { master, phase } = groupState;
+    if (newest !== null && master !== newest.master) acknowledged.delete(master);
+    const mark = isGuaranteed(newest) ? undefined : acknowledged.get(master);
+    newest = groupState;
+    if (phase === 'stable') replaced.delete(master);
+    if (phase === 'promoting' && !isGuaranteed(groupState)) replaced.add(master);
+    if (!isGuaranteed(groupState)) promised.clear();
+    else if (mark !== undefined) promised.set(mark.lineage, mark);
+  };
   return {
+    onStored: (_host, { groupState }) => onWritten(groupState),
+    onEffect: (_host, effect) => {
+      if (effect.kind === 'send' && effect.message.kind === 'write') onWritten(effect.message.groupState);
+    },
     onCommit: (server, mark) => {
-      if (mark.offset <= (latest.get(mark.lineage)?.offset ?? 0)) return;
-      latest.set(mark.lineage, mark);
+      acknowledged.set(server.id, mark);
+      if (!isGuaranteed(newest) || replaced.has(server.id)) return;
+      if (mark.offset <= (promised.get(mark.lineage)?.offset ?? 0)) return;
+      promised.set(mark.lineage, mark);
       check(server);
     },
     onWrite: (server) => {
-      const groupState = latest.size === 0 ? null : newestGroupState(cluster);
+      const groupState = promised.size === 0 ? null : newestGroupState(cluster);
       if (groupState?.phase === 'stable' && groupState.master === server.id) check(server);
     },
   };
+}
+
+function isGuaranteed(groupState: GroupState | null): boolean {
+  return (groupState?.acknowledgements?.guaranteed ?? 0) > 0;
 }
 
 function isHeldBy(server: ModelServer, mark: Mark): boolean {

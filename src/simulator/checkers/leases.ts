@@ -1,12 +1,13 @@
 // Checks `writes-under-lease`: a server accepts writes only while a majority of the voters has promised not to replace
 // it. The promises are reconstructed from the messages.
 
-import type { Effect, MonitorId, ServerId } from '../../../sentinel/index.js';
+import { leaseInUse, type Effect, type MonitorId, type ServerId } from '../../../sentinel/index.js';
 import type { Excuse } from '../model/excuses.js';
 import { isAwake, worldTime, type Host } from '../model/host.js';
 import type { Observer, Cluster } from '../model/cluster.js';
 import { Violation } from '../model/violation.js';
-import { electoratesOf, holdsForMajority, localMonitorOf, leaseMsOf } from '../model/voters.js';
+import { leaseMsOf } from '../model/timeouts.js';
+import { electoratesOf, holdsForMajority, localMonitorOf } from '../model/voters.js';
 import { LocalMonitors, isUnaware, trackWatchdog } from './unfenceable.js';
 
 /**
@@ -17,16 +18,16 @@ const NOTICE_UNFENCE_MS = 500;
 export function watchLeases(cluster: Cluster): Observer {
   const localMonitors = new LocalMonitors(cluster);
   const armed = trackWatchdog(cluster);
-  const leaseMs = leaseMsOf(cluster);
   const requests = new Map<string, { readonly atMs: number; readonly lengthMs: number }>();
   const promises = new Map<MonitorId, LeasePromise>();
   const electorates = new Map<MonitorId, Electorates>();
   const longest = new Map<MonitorId, number>();
-  const unfencedAtMs = new Map<ServerId, number>();
+  const noticedByMs = new Map<ServerId, number>();
   return {
     onAction: (server, action, by) => {
       armed.onAction(server, action, by);
-      if (action.kind === 'unfence' && by.n !== server.n) unfencedAtMs.set(server.id, cluster.scheduler.now);
+      if (action.kind === 'unfence' && by.n !== server.n)
+        noticedByMs.set(server.id, cluster.scheduler.now + leaseMsOf(cluster) + NOTICE_UNFENCE_MS);
     },
     onStart: (host) => void promises.delete(host.monitor),
     onStateLost: (host) => {
@@ -45,7 +46,7 @@ export function watchLeases(cluster: Cluster): Observer {
       if (effect.kind === 'claimVirtualAddress')
         checkCoverage(cluster, {
           localMonitor: host,
-          atMs: fencedAtMs(cluster, host, effect.untilMs),
+          atMs: fencedAtMs(host, effect.untilMs),
           promises,
           electorates,
           longest,
@@ -67,9 +68,7 @@ export function watchLeases(cluster: Cluster): Observer {
       for (const server of cluster.servers.values()) {
         const localMonitor = server.isWritable ? localMonitorOf(cluster, server) : null;
         if (localMonitor === null) continue;
-        const isJustUnfenced =
-          cluster.scheduler.now - (unfencedAtMs.get(server.id) ?? Number.NEGATIVE_INFINITY) <
-          leaseMs + NOTICE_UNFENCE_MS;
+        const isJustUnfenced = cluster.scheduler.now < (noticedByMs.get(server.id) ?? 0);
         const excuse = armed.isArmed(server)
           ? null
           : excuseOf(localMonitor, localMonitors.isGuarded(server), isJustUnfenced);
@@ -91,8 +90,9 @@ function excuseOf(localMonitor: Host, isGuarded: boolean, isJustUnfenced: boolea
  * A local monitor claims the virtual addresses until the moment it would start fencing, and fencing may take a fifth of
  * the lease. The promises must cover all of that time, because the monitor can be cut off at any moment.
  */
-function fencedAtMs(cluster: Cluster, localMonitor: Host, claimedUntilMs: number): number {
-  return worldTime(localMonitor, claimedUntilMs + (cluster.configOf(localMonitor.monitor).lease?.lengthMs ?? 0) / 5);
+function fencedAtMs(localMonitor: Host, claimedUntilMs: number): number {
+  const lease = localMonitor.state === null ? null : leaseInUse(localMonitor.state);
+  return worldTime(localMonitor, claimedUntilMs + (lease?.lengthMs ?? 0) / 5);
 }
 
 /** The longest lease that any monitor has promised. */

@@ -5,6 +5,7 @@ import { holds, type Mark } from '../model/lineage.js';
 
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Cluster } from '../model/cluster.js';
+import { downAfterMsAt } from '../model/timeouts.js';
 import { Violation } from '../model/violation.js';
 import { isSeenByMajority } from '../model/voters.js';
 import { isRequested, watchDecisions, type Decision } from './decisions.js';
@@ -26,7 +27,7 @@ export function watchNeedlessFailovers(cluster: Cluster): Observer {
   };
   const check = ({ host, groupState, before }: Decision): void => {
     const { now } = cluster.scheduler;
-    const graceMs = cluster.configOf(host.monitor).downAfterMs + SETTLED_MS;
+    const graceMs = downAfterMsAt(cluster, host) + SETTLED_MS;
     // A switchover that can be neither completed nor rolled back ends as a failover, possibly under the next leader.
     if (before?.phase === 'switchover' || groupState.phase === 'switchover') switchoverAtMs.set(groupState.master, now);
     const isAfterSwitchover = now - (switchoverAtMs.get(groupState.master) ?? Number.NEGATIVE_INFINITY) < graceMs;

@@ -4,6 +4,7 @@ import type { ServerId, GroupState } from '../../../sentinel/index.js';
 import { isAwake } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Cluster } from '../model/cluster.js';
+import { downAfterMsOf } from '../model/timeouts.js';
 import { Violation } from '../model/violation.js';
 import { isSeenByMajority } from '../model/voters.js';
 import { isRequested, watchDecisions, type Decision } from './decisions.js';
@@ -63,7 +64,6 @@ function createLosses(cluster: Cluster): {
  * from the first loss.
  */
 export function watchConfirmDelay(cluster: Cluster): Observer {
-  const downAfterMs = Math.max(...[...cluster.hosts.keys()].map((monitor) => cluster.configOf(monitor).downAfterMs));
   const unhealthyAtMs = new Map<ServerId, number>();
   const lastHealthy = new Map<ServerId, { readonly atMs: number; readonly instance: string }>();
   const losses = createLosses(cluster);
@@ -94,7 +94,7 @@ export function watchConfirmDelay(cluster: Cluster): Observer {
       losses.update();
       for (const server of cluster.servers.values()) {
         if (!isHealthy(server)) unhealthyAtMs.set(server.id, now);
-        else if (now - (unhealthyAtMs.get(server.id) ?? 0) > downAfterMs + SETTLED_MS)
+        else if (now - (unhealthyAtMs.get(server.id) ?? 0) > downAfterMsOf(cluster) + SETTLED_MS)
           lastHealthy.set(server.id, { atMs: now, instance: server.instance });
       }
     },

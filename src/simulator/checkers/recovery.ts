@@ -4,10 +4,22 @@ import { SAVE_RETRY_MS, type GroupSnapshot } from '../../../sentinel/index.js';
 import { isHealthy, snapshotsOf } from '../model/group-health.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Cluster } from '../model/cluster.js';
+import { recordedLeaseMsOf } from '../model/timeouts.js';
+import { newestGroupState } from '../model/voters.js';
 
 /** The only writable server, once all monitors agree on it and report no problems; null until then. */
 export function recoveredMaster(cluster: Cluster): ModelServer | null {
-  return isHealthy(cluster) ? ([...cluster.servers.values()].find((server) => server.isWritable) ?? null) : null;
+  const master = isHealthy(cluster) ? [...cluster.servers.values()].find((server) => server.isWritable) : undefined;
+  return master !== undefined && hasConfiguredAcknowledgements(cluster, master) ? master : null;
+}
+
+/** Whether a change of `acknowledgements` is complete, or cannot complete because the group has too few servers. */
+function hasConfiguredAcknowledgements(cluster: Cluster, master: ModelServer): boolean {
+  const [monitor] = cluster.hosts.keys();
+  const wanted = monitor === undefined ? undefined : cluster.configOf(monitor).acknowledgements;
+  const { acknowledgements, order = [] } = newestGroupState(cluster) ?? {};
+  if (wanted === undefined || wanted >= order.length) return true;
+  return [acknowledgements?.required, acknowledgements?.guaranteed, master.waitsFor].every((each) => each === wanted);
 }
 
 /**
@@ -26,16 +38,13 @@ export function recoveryTimeoutMs(cluster: Cluster, hasLostData: boolean): numbe
   );
 }
 
-/** Records an excuse if the recovery needed an extended timeout. */
-export function excuseSlowRecovery(cluster: Cluster, tookMs: number): void {
-  if (tookMs >= baseTimeoutMs(cluster)) cluster.excuse('recovery/extended-timeout');
-}
-
-function baseTimeoutMs(cluster: Cluster): number {
+/** The timeout without any extension. */
+export function baseTimeoutMs(cluster: Cluster): number {
   const [host] = cluster.hosts.values();
   if (host === undefined) return 0;
   const { downAfterMs, lease } = cluster.configOf(host.monitor);
-  return 6000 + 2 * downAfterMs + 2 * (lease?.lengthMs ?? 0) + (lease?.unfenceableMs ?? 0);
+  const leaseMs = Math.max(lease?.lengthMs ?? 0, recordedLeaseMsOf(cluster));
+  return 6000 + 2 * downAfterMs + 2 * leaseMs + (lease?.unfenceableMs ?? 0);
 }
 
 /** Whether the master is responding, but cannot prove after a restart that it has its data, and has no successor. */

@@ -178,7 +178,7 @@ function check(choice: Choice): void {
     const lost = missingBytes(target.lineages, target.position.offset, highWaterMark);
     if (lost <= allowed) continue;
     // `lost-commit` covers synchronous replication.
-    if ((cluster.configOf(host.monitor).acknowledgements ?? 0) > 0) {
+    if ((groupState.acknowledgements?.guaranteed ?? 0) > 0) {
       cluster.excuse('high-water-mark/never-acknowledged');
       continue;
     }

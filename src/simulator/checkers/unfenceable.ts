@@ -5,7 +5,8 @@ import type { Excuse } from '../model/excuses.js';
 import { isAwake, type Host } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Cluster } from '../model/cluster.js';
-import { isNewer, isSeenByMajority, localMonitorOf, leaseMsOf, newestGroupState } from '../model/voters.js';
+import { downAfterMsAt, downAfterMsOf, leaseMsAt, leaseMsOf } from '../model/timeouts.js';
+import { isNewer, isSeenByMajority, localMonitorOf, newestGroupState } from '../model/voters.js';
 
 /** A restarted local monitor leaves its server unfenced for this long while it reacquires the lease. */
 const ACQUIRE_LEASE_MS = 500;
@@ -23,17 +24,19 @@ const RETURN_FRACTION = 0.8;
 /** Tracks which servers have a local monitor that can fence them. */
 export class LocalMonitors {
   readonly #cluster: Cluster;
-  readonly #guards: ReadonlyMap<ModelServer, Guard>;
+  readonly #hosts: ReadonlyMap<ModelServer, Host | null>;
   readonly #unawareAtMs = new Map<number, number>();
+  /** The start of each monitor's latest grace period that has ended. A longer lease does not reopen it. */
+  readonly #endedGraces = new Map<number, number>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
-    this.#guards = new Map([...cluster.servers.values()].map((server) => [server, guardOf(cluster, server)] as const));
+    this.#hosts = new Map([...cluster.servers.values()].map((server) => [server, localMonitorOf(cluster, server)]));
   }
 
   /** Must be called after every event. */
   update(): void {
-    for (const [server, { localMonitor }] of this.#guards) {
+    for (const [server, localMonitor] of this.#hosts) {
       if (server.role === 'master' && localMonitor !== null && isUnaware(localMonitor))
         this.#unawareAtMs.set(server.n, this.#cluster.scheduler.now);
     }
@@ -42,11 +45,15 @@ export class LocalMonitors {
   /** Whether the server's local monitor has been running for long enough to fence or unfence it. */
   isGuarded(server: ModelServer): boolean {
     const { now } = this.#cluster.scheduler;
-    const guard = this.#guards.get(server);
-    if (guard === undefined || guard.localMonitor === null || !isAwake(guard.localMonitor)) return false;
-    if (isUnaware(guard.localMonitor)) return now - guard.localMonitor.awakeSinceMs > guard.unawareMs;
+    const localMonitor = this.#hosts.get(server) ?? null;
+    if (localMonitor === null || !isAwake(localMonitor)) return false;
+    if (isUnaware(localMonitor)) return now - localMonitor.awakeSinceMs > graceMsOf(this.#cluster, localMonitor);
     // A local monitor that has only just received the current group state still needs time to fence.
-    return now - Math.max(guard.localMonitor.awakeSinceMs, this.#unawareAtMs.get(server.n) ?? 0) > guard.graceMs;
+    const sinceMs = Math.max(localMonitor.awakeSinceMs, this.#unawareAtMs.get(server.n) ?? 0);
+    if (this.#endedGraces.get(server.n) === sinceMs) return true;
+    if (now - sinceMs <= graceMsOf(this.#cluster, localMonitor)) return false;
+    this.#endedGraces.set(server.n, sinceMs);
+    return true;
   }
 }
 
@@ -72,8 +79,9 @@ export function trackWatchdog(
 export class UnfenceableMasters {
   readonly #cluster: Cluster;
   readonly #localMonitors: LocalMonitors;
-  readonly #returnMs: number;
   readonly #guardedAtMs = new Map<number, number>();
+  /** The longest lease between that moment and the last one at which a majority reached the master. */
+  readonly #leaseMs = new Map<number, number>();
   readonly #seenAtMs = new Map<number, number>();
   readonly #returnedAtMs = new Map<number, number>();
   /** The masters that no majority reaches, and whether each has had enough replicas since. */
@@ -82,7 +90,6 @@ export class UnfenceableMasters {
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     this.#localMonitors = new LocalMonitors(cluster);
-    this.#returnMs = Math.max(RETURN_MS, RETURN_FRACTION * downAfterMsOf(cluster));
   }
 
   /** Must be called after every event. */
@@ -92,9 +99,13 @@ export class UnfenceableMasters {
     this.#localMonitors.update();
     for (const server of cluster.servers.values()) {
       if (server.role !== 'master') continue;
-      if (this.#localMonitors.isGuarded(server)) this.#guardedAtMs.set(server.n, now);
+      if (this.#localMonitors.isGuarded(server)) {
+        this.#guardedAtMs.set(server.n, now);
+        this.#leaseMs.delete(server.n);
+      }
       if (isSeenByMajority(cluster, server) && !server.isHung) {
         this.#seenAtMs.set(server.n, now);
+        this.#leaseMs.set(server.n, Math.max(this.#leaseMs.get(server.n) ?? 0, leaseMsOf(cluster)));
         if (this.#unseen.delete(server.n)) this.#returnedAtMs.set(server.n, now);
       } else this.#unseen.set(server.n, this.#unseen.get(server.n) === true || hasEnoughReplicas(cluster, server));
     }
@@ -111,10 +122,11 @@ export class UnfenceableMasters {
     // The members are not responsible for a removed server. Its local monitor fences it, if that monitor is running.
     if (newestGroupState(cluster)?.order.includes(server.id) === false) return 'one-writer/host-removed';
     const unfenceableSinceMs = this.#guardedAtMs.get(server.n) ?? 0;
-    if ((this.#seenAtMs.get(server.n) ?? 0) <= unfenceableSinceMs + leaseMsOf(cluster) + NOTICE_MS)
+    if ((this.#seenAtMs.get(server.n) ?? 0) <= unfenceableSinceMs + (this.#leaseMs.get(server.n) ?? 0) + NOTICE_MS)
       return 'one-writer/cut-off-without-local-monitor';
     const backMs = cluster.scheduler.now - (this.#returnedAtMs.get(server.n) ?? Number.NEGATIVE_INFINITY);
-    if (backMs < this.#returnMs + uncorrectedMs(cluster, server)) return 'one-writer/just-returned';
+    const returnMs = Math.max(RETURN_MS, RETURN_FRACTION * downAfterMsOf(cluster));
+    if (backMs < returnMs + uncorrectedMs(cluster, server)) return 'one-writer/just-returned';
     const needsNone = hasLocalActions(cluster) && (server.replicaRule?.minReplicas ?? 0) === 0;
     return needsNone || this.#unseen.get(server.n) === true ? 'one-writer/has-enough-replicas' : null;
   }
@@ -147,23 +159,10 @@ export function isUnaware({ disk, forgotten }: Host): boolean {
   return groupState === null || (forgotten !== null && isNewer(forgotten, groupState));
 }
 
-/** A server's local monitor, and how long it needs after starting to fence or unfence the server. */
-interface Guard {
-  readonly localMonitor: Host | null;
-  readonly graceMs: number;
-  /**
-   * The grace period without a group state. Such a monitor may be the first of its group, and waits for a slow server.
-   */
-  readonly unawareMs: number;
-}
-
-function guardOf(cluster: Cluster, server: ModelServer): Guard {
-  const leaseMs = leaseMsOf(cluster);
-  const acquireLeaseMs = Math.min(leaseMs, ACQUIRE_LEASE_MS) + 50;
-  const unawareMs = acquireLeaseMs + 2 * downAfterMsOf(cluster);
-  return { localMonitor: localMonitorOf(cluster, server), graceMs: acquireLeaseMs + leaseMs / 5, unawareMs };
-}
-
-function downAfterMsOf(cluster: Cluster): number {
-  return Math.max(...[...cluster.hosts.keys()].map((monitor) => cluster.configOf(monitor).downAfterMs));
+/** How long a monitor needs after starting to fence or unfence its server. */
+function graceMsOf(cluster: Cluster, localMonitor: Host): number {
+  const leaseMs = leaseMsAt(cluster, localMonitor);
+  // Without a group state it may be the first monitor of its group, and waits for a slow server.
+  const fenceMs = isUnaware(localMonitor) ? 2 * downAfterMsAt(cluster, localMonitor) : leaseMs / 5;
+  return Math.min(leaseMs, ACQUIRE_LEASE_MS) + 50 + fenceMs;
 }

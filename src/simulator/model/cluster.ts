@@ -50,7 +50,7 @@ export interface Observer {
   readonly onAction?: (server: ModelServer, action: ModelAction, by: Host) => void;
   /** A server acknowledged a client's write. */
   readonly onWrite?: (server: ModelServer, bytes: number) => void;
-  /** A synchronous master acknowledged its writes up to the mark. */
+  /** A master with an agent acknowledged its writes up to the mark, with or without waiting for replicas. */
   readonly onCommit?: (server: ModelServer, mark: Mark) => void;
   /** Called after every event. */
   readonly afterEvent?: () => void;

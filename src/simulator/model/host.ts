@@ -2,6 +2,7 @@
 
 import {
   newPipeline,
+  type CoreConfig,
   type DurableRecord,
   type MonitorId,
   type Pipeline,
@@ -18,6 +19,8 @@ export interface Host {
   readonly clock: Clock;
   /** Null while the monitor is down. */
   state: State | null;
+  /** The settings that an operator has replaced, and when. */
+  readonly formerConfigs: { readonly config: CoreConfig; readonly untilMs: number }[];
   /** What the monitor reads when it next starts. */
   disk: DurableRecord | null;
   /** An earlier copy of `disk`, if one was made. */
@@ -78,6 +81,7 @@ export function newHost({ monitor, n, clock }: Pick<Host, 'monitor' | 'n' | 'clo
     n,
     clock,
     state: null,
+    formerConfigs: [],
     disk: null,
     backup: null,
     forgotten: null,

@@ -55,6 +55,10 @@ export class ModelServer {
   failsToHold = false;
   /** The replicas whose acknowledgements count while it is a master; null if replication is asynchronous. */
   acknowledgers: readonly ServerId[] | null = null;
+  /** How many of them a commit waits for. It persists across restarts. */
+  waitsFor = 0;
+  /** The number that its agent is about to apply, and when; null if there is none. */
+  nextWaitsFor: { readonly count: number; readonly atMs: number } | null = null;
   /** Whether it is a master with enough of those replicas connected. */
   isSyncAssured = false;
   /** It stays disconnected from its master, even across restarts, until it is told to follow. */
@@ -244,6 +248,7 @@ export class ModelServer {
       upstream: isMaster ? null : this.#upstream(),
       replicas: isMaster ? replicas : [],
       ...(isMaster && this.acknowledgers !== null ? { acknowledgers: this.acknowledgers } : {}),
+      ...(isMaster && this.waitsFor > 0 ? { waitsFor: this.waitsFor } : {}),
       ...(isMaster && this.isSyncAssured ? { isSyncAssured: true } : {}),
       ...(this.detachedInEpoch === null ? {} : { detachedInEpoch: this.detachedInEpoch }),
     };

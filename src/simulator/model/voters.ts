@@ -68,8 +68,3 @@ export function isSeenByMajority(cluster: Cluster, server: ModelServer): boolean
   const disk = localMonitorOf(cluster, server)?.disk ?? null;
   return electoratesOf(cluster, disk).every((voters) => holdsForMajority(voters, sees));
 }
-
-/** The longest configured lease; 0 without leases. */
-export function leaseMsOf(cluster: Cluster): number {
-  return Math.max(0, ...[...cluster.hosts.keys()].map((monitor) => cluster.configOf(monitor).lease?.lengthMs ?? 0));
-}

@@ -1,6 +1,13 @@
 // The faults and operator actions that a scenario can contain, and how each is injected into a world.
 
-import { epoch as epochOf, type Change, type Message, type ServerId, type State } from '../../../sentinel/index.js';
+import {
+  epoch as epochOf,
+  type Change,
+  type CoreConfig,
+  type Message,
+  type ServerId,
+  type State,
+} from '../../../sentinel/index.js';
 import { keepBusy, localTime } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { World } from '../world/world.js';
@@ -34,6 +41,8 @@ export type Fault =
   /** The server refuses new connections, but keeps those of its replicas and clients. */
   | { readonly kind: 'refuseConnections'; readonly n: number }
   | OperatorAction
+  /** A change of the cluster configuration reaches this host. */
+  | { readonly kind: 'reconfigure'; readonly n: number; readonly settings: Partial<CoreConfig> }
   | { readonly kind: 'heal' }
   | { readonly kind: 'write'; readonly bytes: number };
 
@@ -137,6 +146,8 @@ export function injectFault(world: World, fault: Fault, index: number): void {
     case 'drain':
     case 'undrain':
       return operate(world, fault, `request ${index}`);
+    case 'reconfigure':
+      return world.reconfigure(fault.n, fault.settings);
     case 'heal':
       return world.heal();
     case 'write':
@@ -318,6 +329,7 @@ function sendImpossibleEpoch(world: World, { n, m, epoch: value }: Extract<Fault
 }
 
 function describe(fault: Fault): string {
+  if (fault.kind === 'reconfigure') return `* reconfigure n ${fault.n} ${JSON.stringify(fault.settings)}`;
   const { kind, ...rest } = fault;
   const values = Object.entries(rest).map(([name, value]) => `${name} ${String(value)}`);
   return [`* ${kind}`, ...values].join(' ');

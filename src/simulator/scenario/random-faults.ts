@@ -245,7 +245,7 @@ export function stabilize(size: GroupSize, ms: number): readonly PlannedFault[] 
   return [...repaired, { fault: { kind: 'heal' }, thenMs: ms }];
 }
 
-function hostsOf({ monitors }: GroupSize): readonly number[] {
+export function hostsOf({ monitors }: GroupSize): readonly number[] {
   return Array.from({ length: monitors }, (_, index) => 5 + index);
 }
 

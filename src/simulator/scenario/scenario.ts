@@ -14,6 +14,7 @@ import {
   withTokens,
   type Fence,
 } from './variants.js';
+import { withSettingsChanges } from './settings-changes.js';
 import { drawTargetedFaults } from './targeted-faults.js';
 import type { ReplicaRule } from '../model/model-server.js';
 import { drawPersistentFault, type PersistentFault } from './persistent-faults.js';
@@ -27,6 +28,8 @@ export interface ScenarioOptions {
   readonly hasLeases: boolean;
   /** Hosts are added and removed. */
   readonly hasMemberChanges?: boolean;
+  /** The timeouts, the quorum and the numbers of replicas change, host by host. */
+  readonly hasSettingsChanges?: boolean;
   /** Only a server's local monitor can act on it. */
   readonly hasLocalActions?: boolean;
   /** Commits wait for replicas. Implies `hasLocalActions`. */
@@ -87,10 +90,10 @@ const KINDS: readonly Partial<ScenarioOptions>[] = [
   {},
   { hasLocalActions: true },
   { hasMemberChanges: true },
-  {},
+  { hasSettingsChanges: true },
   { hasArbiters: true },
-  {},
-  {},
+  { hasSettingsChanges: true, isSynchronous: true },
+  { hasSettingsChanges: true, isSynchronous: true, hasMemberChanges: true },
   { isSynchronous: true },
   { hasMemberChanges: true, hasLocalActions: true },
   { isSynchronous: true, hasMemberChanges: true },
@@ -107,7 +110,8 @@ export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
   let scenario = drawPlain(seed, { ...options, hasLocalActions: hasLocalActions || isSynchronous || hasTokens });
   if (isSynchronous) scenario = withSynchronousCommits(scenario);
   if (hasTokens) scenario = withTokens(scenario);
-  return withFence(hasPolicies ? withPolicies(scenario) : scenario, options.fence ?? 'none');
+  scenario = withFence(hasPolicies ? withPolicies(scenario) : scenario, options.fence ?? 'none');
+  return options.hasSettingsChanges === true ? withSettingsChanges(scenario) : scenario;
 }
 
 function mixedOptions(seed: number): Partial<ScenarioOptions> {

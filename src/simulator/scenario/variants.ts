@@ -8,7 +8,7 @@ import { losesTwoMonitors, type PersistentFault } from './persistent-faults.js';
 import type { Fault, OperatorAction } from './faults.js';
 
 /** The part of a scenario that the variants read and extend. */
-interface BaseScenario {
+export interface BaseScenario {
   readonly seed: number;
   readonly monitors: number;
   readonly servers: number;
@@ -18,7 +18,7 @@ interface BaseScenario {
   readonly persistentFault: PersistentFault | null;
 }
 
-function sizeOf({ monitors, servers, settings: { lease, downAfterMs = 1000 } }: BaseScenario): GroupSize {
+export function sizeOf({ monitors, servers, settings: { lease, downAfterMs = 1000 } }: BaseScenario): GroupSize {
   return { monitors, servers, downAfterMs, lengthMs: lease?.lengthMs ?? 1000 };
 }
 

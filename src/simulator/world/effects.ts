@@ -15,7 +15,7 @@ import {
 import { worldTime, type Host } from '../model/host.js';
 import { perform, type ModelAction, type ModelServer } from '../model/model-server.js';
 import type { Cluster } from '../model/cluster.js';
-import { gatherWrites, type WitnessCheck } from './synchronous-replication.js';
+import { gatherWrites, prepareSuccessor, type WitnessCheck } from './synchronous-replication.js';
 
 /** What an effect needs from the process that runs it. */
 export interface EffectContext {
@@ -219,6 +219,7 @@ function apply(host: Host, server: ModelServer, action: ModelAction, cluster: Cl
   const { replicaRule } = server;
   if (action.kind === 'unfence' && replicaRule !== null && host.state !== null)
     server.replicaRule = { ...replicaRule, minReplicas: minReplicas(host.state) };
+  if (action.kind === 'promote' && host.state !== null) prepareSuccessor(server, host.state);
   const result = perform(server, action);
   cluster.observers.onAction(server, action, host);
   return result;

@@ -1,7 +1,9 @@
 // Models synchronous replication as in PostgreSQL: the agents, commits, and catching a successor up with its witnesses.
 
 import {
+  acknowledgementsOf,
   detachmentHere,
+  holdsLease,
   leavingServer,
   serversOf,
   isFenceConfirmed,
@@ -16,20 +18,31 @@ import { localMonitorOf } from '../model/voters.js';
 
 const ROUND_MS = 15;
 
+/** The longest that an agent takes to apply another number of acknowledgements. */
+const APPLY_MS = 1000;
+
 /**
- * The agent of each server applies its local monitor's settings: which replicas may acknowledge writes, and whether the
- * server is detached. While the monitor is down the settings stay in force and commits continue.
+ * The agent of each server applies its local monitor's settings: which replicas may acknowledge writes, how many must,
+ * and whether the server is detached. While the monitor is down the settings stay in force and commits continue.
+ * `acknowledgements` is the number with which the servers start.
  */
 export function startAgents(cluster: Cluster, acknowledgements: number): void {
+  for (const server of cluster.servers.values()) server.waitsFor = acknowledgements;
   const round = (): void => {
     for (const server of cluster.servers.values()) {
       if (!server.isUp || server.isHung) continue;
-      if (server.role === 'master') commit(cluster, server, acknowledgements);
+      if (server.role === 'master') commit(cluster, server);
       applySettings(cluster, server);
+      applyAcknowledgements(cluster, server);
     }
     cluster.scheduler.later(ROUND_MS, round);
   };
   round();
+}
+
+/** A promotion applies the number of acknowledgements at once. */
+export function prepareSuccessor(server: ModelServer, localMonitor: State): void {
+  Object.assign(server, { waitsFor: acknowledgementsOf(localMonitor).required, nextWaitsFor: null });
 }
 
 /** A successor, and the monitor that compares it with its witnesses. */
@@ -72,15 +85,38 @@ export function gatherWrites(check: WitnessCheck): void {
 }
 
 /** A fenced master acknowledges nothing, because the fence has terminated the waiting sessions. */
-function commit(cluster: Cluster, master: ModelServer, acknowledgements: number): void {
-  const offsets = [...cluster.servers.values()]
-    .filter((each) => each.master === master.id && each.isUp && !each.isHung && each.isLinked)
-    .filter(({ id }) => master.acknowledgers?.includes(id) === true)
-    .map(({ stream }) => commonOffset(stream, master.stream));
-  const offset = offsets.toSorted((a, b) => b - a)[acknowledgements - 1];
-  master.isSyncAssured = offset !== undefined;
+function commit(cluster: Cluster, master: ModelServer): void {
+  const offsets = streamingFrom(cluster, master).map(({ stream }) => commonOffset(stream, master.stream));
+  const offset = [master.position.offset, ...offsets.toSorted((a, b) => b - a)][master.waitsFor];
+  master.isSyncAssured = master.waitsFor > 0 && offset !== undefined;
   if (offset === undefined || master.isFenced || offset <= (master.lineages.at(-1)?.fromOffset ?? 0)) return;
   cluster.observers.onCommit(master, { lineage: master.position.lineage, offset });
+}
+
+function streamingFrom(cluster: Cluster, master: ModelServer): readonly ModelServer[] {
+  return [...cluster.servers.values()]
+    .filter((each) => each.master === master.id && each.isUp && !each.isHung && each.isLinked)
+    .filter(({ id }) => master.acknowledgers?.includes(id) === true);
+}
+
+/**
+ * The agent takes the number only from a monitor that holds the lease: any other may have an old group state, or none.
+ * An asynchronous master starts to wait only when enough replicas stream.
+ */
+function applyAcknowledgements(cluster: Cluster, server: ModelServer): void {
+  const { now } = cluster.scheduler;
+  const localMonitor = localMonitorOf(cluster, server);
+  if (localMonitor !== null && localMonitor.state !== null && isAwake(localMonitor) && holdsLease(localMonitor.state)) {
+    const count = acknowledgementsOf(localMonitor.state).required;
+    server.nextWaitsFor =
+      count === server.waitsFor
+        ? null
+        : { count, atMs: server.nextWaitsFor?.atMs ?? now + cluster.random.roll(APPLY_MS) };
+  }
+  const next = server.nextWaitsFor;
+  if (next === null || now < next.atMs) return;
+  if (server.waitsFor === 0 && streamingFrom(cluster, server).length < next.count) return;
+  Object.assign(server, { waitsFor: next.count, nextWaitsFor: null });
 }
 
 function applySettings(cluster: Cluster, server: ModelServer): void {

@@ -94,8 +94,9 @@ export class World implements Cluster {
     );
     this.observers = combineObservers((options.watch ?? []).map((watch) => watch(this)));
     this.processes = new Processes(this);
-    for (const server of this.servers.values()) if (server !== this.server(5)) server.follow(this.server(5).id);
-    this.server(5).restart('master');
+    const [master, ...replicas] = this.servers.values();
+    if (master !== undefined) for (const server of replicas) server.follow(master.id);
+    master?.restart('master');
     this.#replicate();
     options.prepare?.(this);
     for (const host of this.hosts.values()) this.processes.start(host);
@@ -162,6 +163,17 @@ export class World implements Cluster {
 
   feed(n: number, input: Input): void {
     this.processes.feed(this.host(n), input);
+  }
+
+  /** Changes a host's settings. A stopped monitor reads them when it starts, and a paused one when it resumes. */
+  reconfigure(n: number, settings: Partial<CoreConfig>): void {
+    const host = this.host(n);
+    if (host.inbox !== null) return void host.inbox.push(() => this.reconfigure(n, settings));
+    const before = this.configOf(host.monitor);
+    const config = { ...before, ...settings };
+    host.formerConfigs.push({ config: before, untilMs: this.now });
+    this.#configs.set(host.monitor, config);
+    this.feed(n, { kind: 'reconfigured', config });
   }
 
   /** A client's write that the server acknowledges. */

@@ -11,6 +11,8 @@ describe('a simulated world', () => {
     ['arbiters', { hasArbiters: true }, 5],
     ['synchronous commits', { monitors: 3, isSynchronous: true }, 2],
     ['synchronous commits and membership changes', { monitors: 3, isSynchronous: true, hasMemberChanges: true }, 2],
+    ['changing settings', { monitors: 3, hasSettingsChanges: true }, 2],
+    ['synchronous commits and changing settings', { monitors: 3, isSynchronous: true, hasSettingsChanges: true }, 2],
     ['pauses, drains and other policies', { monitors: 3, hasPolicies: true }, 2],
     ['fencing tokens', { monitors: 3, hasTokens: true }, 2],
     ['the watchdog', { monitors: 3, fence: 'watchdog' }, 3],

@@ -44,6 +44,18 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'save-before-follow': { shows: 'diverged-writes', within: 60 },
   'detach-witnesses': { shows: 'lost-commit', within: 60, worlds: { isSynchronous: true } },
   'data-quorum': { shows: 'lost-commit', within: 30, worlds: { isSynchronous: true, hasMemberChanges: true } },
+  'agreed-acknowledgements': {
+    shows: 'lost-commit',
+    within: 150,
+    from: 23,
+    worlds: { isSynchronous: true, hasSettingsChanges: true },
+  },
+  'replicate-before-guarantee': {
+    shows: 'lost-commit',
+    within: 150,
+    from: 25,
+    worlds: { isSynchronous: true, hasSettingsChanges: true },
+  },
   'counted-pause': { shows: 'pause', within: 30, from: 2, worlds: { hasPolicies: true } },
   'confirm-delay': { shows: 'confirm-delay', within: 30, from: 2, worlds: { hasPolicies: true } },
   'failed-stays-out': { shows: 'manual-rejoin', within: 30, from: 6, worlds: { hasPolicies: true } },
