@@ -21,6 +21,7 @@ export function engineNotifier(engine: Engine): (state: State) => void {
   let notified: GroupState | null | undefined;
   let notifiedConfig: CoreConfig | undefined;
   let wasWitness = false;
+  let wasStale = true;
   let notifiedTimeline: number | undefined;
   return (state) => {
     const { groupState, highestTimeline } = state.record;
@@ -33,11 +34,13 @@ export function engineNotifier(engine: Engine): (state: State) => void {
       mayHaveUnfenced: mayHaveUnfenced(state),
     });
     const detachment = detachmentHere(state);
-    const isKnown = groupState === notified && state.config === notifiedConfig;
+    const mayBeStale = state.config.lease === null ? groupState === null : !holdsLease(state);
+    const isKnown = groupState === notified && state.config === notifiedConfig && mayBeStale === wasStale;
     if (isKnown && wasWitness === (detachment !== null) && highestTimeline === notifiedTimeline) return;
     notifiedConfig = state.config;
     notifiedTimeline = highestTimeline;
     notified = groupState;
+    wasStale = mayBeStale;
     wasWitness = detachment !== null;
     const leaving = leavingServer(state);
     const master = groupState?.phase === 'stable' ? groupState.master : null;
@@ -50,6 +53,7 @@ export function engineNotifier(engine: Engine): (state: State) => void {
       ...(highestTimeline === undefined ? {} : { highestTimeline }),
       policy: {
         acknowledgements: acknowledgementsOf(state).required,
+        mayBeStale,
         minHealthyReplicas: state.config.minHealthyReplicas,
         leaseMs: state.config.lease?.lengthMs ?? 0,
       },

@@ -107,6 +107,8 @@ export interface GroupNote {
 export interface ReplicationPolicy {
   /** How many replicas a commit must wait for. */
   readonly acknowledgements: number;
+  /** This monitor lacks the lease, so its group state may be old. A master must not lower `acknowledgements` then. */
+  readonly mayBeStale: boolean;
   /** Null: half of the servers. */
   readonly minHealthyReplicas: number | null;
   readonly leaseMs: number;

@@ -124,6 +124,22 @@ describe('PostgreSQL with acknowledgements: 1', () => {
     expect((await lab.settle()).name).to.equal(behind.name);
   });
 
+  it('changes the number while it runs, and keeps every acknowledged write', async () => {
+    for (const [count, names] of [
+      [2, /^ANY 2 /],
+      [0, /^$/],
+      [1, /^ANY 1 /],
+    ] as const) {
+      const { code, stdout, stderr } = await tsOn(master, 'config', 'set', 'postgres.acknowledgements', `${count}`);
+      expect(code, stdout + stderr).to.equal(0);
+      await waitFor(`${count} synchronous standbys`, async () => {
+        const [row] = await master.server.sql('show synchronous_standby_names');
+        return names.test(String(row?.['synchronous_standby_names']));
+      });
+    }
+    expect((await expectSound(lab)).lost).to.deep.equal([]);
+  });
+
   it('names a role whose commits wait for no standby', async () => {
     await master.server.sql(`alter role ${APP} set synchronous_commit = off`);
     const { stderr } = await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`);

@@ -26,7 +26,12 @@ const group = z.object({
   master: z.nullable(server),
   detachment: z.optional(z.object({ master: server, epoch: z.pipe(z.int().check(z.gte(0)), z.transform(epoch)) })),
   policy: z.optional(
-    z.object({ acknowledgements: z.uint32(), minHealthyReplicas: z.nullable(z.uint32()), leaseMs: z.number() }),
+    z.object({
+      acknowledgements: z.uint32(),
+      mayBeStale: z.boolean(),
+      minHealthyReplicas: z.nullable(z.uint32()),
+      leaseMs: z.number(),
+    }),
   ),
 });
 const commits = z.optional(z.object({ acknowledgements: z.uint32(), when_alone: z.enum(['wait', 'continue']) }));

@@ -7,6 +7,7 @@ import type { AgentStatus, AgentResponse, AgentCommand, Problem, AgentRequest } 
 import { contentOf } from '../host/data-directory.js';
 import { unloggedTables } from '../host/databases.js';
 import { openLocal, using } from '../host/connect.js';
+import type { Facts } from '../sql/facts.js';
 import { otherCluster, loginAdvice } from './maintenance/adoption.js';
 import { createMutex } from '../../../platform/mutex.js';
 import { pause } from '../../../platform/timers.js';
@@ -20,6 +21,7 @@ import { Writes } from './server/writes.js';
 import { requireTrusted, trustedPart, unlistedConcern, type Listed } from './trust.js';
 import { Reconciler, PREPARING } from './maintenance/reconciler.js';
 import type { AgentContext } from './maintenance/context.js';
+import { noteWaiting, syncNamesNow } from './maintenance/standbys.js';
 import { Watchdog } from './maintenance/watchdog.js';
 
 export interface AgentOptions extends PostmasterOptions {
@@ -60,7 +62,19 @@ export class Agent {
     const group = (): GroupNote => this.#group;
     const [postmaster, sessions] = [new Postmaster(options), new Sessions(site)];
     const hbaFence = new HbaFence({ site, sessions, members: () => [...group().servers, ...group().voters] });
-    const writes = new Writes({ site, log, postmaster, sessions, hbaFence, servers: () => this.#reported.servers });
+    const syncNames = (facts: Facts): string => {
+      const hasWaited = noteWaiting({ site, group }, facts);
+      return syncNamesNow({ site, group }, { ...facts, sync_names: '' }, { isLongAlone: false, hasWaited });
+    };
+    const writes = new Writes({
+      site,
+      log,
+      postmaster,
+      sessions,
+      hbaFence,
+      syncNames,
+      servers: () => this.#reported.servers,
+    });
     const context = {
       site,
       log,

@@ -62,6 +62,10 @@ export function syncNamesNow(
   const { acknowledgements, when_alone: whenAlone } = context.site.settings;
   // On a primary, only unfencing clears this value.
   if (facts.sync_names === NO_STANDBY) return facts.is_standby ? syncNamesOf(context) : NO_STANDBY;
+  const waitsFor = Number(/^ANY (\d+) /.exec(facts.sync_names)?.[1] ?? 0);
+  // A failover may rely on the higher number.
+  if (!facts.is_standby && acknowledgements < waitsFor && context.group().policy?.mayBeStale === true)
+    return facts.sync_names;
   if (acknowledgements === 0) return /^ANY \d+ \(".+:\d+"\)$/.test(facts.sync_names) ? '' : facts.sync_names;
   if (facts.is_standby || (hasWaited && whenAlone === 'wait')) return syncNamesOf(context);
   const members: readonly string[] = context.group().servers;

@@ -22,6 +22,8 @@ export interface WritesOptions {
   readonly postmaster: Postmaster;
   readonly sessions: Sessions;
   readonly hbaFence: HbaFence;
+  /** The value that replaces `NO_STANDBY`, so that the first commits after a fence wait like all others. */
+  readonly syncNames: (facts: Facts) => string;
   readonly servers: () => readonly ServerId[];
 }
 
@@ -239,13 +241,13 @@ export class Writes {
   }
 
   async #acceptWrites(throwIfCancelled: () => PidFile, highestTimeline: number): Promise<void> {
-    const { site, log, hbaFence, sessions, servers } = this.#options;
+    const { site, log, hbaFence, sessions, servers, syncNames } = this.#options;
     await hbaFence.find();
     await this.#blockingCommits;
     const facts = await sessions.facts();
     const running = throwIfCancelled();
     if (followedBy(facts) !== null) throw new Error(`follows ${followedBy(facts)}`);
-    if (facts.sync_names === NO_STANDBY) await sessions.set({ synchronous_standby_names: '' });
+    if (facts.sync_names === NO_STANDBY) await sessions.set({ synchronous_standby_names: syncNames(facts) });
     throwIfCancelled();
     this.#fenced = null;
     if (facts.is_standby)

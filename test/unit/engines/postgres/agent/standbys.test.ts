@@ -43,6 +43,16 @@ describe('synchronous_standby_names', () => {
     expect([WAIT, CONTINUE].map(namesWith)).to.deep.equal([NAMES, '']);
   });
 
+  it('is lowered on a master only if its monitor holds the lease', () => {
+    const site = sampleSite({ settings: settingsOf({}) });
+    const namesIf = (mayBeStale: boolean) => {
+      const policy = { acknowledgements: 0, mayBeStale, minHealthyReplicas: null, leaseMs: 1000 };
+      const group = () => ({ servers, voters: [], master: null, policy });
+      return syncNamesNow({ site, group }, factsOf({ sync_names: NAMES }), { isLongAlone: false, hasWaited: true });
+    };
+    expect([true, false].map(namesIf)).to.deep.equal([NAMES, '']);
+  });
+
   it('omits a server that is being removed', () => {
     const site = sampleSite({ settings: settingsOf(WAIT) });
     const group = () => ({ servers, voters: [], master: null, leaving: P(3) });
