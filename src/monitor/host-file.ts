@@ -3,7 +3,6 @@
 import { stat } from 'node:fs/promises';
 import { mappingAt } from '../config/file/path.js';
 import type { HostFile } from '../config/load.js';
-import { AppError } from '../platform/errors.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 
 export interface TrackedFileOptions {
@@ -82,8 +81,9 @@ export class TrackedFile {
     this.#stamp = stamp;
     try {
       this.read();
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
+    } catch {
+      // Whatever the error, saving a file must not end a monitor that could not start again.
+      this.onDisk = null;
     }
     onChange();
   }

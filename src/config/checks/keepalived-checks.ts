@@ -60,6 +60,8 @@ function addressIssues(data: unknown, group: Path): Issue[] {
     const hint = 'keepalived uses one interface per group: define a group for each, or use address_mode: quorate';
     return [{ path, problem: 'are on several interfaces', hint }];
   }
+  if (interfaces.some((name) => /["'!#{}$\\]/.test(name)))
+    return [{ path, problem: 'are on an interface whose name keepalived cannot read', hint: 'see `ip link`' }];
   const families = list.flatMap((_, index) => {
     const known = valueOf(prefixedAddress, valueAt(given, [index, 'address']));
     return known === null ? [] : [isIpv6(known.address)];

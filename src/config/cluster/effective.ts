@@ -76,9 +76,12 @@ function issuesIn(data: Combined): { invalid: readonly Issue[]; related: readonl
   return { invalid: found.flatMap((issue) => fromSchema(issue, sourceOf(data))), related: crossIssues(data) };
 }
 
-/** Whether the group lacks something that only this host's file can supply. */
+/** The shared keys that can conflict with a host's own: with its hooks, or with its watchdog device. */
+const HOST_DEPENDENT_KEYS: readonly unknown[] = ['address_mode', 'lease', 'down_after'];
+
+/** Whether the group lacks something that only this host's file can supply, or conflicts with that file. */
 function isAboutHost(issue: Issue, data: Combined): boolean {
-  return isOwnKey(issue, data) || issue.path[2] === 'address_mode';
+  return isOwnKey(issue, data) || HOST_DEPENDENT_KEYS.includes(issue.path[2]);
 }
 
 function isOwnKey({ path: [section, index, ...keys], isAboutKey }: Issue, { groups }: Combined): boolean {

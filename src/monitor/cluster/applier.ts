@@ -26,7 +26,7 @@ export interface ApplierOptions {
   readonly records: Map<string, DurableRecord>;
   /** Called before these groups are started. */
   readonly onGroups: (names: readonly string[]) => void;
-  readonly log: Pick<Log, 'info' | 'warn'>;
+  readonly log: Pick<Log, 'info' | 'warn' | 'error'>;
 }
 
 export class Applier {
@@ -100,7 +100,7 @@ export class Applier {
       await Promise.resolve();
       this.#isScheduled = false;
       if (!this.#isClosed) await this.#apply(builder);
-    });
+    }).catch((err: unknown) => this.#options.log.error({ err }, 'cannot apply the cluster configuration'));
   }
 
   /** Tells all hosts which revision runs here, and how the file differs from it. */

@@ -3,11 +3,12 @@
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import type { GroupConfig, MonitorConfig } from '../../../config/config.js';
 import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-address.js';
+import { errorMessage } from '../../../platform/errors.js';
 import type { Log } from '../../../platform/log.js';
 import { nodeFileSystem } from '../../../platform/files/file-system.js';
 import type { Timers } from '../../../platform/timers.js';
 import { openTrackFileWatchdog, createTrackFile } from './track-file.js';
-import { keepalivedFiles } from './keepalived-files.js';
+import { keepalivedFiles, type KeepalivedFile } from './keepalived-files.js';
 import { KeepalivedMover } from './keepalived-mover.js';
 import { runningKeepalived } from './keepalived-process.js';
 import { createKeepalivedCheck } from './keepalived-check.js';
@@ -28,7 +29,7 @@ export function keepalivedMoverOf(options: BuildMoverOptions, group: GroupConfig
   if (keepalived === null || config.keepalived === null) return null;
   if (!servers.some((server) => splitAddress(server).host === config.address)) return null;
   const { configFile, pidFile } = config.keepalived;
-  const own = keepalivedFiles(config).find(({ host }) => host === config.address);
+  const own = ownFileOf(config, (problem) => onVirtualAddressWarning(name, problem));
   const checker = createKeepalivedCheck({
     wanted: own === undefined ? null : { file: configFile, text: own.text },
     pidFile,
@@ -50,4 +51,14 @@ export function keepalivedMoverOf(options: BuildMoverOptions, group: GroupConfig
     timers,
     onFinding: (finding) => onVirtualAddress(name, finding),
   });
+}
+
+/** Never throws: the settings may come from the cluster configuration, which only a running monitor can correct. */
+function ownFileOf(config: MonitorConfig, onProblem: (text: string) => void): KeepalivedFile | undefined {
+  try {
+    return keepalivedFiles(config).find(({ host }) => host === config.address);
+  } catch (error) {
+    onProblem(errorMessage(error));
+    return undefined;
+  }
 }
