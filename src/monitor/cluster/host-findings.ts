@@ -65,29 +65,32 @@ function fileFindings(facts: HostFacts): readonly HostFinding[] {
   ];
 }
 
-/** A file without groups leaves everything to the cluster. */
+/** A file need not list every group, so no advice removes one. Without any, it leaves everything to the cluster. */
 function driftFindings({ path, data, config }: HostFile, { revision, members }: HostFacts): readonly HostFinding[] {
   const written = sharedPartOf(data);
   if (written.groups.length === 0) return [];
   const changesFrom = (document: ClusterDocument) => {
     const current = withMembers(document, members);
-    return differences(current, inOrderOf(current, withMembers(written, members)));
+    const all = differences(current, inOrderOf(current, withMembers(written, members)));
+    return all.filter((each) => each.path.length > 2 || each.after !== undefined);
   };
+  const unlisted = revision.document.groups
+    .map(({ name }) => name)
+    .filter((name) => !written.groups.some((group) => group.name === name));
   const hasMembers =
     isSameSet([config.monitor, ...config.peers], members.hosts) &&
     differences(written, withMembers(written, members)).length === 0;
   const changes = changesFrom(revision.document);
-  const stale = hasMembers
-    ? []
-    : [
-        finding(
-          'file-outdated',
-          `${path} lists other hosts or servers than the cluster has. Copy them from: ts config show`,
-        ),
-      ];
+  const stale = [
+    ...(hasMembers
+      ? []
+      : [`${path} lists other hosts or servers than the cluster has. Copy them from: ts config show`]),
+    ...(unlisted.length === 0
+      ? []
+      : [`${path} does not list ${keysText(unlisted)}, which the cluster supervises. See: ts config show`]),
+  ].map((text) => finding('file-outdated', text));
   if (changes.length === 0) return stale;
-  const isRemoval = changes.some((each) => each.path.length === 2 && each.after === undefined);
-  const apply = `ts config apply ${path}${isRemoval ? ' --prune' : ''}`;
+  const apply = `ts config apply ${path}`;
   const keys = keysText(changes.map((each) => each.path.join('.')));
   const [earlier] = [...earlierDocuments(revision)].find(([, document]) => changesFrom(document).length === 0) ?? [];
   const drift =
