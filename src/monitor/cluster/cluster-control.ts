@@ -104,7 +104,8 @@ export class ClusterController implements ClusterControl {
     if (request.isDryRun) return { ...unchanged, warnings, text: `This would become revision ${next.number}.` };
     const led = removedBy(changes).filter((name) => local.members().servers.has(name));
     await this.#store(next, led, request.isForced);
-    const text = [await this.#awaitHosts(next.number), ...led.map(leftoverText), ...this.#remainingWork()].join('\n');
+    const inForce = await this.#awaitHosts(next.number);
+    const text = [inForce, ...led.map(leftoverText), ...this.#unformed(changes), ...this.#remainingWork()].join('\n');
     return { done: true, revision: next.number, changes, warnings, text };
   }
 
@@ -199,7 +200,10 @@ export class ClusterController implements ClusterControl {
       reason: 'the group is being removed',
     };
     const paused: string[] = [];
-    const resume = () => Promise.all(paused.map((name) => local.request(name, { kind: 'pause', pause: null })));
+    // A concurrent change may have removed the same group, and relies on the pause.
+    const remains = (name: string) => cluster.revision().document.groups.some((group) => group.name === name);
+    const resume = () =>
+      Promise.all(paused.filter(remains).map((name) => local.request(name, { kind: 'pause', pause: null })));
     for (const name of removed.filter((each) => local.snapshot(each) !== undefined)) {
       const wasPaused = local.snapshot(name)?.notes.some(({ kind }) => kind === 'paused') === true;
       const answer = await local.request(name, { kind: 'pause', pause });
@@ -213,8 +217,12 @@ export class ClusterController implements ClusterControl {
     const outcome = await cluster.store(next);
     if (outcome.kind === 'configured') return;
     if (UNDECIDED.includes(outcome.kind)) {
+      const hint = 'It takes effect on all hosts or on none. When the majority is back, see: ts config history';
+      const resumes = paused.map(
+        (name) => `If ${name} remains, its failovers are paused. Run: ts resume --group ${name}`,
+      );
       throw new AppError('E_TIMEOUT', 'the majority was lost while the change was being stored', {
-        hint: 'It takes effect on all hosts or on none. When the majority is back, see: ts config history',
+        hint: [hint, ...resumes].join('\n'),
       });
     }
     await resume();
@@ -229,6 +237,19 @@ export class ClusterController implements ClusterControl {
     if (behind.length === 0)
       return `Revision ${revision} is in force on ${hosts.length === 1 ? 'the host' : `all ${hosts.length} hosts`}.`;
     return `Revision ${revision} is in force on ${hosts.length - behind.length} of ${hosts.length} hosts; ${behind.join(', ')} will catch up automatically.`;
+  }
+
+  /** A monitor without a group state votes only after it has heard from a majority, not counting itself. */
+  #unformed(changes: readonly Difference[]): readonly string[] {
+    const { cluster, local } = this.#options;
+    const { monitors, majority } = cluster.snapshot();
+    const absent = monitors.filter(({ isLive }) => !isLive).map(({ monitor }) => this.#nameOf(monitor));
+    if (absent.length === 0 || monitors.length - absent.length > majority) return [];
+    return local
+      .config()
+      .groups.filter(({ name, isWatched }) => !isWatched && changes.some(({ path }) => path[1] === name))
+      .filter(({ name }) => local.snapshot(name)?.version === 0)
+      .map(({ name }) => `${name} cannot fail over until it has formed. Start the monitor on ${absent.join(' or ')}.`);
   }
 
   /** What keeps a host from running with the settings in force. */

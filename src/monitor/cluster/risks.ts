@@ -15,13 +15,20 @@ export function changeRisks(
   after: GroupConfig | undefined,
 ): readonly string[] {
   if (before.isWatched || snapshot.version === 0) return [];
-  const risks = after === undefined ? removalRisks(before) : settingRisks(snapshot, before, after);
+  const risks = after === undefined ? removalRisks(snapshot, before) : settingRisks(snapshot, before, after);
   return risks.filter((risk) => risk !== false).map((risk) => `${before.name}: ${risk}`);
 }
 
-function removalRisks({ engine, virtualAddresses }: GroupConfig): readonly (string | false)[] {
+/** Only the master's own monitor can unfence it and disarm its watchdog, and only while it runs the group. */
+function removalRisks(
+  { master, lease, monitors, writeStop }: GroupSnapshot,
+  { engine, virtualAddresses }: GroupConfig,
+): readonly (string | false)[] {
   const kind = engineOf(engine);
+  const isUnattended = monitors.some(({ monitor, isLive }) => monitor === lease.localMonitor && !isLive);
   return [
+    isUnattended && `the monitor of its master ${master} is unreachable, so that server may stay fenced`,
+    !isUnattended && writeStop !== null && `its master ${master} refuses writes now, and may continue to`,
     virtualAddresses.length > 0 &&
       `its virtual addresses would be removed (${virtualAddresses.map(virtualAddressText).join(', ')})`,
     kind.elects === 'monitors' &&

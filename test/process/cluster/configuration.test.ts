@@ -274,6 +274,10 @@ describe('a cluster whose configuration changes while it runs', function () {
     expect(await run(1, 'config', 'set', 'down_after', '4s', '--group', 'telemetry')).to.include(
       'in force on 2 of 3 hosts; m3',
     );
+    expect(await run(1, 'add', 'group', 'late', '--servers', `${site.address(4)}:6399`, '--force')).to.include(
+      'late cannot fail over until it has formed. Start the monitor on m3',
+    );
+    await run(1, 'remove', 'group', 'late');
     await site.monitor(2).stop(5000);
     await awaitLive(1, 1);
     const refused = await site.ts(1, 'config', 'set', 'down_after', '9s', '--group', 'telemetry');

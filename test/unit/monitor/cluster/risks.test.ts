@@ -1,0 +1,29 @@
+import { expect } from 'chai';
+import type { GroupSnapshot } from '../../../../sentinel/index.js';
+import { changeRisks } from '../../../../src/monitor/cluster/risks.js';
+import { HOSTS, sampleHostFile } from '../../../kit/monitor/sample-host-file.js';
+import { sampleMonitor, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
+
+describe('the risks of removing a group', () => {
+  const lease = { isOn: true, localMonitor: HOSTS[0] ?? null, heldMs: 4000, promises: [] };
+  const risksOf = (changes: Partial<GroupSnapshot>) =>
+    sampleHostFile().config.groups.flatMap((group) =>
+      changeRisks(sampleSnapshot({ lease, ...changes }), group, undefined),
+    );
+  const without = (absent: number) =>
+    HOSTS.map((monitor, index) => sampleMonitor({ monitor, isLive: index !== absent }));
+
+  it("are none if only a replica's monitor is away", () => {
+    expect(risksOf({ monitors: without(2) })).to.deep.equal([]);
+  });
+
+  it('include a master whose monitor is away', () => {
+    expect(risksOf({ monitors: without(0) })).to.deep.equal([
+      'telemetry: the monitor of its master 10.0.0.5:6379 is unreachable, so that server may stay fenced',
+    ]);
+  });
+
+  it('include a master that is fenced', () => {
+    expect(risksOf({ writeStop: { cause: 'no-lease' } }).join()).to.include('refuses writes now');
+  });
+});
