@@ -297,6 +297,7 @@ describe('a cluster whose configuration changes while it runs', function () {
     const old = MEMBERS.findLast((n) => masters.every((master) => !master.startsWith(`${site.address(n)}:`))) ?? 0;
     const left = [...MEMBERS.filter((n) => n !== old), 4];
     await site.startMonitor(4, settingsOf([1, 2, 3, 4]));
+    await waitFor('the new monitor', () => site.log(4).includes('"msg":"started"'), WAIT_MS);
     const output = await run(left[0] ?? 0, 'replace', 'host', site.address(old), site.address(4));
     expect(output).to.match(/^telemetry: .*\ncache: .*\nweb: .*\nThe cluster has 3 hosts: /);
     for (const name of ['telemetry', 'cache', 'web']) await awaitHealthy(name, left);
