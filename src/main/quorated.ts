@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { QUORATED_HELP, parseDaemonArguments } from '../monitor/arguments.js';
 import { errorStack, AppError, EXIT } from '../platform/errors.js';
 import { readVersion } from '../platform/files/package-file.js';
-import { byGroupName, requireKnownPort, type Records } from '../config/drift.js';
+import { byGroupName, requireKnownPort, type Records } from '../config/cluster/drift.js';
 import { readHostFile } from '../config/read.js';
 import { createCredentials, type Credentials } from '../monitor/credentials.js';
 import { Daemon } from '../monitor/daemon.js';

@@ -3,7 +3,7 @@
 import { hostname } from 'node:os';
 import { hasExpired } from '../../../config/checks/certificate-checks.js';
 import type { MonitorConfig } from '../../../config/config.js';
-import { readDrift } from '../../../config/drift.js';
+import { readDrift } from '../../../config/cluster/drift.js';
 import { NOT_STARTED_HINT } from '../../../config/load.js';
 import { readConfig } from '../../../config/read.js';
 import { AppError, EXIT, errorCode } from '../../../platform/errors.js';

@@ -2,7 +2,7 @@
 
 import { hostname } from 'node:os';
 import type { GroupConfig, MonitorConfig } from '../../../config/config.js';
-import { readDrift } from '../../../config/drift.js';
+import { readDrift } from '../../../config/cluster/drift.js';
 import { readConfig } from '../../../config/read.js';
 import { AppError } from '../../../platform/errors.js';
 import { DEFAULT_CONFIG_FILE } from '../../client/host-config.js';

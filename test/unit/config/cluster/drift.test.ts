@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { epoch, monitorId, serverId, type DurableRecord } from '../../../sentinel/index.js';
-import { readDrift } from '../../../src/config/drift.js';
-import { readConfig } from '../../../src/config/read.js';
-import { formatState } from '../../../src/store/state-format.js';
+import { epoch, monitorId, serverId, type DurableRecord } from '../../../../sentinel/index.js';
+import { readDrift } from '../../../../src/config/cluster/drift.js';
+import { readConfig } from '../../../../src/config/read.js';
+import { formatState } from '../../../../src/store/state-format.js';
 
 const FILE = `monitor:
   address: 10.0.0.5

@@ -2,14 +2,14 @@
 // change, until the file is updated. The group state takes precedence: only a monitor without a state file starts from
 // the configuration.
 
-import { CLUSTER, hostOf, type GroupState } from '../../sentinel/index.js';
-import { AppError } from '../platform/errors.js';
-import { groupNameOf } from './cluster/revision.js';
-import type { GroupConfig, MonitorConfig } from './config.js';
-import { describeIssue, type Issue } from './file/problem.js';
+import { CLUSTER, hostOf, type GroupState } from '../../../sentinel/index.js';
+import { AppError } from '../../platform/errors.js';
+import { groupNameOf } from './revision.js';
+import type { GroupConfig, MonitorConfig } from '../config.js';
+import { describeIssue, type Issue } from '../file/problem.js';
 import { existsSync, readFileSync } from 'node:fs';
-import { journalOf, stateIn } from '../store/state-reader.js';
-import { parseSource } from './file/source.js';
+import { journalOf, stateIn } from '../../store/state-reader.js';
+import { parseSource } from '../file/source.js';
 
 /** The members of each group, from the state file or the running monitor. */
 export type Records = ReadonlyMap<string, { readonly groupState: Members | null }>;
