@@ -30,6 +30,7 @@ export function engineNotifier(engine: Engine): (state: State) => void {
     engine.noteLease?.({
       untilMs,
       lengthMs,
+      longestMs: state.record.longestLeaseMs,
       hasGroupState: groupState !== null,
       mayHaveUnfenced: mayHaveUnfenced(state),
     });

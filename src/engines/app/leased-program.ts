@@ -32,6 +32,7 @@ export class LeasedProgram implements LocalMember {
   readonly #socket: MemberSocket<Heartbeat>;
   /** The latest expiry of a lease granted before this monitor restarted; 0 once it is accounted for. */
   #inheritedUntilMs: number;
+  readonly #startedAtMs: number;
   #leaseUntilMs = 0;
   #master: ServerId | null = null;
   #follows: ServerId | null = null;
@@ -68,7 +69,8 @@ export class LeasedProgram implements LocalMember {
 
   constructor(context: MemberContext) {
     this.#context = context;
-    this.#inheritedUntilMs = context.timers.nowMs() + context.leaseMs;
+    this.#startedAtMs = context.timers.nowMs();
+    this.#inheritedUntilMs = this.#startedAtMs + context.leaseMs;
     this.#socket = new MemberSocket({
       timers: context.timers,
       periodMs: () => context.periodMs,
@@ -97,9 +99,12 @@ export class LeasedProgram implements LocalMember {
     if (master !== null && master !== this.#context.server) this.#former = null;
   }
 
-  noteLease({ untilMs, mayHaveUnfenced }: LeaseNote): void {
-    if (mayHaveUnfenced && this.#inheritedUntilMs > 0)
-      [this.#former, this.#inheritedUntilMs] = [{ untilMs: this.#inheritedUntilMs }, 0];
+  noteLease({ untilMs, longestMs = 0, mayHaveUnfenced }: LeaseNote): void {
+    if (mayHaveUnfenced && this.#inheritedUntilMs > 0) {
+      // The program's lease may date from before `lease` was lowered.
+      this.#former = { untilMs: Math.max(this.#inheritedUntilMs, this.#startedAtMs + longestMs) };
+      this.#inheritedUntilMs = 0;
+    }
     const isLonger = untilMs > this.#leaseUntilMs;
     this.#leaseUntilMs = untilMs;
     if (isLonger && this.#token !== null) this.#socket.notify();

@@ -81,6 +81,8 @@ export interface LeaseNote {
   readonly untilMs: number;
   /** The length that margins and intervals must be derived from. Default: the configured length. */
   readonly lengthMs?: number | undefined;
+  /** The longest lease that this monitor may have held before it restarted. Default: the configured length. */
+  readonly longestMs?: number;
   /** False until the group has its first master. */
   readonly hasGroupState: boolean;
   /** Whether this monitor may have unfenced the server before it restarted. Only for engines with fencing tokens. */
