@@ -21,7 +21,7 @@ import { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import { createCoprocessPool, type CoprocessPool } from '../platform/processes/coprocess.js';
 import type { Timers } from '../platform/timers.js';
 import type { Caller, EngineSettings, Identity, Relay } from '../engines/contract/engine-kind.js';
-import type { ProbeResult, ServerId } from '../../sentinel/index.js';
+import { serverId, type ProbeResult, type ServerId } from '../../sentinel/index.js';
 import { withDependency } from './dependent-engine.js';
 
 export interface GroupDependencies {
@@ -43,6 +43,8 @@ export interface WatchedDependencies {
 export interface BuildGroupOptions {
   /** What this host's file says. keepalived.conf is generated from that, and the directories never change. */
   readonly file: () => MonitorConfig;
+  /** The servers of each group that has a group state, including the groups that cannot run on this host. */
+  readonly members: () => ReadonlyMap<string, readonly string[]>;
   readonly timers: Timers;
   readonly log: Log;
   readonly nowUnixMs: () => number;
@@ -134,9 +136,13 @@ export class GroupBuilder {
   /** Retains the port blocks and watchdogs that a previous run left for these groups, and removes all others. */
   async #adoptFences(config: MonitorConfig): Promise<WatchdogOptions | null> {
     const guarded = config.groups.filter(({ lease }) => lease !== null);
-    const preparing = watchdogOptionsOf({ ...this.#options, config }, guarded);
+    // The other hosts may have replaced the master of a group that cannot run here.
+    const stalled = [...this.#options.members()].flatMap(([name, servers]) =>
+      config.groups.some((group) => group.name === name) ? [] : servers.map(serverId),
+    );
+    const preparing = watchdogOptionsOf({ ...this.#options, config }, guarded, stalled);
     const left = await this.#portBlock.retain(
-      guarded.flatMap(({ servers }) => servers),
+      [...guarded.flatMap(({ servers }) => servers), ...stalled],
       RETAIN_TIMEOUT_MS,
     );
     this.#options.log.debug({ ...left }, 'port block');
@@ -150,6 +156,7 @@ type WithConfig = BuildGroupOptions & { readonly config: MonitorConfig };
 async function watchdogOptionsOf(
   options: WithConfig,
   guarded: readonly GroupConfig[],
+  stalled: readonly ServerId[],
 ): Promise<WatchdogOptions | null> {
   const { config, log, timers } = options;
   if (isLoopback(config.address)) return null;
@@ -158,7 +165,9 @@ async function watchdogOptionsOf(
   const unallowed = unallowedIn(config);
   const local = guarded
     .flatMap(({ hasWatchdog, servers }) => (hasWatchdog === true ? servers : []))
-    .filter((server) => splitAddress(server).host === config.address && !unallowed.includes(`server ${server}`));
+    .filter((server) => !unallowed.includes(`server ${server}`))
+    .concat(stalled)
+    .filter((server) => splitAddress(server).host === config.address);
   return (await prepareWatchdogs(found, local)) ? found : null;
 }
 

@@ -153,6 +153,7 @@ export class Daemon {
     this.#builder = new GroupBuilder({
       ...this.#options,
       file: () => file.running().config,
+      members: () => this.#applier.members().servers,
       relayOf: (group) => this.#relays.of(group),
       onFenceAttempt: (group, report) => this.#fenceListeners.forEach((listener) => listener(group, report)),
       onVirtualAddress: (group, { kind, text }) => {
