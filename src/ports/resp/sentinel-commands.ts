@@ -25,7 +25,7 @@ import { masterFields, peerFields, replicaFields, type Field, type GroupView, ty
 import { compileGlob } from './glob.js';
 
 const SETTINGS_HINT = 'Use ts config set.';
-const GROUPS_HINT = 'Use ts add group or ts remove group.';
+const GROUPS_HINT = 'Use ts add group NAME or ts remove group NAME.';
 
 export const SENTINEL_COMMANDS: readonly Command[] = [
   container('sentinel', [

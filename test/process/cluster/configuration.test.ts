@@ -263,6 +263,8 @@ describe('a cluster whose configuration changes while it runs', function () {
     await run(1, 'add', 'group', 'web', '--engine', 'http', '--servers', servers, '--set', 'http.path=/missing');
     await waitFor('the failed checks', async () => (await groupOf(2, 'web')).state === 'no-writes', WAIT_MS);
     await run(3, 'config', 'set', 'http.path', '/healthz', '--group', 'web');
+    expect(await run(2, 'config', 'rollback', '1', '--dry-run')).not.to.include('groups.web');
+    expect(await run(2, 'config', 'rollback', '1', '--dry-run', '--prune', '--force')).to.include('- groups.web');
     await awaitHealthy('web');
   });
 

@@ -17,6 +17,7 @@ import { readProposalFile } from './proposal-file.js';
 import { documentAt } from './show.js';
 
 export type Options = ChangeOptions & ConfigOptions;
+type PruneOptions = Options & { readonly prune: boolean | undefined };
 
 /** An undefined value removes the key. */
 export function setKey(io: Io, options: Options, key: string, text: string | undefined): Promise<number> {
@@ -27,11 +28,7 @@ export function setKey(io: Io, options: Options, key: string, text: string | und
 }
 
 /** Without `prune`, a group that the file does not list is kept: it may have been added with `ts add group`. */
-export function applyFile(
-  io: Io,
-  options: Options & { readonly prune: boolean | undefined },
-  file: string,
-): Promise<number> {
+export function applyFile(io: Io, options: PruneOptions, file: string): Promise<number> {
   const wanted = readProposalFile(file);
   const listed = new Set(groupsIn(wanted).map(({ name }) => name));
   return change(
@@ -45,14 +42,21 @@ export function applyFile(
   );
 }
 
-/** The members of a led group stay as they are. */
-export function rollBack(io: Io, options: Options, revision: string): Promise<number> {
+/** The members of a led group stay as they are. Without `prune`, so do the groups that were added since. */
+export function rollBack(io: Io, options: PruneOptions, revision: string): Promise<number> {
   return change(io, { ...options, reason: options.reason ?? `rollback to revision ${Number(revision)}` }, (current) => {
     const earlier = documentAt(current, revision);
     const led = current.configuration.groups.filter(
       (group) => !isWatched(group, []) && earlier.groups.some(({ name }) => name === group.name),
     );
-    return led.reduce((each, group) => withValue(each, ['groups', group.name, 'servers'], group['servers']), earlier);
+    const added = current.configuration.groups.filter(
+      (group) => !earlier.groups.some(({ name }) => name === group.name),
+    );
+    const wanted: ClusterDocument = {
+      ...earlier,
+      groups: [...earlier.groups, ...(options.prune === true ? [] : added)],
+    };
+    return led.reduce((each, group) => withValue(each, ['groups', group.name, 'servers'], group['servers']), wanted);
   });
 }
 

@@ -71,7 +71,7 @@ export const CONFIG: Entry = {
       args: '<revision>',
       summary: 'return to the settings of an earlier revision',
       example: 'config rollback 4',
-      options: CHANGE,
+      options: { '--prune': 'also remove the groups that were added since', ...CHANGE },
       isChange: true,
       run: async (io, options, revision) => (await changes()).rollBack(io, options, revision),
     }),

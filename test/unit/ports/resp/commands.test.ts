@@ -82,7 +82,7 @@ const CASES: readonly Case[] = [
   ['SENTINEL SIMULATE-FAILURE nonsense', '-ERR Unknown failure simulation specified\r\n'],
   [
     'SENTINEL REMOVE telemetry',
-    '-ERR SENTINEL REMOVE is not supported by this monitor. Use ts add group or ts remove group.\r\n',
+    '-ERR SENTINEL REMOVE is not supported by this monitor. Use ts add group NAME or ts remove group NAME.\r\n',
   ],
 ];
 
