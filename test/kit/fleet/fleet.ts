@@ -97,6 +97,13 @@ export class Fleet {
     }
   }
 
+  /** Starts the monitor of host 1 as a new cluster of its own, so that these groups replace the stored ones. */
+  async startAlone(groups: readonly GroupKeys[]): Promise<void> {
+    await this.monitors.get(1)?.stop(3000);
+    rmSync(join(this.home(1), 'quorate', 'state.json'), { force: true });
+    await this.startMonitors(groups, [1]);
+  }
+
   /** Starts a program on a host. It is stopped with the fleet. */
   async start(n: number, name: string, words: readonly string[]): Promise<ProcessHandle> {
     const [command = '', ...args] = [...this.inside(n), ...words];

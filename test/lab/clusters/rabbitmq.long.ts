@@ -133,11 +133,11 @@ describe('the active-active profile, with a real cluster of RabbitMQ,', function
     ] as const;
     for (const n of [2, 3]) await fleet.monitors.get(n)?.stop(3000);
     for (const [keys, shown] of cases) {
-      await fleet.startMonitors([{ ...broker, ...keys }], [1]);
+      await fleet.startAlone([{ ...broker, ...keys }]);
       await fleet.shows(1, GROUP, shown);
       expect((await fleet.ts(1, 'rebalance')).said).to.include('E_ENGINE_OPERATION');
     }
-    await fleet.startMonitors([{ ...broker, rabbitmq: { vhost: 'missing' } }], [1]);
+    await fleet.startAlone([{ ...broker, rabbitmq: { vhost: 'missing' } }]);
     await fleet.shows(1, GROUP, /canary fails[^]*A canary message failed on/);
   });
 });

@@ -129,7 +129,7 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
         ] as const;
         for (const n of [2, 3]) await fleet.monitors.get(n)?.stop(3000);
         for (const [keys, shown] of cases) {
-          await fleet.startMonitors([group(keys)], [1]);
+          await fleet.startAlone([group(keys)]);
           await fleet.shows(1, GROUP, shown);
           expect((await fleet.ts(1, 'switchover')).said).to.include('E_ENGINE_OPERATION');
         }
@@ -148,7 +148,7 @@ describe('a replica set of MongoDB with access control, TLS and an arbiter', fun
   const watch = (keys: object) => {
     const auth = { user: 'quorate', password_file: join(fleet.dir, 'password') };
     const group = { name: GROUP, engine: 'mongodb', servers: fleet.addresses, auth, mongodb: { stuck_after: '1s' } };
-    return fleet.startMonitors([{ ...group, ...keys }], [1]);
+    return fleet.startAlone([{ ...group, ...keys }]);
   };
   before(async function () {
     if (MONGOD_BIN === undefined) return this.skip();
