@@ -72,11 +72,12 @@ describe('quorated that cannot start', () => {
     it(`refuses a state file that ${what}, gives a hint, and does not change the file`, async () => {
       const text = spoil(await whole());
       writeFileSync(stateFile(), text);
+      const files = readdirSync(site.dataDir(1));
       const { code, output } = await start();
       expect(code).to.equal(1);
       expect(output).to.include(stateFile()).and.include(`[${codeName}]`).and.include('Nothing was changed.');
       expect(readFileSync(stateFile(), 'utf8')).to.equal(text);
-      expect(readdirSync(site.dataDir(1))).to.deep.equal(['events.jsonl', 'state.json']);
+      expect(readdirSync(site.dataDir(1))).to.deep.equal(files);
     });
   }
 

@@ -59,7 +59,7 @@ describe('the completion of ts', () => {
     ],
     [
       ['ts', 's'],
-      ['show', 'switchover', 'simulate'],
+      ['status', 'show', 'switchover', 'simulate'],
     ],
     [
       ['ts', 'show', ''],
