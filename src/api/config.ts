@@ -2,6 +2,7 @@
 
 import * as z from 'zod/mini';
 import type { MonitorId } from '../../sentinel/index.js';
+import type { AccessChange } from '../config/cluster/access.js';
 import { boolean, documentSchema, number, numberOrNull, string, stringOrNull, type Infer } from './schema.js';
 
 export const HOST_FINDING_KINDS = [
@@ -106,6 +107,10 @@ export interface ConfigRequest {
   /** Accepts a change that would stop writes or lose a quorum. */
   readonly isForced: boolean;
   readonly isDryRun: boolean;
+}
+
+export interface AccessRequest extends Pick<ConfigRequest, 'by' | 'reason' | 'isDryRun'> {
+  readonly change: AccessChange;
 }
 
 export type HostChange = { readonly kind: 'add' | 'remove'; readonly monitor: MonitorId } | { readonly kind: 'reset' };

@@ -8,7 +8,7 @@ import { printable } from '../platform/values/printable.js';
 import { isoTime } from '../platform/values/times.js';
 import { withGroup } from '../texts/advice.js';
 import { eventName, eventText, type EventRemark } from '../texts/events.js';
-import { requestText } from '../texts/request-text.js';
+import { operatorText, requestText } from '../texts/request-text.js';
 import type { ReportedEvent } from './event-id.js';
 import { publicFields } from './fact.js';
 import { documentSchema, number, string, stringOrNull, type Infer } from './schema.js';
@@ -61,10 +61,10 @@ export function eventDocument(
 
 /** The event for an operator's request. `snapshot` was taken after the request completed. */
 export function requestEvent(entry: AuditEntry, snapshot: GroupSnapshot, atUnixMs: number): EventDocument {
-  const { from, user, request, args, outcome, text = outcome, durationMs } = entry;
+  const { from, user, key = null, request, args, outcome, text = outcome, durationMs } = entry;
   const { group, epoch, version, self, master } = snapshot;
   const { host } = splitAddress(from);
-  const operator = user === undefined ? `an unknown user on ${host}` : `${user} on ${host}`;
+  const operator = operatorText(user ?? 'an unknown user', key, host);
   const result = outcome === 'done' ? outcome : `${outcome === 'failed' ? outcome : 'refused'}, ${text}`;
   return {
     id: [group, epoch, version, 'request', self, atUnixMs, from].join('/'),

@@ -17,7 +17,8 @@ import type { AuditEntry } from '../net/client-limits/audit.js';
 import { AppError } from '../platform/errors.js';
 import type { Answer } from '../texts/refusals.js';
 import type { Labels } from '../texts/status-text.js';
-import type { ConfigChangeDocument, ConfigDocument, ConfigRequest, HostChange } from './config.js';
+import type { AccessPolicy } from '../config/cluster/access.js';
+import type { AccessRequest, ConfigChangeDocument, ConfigDocument, ConfigRequest, HostChange } from './config.js';
 import type { ReportedEvent } from './event-id.js';
 import type { EventDocument } from './event.js';
 import type { HostDocument } from './host.js';
@@ -84,6 +85,13 @@ export interface ClusterControl {
    * @throws AppError E_CONFIG, E_CONFLICT, E_UNSAFE, E_NO_QUORUM, or E_TIMEOUT if the outcome is unknown
    */
   apply(request: ConfigRequest): Promise<ConfigChangeDocument>;
+  /** The access keys in force on this host. Cheap enough to call for every request. */
+  access(): AccessPolicy;
+  /**
+   * Stores the change as a revision, and waits like `apply`.
+   * @throws AppError E_USAGE, E_CONFLICT, E_NO_QUORUM, or E_TIMEOUT if the outcome is unknown
+   */
+  changeAccess(request: AccessRequest): Promise<ConfigChangeDocument>;
   /** Changes the voters of the cluster, but not those of its groups. Never rejects. */
   changeHosts(change: HostChange): Promise<Answer>;
 }

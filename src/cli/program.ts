@@ -25,6 +25,7 @@ export function createProgram({ io, argv, version, onDone }: ProgramOptions): Co
     .version(version, '--version', 'print the version')
     .addOption(globalOption('--monitor <host[:port]>').argParser(collect))
     .addOption(globalOption('--config <file>'))
+    .addOption(globalOption('--key-file <file>'))
     .addOption(globalOption('--color <when>').argParser(readColorChoice))
     .configureHelp({ formatHelp: (): string => unlessRemoved(program, renderHelp(name)) })
     .configureOutput({

@@ -5,6 +5,7 @@ import { CHECK } from './commands/check.js';
 import { CONFIG } from './commands/config/definitions.js';
 import { defineCommand, JSON_OUTPUT, type Definition, type Entry } from './commands/definition.js';
 import { HISTORY_COMMANDS } from './commands/history.js';
+import { KEY } from './commands/key/definitions.js';
 import { MAINTENANCE_COMMANDS } from './commands/maintain.js';
 import { MEMBER_COMMANDS } from './commands/members.js';
 import { MASTER_COMMANDS } from './commands/master.js';
@@ -34,7 +35,7 @@ export const SECTIONS: Readonly<Record<string, readonly Entry[]>> = {
   Look: [STATUS, SHOW, WATCH, ...HISTORY_COMMANDS, CHECK],
   'Move the master': MASTER_COMMANDS,
   Maintain: MAINTENANCE_COMMANDS,
-  'Set up': [CONFIG, ...MEMBER_COMMANDS],
+  'Set up': [CONFIG, KEY, ...MEMBER_COMMANDS],
   Tools: [...TOOL_COMMANDS, COMPLETION],
 };
 

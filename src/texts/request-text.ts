@@ -14,6 +14,11 @@ export function requestText(request: string, args: string, localHost: string): s
   return write?.(body, request, localHost) ?? `${request} ${args}`.trim();
 }
 
+/** Who sent a request. The key comes first, because the user name is only a claim. */
+export function operatorText(user: string, key: string | null, host: string): string {
+  return key === null ? `${user} on ${host}` : `key ${key} (${user}) on ${host}`;
+}
+
 const bodySchema = z.object({
   order: z.optional(z.array(z.string())),
   accept_loss_bytes: z.optional(z.number()),

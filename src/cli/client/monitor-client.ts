@@ -47,21 +47,29 @@ export function createMonitorClient({ monitor, operator, timers }: MonitorClient
     await exchange({ monitor, tls: operator.tls, agent: await agent, timers, ...request });
   const get = (path: string, headers = {}, timeoutMs: number | null = null): Promise<HttpResponse> =>
     send({ method: 'GET', path, headers, payload: null, timeoutMs });
+  const canSign = operator.key !== null || operator.secrets.length > 0;
+  /** Reads are signed only after the monitor has refused an unsigned one, because signing costs a round trip. */
+  let signsReads = false;
   /** The signature covers the monitor's nonce, so an impostor at that address obtains nothing it can replay. */
   const authorize = async (method: string, path: string, payload: string): Promise<Record<string, string>> => {
-    if (operator.secrets.length === 0) return { [USER_HEADER]: operator.name };
+    if (!canSign) return { [USER_HEADER]: operator.name };
     // Loading node:crypto eagerly would slow down read-only commands.
-    const { digestOf, signRequest } = await import('../../api/signature.js');
+    const { digestOf, signRequest, signWithKey } = await import('../../api/signature.js');
     const response = await get('/api/v1/nonce');
     const { nonce } = parseResponse(response, nonceDocumentSchema);
     const request = { method, path, monitor: response.from, nonce, user: operator.name, digest: digestOf(payload) };
-    return { Authorization: signRequest(request, operator.secrets) };
+    const { key, secrets } = operator;
+    return { Authorization: key === null ? signRequest(request, secrets) : signWithKey(request, key) };
   };
   return {
     monitor,
     get: async (path, read, { isSigned = false, timeoutMs } = {}) => {
-      const access = isSigned ? await authorize('GET', path, '') : {};
-      return parseResponse(await get(path, access, timeoutMs), read);
+      if (!isSigned && !signsReads) {
+        const response = await get(path, {}, timeoutMs);
+        if (response.status !== 403 || !canSign) return parseResponse(response, read);
+        signsReads = true;
+      }
+      return parseResponse(await get(path, await authorize('GET', path, ''), timeoutMs), read);
     },
     change: async (method, path, { body, read }) => {
       const payload = JSON.stringify(body);

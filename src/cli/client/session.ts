@@ -7,12 +7,13 @@ import { DEFAULT_CONFIG_FILE, readCa, readHostConfig, readSecrets, type HostConf
 import type { Io } from '../terminal/io.js';
 import type { ColorChoice } from '../terminal/style.js';
 import { createMonitorClient, type MonitorClient } from './monitor-client.js';
-import { operatorName, type Operator } from './operator.js';
+import { operatorName, readKey, type Operator } from './operator.js';
 import { parseMonitorAddress } from './monitor-address.js';
 
 export interface CommonOptions {
   readonly monitor?: readonly string[];
   readonly config?: string;
+  readonly keyFile?: string;
   readonly color?: ColorChoice;
 }
 
@@ -38,7 +39,7 @@ export async function withMonitor<T>(
   run: (client: MonitorClient) => Promise<T>,
 ): Promise<T> {
   const config = await readNamedConfig(io, options);
-  const operator = await readOperator(io, config);
+  const operator = await readOperator(io, options, config);
   const failures: string[] = [];
   let misdirected: AppError | null = null;
   for (const monitor of findMonitors(io, options, config)) {
@@ -76,13 +77,14 @@ export async function findLocalMonitor(io: Io, options: CommonOptions): Promise<
 
 const LOCALHOST: Address = { host: '127.0.0.1', port: HTTP_PORT };
 
-/** Reads the credentials from `--config` or the local configuration. */
+/** Reads the credentials from the options, the environment and the local configuration. */
 export async function findOperator(io: Io, options: CommonOptions): Promise<Operator> {
-  return readOperator(io, await readNamedConfig(io, options));
+  return readOperator(io, options, await readNamedConfig(io, options));
 }
 
-async function readOperator(io: Io, config: HostConfig | null): Promise<Operator> {
-  return { name: operatorName(io.env), secrets: await readSecrets(config), tls: await readCa(config) };
+async function readOperator(io: Io, { keyFile }: CommonOptions, config: HostConfig | null): Promise<Operator> {
+  const key = await readKey(io.env, keyFile);
+  return { name: operatorName(io.env), key, secrets: await readSecrets(config), tls: await readCa(config) };
 }
 
 function shouldTryNext(error: unknown): error is AppError {

@@ -68,6 +68,7 @@ export function flagsOf({ options }: Definition): readonly string[] {
 export const GLOBAL_OPTIONS = {
   '--monitor <host[:port]>': 'connect to this monitor; may be repeated',
   '--config <file>': 'read the monitors and the secret from this file',
+  '--key-file <file>': 'sign with this access key (default: QUORATE_KEY)',
   '--color <when>': 'use colour: auto (default), always or never',
 };
 

@@ -4,6 +4,7 @@ import * as z from 'zod/mini';
 import { MAX_CONFIGURATION_LENGTH, type Configuration } from '../../../sentinel/index.js';
 import { AppError } from '../../platform/errors.js';
 import { parseJson } from '../../platform/json.js';
+import { accessPolicySchema, changePolicy, DEFAULT_POLICY, type AccessChange, type AccessPolicy } from './access.js';
 import { differences, undo, type Difference } from './changes.js';
 import { sharedPartOf, type ClusterDocument } from './document.js';
 
@@ -11,6 +12,8 @@ export interface Revision {
   /** 0 until the cluster has stored its first revision; this host's file applies until then. */
   readonly number: number;
   readonly document: ClusterDocument;
+  /** Not part of the document, so that no edit or rollback changes it. */
+  readonly access: AccessPolicy;
   /** The revision that added each group, except for those that the first one has from a file. */
   readonly added: ReadonlyMap<string, number>;
   /** Oldest first. Old entries are dropped. */
@@ -30,7 +33,7 @@ export interface HistoryEntry {
 const MAX_HISTORY = 100;
 
 export function revisionOfFile(data: unknown): Revision {
-  return { number: 0, document: sharedPartOf(data), added: new Map(), history: [] };
+  return { number: 0, document: sharedPartOf(data), access: DEFAULT_POLICY, added: new Map(), history: [] };
 }
 
 export function nextRevision(
@@ -45,7 +48,19 @@ export function nextRevision(
     return revision === undefined ? [] : [[name, revision] as const];
   });
   const entry = { revision: number, ...author, changes: differences(base.document, document) };
-  return { number, document, added: new Map(added), history: [...base.history, entry].slice(-MAX_HISTORY) };
+  return { ...base, number, document, added: new Map(added), history: [...base.history, entry].slice(-MAX_HISTORY) };
+}
+
+/** Throws like `changePolicy`. */
+export function nextAccessRevision(
+  base: Revision,
+  change: AccessChange,
+  author: Pick<HistoryEntry, 'at' | 'by' | 'reason'>,
+): Revision {
+  const number = base.number + 1;
+  const { access, changes } = changePolicy(base.access, change);
+  const history = [...base.history, { revision: number, ...author, changes }].slice(-MAX_HISTORY);
+  return { ...base, number, access, history };
 }
 
 /**
@@ -79,9 +94,9 @@ export function earlierDocuments({
  * Drops as much old history as the size limit requires.
  * @throws AppError E_CONFIG if the document alone is too large
  */
-export function encodeRevision({ number, document, added, history }: Revision): Configuration {
+export function encodeRevision({ number, document, access, added, history }: Revision): Configuration {
   for (let dropped = 0; dropped <= history.length; dropped++) {
-    const text = JSON.stringify({ document, added: [...added], history: history.slice(dropped) });
+    const text = JSON.stringify({ document, access, added: [...added], history: history.slice(dropped) });
     // Messages and the state file quote the text once more.
     if (Buffer.byteLength(JSON.stringify(text)) <= MAX_CONFIGURATION_LENGTH) return { revision: number, text };
   }
@@ -98,6 +113,7 @@ export const differenceSchema = z.object({
 
 const encodedSchema = z.object({
   document: z.unknown(),
+  access: accessPolicySchema,
   added: z.array(z.tuple([z.string(), z.int()])),
   history: z.array(
     z.object({
@@ -114,5 +130,5 @@ const encodedSchema = z.object({
 export function decodeRevision({ revision, text }: Configuration): Revision | null {
   const { data } = encodedSchema.safeParse(parseJson(text));
   if (data === undefined) return null;
-  return { number: revision, document: sharedPartOf(data.document), added: new Map(data.added), history: data.history };
+  return { ...data, number: revision, document: sharedPartOf(data.document), added: new Map(data.added) };
 }

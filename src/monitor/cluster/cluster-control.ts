@@ -11,13 +11,21 @@ import {
   type ProbeResult,
   type ServerId,
 } from '../../../sentinel/index.js';
-import type { ConfigChangeDocument, ConfigDocument, ConfigRequest, HostChange, HostFinding } from '../../api/config.js';
+import type {
+  AccessRequest,
+  ConfigChangeDocument,
+  ConfigDocument,
+  ConfigRequest,
+  HostChange,
+  HostFinding,
+} from '../../api/config.js';
 import type { ClusterControl } from '../../api/supervisor.js';
+import type { AccessPolicy } from '../../config/cluster/access.js';
 import { differences, differenceText, type Difference } from '../../config/cluster/changes.js';
 import type { ClusterDocument } from '../../config/cluster/document.js';
 import type { Effective } from '../../config/cluster/effective.js';
 import { readProposal, refuse, withMembers, type Members } from '../../config/cluster/proposal.js';
-import { nextRevision, type Revision } from '../../config/cluster/revision.js';
+import { nextAccessRevision, nextRevision, type Revision } from '../../config/cluster/revision.js';
 import type { GroupConfig, MonitorConfig } from '../../config/config.js';
 import { AppError } from '../../platform/errors.js';
 import { countText } from '../../platform/values/measure-text.js';
@@ -107,6 +115,37 @@ export class ClusterController implements ClusterControl {
     const inForce = await this.#awaitHosts(next.number);
     const text = [inForce, ...led.map(leftoverText), ...this.#unformed(changes), ...this.#remainingWork()].join('\n');
     return { done: true, revision: next.number, changes, warnings, text };
+  }
+
+  access(): AccessPolicy {
+    return this.#options.cluster.access();
+  }
+
+  async changeAccess(request: AccessRequest): Promise<ConfigChangeDocument> {
+    const { change, by, reason, isDryRun } = request;
+    this.#requireQuorum();
+    const current = this.#current();
+    // Otherwise this host's file would become the first revision, even if it lists no groups.
+    if (current.number === 0) {
+      throw new AppError('E_NO_QUORUM', 'the cluster has not stored a configuration yet', {
+        hint: 'Nothing was changed. Try again when ts config history lists a revision, or first add a group.',
+      });
+    }
+    const next = nextAccessRevision(current, change, { at: isoTime(this.#options.nowUnixMs()), by, reason });
+    const changes = next.history.at(-1)?.changes ?? [];
+    const unchanged = { done: !isDryRun, revision: current.number, changes, warnings: [] };
+    if (changes.length === 0)
+      return { ...unchanged, text: `Nothing to change: revision ${current.number} stays in force.` };
+    if (isDryRun) return { ...unchanged, text: `This would become revision ${next.number}.` };
+    try {
+      await this.#store(next, [], false);
+    } catch (error) {
+      // The change does not depend on its base, so it is repeated on top of a revision that came between.
+      const isOvertaken = error instanceof AppError && error.code === 'E_CONFLICT';
+      if (isOvertaken && this.#current().number > current.number) return this.changeAccess(request);
+      throw error;
+    }
+    return { ...unchanged, revision: next.number, text: await this.#awaitHosts(next.number) };
   }
 
   async changeHosts(change: HostChange): Promise<Answer> {

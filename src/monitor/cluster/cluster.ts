@@ -12,6 +12,7 @@ import {
   type MonitorId,
   type Outcome,
 } from '../../../sentinel/index.js';
+import { DEFAULT_POLICY, type AccessPolicy } from '../../config/cluster/access.js';
 import {
   decodeRevision,
   encodeRevision,
@@ -87,6 +88,10 @@ export class Cluster {
   /** The latest revision that this host knows to be in force. */
   revision(): Revision {
     return this.#stored ?? revisionOfFile(this.#options.file().data);
+  }
+
+  access(): AccessPolicy {
+    return this.#stored?.access ?? DEFAULT_POLICY;
   }
 
   hosts(): readonly MonitorId[] {

@@ -8,7 +8,9 @@ import { senderOf } from './sender.js';
 export interface AuditEntry {
   readonly port: 'RESP' | 'HTTP';
   /** How the client was authorized; null if the request was denied. */
-  readonly by: 'password' | 'secret' | 'local' | null;
+  readonly by: 'password' | 'secret' | 'key' | 'local' | null;
+  /** The name of the access key. Unlike `user`, it is verified. */
+  readonly key?: string;
   /** The user name that an HTTP client claims. */
   readonly user?: string;
   /** The client's address and port. */

@@ -1,39 +1,54 @@
-// Authorizes admin requests. With a cluster secret, each request is signed together with a single-use nonce; without one,
-// only local clients are accepted.
+// Authorizes requests. Each is signed together with a single-use nonce: with an access key, which has a role, or with the
+// cluster secret, which may do everything. Without a cluster secret, so may local clients. Reading needs no credentials
+// unless the cluster denies anonymous reads.
 
 import { createHmac, randomBytes } from 'node:crypto';
-import type { IncomingMessage } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
-import type { Request } from 'express';
 import type { NonceDocument } from '../../api/change.js';
-import { digestOf, isSigned, readClaim, type Claim } from '../../api/signature.js';
-import { USER_HEADER } from '../../api/signed-request.js';
+import { digestOf, isSigned, isSignedByKey, publicKeyOf, readClaim, type Claim } from '../../api/signature.js';
+import { AUTHORIZATION_QUERY, parseKey, USER_HEADER, type PrivateKey } from '../../api/signed-request.js';
+import { isExpired, ROLES, type AccessKey, type AccessPolicy, type Role } from '../../config/cluster/access.js';
 import { connectedTo, isLocalClient } from '../../net/client-limits/sender.js';
 import { AppError } from '../../platform/errors.js';
 import { constantTimeEqual } from '../../platform/secrets.js';
 import type { Timers } from '../../platform/timers.js';
+import { isoTime } from '../../platform/values/times.js';
 
 export interface AccessOptions {
   /** The cluster secrets. If there are none, only local clients can make changes. */
   readonly secrets: () => readonly string[];
+  readonly policy: () => AccessPolicy;
   readonly timers: Timers;
+  readonly nowUnixMs: () => number;
 }
 
 /** The sender of a request, for the audit log. */
 interface Operator {
   /** The name that the client claims, if any. */
   readonly user: string | null;
+  /** The name of the access key that it has proven to hold. */
+  readonly key: string | null;
   readonly isSigned: boolean;
 }
 
-export class Access {
-  readonly #secrets: () => readonly string[];
-  readonly #nonces: Nonces;
-  readonly #claims = new WeakMap<IncomingMessage, Claim>();
+/** What a client has proven. Both are null for a local client of a monitor without a secret. */
+interface Proof {
+  readonly claim: Claim | null;
+  readonly key: AccessKey | null;
+}
 
-  constructor({ secrets, timers }: AccessOptions) {
-    this.#secrets = secrets;
-    this.#nonces = new Nonces(timers);
+/** How long an event stream can outlast its permission. */
+const RECHECK_MS = 1000;
+
+export class Access {
+  readonly #options: AccessOptions;
+  readonly #nonces: Nonces;
+  readonly #proofs = new WeakMap<IncomingMessage, Proof>();
+
+  constructor(options: AccessOptions) {
+    this.#options = options;
+    this.#nonces = new Nonces(options.timers);
   }
 
   issueNonce(): NonceDocument {
@@ -41,33 +56,108 @@ export class Access {
   }
 
   /** Throws AppError E_UNAUTHORIZED. The body has not been read yet, and is checked by `verifyBody`. */
-  authorize(request: Request): void {
-    const secrets = this.#secrets();
-    if (secrets.length === 0) return requireLocalClient(request);
-    const claim = readClaim(request.get('authorization') ?? '');
-    if (claim === null) throw unauthorized('this request must be signed with the cluster secret', SIGN_HINT);
-    const { method, originalUrl: path, socket } = request;
-    const monitor = connectedTo(socket);
-    if (!isSigned({ ...claim, method, path, monitor }, claim, secrets))
-      throw unauthorized(`the signature does not match the secret of ${monitor}`, SECRET_HINT);
-    if (!this.#nonces.spend(claim.nonce))
-      throw unauthorized('the nonce is unknown, expired or already used', NONCE_HINT);
-    this.#claims.set(request, claim);
+  authorize(request: IncomingMessage, role: Role): void {
+    if (role === 'read' && this.#options.policy().anonymous === 'allow') return;
+    this.#proofs.set(request, this.#authenticate(request, role));
+    this.requireRole(request, role);
+  }
+
+  /** For an authorized request whose body asks for more than its route needs. Throws AppError E_UNAUTHORIZED. */
+  requireRole(request: IncomingMessage, role: Role): void {
+    const key = this.#proofs.get(request)?.key ?? null;
+    if (key === null) return;
+    if (isExpired(key, this.#options.nowUnixMs()))
+      throw unauthorized(`the access key "${key.name}" expired at ${isoTime(key.expiresUnixMs ?? 0)}`, KEY_HINT);
+    if (ROLES.indexOf(key.role) < ROLES.indexOf(role))
+      throw unauthorized(
+        `this request needs the role ${role}, but the access key "${key.name}" has ${key.role}`,
+        ROLE_HINT,
+      );
+  }
+
+  /** Ends an event stream when its key expires or is revoked, or when it has none and anonymous reads are denied. */
+  guardStream(request: IncomingMessage, response: ServerResponse): void {
+    const check = (): void => {
+      if (this.#mayStillRead(request)) cancel = this.#options.timers.after(RECHECK_MS, check);
+      else response.destroy();
+    };
+    let cancel = this.#options.timers.after(RECHECK_MS, check);
+    response.once('close', () => cancel());
   }
 
   /** Throws AppError E_UNAUTHORIZED if a different body was signed. */
   verifyBody(request: IncomingMessage, body: Buffer): void {
-    const claim = this.#claims.get(request);
-    if (claim !== undefined && claim.digest !== digestOf(body))
+    const claim = this.#proofs.get(request)?.claim ?? null;
+    if (claim !== null && claim.digest !== digestOf(body))
       throw unauthorized('the body does not match the signed digest', SIGN_HINT);
   }
 
   operatorOf(request: IncomingMessage): Operator {
-    const claim = this.#claims.get(request);
-    if (claim !== undefined) return { user: decodeUser(claim.user), isSigned: true };
-    const name = request.headers[USER_HEADER.toLowerCase()];
-    return { user: typeof name === 'string' && USER_NAME.test(name) ? decodeUser(name) : null, isSigned: false };
+    const { claim = null, key = null } = this.#proofs.get(request) ?? {};
+    const name = claim?.user ?? request.headers[USER_HEADER.toLowerCase()];
+    const user = typeof name === 'string' && USER_NAME.test(name) ? decodeUser(name) : null;
+    return { user, key: key?.name ?? null, isSigned: claim !== null };
   }
+
+  #authenticate(request: IncomingMessage, role: Role): Proof {
+    const { header, path } = credentialsOf(request);
+    const bearer = parseKey(/^Bearer (.*)$/i.exec(header)?.[1] ?? '');
+    if (bearer !== null) return { claim: null, key: this.#verifyBearer(bearer) };
+    const claim = readClaim(header);
+    const secrets = this.#options.secrets();
+    if (secrets.length === 0 && claim?.key === undefined) {
+      requireLocalClient(request);
+      return { claim: null, key: null };
+    }
+    if (claim === null && role === 'read')
+      throw unauthorized('this cluster denies reading without an access key', READ_HINT);
+    if (claim === null)
+      throw unauthorized('this request must be signed with the cluster secret or an access key', SIGN_HINT);
+    const monitor = connectedTo(request.socket);
+    const signed = { ...claim, method: request.method ?? '', path, monitor };
+    const key = claim.key === undefined ? null : this.#keyNamed(claim.key);
+    if (key === null && !isSigned(signed, claim, secrets))
+      throw unauthorized(`the signature does not match the secret of ${monitor}`, SECRET_HINT);
+    if (key !== null && !isSignedByKey(signed, claim, key.publicKey))
+      throw unauthorized(`the signature does not match the access key "${key.name}" on ${monitor}`, MISMATCH_HINT);
+    if (!this.#nonces.spend(claim.nonce))
+      throw unauthorized('the nonce is unknown, expired or already used', NONCE_HINT);
+    return { claim, key };
+  }
+
+  /** An eavesdropper can reuse a bearer token, so a key that can change anything never works as one. */
+  #verifyBearer(bearer: PrivateKey): AccessKey {
+    const key = this.#keyNamed(bearer.name);
+    if (publicKeyOf(bearer) !== key.publicKey)
+      throw unauthorized(`the bearer token does not match the access key "${key.name}"`, KEY_HINT);
+    if (key.role === 'read') return key;
+    throw unauthorized(
+      'only a key with the role read can be a bearer token',
+      `Use ts request, which signs. Unless this request used TLS, it has exposed the key; run: ts key revoke ${key.name}`,
+    );
+  }
+
+  #keyNamed(name: string): AccessKey {
+    const key = this.#options.policy().keys.find((each) => each.name === name);
+    if (key === undefined) throw unauthorized(`the access key "${name}" is unknown or has been revoked`, KEY_HINT);
+    return key;
+  }
+
+  #mayStillRead(request: IncomingMessage): boolean {
+    const { anonymous, keys } = this.#options.policy();
+    const key = this.#proofs.get(request)?.key;
+    if (anonymous === 'allow' || key === null) return true;
+    const now = this.#options.nowUnixMs();
+    return keys.some((each) => each.name === key?.name && each.publicKey === key.publicKey && !isExpired(each, now));
+  }
+}
+
+/** `path` is what was signed, which cannot include the signature. */
+function credentialsOf({ url = '', headers }: IncomingMessage): { readonly header: string; readonly path: string } {
+  const [path = url, query] = url.split('?', 2);
+  const inQuery = new URLSearchParams(query).get(AUTHORIZATION_QUERY);
+  if (inQuery?.startsWith('Quorate ') === true) return { header: inQuery, path };
+  return { header: headers.authorization ?? '', path: url };
 }
 
 /** Generous, to allow for slow hosts and networks. A request normally follows its nonce immediately. */
@@ -114,14 +204,20 @@ export class Nonces {
 }
 
 const SIGN_HINT =
-  'Run ts as a user who can read the secret_file named in quorate.yaml. ts request can sign any request.';
+  'Give ts an access key with --key-file or QUORATE_KEY, or run it as a user who can read the secret_file named in quorate.yaml. ts request can sign any request.';
+const READ_HINT =
+  'Give ts an access key with --key-file or QUORATE_KEY, or run it as root on a host. Other programs can send a key with the role read as a bearer token.';
+const KEY_HINT = 'Ask an administrator for a new key; see ts key create --help.';
+const ROLE_HINT = 'Use a key with that role, or run ts as root on a host, without a key.';
+const MISMATCH_HINT =
+  "The key may have been replaced by another of the same name. Connect to the monitor's own address, not through a tunnel or proxy.";
 const SECRET_HINT =
   "Compare secret_file on both hosts, and connect to the monitor's own address, not through a tunnel or proxy.";
 const NONCE_HINT = 'Get a new nonce from GET /api/v1/nonce for each request, and use it immediately.';
 const LOCAL_HINT =
   "Set secret_file in quorate.yaml on every host, or run the command on the monitor's host and use its IP address.";
 
-function requireLocalClient({ socket, headers }: Request): void {
+function requireLocalClient({ socket, headers }: IncomingMessage): void {
   if (isLocalClient(socket) && isNumericHost(headers.host ?? '')) return;
   throw unauthorized('without a cluster secret, this request is accepted only from the local host', LOCAL_HINT);
 }

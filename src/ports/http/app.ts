@@ -9,6 +9,7 @@ import type { Log } from '../../platform/log.js';
 import type { Audit } from '../../net/client-limits/audit.js';
 import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
 import { createPageHandlers } from '../page/page-handlers.js';
+import type { Role } from '../../config/cluster/access.js';
 import type { Diagnosis } from '../../api/diagnosis.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import type { Scheduler } from '../../net/client-limits/scheduler.js';
@@ -53,12 +54,13 @@ const COMMON_HEADERS = { 'Cache-Control': 'no-store', 'X-Content-Type-Options': 
 export function createApp(options: AppOptions): RequestListener {
   const scrape = metricsHandler(options);
   const app = createRouter(options, scrape);
+  const isOpen = (): boolean => options.supervisor.cluster.access().anonymous === 'allow';
   return (request, response) => {
     if (!isComplete(request)) return refuseRequest(response, 400, 'a valid path and a Host header are required');
     // A plain scrape bypasses the router, which would double its cost. On failure, the router retries and reports it.
     const isScrape =
       request.method === 'GET' && request.url === '/metrics' && isAllowedHost(request, options.allowedHosts);
-    if (isScrape) scrape(request, response).catch(() => void app(request, response));
+    if (isScrape && isOpen()) scrape(request, response).catch(() => void app(request, response));
     else app(request, response);
   };
 }
@@ -105,12 +107,14 @@ function addProbes(app: Express, supervisor: Supervisor): void {
 function addRoutes(app: Express, options: AppOptions, requireHost: RequestHandler, scrape: RequestHandler): void {
   const { supervisor, diagnosis, audit, timers, nowUnixMs } = options;
   const nowMs = (): number => timers.nowMs();
-  const access = new Access(options);
+  const access = new Access({ ...options, policy: () => supervisor.cluster.access() });
   const { begin, markAuthorized } = createChangeAudit({ audit, access, nowMs });
-  const authorize: RequestHandler = (request, _response, next) => {
-    access.authorize(request);
-    next();
-  };
+  const authorize =
+    (role: Role): RequestHandler =>
+    (request, _response, next) => {
+      access.authorize(request, role);
+      next();
+    };
   const verify = (request: IncomingMessage, _response: unknown, body: Buffer): void => {
     access.verifyBody(request, body);
     requireText(body);
@@ -129,11 +133,13 @@ function addRoutes(app: Express, options: AppOptions, requireHost: RequestHandle
   for (const { method, path, permission, query = {}, body, handle } of ROUTES) {
     const route = app.route(path);
     const use = (...handlers: RequestHandler[]) => route[METHODS[method]](handlers);
+    const isAudited = permission === 'operate' || permission === 'admin';
     // Auditing comes first, so that it records every refusal.
-    if (permission === 'admin') use(begin);
+    if (isAudited) use(begin);
     if (permission !== 'public') route.all(requireHost);
     if (path.startsWith('/api/')) route.all(allowQueryKeys(Object.keys(query)));
-    if (permission === 'admin') use(authorize, markAuthorized);
+    if (permission !== 'public' && permission !== 'login') use(authorize(permission));
+    if (isAudited) use(markAuthorized);
     if (body !== undefined) use(express.json({ limit: body.maxBytes ?? '64kb', inflate: false, verify }));
     use(async (request, response, next) => {
       const result = handle({ ...context, request, response, next });

@@ -1,4 +1,4 @@
-// Writes an audit line for each admin request when it completes, even if the client has disconnected.
+// Writes an audit line for each operate or admin request when it completes, even if the client has disconnected.
 
 import type { Request, RequestHandler } from 'express';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
@@ -34,10 +34,11 @@ export function createChangeAudit({ audit, access, nowMs }: ChangeAuditOptions):
       const respond = response.json.bind(response);
       response.json = (document: Partial<ErrorDocument & NotificationTestDocument>) => {
         const error = document.error ?? failureOf(document.tests);
-        const { user, isSigned } = access.operatorOf(request);
+        const { user, key, isSigned } = access.operatorOf(request);
         audit.write({
           port: 'HTTP',
-          by: !authorized.has(request) ? null : isSigned ? 'secret' : 'local',
+          by: !authorized.has(request) ? null : key !== null ? 'key' : isSigned ? 'secret' : 'local',
+          ...(key === null ? {} : { key }),
           ...(user === null ? {} : { user }),
           from: joinAddress(remoteAddress, remotePort),
           request: `${request.method} ${request.path}`,

@@ -16,7 +16,9 @@ import {
   type ServerId,
 } from '../../../sentinel/index.js';
 import type { HostChange } from '../../api/config.js';
+import { AUTHORIZATION_QUERY, KEY_NAME } from '../../api/signed-request.js';
 import type { Supervisor } from '../../api/supervisor.js';
+import { ROLES } from '../../config/cluster/access.js';
 import { joinAddress, parseAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { printable } from '../../platform/values/printable.js';
@@ -233,6 +235,57 @@ export const configBody = {
   maxBytes: MAX_CONFIGURATION_LENGTH,
 };
 
+const NAME_ERROR = 'must be 1 to 64 letters, digits, dots, hyphens or underscores, and start with a letter or digit';
+const PUBLIC_KEY_ERROR = 'must be 64 lowercase hex digits';
+const nameField = z.string(NAME_ERROR).check(z.regex(KEY_NAME, NAME_ERROR));
+const reasonField = z.prefault(lineField(0, 256), '');
+const flagField = z.prefault(z.boolean(FLAG_ERROR), false);
+
+export const createKeyBody = {
+  schema: z.strictObject({
+    /** Unique among the keys. At most 64 letters, digits, dots, hyphens and underscores. */
+    name: nameField,
+    /** What the key may do. */
+    role: z.enum(ROLES, 'must be read, operate or admin'),
+    /** How long it is valid, from `1s` to `3650d`. By default it does not expire. */
+    expires: z.optional(durationField('1s', '3650d')),
+    /** An Ed25519 public key, in hex. */
+    public_key: z.string(PUBLIC_KEY_ERROR).check(z.regex(/^[0-9a-f]{64}$/, PUBLIC_KEY_ERROR)),
+    /** For the history. One line of at most 256 characters. */
+    reason: reasonField,
+    /** Validates the change, but does not store it. */
+    dry_run: flagField,
+  }),
+  example: `{"name": "alice", "role": "operate", "expires": "90d", "public_key": "${'5e'.repeat(32)}"}`,
+  hints: { name: 'For example: alice', role: 'For example: operate', expires: 'For example: 90d' },
+};
+
+export const revokeKeyBody = {
+  schema: z.strictObject({
+    /** The name of the key. */
+    name: nameField,
+    /** For the history. One line of at most 256 characters. */
+    reason: reasonField,
+    /** Validates the change, but does not store it. */
+    dry_run: flagField,
+  }),
+  example: '{"name": "alice"}',
+  hints: { name: 'See ts key list.' },
+};
+
+export const anonymousBody = {
+  schema: z.strictObject({
+    /** Whether clients without credentials may read. */
+    anonymous: z.enum(['allow', 'deny'], 'must be allow or deny'),
+    /** For the history. One line of at most 256 characters. */
+    reason: reasonField,
+    /** Validates the change, but does not store it. */
+    dry_run: flagField,
+  }),
+  example: '{"anonymous": "deny"}',
+  hints: { anonymous: 'For example: deny' },
+};
+
 function usualPort({ order }: GroupSnapshot): number {
   const ports = [...new Set(order.map((server) => splitAddress(server).port))];
   const [only] = ports;
@@ -305,6 +358,10 @@ export function limitOf(request: Request): number {
     hint: 'Use a positive integer, as in ?limit=100.',
   });
 }
+
+export const STREAM_QUERY = {
+  [AUTHORIZATION_QUERY]: 'A signed `Authorization` header, for browsers. The signed path has no query.',
+};
 
 export const PREVIEW_QUERY = {
   order: 'Previews `PUT .../order` with these comma-separated servers.',

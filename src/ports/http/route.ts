@@ -9,6 +9,7 @@ import type { GroupDocument } from '../../api/group.js';
 import type { Infer } from '../../api/schema.js';
 import { findSnapshot, type Supervisor } from '../../api/supervisor.js';
 import { whyDocument } from '../../api/why.js';
+import type { Role } from '../../config/cluster/access.js';
 import { lastFailover } from '../../events/history/last-failover.js';
 import { missedFailover } from '../../events/history/missed-failover.js';
 import { timelineOf } from '../../events/history/timeline.js';
@@ -33,10 +34,10 @@ type Result<Schema> = NoInfer<Infer<Schema> | Promise<Infer<Schema>>>;
 interface Read<Input, Schema> extends Endpoint<Schema> {
   readonly method: 'GET';
   /**
-   * `public`: any request. `read`: the Host header must name this monitor. `admin`: the request must also be signed
-   * (or local, if there is no secret), and is audited.
+   * `public`: any request. `login`: the Host header must name this monitor. A role: the client must also have it. Requests
+   * that need more than `read` are audited.
    */
-  readonly permission: 'public' | 'read' | 'admin';
+  readonly permission: 'public' | 'login' | Role;
   /** Returns the JSON response, or undefined if it has responded itself. Failures are thrown as AppError. */
   handle(input: Input): Result<Schema>;
 }
@@ -44,7 +45,7 @@ interface Read<Input, Schema> extends Endpoint<Schema> {
 /** Every change requires a JSON body, which a web page of another origin cannot send. */
 interface Write<Input, Body, Schema> extends Endpoint<Schema> {
   readonly method: 'PUT' | 'POST';
-  readonly permission: 'admin';
+  readonly permission: Exclude<Role, 'read'>;
   readonly body: BodySchema<Body>;
   handle(input: Input, body: Body): Result<Schema>;
 }
@@ -71,7 +72,7 @@ export interface RouteContext {
   readonly nowUnixMs: () => number;
 }
 
-interface Call extends RouteContext {
+export interface Call extends RouteContext {
   readonly request: Request;
   readonly response: Response;
   readonly next: NextFunction;

@@ -4,13 +4,14 @@
 import type { Change } from '../../../sentinel/index.js';
 import { doneDocumentSchema, nonceDocumentSchema, type DoneDocument } from '../../api/change.js';
 import { checkDocumentSchema } from '../../api/check.js';
-import { configChangeDocumentSchema, configDocumentSchema } from '../../api/config.js';
+import { configChangeDocumentSchema, configDocumentSchema, type ConfigChangeDocument } from '../../api/config.js';
 import { diagnosisDocumentSchema } from '../../api/diagnosis.js';
 import { sampleEvent } from '../../api/event.js';
 import { factDocument, factDocumentSchema, type FactDocument } from '../../api/fact.js';
 import { groupDocumentSchema, groupsDocumentSchema, groupSummary } from '../../api/group.js';
 import { eventsDocumentSchema, historyDocumentSchema } from '../../api/history.js';
 import { hostDocumentSchema, withGroupsNamed } from '../../api/host.js';
+import { keysDocument, keysDocumentSchema } from '../../api/keys.js';
 import { lostDocumentSchema } from '../../api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../api/notifications.js';
 import { healthDocument, healthDocumentSchema } from '../../api/probe.js';
@@ -18,13 +19,17 @@ import { statusDocument, statusDocumentSchema } from '../../api/status.js';
 import { snapshotOf, type Supervisor } from '../../api/supervisor.js';
 import { virtualAddressesDocument, virtualAddressesDocumentSchema } from '../../api/virtual-addresses.js';
 import { whyDocumentSchema } from '../../api/why.js';
+import type { AccessChange } from '../../config/cluster/access.js';
 import { AppError } from '../../platform/errors.js';
 import { previewText } from '../../texts/forecast-text.js';
 import { answerOf, type Answer } from '../../texts/refusals.js';
+import { operatorText } from '../../texts/request-text.js';
 import {
   addBody,
   addChange,
+  anonymousBody,
   configBody,
+  createKeyBody,
   drainBody,
   emptyBody,
   failoverBody,
@@ -40,22 +45,24 @@ import {
   previewedChange,
   removeChange,
   resolveServer,
+  revokeKeyBody,
   serverBody,
+  STREAM_QUERY,
 } from './requests.js';
-import { groupRoute, route, type GroupCall, type Route } from './route.js';
+import { groupRoute, route, type Call, type GroupCall, type Route } from './route.js';
 
 export const ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/',
-    permission: 'read',
+    permission: 'login',
     summary: 'The [live page](../guides/page.md).',
     handle: ({ page, request, response, next }) => page.page(request, response, next),
   }),
   route({
     method: 'GET',
     path: '/page/:version/*name',
-    permission: 'read',
+    permission: 'login',
     summary: 'Static files of the live page.',
     handle: ({ page, request, response, next }) => page.file(request, response, next),
   }),
@@ -75,7 +82,8 @@ export const ROUTES: readonly Route[] = [
     path: '/api/v1/live',
     permission: 'read',
     summary: 'An [event stream](#event-streams) with the status.',
-    handle: ({ page, request, response, next }) => page.live(request, response, next),
+    query: STREAM_QUERY,
+    handle: stream,
   }),
   route({
     method: 'GET',
@@ -100,7 +108,8 @@ export const ROUTES: readonly Route[] = [
     path: '/live',
     permission: 'read',
     summary: 'An [event stream](#event-streams) with the status and all details of this group.',
-    handle: ({ page, request, response, next }) => page.live(request, response, next),
+    query: STREAM_QUERY,
+    handle: stream,
   }),
   groupRoute({
     method: 'GET',
@@ -165,7 +174,7 @@ export const ROUTES: readonly Route[] = [
   groupRoute({
     method: 'PUT',
     path: '/order',
-    permission: 'admin',
+    permission: 'operate',
     summary: 'Sets the server order, and switches over to the first server.',
     body: orderBody,
     response: doneDocumentSchema,
@@ -174,16 +183,19 @@ export const ROUTES: readonly Route[] = [
   groupRoute({
     method: 'POST',
     path: '/failover',
-    permission: 'admin',
-    summary: 'Promotes the best replica.',
+    permission: 'operate',
+    summary: 'Promotes the best replica. Accepting data loss needs `admin`.',
     body: failoverBody,
     response: doneDocumentSchema,
-    handle: (call, body) => submit(call, failoverChange(body, call.snapshot)),
+    handle: (call, body) => {
+      if (body.force !== undefined || (body.accept_loss_bytes ?? 0) > 0) call.access.requireRole(call.request, 'admin');
+      return submit(call, failoverChange(body, call.snapshot));
+    },
   }),
   groupRoute({
     method: 'POST',
     path: '/pause',
-    permission: 'admin',
+    permission: 'operate',
     summary: 'Pauses automatic failover.',
     body: pauseBody,
     response: doneDocumentSchema,
@@ -193,7 +205,7 @@ export const ROUTES: readonly Route[] = [
   groupRoute({
     method: 'POST',
     path: '/resume',
-    permission: 'admin',
+    permission: 'operate',
     summary: 'Resumes automatic failover.',
     body: emptyBody,
     response: doneDocumentSchema,
@@ -283,7 +295,7 @@ export const ROUTES: readonly Route[] = [
   groupRoute({
     method: 'POST',
     path: '/notifications/test',
-    permission: 'admin',
+    permission: 'operate',
     summary: 'Sends a test event on every channel.',
     body: emptyBody,
     response: notificationTestDocumentSchema,
@@ -296,7 +308,7 @@ export const ROUTES: readonly Route[] = [
   groupRoute({
     method: 'POST',
     path: '/drain',
-    permission: 'admin',
+    permission: 'operate',
     summary: 'Moves whatever this host leads in the group to other hosts.',
     body: drainBody,
     response: doneDocumentSchema,
@@ -305,7 +317,7 @@ export const ROUTES: readonly Route[] = [
   groupRoute({
     method: 'POST',
     path: '/undrain',
-    permission: 'admin',
+    permission: 'operate',
     summary: 'Returns a RabbitMQ or MongoDB member to service, and restores the order from before the drain.',
     body: drainBody,
     response: doneDocumentSchema,
@@ -314,7 +326,7 @@ export const ROUTES: readonly Route[] = [
   groupRoute({
     method: 'POST',
     path: '/rebalance',
-    permission: 'admin',
+    permission: 'operate',
     summary: 'Rebalances the queue leaders of RabbitMQ.',
     body: emptyBody,
     response: doneDocumentSchema,
@@ -332,7 +344,7 @@ export const ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/api/v1/host/drain',
-    permission: 'admin',
+    permission: 'operate',
     summary: 'Marks this host as [drained](../guides/drain.md) without moving anything.',
     body: drainBody,
     response: doneDocumentSchema,
@@ -344,7 +356,7 @@ export const ROUTES: readonly Route[] = [
   route({
     method: 'POST',
     path: '/api/v1/host/undrain',
-    permission: 'admin',
+    permission: 'operate',
     summary: 'Clears the drain mark.',
     body: drainBody,
     response: doneDocumentSchema,
@@ -373,7 +385,7 @@ export const ROUTES: readonly Route[] = [
       supervisor.cluster.apply({
         baseRevision: base_revision,
         configuration,
-        by: `${access.operatorOf(request).user ?? 'unknown'} on ${request.socket.remoteAddress ?? '?'}`,
+        by: authorOf({ access, request }),
         reason,
         isForced: force,
         isDryRun: dry_run,
@@ -411,8 +423,48 @@ export const ROUTES: readonly Route[] = [
   }),
   route({
     method: 'GET',
-    path: '/api/v1/diagnosis',
+    path: '/api/v1/keys',
+    permission: 'read',
+    summary: 'Lists the [access keys](../guides/access-keys.md).',
+    response: keysDocumentSchema,
+    handle: ({ supervisor, nowUnixMs }) => keysDocument(supervisor.cluster.access(), nowUnixMs()),
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/keys/create',
     permission: 'admin',
+    summary: 'Registers an access key.',
+    body: createKeyBody,
+    response: configChangeDocumentSchema,
+    handle: (call, body) => {
+      const { name, role, expires, public_key: publicKey } = body;
+      const createdUnixMs = call.nowUnixMs();
+      const expiresUnixMs = expires === undefined ? null : createdUnixMs + expires;
+      return changeAccess(call, body, { kind: 'create', key: { name, role, publicKey, createdUnixMs, expiresUnixMs } });
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/keys/revoke',
+    permission: 'admin',
+    summary: 'Revokes an access key.',
+    body: revokeKeyBody,
+    response: configChangeDocumentSchema,
+    handle: (call, body) => changeAccess(call, body, { kind: 'revoke', name: body.name }),
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/keys/anonymous',
+    permission: 'admin',
+    summary: 'Allows or denies reading without credentials.',
+    body: anonymousBody,
+    response: configChangeDocumentSchema,
+    handle: (call, body) => changeAccess(call, body, { kind: 'anonymous', anonymous: body.anonymous }),
+  }),
+  route({
+    method: 'GET',
+    path: '/api/v1/diagnosis',
+    permission: 'operate',
     summary: 'The configuration and recent log of this monitor.',
     response: diagnosisDocumentSchema,
     handle: ({ diagnosis }) => diagnosis.describe(),
@@ -420,7 +472,7 @@ export const ROUTES: readonly Route[] = [
   route({
     method: 'GET',
     path: '/api/v1/nonce',
-    permission: 'read',
+    permission: 'login',
     summary: 'A nonce for [signing one request](#authorization).',
     response: nonceDocumentSchema,
     handle: ({ access }) => access.issueNonce(),
@@ -445,6 +497,24 @@ export const ROUTES: readonly Route[] = [
     handle: ({ scrape, request, response, next }) => scrape(request, response, next),
   }),
 ];
+
+function stream({ access, page, request, response, next }: Call): unknown {
+  access.guardStream(request, response);
+  return page.live(request, response, next);
+}
+
+function changeAccess(
+  call: Call,
+  { reason, dry_run: isDryRun }: { readonly reason: string; readonly dry_run: boolean },
+  change: AccessChange,
+): Promise<ConfigChangeDocument> {
+  return call.supervisor.cluster.changeAccess({ change, by: authorOf(call), reason, isDryRun });
+}
+
+function authorOf({ access, request }: Pick<Call, 'access' | 'request'>): string {
+  const { user, key } = access.operatorOf(request);
+  return operatorText(user ?? 'unknown', key, request.socket.remoteAddress ?? '?');
+}
 
 /** Throws the AppError with which the change itself would be refused. */
 async function previewChange({ supervisor, caches, group, snapshot, request }: GroupCall): Promise<FactDocument> {

@@ -4,6 +4,7 @@ import { epoch, type Change, type GroupSnapshot, type EventData, type ServerId }
 import type { CrashPoint, Supervisor } from '../../../src/api/supervisor.js';
 import type { ConfigRequest, HostChange } from '../../../src/api/config.js';
 import { createEventIds } from '../../../src/api/event-id.js';
+import { changePolicy, DEFAULT_POLICY, type AccessPolicy } from '../../../src/config/cluster/access.js';
 import type { Answer } from '../../../src/texts/refusals.js';
 import { NOW_UNIX_MS, sampleSnapshot } from './sample-snapshot.js';
 
@@ -14,6 +15,7 @@ export interface FakeSupervisor extends Supervisor {
   readonly requests: { readonly group: string; readonly change: Change }[];
   /** Every change of the cluster configuration or of its hosts that arrived. */
   readonly clusterRequests: (ConfigRequest | HostChange)[];
+  policy: AccessPolicy;
   /** How requests end. */
   answer: Answer | Promise<Answer>;
   crashPoints: readonly CrashPoint[];
@@ -32,6 +34,7 @@ export function createFakeSupervisor(
     snapshots,
     requests: [],
     clusterRequests: [],
+    policy: DEFAULT_POLICY,
     answer: { isDone: true, text: 'the order is set' },
     crashPoints: [],
     listeners,
@@ -76,6 +79,12 @@ export function createFakeSupervisor(
       apply: async (request) => {
         fake.clusterRequests.push(request);
         return { done: !request.isDryRun, revision: 2, changes: [], warnings: [], text: 'Revision 2 is in force.' };
+      },
+      access: () => fake.policy,
+      changeAccess: async ({ change }) => {
+        const { access, changes } = changePolicy(fake.policy, change);
+        fake.policy = access;
+        return { done: true, revision: 2, changes, warnings: [], text: 'Revision 2 is in force.' };
       },
       changeHosts: async (change) => {
         fake.clusterRequests.push(change);

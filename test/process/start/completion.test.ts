@@ -67,7 +67,7 @@ describe('the completion of ts', () => {
     ],
     [
       ['ts', 'show', 'server', '--'],
-      ['--group', '--wide', '--json', '--monitor', '--config', '--color'],
+      ['--group', '--wide', '--json', '--monitor', '--config', '--key-file', '--color'],
     ],
     [['ts', 'show', 'server', '10.0.0.5', '--j'], ['--json']],
     [['ts', 'completion', 'z'], ['zsh']],

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import type { RefusalCode } from '../../../../src/texts/refusals.js';
+import { DEFAULT_POLICY } from '../../../../src/config/cluster/access.js';
 import { Access } from '../../../../src/ports/http/access.js';
 import { systemTimers } from '../../../../src/platform/timers.js';
 import { ask, startHttpBed, type Ask, type HttpBed } from '../../../kit/monitor/http-bed.js';
@@ -119,14 +120,19 @@ describe('changes over HTTP', () => {
       expect([status, bed.supervisor.requests]).to.deep.equal([400, []]);
     });
 
-    const open = new Access({ secrets: () => [], timers: systemTimers });
+    const open = new Access({
+      secrets: () => [],
+      policy: () => DEFAULT_POLICY,
+      timers: systemTimers,
+      nowUnixMs: Date.now,
+    });
 
     it('are refused from a remote host, with a hint', () => {
       const request = {
         socket: { remoteAddress: '10.0.0.9', localAddress: '10.0.0.5' },
         headers: { host: '10.0.0.5' },
       };
-      expect(() => open.authorize(request as never))
+      expect(() => open.authorize(request as never, 'admin'))
         .to.throw()
         .that.includes({ code: 'E_UNAUTHORIZED' })
         .and.has.property('hint')
@@ -141,7 +147,7 @@ describe('changes over HTTP', () => {
     ]) {
       it(`treat ${remoteAddress} as local to ${localAddress}`, () => {
         const request = { socket: { remoteAddress, localAddress }, headers: { host: '[::1]:8379' } };
-        expect(() => open.authorize(request as never)).not.to.throw();
+        expect(() => open.authorize(request as never, 'admin')).not.to.throw();
       });
     }
   });

@@ -12,6 +12,7 @@ import { groupDocumentSchema, groupsDocumentSchema, monitorDocumentSchema } from
 import { eventsDocumentSchema, historyDocumentSchema, timelineEntrySchema } from '../../../../src/api/history.js';
 import { hostDocumentSchema } from '../../../../src/api/host.js';
 import { lagDocumentSchema } from '../../../../src/api/live.js';
+import { keysDocumentSchema } from '../../../../src/api/keys.js';
 import { lostDocumentSchema } from '../../../../src/api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../../../src/api/notifications.js';
 import { groupOverviewSchema } from '../../../../src/api/overview.js';
@@ -44,6 +45,7 @@ const DOCUMENTS: Readonly<Record<string, Schema>> = {
   host: hostDocumentSchema,
   configuration: configDocumentSchema,
   'configuration change': configChangeDocumentSchema,
+  keys: keysDocumentSchema,
   lost: lostDocumentSchema,
   manifest: manifestSchema,
   addresses: virtualAddressesDocumentSchema,
