@@ -1,5 +1,8 @@
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
+import { generateKey } from '../../../src/api/signature.js';
+import { keyText } from '../../../src/api/signed-request.js';
+import { accessKeyOf } from '../../kit/monitor/access-key.js';
 import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { sampleSnapshot, sampleServer, sampleView } from '../../kit/monitor/sample-snapshot.js';
 import { startBrowser } from '../../kit/browser.js';
@@ -140,6 +143,47 @@ describe('the live page', () => {
     const order = ['10.0.0.6:6379', '10.0.0.5:6379', '10.0.0.7:6379'];
     expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'order', order } }]);
     expect(bed.reception.entries.at(-1)).to.include({ user: 'alice', outcome: 'done' });
+  });
+
+  it('asks for a key if anonymous reads are denied, acts under its name, and asks again when it is revoked', async () => {
+    await bed.server.close();
+    bed = await startHttpBed({ secret: 'correct horse battery' });
+    const key = generateKey('oncall');
+    bed.supervisor.policy = { anonymous: 'deny', keys: [accessKeyOf(key, 'operate')] };
+    await page.goto(`http://${bed.host}:${bed.server.port}/`);
+    const logIn = async (secret: string) => {
+      await page.fill('[name=user]', 'alice');
+      await page.fill('[name=secret]', secret);
+      await page.keyboard.press('Enter');
+    };
+    await logIn(keyText(generateKey('oncall')));
+    await page.waitForSelector('text=/Failed: the signature does not match the access key/');
+    await logIn(keyText(key));
+    await page.click('summary');
+    await page.click('button:has-text("Pause")');
+    await page.fill('[name=reason]', 'new disks');
+    await page.keyboard.press('Enter');
+    await page.waitForSelector('text=/^. Done:/');
+    expect(bed.reception.entries.at(-1)).to.include({ by: 'key', key: 'oncall', user: 'alice', outcome: 'done' });
+    bed.supervisor.policy = { anonymous: 'deny', keys: [] };
+    await page.waitForSelector('text=/Failed: .* has been revoked/');
+  });
+
+  it('offers no login over plain HTTP from another machine', async () => {
+    await bed.server.close();
+    bed = await startHttpBed({ secret: 'correct horse battery' });
+    await page.close();
+    // The monitor poses as a proxy, so that the browser sees a remote address.
+    page = await browser.newPage({ proxy: { server: `http://${bed.host}:${bed.server.port}` } });
+    await page.goto('http://10.0.0.5:8379/');
+    await page.click('summary');
+    await page.click('button:has-text("Pause")');
+    await page.waitForSelector('dialog >> text=You cannot log in over plain HTTP');
+    expect(await page.locator('[name=secret]').count()).to.equal(0);
+    bed.supervisor.policy = { anonymous: 'deny', keys: [] };
+    await page.waitForSelector('text=This cluster requires a login');
+    expect(await page.innerText('main')).to.include('You cannot log in over plain HTTP');
+    expect(await page.locator('input').count()).to.equal(0);
   });
 
   it('asks for the reason for a pause', async () => {

@@ -1,18 +1,13 @@
 // The confirmation dialog for an action: previews its effect, asks for credentials, and shows the result.
 
-import { createContext } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
 import type { DoneDocument } from '../../../api/change.js';
 import type { FactDocument } from '../../../api/fact.js';
-import { fetchDocument, sendChange, type Outcome, type Login } from './request.js';
+import { LoginContext, LoginFields, loginIn, textOf } from './login.js';
+import { readDocument, sendChange, type Outcome, type Login } from './request.js';
 import { Icon } from './banner.js';
 import type { Summary } from './summary.js';
 import type { Action } from './actions.js';
-
-type LoginState = readonly [login: Login | null, setLogin: (login: Login | null) => void];
-
-/** Holds the login until the page is closed or reloaded. */
-export const LoginContext = createContext<LoginState>([null, () => undefined]);
 
 export function ActionDialog({ action, onClose }: { action: Action; onClose: () => void }) {
   const [login, setLogin] = useContext(LoginContext);
@@ -21,13 +16,13 @@ export function ActionDialog({ action, onClose }: { action: Action; onClose: () 
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
-    const entered = login ?? { user: textOf(form, 'user'), secret: textOf(form, 'secret') };
+    const entered = login ?? loginIn(form);
     const body = action.needsReason ? { ...action.body, reason: textOf(form, 'reason') } : action.body;
     setPending(true);
-    const result = await sendChange({ ...action, body }, entered, document.body.dataset['monitor'] ?? '');
+    const result = await sendChange({ ...action, body }, entered);
     setPending(false);
     setOutcome(result);
-    setLogin(!result.isDone && result.code === 'E_UNAUTHORIZED' ? null : entered);
+    if (result.isDone || result.code !== 'E_UNAUTHORIZED') setLogin(entered);
   };
   return (
     <dialog ref={open} onClose={onClose} aria-labelledby="action">
@@ -42,7 +37,7 @@ export function ActionDialog({ action, onClose }: { action: Action; onClose: () 
             Reason (shown in the group status) <input name="reason" required maxLength={200} />
           </label>
         )}
-        <LoginFields login={login} onLogout={() => setLogin(null)} />
+        {login === null ? <LoginFields /> : <LoggedIn login={login} onLogout={() => setLogin(null)} />}
         <p role="status">{isPending ? 'Working…' : outcome !== null && <Result outcome={outcome} />}</p>
         <button type="button" onClick={onClose}>
           {outcome === null ? 'Cancel' : 'Close'}
@@ -59,40 +54,25 @@ export function ActionDialog({ action, onClose }: { action: Action; onClose: () 
 
 /** The monitor's preview of the action, or the reason why it would be refused. */
 function Effect({ effect }: Pick<Action, 'effect'>) {
+  const [login] = useContext(LoginContext);
   const [text, setText] = useState('text' in effect ? effect.text : '…');
   useEffect(() => {
     if ('text' in effect) return;
-    void fetchDocument<FactDocument>(effect.path).then((outcome) =>
+    void readDocument<FactDocument>(effect.path, login).then((outcome) =>
       setText(outcome.isDone ? outcome.document.text : `Not possible right now: ${outcome.text}`),
     );
   }, []);
   return <p>{text}</p>;
 }
 
-function LoginFields({ login, onLogout }: { login: Login | null; onLogout: () => void }) {
-  if (login !== null) {
-    return (
-      <p>
-        Logged in as {login.user}.{' '}
-        <button type="button" onClick={onLogout}>
-          Log out
-        </button>
-      </p>
-    );
-  }
+function LoggedIn({ login, onLogout }: { login: Login; onLogout: () => void }) {
   return (
-    <fieldset>
-      <label>
-        Your name (for the audit log) <input name="user" required maxLength={40} autocomplete="username" />
-      </label>
-      <label>
-        Cluster secret <input name="secret" type="password" autocomplete="off" />
-      </label>
-      <p class="muted">
-        A line from <code>secret_file</code>. It is never transmitted, and is forgotten when you close this page. Leave
-        it empty if the monitors have no secret; actions are then allowed only from the host that runs this monitor.
-      </p>
-    </fieldset>
+    <p>
+      Logged in as {login.user}.{' '}
+      <button type="button" onClick={onLogout}>
+        Log out
+      </button>
+    </p>
   );
 }
 
@@ -118,9 +98,4 @@ function Message({ severity, text }: Summary) {
 /** A modal dialog traps the focus, and closes on Escape. */
 function open(dialog: HTMLDialogElement | null): void {
   if (dialog !== null && !dialog.open) dialog.showModal();
-}
-
-function textOf(form: FormData, name: string): string {
-  const value = form.get(name);
-  return typeof value === 'string' ? value.trim() : '';
 }

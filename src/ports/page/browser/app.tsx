@@ -1,10 +1,7 @@
 // The root component: the header, the connection status, and either the overview or one group.
 
-import { useState } from 'preact/hooks';
 import type { StatusDocument } from '../../../api/status.js';
 import { countText } from '../../../platform/values/measure-text.js';
-import { LoginContext } from './action-dialog.js';
-import type { Login } from './request.js';
 import { ageText, hostOf } from './format.js';
 import type { LiveState } from './feed.js';
 import { GroupCards, GroupPage } from './group-page.js';
@@ -22,25 +19,22 @@ interface AppProps {
 }
 
 export function App({ live, isStale, group }: AppProps) {
-  const login = useState<Login | null>(null);
   if (live === null) return <p>Connecting to the monitor…</p>;
   const { status, receivedAtMs } = live;
   const own = status.hosts.find(({ host, name }) => host === hostOf(status.monitor) && name !== host);
   return (
-    <LoginContext.Provider value={login}>
-      <HostsContext.Provider value={status.hosts}>
-        <header>
-          <a href="#">{group === null ? 'Quorate' : '‹ All groups'}</a>
-          <span class={`connection ${isStale ? 'critical' : 'ok'}`} role="status">
-            {isStale ? 'disconnected' : 'live'} from {own?.name ?? location.hostname}
-          </span>
-        </header>
-        {isStale && <Disconnected ms={Date.now() - receivedAtMs} status={status} />}
-        <main class={isStale ? 'stale' : ''}>
-          <Content live={live} group={group} />
-        </main>
-      </HostsContext.Provider>
-    </LoginContext.Provider>
+    <HostsContext.Provider value={status.hosts}>
+      <header>
+        <a href="#">{group === null ? 'Quorate' : '‹ All groups'}</a>
+        <span class={`connection ${isStale ? 'critical' : 'ok'}`} role="status">
+          {isStale ? 'disconnected' : 'live'} from {own?.name ?? location.hostname}
+        </span>
+      </header>
+      {isStale && <Disconnected ms={Date.now() - receivedAtMs} status={status} />}
+      <main class={isStale ? 'stale' : ''}>
+        <Content live={live} group={group} />
+      </main>
+    </HostsContext.Provider>
   );
 }
 

@@ -4,7 +4,7 @@
 import type { GroupDetails, LiveStatus } from '../../../api/live.js';
 import type { GroupOverview } from '../../../api/overview.js';
 import type { StatusDocument } from '../../../api/status.js';
-import { parseDocument } from './request.js';
+import { parseDocument, readDocument, streamUrl, type Login } from './request.js';
 
 /** The latest state received from the monitor. */
 export interface LiveState {
@@ -24,6 +24,10 @@ interface Feed {
   isStale(): boolean;
   /** Subscribes to the details of a group, or with null to the overview only. */
   select(group: string | null): void;
+  /** Why the monitor refuses to be read; empty while a new login is being tried. Null if it does not refuse. */
+  refusal(): string | null;
+  /** Connects again, after the login has changed. */
+  reconnect(): void;
 }
 
 const PARTS = ['group', 'change', 'history', 'lag', 'addresses'] as const satisfies readonly (keyof GroupDetails)[];
@@ -36,11 +40,10 @@ const RETRY_MS = 1000;
 const HIDDEN_POLL_MS = 30_000;
 
 /** Calls `onUpdate` after each batch of messages. */
-export function openFeed(onUpdate: () => void): Feed {
-  const overviews = new Map<string, GroupOverview>();
-  let status: LiveStatus | null = null;
-  let details: Partial<GroupDetails> = {};
+export function openFeed(onUpdate: () => void, login: () => Login | null): Feed {
+  const received: Received = { overviews: new Map(), status: null, details: {} };
   let live: LiveState | null = null;
+  let refusal: string | null = null;
   let selected: string | null = null;
   let source: EventSource | null = null;
   let timer = 0;
@@ -49,30 +52,15 @@ export function openFeed(onUpdate: () => void): Feed {
   const openIn = (ms: number): void => {
     source?.close();
     clearTimeout(timer);
-    timer = setTimeout(open, ms);
+    timer = setTimeout(() => void open(), ms);
   };
-  const open = (): void => {
-    source = new EventSource(pathOf(selected));
-    timer = setTimeout(openIn, READ_TIMEOUT_MS, 0);
-    source.addEventListener('overview', ({ data }: MessageEvent<string>) => {
-      const overview = parseDocument<GroupOverview>(data);
-      overviews.set(overview.group, overview);
-    });
-    source.addEventListener('status', ({ data }: MessageEvent<string>) => {
-      status = parseDocument<LiveStatus>(data);
-    });
-    for (const part of PARTS) {
-      source.addEventListener(part, ({ data }: MessageEvent<string>) => {
-        details = { ...details, [part]: parseDocument(data) };
-      });
-    }
-    source.addEventListener('now', ({ data }: MessageEvent<string>) => {
-      if (status === null) return;
-      const receivedAtMs = Date.now();
-      const clockAheadMs = Date.parse(parseDocument<string>(data)) - receivedAtMs;
-      const complete = isComplete(details) ? details : null;
-      const groups = status.groups.flatMap((group) => overviews.get(group) ?? []);
-      live = { status: { ...status, groups }, details: complete, clockAheadMs, receivedAtMs };
+  const open = async (): Promise<void> => {
+    const attempt = (timer = setTimeout(openIn, READ_TIMEOUT_MS, 0));
+    const url = await streamUrl(pathOf(selected), login());
+    if (timer !== attempt) return;
+    source = new EventSource(url);
+    receive(source, received, (state) => {
+      [live, refusal] = [state, null];
       clearTimeout(timer);
       if (document.hidden) openIn(HIDDEN_POLL_MS);
       else timer = setTimeout(openIn, READ_TIMEOUT_MS, 0);
@@ -81,7 +69,15 @@ export function openFeed(onUpdate: () => void): Feed {
     source.addEventListener('error', () => {
       openIn(RETRY_MS);
       void reloadIfOutdated();
+      void checkRefusal(login());
     });
+  };
+  // An event source does not reveal why it failed.
+  const checkRefusal = async (tried: Login | null): Promise<void> => {
+    const outcome = await readDocument('/api/v1/keys', tried);
+    if (outcome.isDone || outcome.code !== 'E_UNAUTHORIZED' || tried !== login()) return;
+    refusal = outcome.text;
+    onUpdate();
   };
   document.addEventListener('visibilitychange', () => {
     visibleSinceMs = Date.now();
@@ -97,10 +93,50 @@ export function openFeed(onUpdate: () => void): Feed {
     select: (next) => {
       if (next === selected) return;
       selected = next;
-      details = {};
+      received.details = {};
+      openIn(0);
+    },
+    refusal: () => refusal,
+    reconnect: () => {
+      refusal &&= '';
       openIn(0);
     },
   };
+}
+
+/** The latest message of each kind. It outlasts a connection. */
+interface Received {
+  readonly overviews: Map<string, GroupOverview>;
+  status: LiveStatus | null;
+  details: Partial<GroupDetails>;
+}
+
+function receive(source: EventSource, received: Received, onBatch: (state: LiveState) => void): void {
+  source.addEventListener('overview', ({ data }: MessageEvent<string>) => {
+    const overview = parseDocument<GroupOverview>(data);
+    received.overviews.set(overview.group, overview);
+  });
+  source.addEventListener('status', ({ data }: MessageEvent<string>) => {
+    received.status = parseDocument<LiveStatus>(data);
+  });
+  for (const part of PARTS) {
+    source.addEventListener(part, ({ data }: MessageEvent<string>) => {
+      received.details = { ...received.details, [part]: parseDocument(data) };
+    });
+  }
+  source.addEventListener('now', ({ data }: MessageEvent<string>) => {
+    const { overviews, status, details } = received;
+    if (status === null) return;
+    const receivedAtMs = Date.now();
+    const clockAheadMs = Date.parse(parseDocument<string>(data)) - receivedAtMs;
+    const groups = status.groups.flatMap((group) => overviews.get(group) ?? []);
+    onBatch({
+      status: { ...status, groups },
+      details: isComplete(details) ? details : null,
+      clockAheadMs,
+      receivedAtMs,
+    });
+  });
 }
 
 function pathOf(group: string | null): string {

@@ -1,7 +1,7 @@
 // The detail view of one group.
 
 import type { ComponentChildren } from 'preact';
-import { useState, useEffect } from 'preact/hooks';
+import { useContext, useState, useEffect } from 'preact/hooks';
 import type { GroupDetails } from '../../../api/live.js';
 import type { GroupOverview } from '../../../api/overview.js';
 import type { GroupDocument } from '../../../api/group.js';
@@ -16,7 +16,8 @@ import { Banner } from './banner.js';
 import { ActionDialog } from './action-dialog.js';
 import { availableActions, type Action } from './actions.js';
 import { ServerTable } from './server-table.js';
-import { fetchDocument } from './request.js';
+import { LoginContext } from './login.js';
+import { readDocument } from './request.js';
 
 interface GroupPageProps {
   readonly overview: GroupOverview;
@@ -101,9 +102,10 @@ function ServersCard({ group }: { group: GroupDocument }) {
 /** Predicts the effect of each host's failure. Refetched whenever the group's version or state changes. */
 function ForecastCard({ group: { group, version, state } }: { group: GroupDocument }) {
   const [hosts, setHosts] = useState<WhyDocument['hosts']>([]);
+  const [login] = useContext(LoginContext);
   const nameOf = useHostNames();
   useEffect(() => {
-    void fetchDocument<WhyDocument>(`/api/v1/groups/${encodeURIComponent(group)}/why`).then((outcome) =>
+    void readDocument<WhyDocument>(`/api/v1/groups/${encodeURIComponent(group)}/why`, login).then((outcome) =>
       setHosts(outcome.isDone ? outcome.document.hosts : []),
     );
   }, [group, version, state]);

@@ -4,6 +4,8 @@ import { render } from 'preact';
 import { withLocalTimes } from '../../../platform/values/times.js';
 import { App } from './app.js';
 import { openFeed, type LiveState } from './feed.js';
+import { LoginContext, LoginPage } from './login.js';
+import type { Login } from './request.js';
 import { SYMBOLS } from './summary.js';
 
 /** Ages keep growing, so the page is redrawn at this interval even without an update. */
@@ -13,6 +15,13 @@ showPage();
 
 function showPage(): void {
   let timer = 0;
+  let login: Login | null = null;
+  const setLogin = (next: Login | null): void => {
+    if (next === login) return;
+    login = next;
+    feed.reconnect();
+    draw();
+  };
   const draw = (): void => {
     clearTimeout(timer);
     timer = setTimeout(draw, REDRAW_MS);
@@ -24,10 +33,17 @@ function showPage(): void {
     const isStale = feed.isStale();
     // The group may have been removed while the page was disconnected.
     feed.select(isStale ? null : (selected ?? null));
-    if (live !== null) document.title = isStale ? `? ${location.hostname} is not responding` : titleOf(live);
-    render(<App live={live} isStale={isStale} group={group} />, document.body);
+    const refusal = feed.refusal();
+    if (refusal !== null) document.title = '? Login required';
+    else if (live !== null) document.title = isStale ? `? ${location.hostname} is not responding` : titleOf(live);
+    render(
+      <LoginContext.Provider value={[login, setLogin]}>
+        {refusal === null ? <App live={live} isStale={isStale} group={group} /> : <LoginPage refusal={refusal} />}
+      </LoginContext.Provider>,
+      document.body,
+    );
   };
-  const feed = openFeed(draw);
+  const feed = openFeed(draw, () => login);
   addEventListener('hashchange', draw);
   addEventListener('resize', draw);
   draw();
