@@ -30,7 +30,7 @@ export async function readKey(
   const key = parseKey(text.trim());
   if (key !== null || (file === undefined && text === '')) return key;
   throw new AppError('E_USAGE', `${file ?? 'QUORATE_KEY'} does not contain an access key`, {
-    hint: 'It must contain only the line that ts key create printed, which begins with quorate_.',
+    hint: 'A key is one line that begins with quorate_, as printed by: ts key create NAME',
   });
 }
 

@@ -49,9 +49,9 @@ export function LoginFields() {
             Access key <input name="secret" type="password" autocomplete="off" />
           </label>
           <p class="muted">
-            A key from <code>ts key create</code>, or the cluster secret. It is never transmitted, and is forgotten when
-            you close this page. Leave it empty if the monitors have no secret; actions are then allowed only from the
-            host that runs this monitor.
+            A key from your administrator, or the cluster secret. It is never transmitted, and is forgotten when you
+            close this page. Leave it empty if the monitors have no secret; actions are then allowed only from the host
+            that runs this monitor.
           </p>
         </>
       ) : (
