@@ -5,7 +5,8 @@ import { GROUP, Site } from '../../kit/process/site.js';
 
 const NET = 87;
 
-describe('the members of a group', () => {
+describe('the members of a group', function () {
+  this.timeout(120_000);
   let site: Site;
 
   /** The configuration that an operator writes on a host with these members. */
@@ -15,6 +16,13 @@ describe('the members of a group', () => {
     return { monitor: { peers }, group: { servers: hosts } };
   };
   const start = (n: number, members: readonly number[]) => site.startMonitor(n, settingsOf(n, members));
+  /** `ts add host` waits only a few seconds for a monitor that is still starting. */
+  async function join(n: number): Promise<void> {
+    await start(n, [1, 2, 3, 4, 5].slice(0, n));
+    await waitFor(`monitor ${n}`, async () => (await site.document(n)).group === GROUP, 30_000);
+    const added = await site.ts(1, 'add', 'host', site.address(n));
+    expect([added.code, added.stderr]).to.deep.equal([0, '']);
+  }
   const votersOf = async (n: number): Promise<readonly string[]> =>
     (await site.document(n)).monitors.map(({ monitor }) => monitor.split(':')[0] ?? '');
   const hostsOf = (...members: number[]) => members.map((n) => site.address(n));
@@ -47,11 +55,7 @@ describe('the members of a group', () => {
       notes.some(({ text }) => text.includes(`: ${site.server(4).id}.`)),
     );
     await site.startServer(5);
-    for (const n of [4, 5]) {
-      await start(n, n === 4 ? [1, 2, 3, 4] : [1, 2, 3, 4, 5]);
-      const added = await site.ts(1, 'add', 'host', site.address(n));
-      expect(added.code, added.stderr).to.equal(0);
-    }
+    for (const n of [4, 5]) await join(n);
     await waitForLeast(2);
     for (const n of [5, 4]) expect(await site.ts(1, 'remove', 'host', site.address(n))).to.include({ code: 0 });
     await waitForLeast(1);
@@ -66,9 +70,7 @@ describe('the members of a group', () => {
   it('can change one by one while the group runs, and a removed host that comes back does not disturb the group', async () => {
     for (const n of [4, 5]) {
       await site.startServer(n);
-      await start(n, n === 4 ? [1, 2, 3, 4] : [1, 2, 3, 4, 5]);
-      const added = await site.ts(1, 'add', 'host', site.address(n));
-      expect([added.code, added.stderr]).to.deep.equal([0, '']);
+      await join(n);
     }
     for (const n of [1, 2, 3, 4, 5]) await waitForVoters(n, 1, 2, 3, 4, 5);
     await site.settle();
