@@ -73,7 +73,7 @@ const historyEntrySchema = documentSchema(() => ({
   changes: z.array(differenceSchema),
 }));
 
-export const differenceSchema = documentSchema(() => ({
+const differenceSchema = documentSchema(() => ({
   /** The section, the name of the entry, and the keys within it, as in `["groups", "telemetry", "lease"]`. */
   path: z.array(string),
   /** The previous value; absent if there was none. */

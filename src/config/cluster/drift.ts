@@ -20,7 +20,7 @@ export function byGroupName(records: Records): Records {
   return new Map([...records].map(([key, record]) => [groupNameOf(key), record]));
 }
 
-export function driftIssues(config: MonitorConfig, records: Records): Issue[] {
+function driftIssues(config: MonitorConfig, records: Records): Issue[] {
   const known = config.groups.flatMap((group, index) => {
     const groupState = records.get(group.name)?.groupState ?? null;
     return groupState === null || group.isWatched ? [] : [{ group, index, groupState }];

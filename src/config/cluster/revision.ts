@@ -105,7 +105,7 @@ export function encodeRevision({ number, document, access, added, history }: Rev
   });
 }
 
-export const differenceSchema = z.object({
+const differenceSchema = z.object({
   path: z.array(z.string()),
   before: z.optional(z.unknown()),
   after: z.optional(z.unknown()),
