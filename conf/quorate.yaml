@@ -33,7 +33,7 @@ monitor:
     #ca_file: /etc/quorate/ca.pem        # for ts; default: the system trust store
     #plaintext: refuse                  # accept: only while rolling out TLS
 
-  # Password for privileged RESP commands (SENTINEL FAILOVER, CLIENT KILL); master discovery requires none.
+  # Password for privileged RESP commands (such as SENTINEL FAILOVER and SET); master discovery requires none.
   # Set one of the two keys. If the password is in this file, the file must not be world-readable.
   #password: "change me"
   #password_file: /etc/quorate/password

@@ -92,6 +92,11 @@ export interface ClusterControl {
    * @throws AppError E_USAGE, E_CONFLICT, E_NO_QUORUM, or E_TIMEOUT if the outcome is unknown
    */
   changeAccess(request: AccessRequest): Promise<ConfigChangeDocument>;
+  /**
+   * The entry for a new Redis group of this master and its replicas. Changes nothing.
+   * @throws AppError if the servers cannot be supervised
+   */
+  discover(name: string, master: string): Promise<ConfigDocument['configuration']['groups'][number]>;
   /** Changes the voters of the cluster, but not those of its groups. Never rejects. */
   changeHosts(change: HostChange): Promise<Answer>;
 }

@@ -280,6 +280,7 @@ export class Daemon {
         members: () => applier.members(),
         config: () => applier.config(),
         effectiveWith: (document) => applier.effectiveWith(document),
+        entryOf: (group) => applier.entryOf(group),
         problemsWith: (document) => applier.problemsWith(document),
         snapshot: (group) => this.#groups.get(group)?.snapshot(),
         request: (group, change) => this.#host.request(group, change),

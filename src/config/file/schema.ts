@@ -201,7 +201,7 @@ const monitor = z.strictObject({
   password: optional(
     text('a password'),
     'none: privileged commands are disabled',
-    'Password for privileged RESP commands (`SENTINEL FAILOVER`, `CLIENT KILL`). Master discovery requires none.',
+    'Password for privileged RESP commands (`SENTINEL FAILOVER`, `SET`, `MONITOR`, `REMOVE`, `CLIENT KILL`). Master discovery requires none.',
   ),
   password_file: optional(path, 'none', 'File containing the password; an alternative to `password`.'),
   tls: z.optional(monitorTls),

@@ -2,8 +2,14 @@
 
 import { CLUSTER, type DurableRecord } from '../../../sentinel/index.js';
 import { unallowedIn } from '../../config/allowlist.js';
-import type { ClusterDocument } from '../../config/cluster/document.js';
-import { documentProblems, effectiveConfig, type Effective } from '../../config/cluster/effective.js';
+import { sharedPartOf, type ClusterDocument, type Named } from '../../config/cluster/document.js';
+import {
+  documentProblems,
+  effectiveConfig,
+  ownEntry,
+  serversIn,
+  type Effective,
+} from '../../config/cluster/effective.js';
 import { withMembers, type Members } from '../../config/cluster/proposal.js';
 import { groupKey, type Revision } from '../../config/cluster/revision.js';
 import type { MonitorConfig } from '../../config/config.js';
@@ -69,6 +75,11 @@ export class Applier {
     });
   }
 
+  /** The shared keys of the group's entry in this host's file. */
+  entryOf(group: Named): Named | undefined {
+    return sharedPartOf({ groups: [ownEntry(this.#options.file.running(), group)] }).groups[0];
+  }
+
   /** A problem that exists already does not prevent other changes. */
   problemsWith(document: ClusterDocument): {
     readonly invalid: readonly string[];
@@ -79,7 +90,8 @@ export class Applier {
       documentProblems(file, { document: withMembers(each, members), hosts: members.hosts });
     const invalid = without(problemsOf(document), problemsOf(this.#revision.document));
     const lines = without(unallowedIn(this.effectiveWith(document).config), unallowedIn(this.config()));
-    return { invalid, unallowed: lines.length === 0 ? [] : [unallowedText(lines, file.path)] };
+    const unallowed = lines.length === 0 ? [] : [unallowedText(lines, file.path)];
+    return { invalid, unallowed: [...unallowed, ...document.groups.flatMap((group) => this.#passwordRisks(group))] };
   }
 
   /** Starts the groups. Rejects if one that this host's file lists cannot start. */
@@ -124,6 +136,16 @@ export class Applier {
   close(): Promise<void> {
     this.#isClosed = true;
     return this.#inOrder(() => Promise.resolve());
+  }
+
+  /** A new group takes the password of this host's entry, which is meant only for the servers listed there. */
+  #passwordRisks(group: Named): readonly string[] {
+    const file = this.#options.file.running();
+    const isNew = !this.#revision.document.groups.some(({ name }) => name === group.name);
+    if (!isNew || ownEntry(file, group)?.['auth'] === undefined) return [];
+    const unlisted = serversIn(group).filter((server) => !serversIn(this.entryOf(group)).includes(server));
+    if (unlisted.length === 0) return [];
+    return [`the password of ${group.name} would be sent to ${unlisted.join(', ')}, which ${file.path} does not list`];
   }
 
   async #apply(builder: GroupBuilder): Promise<void> {

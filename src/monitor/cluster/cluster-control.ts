@@ -22,7 +22,7 @@ import type {
 import type { ClusterControl } from '../../api/supervisor.js';
 import type { AccessPolicy } from '../../config/cluster/access.js';
 import { differences, differenceText, type Difference } from '../../config/cluster/changes.js';
-import type { ClusterDocument } from '../../config/cluster/document.js';
+import type { ClusterDocument, Named } from '../../config/cluster/document.js';
 import type { Effective } from '../../config/cluster/effective.js';
 import { readProposal, refuse, withMembers, type Members } from '../../config/cluster/proposal.js';
 import { nextAccessRevision, nextRevision, type Revision } from '../../config/cluster/revision.js';
@@ -32,6 +32,7 @@ import { countText } from '../../platform/values/measure-text.js';
 import { isoTime } from '../../platform/values/times.js';
 import { answerOf, evenText, type Answer } from '../../texts/refusals.js';
 import type { Cluster } from './cluster.js';
+import { discoverGroup } from './discovery.js';
 import type { HostReports } from './host-reports.js';
 import { additionRisks, changeRisks } from './risks.js';
 
@@ -41,6 +42,8 @@ export interface Local {
   /** The configuration in force. */
   config(): MonitorConfig;
   effectiveWith(document: ClusterDocument): Effective;
+  /** The shared keys of the group's entry in this host's file. */
+  entryOf(group: Named): Named | undefined;
   /** The problems that the document has on this host and the one in force does not. */
   problemsWith(document: ClusterDocument): {
     readonly invalid: readonly string[];
@@ -146,6 +149,10 @@ export class ClusterController implements ClusterControl {
       throw error;
     }
     return { ...unchanged, revision: next.number, text: await this.#awaitHosts(next.number) };
+  }
+
+  discover(name: string, master: string): Promise<Named> {
+    return discoverGroup(this.#options.local, this.#current().document, { name, master });
   }
 
   async changeHosts(change: HostChange): Promise<Answer> {

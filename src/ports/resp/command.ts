@@ -70,6 +70,8 @@ export interface Command {
   /** Omitted from COMMAND and HELP, because Redis Sentinel does not list it or this monitor rejects it. */
   readonly isHidden?: true;
   readonly subcommands?: readonly Command[];
+  /** Hides the arguments that must not reach the audit log. They do not include the name. */
+  readonly redact?: (words: readonly string[]) => readonly string[];
   run(call: Call): Result | Promise<Result>;
 }
 

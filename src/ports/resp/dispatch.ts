@@ -97,11 +97,11 @@ function auditRequest(call: Call, command: Command, result: Result | Promise<Res
 
 function writeEntry(
   { client, args, context }: Call,
-  { name }: Command,
+  { name, redact = (given) => given }: Command,
   { outcome, durationMs }: { outcome: Result; durationMs: number },
 ): void {
   const { audit, supervisor } = context;
-  const words = args.slice(name.split('|').length);
+  const words = redact(args.slice(name.split('|').length));
   const isError = outcome?.kind === 'error';
   audit.write({
     port: 'RESP',

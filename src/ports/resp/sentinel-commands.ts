@@ -20,12 +20,12 @@ import type { CrashPoint } from '../../api/supervisor.js';
 import { groupToName, withGroup } from '../../texts/advice.js';
 import type { Answer } from '../../texts/refusals.js';
 import { container, type Command, type Subcommand, type Call, type Context } from './command.js';
+import { CONFIG_SUBCOMMANDS, NO_SUCH_MASTER } from './config-commands.js';
 import { wireAddress, runIdOf } from './identity.js';
 import { masterFields, peerFields, replicaFields, type Field, type GroupView, type MasterView } from './instances.js';
 import { compileGlob } from './glob.js';
 
 const SETTINGS_HINT = 'Use ts config set.';
-const GROUPS_HINT = 'Use ts add group NAME or ts remove group NAME.';
 
 export const SENTINEL_COMMANDS: readonly Command[] = [
   container('sentinel', [
@@ -115,14 +115,12 @@ export const SENTINEL_COMMANDS: readonly Command[] = [
       ],
       run: simulateFailure,
     },
+    ...CONFIG_SUBCOMMANDS,
     unsupported('config', -3, SETTINGS_HINT),
     unsupported('debug', -2, SETTINGS_HINT),
     unsupported('flushconfig', 2, 'State is always persisted, so there is nothing to flush.'),
     unsupported('info-cache', -3, 'Send INFO to the server instead.'),
-    unsupported('monitor', 6, GROUPS_HINT),
     unsupported('pending-scripts', 2, 'Quorate does not run Sentinel scripts; use notifications.program.'),
-    unsupported('remove', 3, GROUPS_HINT),
-    unsupported('set', -5, SETTINGS_HINT),
   ]),
 ];
 
@@ -269,8 +267,6 @@ function unsupported(name: string, arity: number, instead: string): Subcommand {
   const text = `ERR SENTINEL ${name.toUpperCase()} is not supported by this monitor. ${instead}`;
   return { name, arity, access: 'public', isHidden: true, help: ['', instead], run: () => error(text) };
 }
-
-const NO_SUCH_MASTER: Reply = error('ERR No such master with that name');
 
 /** For a group that has no group state yet. */
 const NO_MASTER_YET: Reply = error(

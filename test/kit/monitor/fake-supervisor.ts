@@ -86,6 +86,7 @@ export function createFakeSupervisor(
         fake.policy = access;
         return { done: true, revision: 2, changes, warnings: [], text: 'Revision 2 is in force.' };
       },
+      discover: async (name, master) => ({ name, servers: [master] }),
       changeHosts: async (change) => {
         fake.clusterRequests.push(change);
         return { isDone: true, text: 'The cluster has its hosts.' };

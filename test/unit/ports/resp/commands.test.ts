@@ -80,10 +80,20 @@ const CASES: readonly Case[] = [
   ],
   ['SENTINEL SIMULATE-FAILURE HELP', bulks('crash-after-election', 'crash-after-promotion')],
   ['SENTINEL SIMULATE-FAILURE nonsense', '-ERR Unknown failure simulation specified\r\n'],
+  ['SENTINEL REMOVE nope', '-ERR No such master with that name\r\n'],
+  ['SENTINEL SET nope quorum 2', '-ERR No such master with that name\r\n'],
+  ['SENTINEL SET telemetry quorum 0', "-ERR Invalid argument '0' for SENTINEL SET 'quorum'\r\n"],
+  ['SENTINEL SET telemetry a b', "-ERR Unknown option or number of arguments for SENTINEL SET 'a'\r\n"],
   [
-    'SENTINEL REMOVE telemetry',
-    '-ERR SENTINEL REMOVE is not supported by this monitor. Use ts add group NAME or ts remove group NAME.\r\n',
+    'SENTINEL SET telemetry quorum 2 parallel-syncs',
+    "-ERR Unknown option or number of arguments for SENTINEL SET 'parallel-syncs'\r\n",
   ],
+  ['SENTINEL MONITOR a 10.0.0.1 x x', '-ERR Invalid quorum\r\n'],
+  ['SENTINEL MONITOR a 10.0.0.1 x 0', '-ERR Invalid port\r\n'],
+  ['SENTINEL MONITOR a 10.0.0.1 1 0', '-ERR Quorum must be 1 or greater.\r\n'],
+  ['SENTINEL MONITOR a ? 1 1', '-ERR Invalid IP address or hostname specified\r\n'],
+  ['SENTINEL MONITOR a 10.0.0.1 65536 1', '-ERR Invalid port number.\r\n'],
+  ['SENTINEL MONITOR telemetry 10.0.0.1 1 1', '-ERR Duplicate master name.\r\n'],
 ];
 
 describe('resp/commands', () => {

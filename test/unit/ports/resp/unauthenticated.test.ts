@@ -29,6 +29,9 @@ const PUBLIC = [
 const ADMIN = [
   'SENTINEL FAILOVER telemetry',
   'SENTINEL SIMULATE-FAILURE crash-after-election',
+  'SENTINEL SET telemetry quorum 2',
+  'SENTINEL MONITOR cache 10.0.0.5 6380 2',
+  'SENTINEL REMOVE telemetry',
   'CLIENT LIST',
   'CLIENT KILL TYPE pubsub',
   'CLIENT INFO',
@@ -69,7 +72,8 @@ describe('an unauthenticated client on the RESP port', () => {
         for (const [index, reply] of (await replies([...ADMIN, ...BETWEEN_SENTINELS])).entries()) {
           expect(reply, [...ADMIN, ...BETWEEN_SENTINELS][index]).to.match(/^-(NOPERM|NOAUTH) /);
         }
-        expect([bed.supervisor.requests, bed.supervisor.crashPoints]).to.deep.equal([[], []]);
+        const { requests, clusterRequests, crashPoints } = bed.supervisor;
+        expect([requests, clusterRequests, crashPoints]).to.deep.equal([[], [], []]);
       });
     });
   }
@@ -118,6 +122,17 @@ describe('an unauthenticated client on the RESP port', () => {
       ['password', 'SENTINEL FAILOVER', 'telemetry', 'telemetry', 'done'],
     ]);
     expect(bed.reception.entries[0]?.from).to.match(/^127\.0\.0\.1:\d+$/);
+  });
+
+  it('leaves no password of SENTINEL SET in the audit log, nor does an authenticated client', async () => {
+    bed = await startTestServer({ password: 'secret' });
+    const requests = ['quorum 2 AUTH-PASS 1234', 'authpass 1234'].map((words) => `SENTINEL SET telemetry ${words}`);
+    await replies(requests);
+    await replies(requests, ['AUTH', 'secret']);
+    const shown = ['telemetry quorum 2 AUTH-PASS ******', 'telemetry ****** ******'];
+    expect(bed.reception.entries.map(({ args }) => args)).to.deep.equal([...shown, ...shown]);
+    expect(bed.reception.entries.map(({ text }) => text).join()).to.not.include('1234');
+    expect(bed.supervisor.clusterRequests).to.deep.equal([]);
   });
 
   it('is locked out after repeated wrong passwords, without affecting other addresses', async () => {

@@ -1,0 +1,160 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { Redis } from 'ioredis';
+import { parse, stringify } from 'yaml';
+import type { ConfigDocument } from '../../../src/api/config.js';
+import type { GroupDocument } from '../../../src/api/group.js';
+import { Site } from '../../kit/process/site.js';
+import { startRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+const HOSTS = [1, 2, 3];
+const WAIT_MS = 30_000;
+const PASSWORD = 'of the monitors';
+
+describe('a running cluster', function () {
+  this.timeout(90_000);
+  const site = new Site(144);
+  const caches: RedisProcess[] = [];
+  const cache = (n: number): string => `${site.address(n)}:6380`;
+  const fileOf = (n: number): string => join(site.dir, `quorate-${n}.yaml`);
+  const get = async <T>(n: number, path: string) =>
+    (await (await fetch(`http://${site.address(n)}:8379/api/v1/${path}`)).json()) as T;
+  const configOf = (n: number) => get<ConfigDocument>(n, 'config');
+
+  /** Changes the file of host n, and waits until its monitor has reloaded it. */
+  async function reload(n: number, edit: (file: { groups: object[] }) => object): Promise<void> {
+    const reloads = () => site.log(n).split('configuration reloaded').length;
+    const before = reloads();
+    writeFileSync(fileOf(n), stringify(edit(parse(readFileSync(fileOf(n), 'utf8')))));
+    site.monitor(n).kill('SIGHUP');
+    await waitFor('the reload', () => reloads() > before, WAIT_MS);
+  }
+
+  before(async () => {
+    await site.startServers();
+    for (const n of HOSTS) {
+      const replicaOf = n === 1 ? {} : { replicaOf: { host: site.address(1), port: 6380 } };
+      caches.push(await startRedis({ host: site.address(n), port: 6380, ...replicaOf }));
+    }
+    await site.startMonitors({ monitor: { password: PASSWORD }, group: { down_after: '5s' } });
+    await site.settle();
+    const isFormed = async (n: number) => {
+      const { revision, hosts } = await configOf(n);
+      return revision === 1 && hosts.every(({ is_live }) => is_live);
+    };
+    for (const n of HOSTS) await waitFor('revision 1', () => isFormed(n), WAIT_MS);
+  });
+  after(async () => {
+    await site.close();
+    await Promise.all(caches.map((server) => server.stop()));
+  });
+
+  describe('for a Sentinel client', () => {
+    /** The reply, or the text of the error. */
+    async function sentinel(n: number, words: string): Promise<unknown> {
+      const client = new Redis({ host: site.address(n), port: 26_379, password: PASSWORD, enableReadyCheck: false });
+      const reply = await client.call('SENTINEL', words.split(' ')).catch((error: Error) => error.message);
+      client.disconnect();
+      return reply;
+    }
+
+    /** Sends the command to each monitor in turn, as tools do, and returns the number of new revisions. */
+    async function onEach(words: string): Promise<number> {
+      const { revision } = await configOf(1);
+      for (const n of HOSTS) expect(await sentinel(n, words), `monitor ${n}`).to.equal('OK');
+      return (await configOf(1)).revision - revision;
+    }
+
+    const monitorCache = `MONITOR cache ${site.address(1)} 6380 2`;
+
+    it('applies the options of SET as one revision, however many monitors are told', async () => {
+      const options = 'down-after-milliseconds 4500 failover-timeout 60000 PARALLEL-SYNCS 1';
+      expect(await onEach(`SET telemetry ${options}`)).to.equal(1);
+      const { reason, changes } = (await configOf(3)).history.at(-1) ?? {};
+      expect([reason, changes]).to.deep.equal([
+        'SENTINEL SET',
+        [
+          { path: ['groups', 'telemetry', 'down_after'], before: '5s', after: '4500ms' },
+          { path: ['groups', 'telemetry', 'parallel_syncs'], after: 1 },
+        ],
+      ]);
+      expect(JSON.stringify(await sentinel(2, 'MASTER telemetry'))).to.match(/"down-after-milliseconds"[,:]"4500"/);
+    });
+
+    it('keeps both of two options that are set at the same time', async () => {
+      const replies = [sentinel(1, 'SET telemetry quorum 2'), sentinel(2, 'SET telemetry parallel-syncs 2')];
+      expect(await Promise.all(replies)).to.deep.equal(['OK', 'OK']);
+      const isBoth = async () => {
+        const [group] = (await configOf(3)).configuration.groups;
+        return group?.['quorum'] === 2 && group['parallel_syncs'] === 2;
+      };
+      await waitFor('both settings', isBoth, WAIT_MS);
+    });
+
+    for (const [words, reply] of [
+      [
+        'SET telemetry parallel-syncs 3 quorum 4',
+        /^ERR groups\.telemetry\.quorum: is larger than the number of voters/,
+      ],
+      ['SET telemetry parallel-syncs 3 auth-pass x', /^ERR .* is denied .* auth\.password_file/],
+      [`MONITOR cache ${site.address(2)} 6380 2`, /^ERR \S+ is a replica of \S+\.1:6380\. Name the master/],
+      [`MONITOR cache ${site.address(1)} 6381 2`, /^ERR \S+ does not respond/],
+      [`MONITOR cache ${site.address(1)} 6379 2`, /^ERR groups\.cache\.servers\[0]: is already listed/],
+      [`MONITOR ca/che ${site.address(1)} 6380 2`, /^ERR .* is not a name/],
+    ] as const) {
+      it(`refuses ${words}, and changes nothing`, async () => {
+        const { revision } = await configOf(2);
+        expect(await sentinel(2, words)).to.match(reply);
+        expect((await configOf(2)).revision).to.equal(revision);
+      });
+    }
+
+    const awaitReplica = (port: number) =>
+      waitFor(
+        'both replicas',
+        async () => {
+          const info = await caches[0]?.cli('INFO', 'replication');
+          return [`.2,port=6380,state=online`, `.3,port=${port},state=online`].every((text) => info?.includes(text));
+        },
+        WAIT_MS,
+      );
+
+    it('refuses a master whose replica announces the address of an unrelated server', async () => {
+      const announce = async (port: number) => {
+        await caches[2]?.cli('CONFIG', 'SET', 'replica-announce-port', String(port));
+        await caches[2]?.cli('CLIENT', 'KILL', 'TYPE', 'master');
+        await awaitReplica(port);
+      };
+      const stranger = await startRedis({ host: site.address(3), port: 6382 });
+      caches.push(stranger);
+      await announce(6382);
+      expect(await sentinel(1, monitorCache)).to.include(':6382 as its replica, but no replica of it responds there');
+      await announce(6380);
+    });
+
+    it("sends the password in a host's file to no server that the file does not list", async () => {
+      const entry = { name: 'cache', servers: [`${site.address(3)}:6390`], auth: { password: 'of the cache' } };
+      await reload(3, (file) => ({ ...file, groups: [...file.groups, entry] }));
+      expect(await sentinel(3, monitorCache)).to.include(`quorate.yaml does not list ${cache(1)}`);
+      expect(await sentinel(1, monitorCache)).to.match(/m3 .*: the password of cache would be sent to .* --force$/);
+      await reload(3, (file) => ({ ...file, groups: file.groups.slice(0, 1) }));
+    });
+
+    it('adds a master with its replicas, and removes it, however many monitors are told', async () => {
+      expect(await onEach(monitorCache)).to.equal(1);
+      expect((await configOf(2)).configuration.groups[1]).to.deep.equal({
+        name: 'cache',
+        engine: 'redis',
+        servers: HOSTS.map(cache),
+      });
+      const isHealthy = async (n: number) => (await get<Partial<GroupDocument>>(n, 'groups/cache')).state === 'ok';
+      for (const n of HOSTS) await waitFor('a healthy cache', () => isHealthy(n), WAIT_MS);
+      expect(await sentinel(3, 'GET-MASTER-ADDR-BY-NAME cache')).to.deep.equal([site.address(1), '6380']);
+      expect(await onEach('REMOVE cache')).to.equal(1);
+      expect(await sentinel(2, 'MASTER cache')).to.equal('ERR No such master with that name');
+      expect(await caches[0]?.cli('SET', 'key', 'value')).to.include('OK');
+    });
+  });
+});
