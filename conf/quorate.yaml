@@ -65,29 +65,30 @@ monitor:
 
   log_level: info                      # debug, info, warn, error
 
-# Event receivers: docs/guides/notifications.md. Must be the same on every host.
+# Event receivers: docs/guides/notifications.md. After a change, reload every host and run ts config apply.
 #notifications:
-  #mail:
+  #- name: ops
+    #type: mail
     #url: smtp://10.0.0.25             # smtps:// for implicit TLS
     #password_file: /etc/quorate/mail.password
     #from: quorate@example.org
     #to: [ops@example.org]
     #events: [master-changed, server-down]   # default: all but the individual steps
-  #webhook:
+  #- name: chat
+    #type: webhook
     #url: https://hooks.example.org/quorate
     #secret_file: /etc/quorate/webhook.secret
-    #events: [master-changed]
-  #amqp:
+  #- name: broker
+    #type: amqp
     #url: amqp://quorate@10.0.0.30
     #password_file: /etc/quorate/amqp.password
     #exchange: quorate
-    #events: [master-changed]
-  #program:
+  #- name: on-event
+    #type: program
     #command: [/etc/quorate/on-event]
-    #events: [master-changed]
-  #syslog:
+  #- name: archive
+    #type: syslog
     #url: udp://10.0.0.26
-    #events: [master-changed]
 
 groups:
     # Sentinel clients use the name as the master name.

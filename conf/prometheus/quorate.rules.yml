@@ -100,5 +100,5 @@ groups:
         for: 15m
         labels: { severity: ticket }
         annotations:
-          summary: '{{ $value }} {{ $labels.channel }} notifications for group {{ $labels.group }} have not been delivered'
+          summary: '{{ $value }} notifications to {{ $labels.channel }} for group {{ $labels.group }} have not been delivered'
           description: '`ts show notifications` shows the cause. Delivery resumes as soon as the receiver accepts them.'

@@ -7,6 +7,7 @@ import { boolean, documentSchema, number, numberOrNull, string, stringOrNull, ty
 
 export const HOST_FINDING_KINDS = [
   'group-unusable',
+  'receiver-unusable',
   'not-allowed',
   'file-invalid',
   'file-differs',
@@ -28,6 +29,8 @@ export const configDocumentSchema = documentSchema(() => ({
     hosts: z.array(string),
     /** The shared keys of each group. */
     groups: z.array(z.looseObject({ name: string })),
+    /** The shared keys of each notification receiver; absent if there are none. */
+    notifications: z.optional(z.array(z.looseObject({ name: string }))),
   }),
   /** How far each host has applied it. */
   hosts: z.array(configHostSchema),
@@ -53,8 +56,8 @@ const hostFindingSchema = documentSchema(() => ({
   /** The difference, and the command that resolves it on that host. */
   text: string,
   /**
-   * `group-unusable`, `not-allowed`, `file-invalid`, `file-differs`, `file-outdated`, `reload-pending` or
-   * `restart-pending`; see [the guide](../guides/configuration.md#the-file-on-each-host).
+   * `group-unusable`, `receiver-unusable`, `not-allowed`, `file-invalid`, `file-differs`, `file-outdated`,
+   * `reload-pending` or `restart-pending`; see [the guide](../guides/configuration.md#the-file-on-each-host).
    */
   kind: z.enum(HOST_FINDING_KINDS),
 }));

@@ -4,7 +4,7 @@ import * as z from 'zod/mini';
 import { documentSchema, number, string, stringOrNull, type Infer } from './schema.js';
 
 const channelDocumentSchema = documentSchema(() => ({
-  /** The type of the channel and its receiver, such as `mail ops@example.org`. */
+  /** The name of the receiver. */
   channel: string,
   /** How many events of the group have yet to be sent. */
   pending: number,
@@ -18,7 +18,7 @@ const channelDocumentSchema = documentSchema(() => ({
 export type ChannelDocument = Infer<typeof channelDocumentSchema>;
 
 const channelTestSchema = documentSchema(() => ({
-  /** The type of the channel and its receiver. */
+  /** The name of the receiver. */
   channel: string,
   /** Null if the receiver accepted the test event. */
   problem: stringOrNull,
@@ -30,7 +30,7 @@ export const notificationsDocumentSchema = documentSchema(() => ({
   group: string,
   /** The responding monitor. */
   monitor: string,
-  /** One entry for each [configured channel](../guides/notifications.md). */
+  /** One entry for each [receiver](../guides/notifications.md). */
   channels: z.array(channelDocumentSchema),
 }));
 export type NotificationsDocument = Infer<typeof notificationsDocumentSchema>;

@@ -83,9 +83,7 @@ export function shownConfig(config: MonitorConfig): Settings {
     has_password: config.password !== null,
     tls: tls === null ? null : { plaintext: tls.acceptsPlain ? 'accept' : 'refuse' },
     lost_and_found: { retention: toSeconds(lostAndFound.retentionMs), max_bytes: lostAndFound.maxBytes },
-    notifications: Object.entries(config.notifications).flatMap(([channel, settings]) =>
-      settings === null ? [] : [channel],
-    ),
+    notifications: config.notifications.map(({ name, type }) => ({ name, type })),
     log_level: config.logLevel,
     groups: config.groups.map(shownGroup),
   };

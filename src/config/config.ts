@@ -24,7 +24,7 @@ export interface MonitorConfig {
   readonly lostAndFound: LostAndFoundConfig;
   /** Null if no group uses keepalived. */
   readonly keepalived: KeepalivedFileConfig | null;
-  readonly notifications: NotificationConfig;
+  readonly notifications: readonly ReceiverConfig[];
   readonly peers: readonly MonitorId[];
   /** Shared secrets, preferred first; empty if peers are not authenticated. */
   readonly secrets: readonly string[];
@@ -121,24 +121,18 @@ export interface KeepalivedConfig {
   readonly password: string | null;
 }
 
-/** Unused channels are null. */
-export interface NotificationConfig {
-  readonly amqp: (Filtered & Login & { readonly exchange: string }) | null;
-  readonly webhook: (Filtered & { readonly url: string; readonly secret: string | null }) | null;
-  readonly mail: (Filtered & Login & { readonly from: string; readonly to: readonly string[] }) | null;
-  readonly program: (Filtered & { readonly command: readonly string[] }) | null;
-  readonly syslog: (Filtered & { readonly url: string }) | null;
-}
-
-interface Filtered {
+export type ReceiverConfig = {
+  readonly name: string;
   /** Event names; empty selects all but the detail events. */
   readonly events: readonly string[];
-}
-
-interface Login {
-  readonly url: string;
-  readonly password: string | null;
-}
+  /** The password for the user in the URL, or the key that signs a webhook's requests. */
+  readonly secret: string | null;
+} & (
+  | { readonly type: 'webhook' | 'syslog'; readonly url: string }
+  | { readonly type: 'amqp'; readonly url: string; readonly exchange: string }
+  | { readonly type: 'mail'; readonly url: string; readonly from: string; readonly to: readonly string[] }
+  | { readonly type: 'program'; readonly command: readonly string[] }
+);
 
 export interface VirtualAddress {
   /** In canonical form, for comparison. */

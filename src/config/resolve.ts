@@ -9,7 +9,7 @@ import { parseSecrets } from '../platform/secrets.js';
 import type {
   GroupConfig,
   MonitorConfig,
-  NotificationConfig,
+  ReceiverConfig,
   KeepalivedConfig,
   KeepalivedFileConfig,
   KeepalivedMail,
@@ -46,14 +46,16 @@ export function resolveConfig(tree: ConfigTree, external: ExternalValues): Monit
       maxBytes: monitor.lost_and_found.max_bytes,
     },
     keepalived: resolveKeepalivedFile(tree),
-    notifications: resolveNotifications(tree, external.texts),
+    notifications: tree.notifications.map((receiver, index) =>
+      resolveReceiver(receiver, textsUnder(external.texts, `notifications[${index}]`)),
+    ),
     peers,
     secrets: parseSecrets(external.texts.get('monitor.secret_file') ?? ''),
     tls: resolveMonitorTls(tree, external.texts),
     password: monitor.password ?? external.texts.get('monitor.password_file') ?? null,
     logLevel: monitor.log_level,
     groups: tree.groups.map((group, index) =>
-      resolveGroup(group, { voters: [self, ...peers], texts: textsUnder(external.texts, index), monitor }),
+      resolveGroup(group, { voters: [self, ...peers], texts: textsUnder(external.texts, `groups[${index}]`), monitor }),
     ),
   };
   return { ...config, warnings: [...external.warnings, ...warningsAbout(config)] };
@@ -67,11 +69,11 @@ function resolveMonitorTls({ monitor }: ConfigTree, texts: ExternalValues['texts
 
 type GroupTree = ConfigTree['groups'][number];
 
-/** Looks up the content of a file by its key inside one group. */
+/** Looks up the content of a file by its key inside one group or receiver. */
 type TextOf = (key: string) => string | null;
 
-function textsUnder(texts: ExternalValues['texts'], index: number): TextOf {
-  return (key) => texts.get(`groups[${index}].${key}`) ?? null;
+function textsUnder(texts: ExternalValues['texts'], entry: string): TextOf {
+  return (key) => texts.get(`${entry}.${key}`) ?? null;
 }
 
 function resolveGroup(
@@ -200,14 +202,11 @@ function usesKeepalived({ address_mode, virtual_addresses }: GroupTree): boolean
   return address_mode === 'keepalived' && virtual_addresses.length > 0;
 }
 
-function resolveNotifications({ notifications }: ConfigTree, texts: ReadonlyMap<string, string>): NotificationConfig {
-  const { amqp, webhook, mail, program, syslog } = notifications;
-  const textOf = (key: string): string | null => texts.get(`notifications.${key}`) ?? null;
-  return {
-    amqp: amqp === undefined ? null : { ...amqp, password: textOf('amqp.password_file') },
-    webhook: webhook === undefined ? null : { ...webhook, secret: textOf('webhook.secret_file') },
-    mail: mail === undefined ? null : { ...mail, password: textOf('mail.password_file') },
-    program: program ?? null,
-    syslog: syslog ?? null,
-  };
+/** The checks have ensured that the type has its required keys. */
+function resolveReceiver(receiver: ConfigTree['notifications'][number], textOf: TextOf): ReceiverConfig {
+  const { name, type, events, url = '', from = '', to, exchange, command } = receiver;
+  const common = { name, events, secret: textOf('password_file') ?? textOf('secret_file') };
+  if (type === 'program') return { ...common, type, command };
+  if (type === 'mail') return { ...common, type, url, from, to };
+  return type === 'amqp' ? { ...common, type, url, exchange } : { ...common, type, url };
 }

@@ -107,9 +107,8 @@ async function openDaemon(
     store,
     eventFile,
     progressFile,
-    channels: () =>
-      createChannels({
-        config: credentials.notifications,
+    channels: (receivers) =>
+      createChannels(receivers, {
         hostName: config.name,
         run: createRunCommand({ timers: systemTimers }),
         timers: systemTimers,

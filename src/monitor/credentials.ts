@@ -1,6 +1,6 @@
-// The secrets, certificate and notification passwords, which SIGHUP reloads without a restart.
+// The secrets, password and certificate, which SIGHUP reloads without a restart.
 
-import type { MonitorConfig, NotificationConfig } from '../config/config.js';
+import type { MonitorConfig } from '../config/config.js';
 import { MonitorTls } from '../net/tls/monitor-tls.js';
 
 export interface Credentials {
@@ -9,26 +9,23 @@ export interface Credentials {
   /** For privileged RESP commands; null if they are disabled. */
   readonly password: () => string | null;
   readonly tls: MonitorTls;
-  /** With the current passwords. */
-  readonly notifications: () => NotificationConfig;
   /** Throws, changing nothing, if the certificate is unusable. */
   replace(config: CredentialConfig): void;
 }
 
 /** The part of a configuration that can change without a restart. */
-export type CredentialConfig = Pick<MonitorConfig, 'secrets' | 'password' | 'tls' | 'notifications'>;
+export type CredentialConfig = Pick<MonitorConfig, 'secrets' | 'password' | 'tls'>;
 
 export function createCredentials(config: CredentialConfig): Credentials {
-  let { secrets, password, notifications } = config;
+  let { secrets, password } = config;
   const tls = new MonitorTls(config.tls);
   return {
     secrets: () => secrets,
     password: () => password,
     tls,
-    notifications: () => notifications,
     replace: (other) => {
       tls.replace(other.tls);
-      ({ secrets, password, notifications } = other);
+      ({ secrets, password } = other);
     },
   };
 }

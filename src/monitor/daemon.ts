@@ -6,7 +6,7 @@ import { CLUSTER, type Change, type DurableRecord, type Input, type MonitorId } 
 import { requestEvent } from '../api/event.js';
 import type { Supervisor } from '../api/supervisor.js';
 import { groupKey } from '../config/cluster/revision.js';
-import type { MonitorConfig } from '../config/config.js';
+import type { MonitorConfig, ReceiverConfig } from '../config/config.js';
 import type { EventFile } from '../events/history/event-file.js';
 import type { Channel } from '../events/notifications/channels/channel.js';
 import type { ProgressFile } from '../events/notifications/progress-file.js';
@@ -40,8 +40,7 @@ export interface DaemonOptions {
   readonly store: Store;
   readonly eventFile: EventFile;
   readonly progressFile: ProgressFile;
-  /** Builds the notification channels from the current credentials. */
-  readonly channels: () => readonly Channel[];
+  readonly channels: (receivers: readonly ReceiverConfig[]) => readonly Channel[];
   readonly runId: string;
   readonly timers: Timers;
   readonly log: Log;
@@ -111,12 +110,13 @@ export class Daemon {
       reports: this.#reports,
       records: this.#records,
       onGroups: (names) => this.#events.setGroups(names),
+      onReceivers: (receivers) => this.#events.notifier.update({ channels: options.channels(receivers) }),
     });
     this.#events = createEventFunnel({
       ...options,
       monitor: this.#self,
       groups: this.#cluster.revision().document.groups.map(({ name }) => name),
-      channels: options.channels(),
+      channels: options.channels(this.config().notifications),
       send,
       isLive: (group, monitor) =>
         this.#groups
@@ -171,13 +171,11 @@ export class Daemon {
 
   /** Applies this host's file again. Returns false, and changes nothing, if it is invalid. */
   reload(): boolean {
-    const { file, credentials, channels, log } = this.#options;
+    const { file, credentials, log } = this.#options;
     try {
-      const [before, loaded] = [file.loaded, file.read()];
+      const loaded = file.read();
       credentials.replace(loaded.config);
       file.loaded = loaded;
-      if (!isDeepStrictEqual(loaded.data['notifications'], before.data['notifications']))
-        this.#events.notifier.update({ channels: channels() });
       log.info({ secrets: loaded.config.secrets.length, tls: loaded.config.tls !== null }, 'configuration reloaded');
     } catch (error) {
       log.error({ err: error }, 'cannot reload the configuration: keeping the previous one');

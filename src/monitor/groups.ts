@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { DurableRecord } from '../../sentinel/index.js';
 import { valueDifferences } from '../config/cluster/changes.js';
-import { splitGroup, type Named } from '../config/cluster/document.js';
+import { splitEntry, type Named } from '../config/cluster/document.js';
 import type { Effective } from '../config/cluster/effective.js';
 import { groupKey, type Revision } from '../config/cluster/revision.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
@@ -182,7 +182,7 @@ function wantedOf(config: GroupConfig, { entries }: Effective, revision: Revisio
 
 /** The settings from which a led group's engine and fences are built. */
 function fixedPartOf({ entry, config }: Wanted): unknown {
-  const own = Object.entries(splitGroup(entry).own).filter(([key]) => !ADDRESS_KEYS.includes(key));
+  const own = Object.entries(splitEntry('groups', entry).own).filter(([key]) => !ADDRESS_KEYS.includes(key));
   // A renewed certificate has the same path.
   return { ...Object.fromEntries(own), tls: JSON.stringify(config.tls), watchdog: entry['watchdog'] ?? true };
 }

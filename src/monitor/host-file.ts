@@ -48,9 +48,13 @@ export class TrackedFile {
     const keysOf = ({ data }: HostFile, isReloaded: boolean) =>
       Object.entries(mappingAt(data, ['monitor'])).filter(([key]) => RELOADED_KEYS.includes(key) === isReloaded);
     const monitor = Object.fromEntries([...keysOf(started, false), ...keysOf(loaded, true)]);
-    const { groups, keepalived } = loaded.config;
+    const { groups, keepalived, notifications } = loaded.config;
     const peers = loaded.config.peers.filter((peer) => peer !== started.config.monitor);
-    return { ...loaded, data: { ...loaded.data, monitor }, config: { ...started.config, peers, groups, keepalived } };
+    return {
+      ...loaded,
+      data: { ...loaded.data, monitor },
+      config: { ...started.config, peers, groups, keepalived, notifications },
+    };
   }
 
   /** Reads the file into `onDisk`. Throws AppError if it is invalid. */

@@ -27,7 +27,7 @@ export interface MonitorKind {
 export interface QuorateSettings {
   readonly monitor?: Readonly<Record<string, unknown>>;
   readonly group?: Readonly<Record<string, unknown>>;
-  readonly notifications?: Readonly<Record<string, unknown>>;
+  readonly notifications?: readonly Readonly<Record<string, unknown>>[];
 }
 
 export interface QuoratedOptions {

@@ -77,8 +77,8 @@ export const CHECK: Family = {
           return testNotifications(client, group);
         });
         if (tests.length === 0) {
-          throw new AppError('E_USAGE', `${monitor} has no notification channels`, {
-            hint: 'Add notifications to quorate.yaml on every host, and run: systemctl reload quorated',
+          throw new AppError('E_USAGE', `${monitor} has no notification receivers`, {
+            hint: 'To add one, see docs/guides/notifications.md',
           });
         }
         const lines = tests.map(({ channel, problem }) => {

@@ -104,7 +104,9 @@ export function renderChannelTables(groups: readonly NotificationsDocument[], st
     ]);
     return (
       heading +
-      (rows.length === 0 ? 'No notification channels are configured.\n' : renderTextTable(CHANNEL_HEADERS, rows, style))
+      (rows.length === 0
+        ? 'No notification receivers are configured.\n'
+        : renderTextTable(CHANNEL_HEADERS, rows, style))
     );
   });
   return tables.join('\n');

@@ -8,6 +8,7 @@ import type { Issue } from '../file/problem.js';
 import { pathText, valueAt, type Path } from '../file/path.js';
 import { duration } from '../../platform/values/quantity.js';
 import { valueOf, type Kind } from '../../platform/values/reading.js';
+import { receiverIssues } from './receiver-checks.js';
 import { dependencyIssues, isWatched, watchedIssues } from './watched-checks.js';
 
 /** Works on the raw data and skips invalid values, so that these issues are reported together with schema errors. */
@@ -16,6 +17,7 @@ export function crossIssues(data: unknown): Issue[] {
   const monitors = [...selfValue(data), ...peers];
   const voters = new Set(monitors.map(({ identity }) => identity)).size;
   const groups = entries(data, ['groups']);
+  const receivers = entries(data, ['notifications']);
   const servers = groups.flatMap(({ path }) => serverValues(data, path));
   return [
     ...duplicates(peers, 'is already listed', 'list each monitor once'),
@@ -23,6 +25,8 @@ export function crossIssues(data: unknown): Issue[] {
     ...missingSecret(data),
     ...watchdogDeviceIssues(data, groups),
     ...passwordConflict(data, ['monitor']),
+    ...duplicates(nameValues(data, receivers), 'is the name of another receiver', 'receiver names must be unique'),
+    ...receivers.flatMap(({ path }) => receiverIssues(data, path)),
     ...duplicates(nameValues(data, groups), 'is the name of another group', 'group names must be unique'),
     ...duplicates(servers, 'is already listed', 'list each server once, in one group'),
     ...serversAtMonitors(servers, monitors),
@@ -68,8 +72,8 @@ function endpointValues(data: unknown, list: Path, defaultPort: number): UniqueV
   });
 }
 
-function nameValues(data: unknown, groups: readonly Entry[]): UniqueValue[] {
-  return groups.flatMap(({ path }) => {
+function nameValues(data: unknown, named: readonly Entry[]): UniqueValue[] {
+  return named.flatMap(({ path }) => {
     const name = valueAt(data, [...path, 'name']);
     return typeof name === 'string' ? [{ path: [...path, 'name'], identity: name }] : [];
   });

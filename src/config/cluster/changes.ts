@@ -2,7 +2,15 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { isMapping, valueAt, type Mapping } from '../file/path.js';
-import { isNamed, type ClusterDocument } from './document.js';
+import {
+  entriesIn,
+  isNamed,
+  isSection,
+  SECTIONS,
+  withEntries,
+  type ClusterDocument,
+  type Section,
+} from './document.js';
 
 /** A value that differs. `before` is absent if it was added, `after` if it was removed. */
 export interface Difference {
@@ -42,12 +50,12 @@ export function undo(document: ClusterDocument, changes: readonly Difference[]):
 /** Undefined removes the value, and every mapping that this leaves empty. A new entry is appended. */
 export function withValue(document: ClusterDocument, path: readonly string[], value: unknown): ClusterDocument {
   const [section, name, ...keys] = path;
-  if (section !== 'groups' || name === undefined) return document;
-  const entries = document[section];
+  if (!isSection(section) || name === undefined) return document;
+  const entries = entriesIn(document, section);
   const old = entries.find((entry) => entry.name === name);
   const entry = replaced(old, keys, value);
   const kept = old === undefined ? [...entries, entry] : entries.map((each) => (each === old ? entry : each));
-  return { ...document, [section]: kept.filter(isNamed) };
+  return withEntries(document, section, kept.filter(isNamed));
 }
 
 /** For example `~ groups.telemetry.down_after: 5s -> 3s`. */
@@ -74,8 +82,10 @@ function replaced(old: unknown, [key, ...rest]: readonly string[], value: unknow
   return left.length === 0 ? undefined : Object.fromEntries(left);
 }
 
-function keyed({ groups }: ClusterDocument): Mapping {
-  return { groups: Object.fromEntries(groups.map((entry) => [entry.name, entry])) };
+function keyed(document: ClusterDocument): Mapping {
+  const byName = (section: Section) =>
+    Object.fromEntries(entriesIn(document, section).map((each) => [each.name, each]));
+  return Object.fromEntries(SECTIONS.map((section) => [section, byName(section)]));
 }
 
 function keysOf(...values: readonly unknown[]): readonly string[] {

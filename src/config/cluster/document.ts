@@ -6,10 +6,21 @@ import { joinAddress } from '../../platform/endpoint/host-port.js';
 import { DEFAULT_ENGINE, likelyEngine } from '../../engines/registry.js';
 import { endpoint } from '../../platform/values/address.js';
 import { valueOf } from '../../platform/values/reading.js';
+import { sharedReceiverKeysOf } from '../file/receiver-types.js';
 import { isMapping, valueAt, type Mapping } from '../file/path.js';
 
 export interface ClusterDocument {
   readonly groups: readonly Named[];
+  /** The notification receivers. Absent if there are none. */
+  readonly notifications?: readonly Named[] | undefined;
+}
+
+/** The lists of named entries. The entry of the same name in a host's file supplies the keys that are not shared. */
+export const SECTIONS = ['groups', 'notifications'] as const;
+export type Section = (typeof SECTIONS)[number];
+
+export function isSection(key: unknown): key is Section {
+  return SECTIONS.some((section) => section === key);
 }
 
 /** One entry of a section. Its name is unique there. */
@@ -46,15 +57,35 @@ export function sharedKeysOf(engine: unknown): readonly string[] {
   return [...SHARED_GROUP_KEYS, ...(likelyEngine(engine).sharedKeys ?? [])];
 }
 
+export function sharedKeysIn(section: Section, entry: Mapping): readonly string[] {
+  return section === 'groups' ? sharedKeysOf(entry['engine']) : sharedReceiverKeysOf(entry['type']);
+}
+
 /** The shared part of a parsed quorate.yaml, or of another document. */
 export function sharedPartOf(data: unknown): ClusterDocument {
-  return { groups: groupsIn(data).map((group) => canonical({ ...splitGroup(group).shared, name: group.name })) };
+  const sharedIn = (section: Section) => entriesIn(data, section).map((entry) => joinEntry(section, entry, undefined));
+  return withEntries({ groups: sharedIn('groups').map(canonical) }, 'notifications', sharedIn('notifications'));
+}
+
+export function groupsIn(data: unknown): readonly Named[] {
+  return entriesIn(data, 'groups');
 }
 
 /** Skips entries without a name. */
-export function groupsIn(data: unknown): readonly Named[] {
-  const groups = valueAt(data, ['groups']);
-  return Array.isArray(groups) ? groups.filter(isNamed) : [];
+export function entriesIn(data: unknown, section: Section): readonly Named[] {
+  const entries = valueAt(data, [section]);
+  return Array.isArray(entries) ? entries.filter(isNamed) : [];
+}
+
+export function withEntries(document: ClusterDocument, section: Section, entries: readonly Named[]): ClusterDocument {
+  const { notifications = [], ...others } = { ...document, [section]: entries };
+  return notifications.length === 0 ? others : { ...others, notifications };
+}
+
+/** The entries of `current` that `data` does not list. */
+export function unlistedIn(data: unknown, current: ClusterDocument, section: Section): readonly Named[] {
+  const listed = new Set(entriesIn(data, section).map(({ name }) => name));
+  return entriesIn(current, section).filter(({ name }) => !listed.has(name));
 }
 
 export function isNamed(value: unknown): value is Named {
@@ -62,13 +93,13 @@ export function isNamed(value: unknown): value is Named {
 }
 
 /** `own` has everything that is not shared, including unknown keys. */
-export function splitGroup(group: Mapping): { readonly shared: Mapping; readonly own: Mapping } {
-  return split(group, sharedKeysOf(group['engine']));
+export function splitEntry(section: Section, entry: Mapping): { readonly shared: Mapping; readonly own: Mapping } {
+  return split(entry, sharedKeysIn(section, entry));
 }
 
-/** The shared settings of the first group with the host's own settings of the second. */
-export function joinGroup(shared: Named, own: Mapping | undefined): Named {
-  return { ...joined(splitGroup(shared).shared, own === undefined ? {} : splitGroup(own).own), name: shared.name };
+/** The shared settings of the first entry with the host's own settings of the second. */
+export function joinEntry(section: Section, shared: Named, own: Mapping | undefined): Named {
+  return { ...joined(splitEntry(section, shared).shared, splitEntry(section, own ?? {}).own), name: shared.name };
 }
 
 function split(mapping: Mapping, keys: readonly string[]): { shared: Mapping; own: Mapping } {

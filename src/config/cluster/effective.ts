@@ -4,14 +4,24 @@ import type { MonitorId } from '../../../sentinel/index.js';
 import { likelyEngine } from '../../engines/registry.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { crossIssues } from '../checks/cross-checks.js';
-import type { GroupConfig, MonitorConfig } from '../config.js';
+import type { GroupConfig, MonitorConfig, ReceiverConfig } from '../config.js';
 import { mappingAt, type Mapping } from '../file/path.js';
 import { describeIssue, fromSchema, type Issue } from '../file/problem.js';
 import { configSchema } from '../file/schema.js';
 import type { Source } from '../file/source.js';
 import type { HostFile } from '../load.js';
 import { resolveConfig } from '../resolve.js';
-import { groupsIn, joinGroup, sharedKeysOf, sharedPartOf, type ClusterDocument, type Named } from './document.js';
+import {
+  entriesIn,
+  groupsIn,
+  isSection,
+  joinEntry,
+  sharedKeysIn,
+  sharedPartOf,
+  type ClusterDocument,
+  type Named,
+  type Section,
+} from './document.js';
 
 /** What the cluster contributes. */
 export interface Shared {
@@ -21,12 +31,14 @@ export interface Shared {
 }
 
 export interface Effective {
-  /** Has only the groups that can run on this host. */
+  /** Has only the groups and receivers that can run on this host. */
   readonly config: MonitorConfig;
   /** The combined keys of those groups, in the syntax of the file. */
   readonly entries: ReadonlyMap<string, Named>;
   /** Why each other group cannot run here. */
   readonly unusable: ReadonlyMap<string, string>;
+  /** Why this host cannot send to each other receiver. */
+  readonly unusableReceivers: ReadonlyMap<string, string>;
 }
 
 /**
@@ -36,24 +48,34 @@ export interface Effective {
 export function effectiveConfig(file: HostFile, shared: Shared): Effective {
   const data = combined(file, shared);
   const { invalid, related } = issuesIn(data);
-  const blocking = [...invalid, ...related.filter((issue) => isAboutHost(issue, data))];
-  const unusable = new Map<string, string>();
-  for (const issue of blocking.toReversed()) {
-    const group = data.groups[Number(issue.path[1])];
-    if (issue.path[0] === 'groups' && group !== undefined) unusable.set(group.name, issueText(issue, data));
-  }
+  const unusable = problemsByName('groups', [...invalid, ...related.filter((each) => isAboutHost(each, data))], data);
+  const unusableReceivers = problemsByName('notifications', [...invalid, ...related], data);
   const groups = data.groups.filter(({ name }) => !unusable.has(name)).map((group) => withOwnServer(group, file));
-  const tree = configSchema.parse({ ...data, groups });
-  const resolved = resolveConfig(tree, file.external);
-  const config = { ...resolved, groups: resolved.groups.map((group) => ({ ...group, ...credentialsOf(group, file) })) };
-  return { config, entries: new Map(groups.map((group) => [group.name, group])), unusable };
+  const notifications = data.notifications.filter(({ name }) => !unusableReceivers.has(name));
+  const resolved = resolveConfig(configSchema.parse({ ...data, groups, notifications }), file.external);
+  const config = {
+    ...resolved,
+    groups: resolved.groups.map((group) => ({ ...group, ...credentialsOf(group, file) })),
+    notifications: resolved.notifications.map((receiver) => ({ ...receiver, secret: secretOf(receiver, file) })),
+  };
+  return { config, entries: new Map(groups.map((group) => [group.name, group])), unusable, unusableReceivers };
+}
+
+/** The first problem of each entry of the section. */
+function problemsByName(section: Section, issues: readonly Issue[], data: Combined): ReadonlyMap<string, string> {
+  const problems = new Map<string, string>();
+  for (const issue of issues.toReversed()) {
+    const entry = data[section][Number(issue.path[1])];
+    if (issue.path[0] === section && entry !== undefined) problems.set(entry.name, issueText(issue, data));
+  }
+  return problems;
 }
 
 /** Everything that is wrong with the document on this host, as lines of the form `key: problem; hint`. */
 export function documentProblems(file: HostFile, shared: Shared): readonly string[] {
   const data = combined(file, shared);
   const { invalid, related } = issuesIn(data);
-  const ownHint = `; this key belongs in the entry of the group in ${file.path}, followed by: systemctl reload quorated`;
+  const ownHint = `; this key belongs in the entry of the same name in ${file.path}, followed by: systemctl reload quorated`;
   return [...invalid, ...related].map((issue) => issueText(issue, data) + (isOwnKey(issue, data) ? ownHint : ''));
 }
 
@@ -62,12 +84,17 @@ export function ownEntry({ data }: HostFile, { name, engine }: Named): Named | u
   return groupsIn(data).find((each) => each.name === name && likelyEngine(each['engine']).name === engine);
 }
 
-type Combined = Mapping & { readonly groups: readonly Named[] };
+type Combined = Mapping & Readonly<Record<Section, readonly Named[]>>;
 
 function combined(file: HostFile, { document, hosts }: Shared): Combined {
   const monitor = { ...mappingAt(file.data, ['monitor']), peers: hosts };
-  const groups = document.groups.map((group) => joinGroup(group, ownEntry(file, group)));
-  return { ...file.data, monitor, groups };
+  const groups = document.groups.map((group) => joinEntry('groups', group, ownEntry(file, group)));
+  const written = entriesIn(file.data, 'notifications');
+  const notifications = entriesIn(document, 'notifications').map((receiver) => {
+    const own = written.find(({ name, type }) => name === receiver.name && type === receiver['type']);
+    return joinEntry('notifications', receiver, own);
+  });
+  return { ...file.data, monitor, groups, notifications };
 }
 
 /** `invalid`: values that cannot be parsed. `related`: violated rules that involve several keys. */
@@ -84,16 +111,19 @@ function isAboutHost(issue: Issue, data: Combined): boolean {
   return isOwnKey(issue, data) || HOST_DEPENDENT_KEYS.includes(issue.path[2]);
 }
 
-function isOwnKey({ path: [section, index, ...keys], isAboutKey }: Issue, { groups }: Combined): boolean {
-  if (section !== 'groups' || keys.length === 0 || isAboutKey === true) return false;
+function isOwnKey({ path: [section, index, ...keys], isAboutKey }: Issue, data: Combined): boolean {
+  if (!isSection(section) || keys.length === 0 || isAboutKey === true) return false;
   const key = `${keys.join('.')}.`;
-  return !sharedKeysOf(groups[Number(index)]?.['engine']).some((shared) => key.startsWith(`${shared}.`));
+  return !sharedKeysIn(section, data[section][Number(index)] ?? {}).some((shared) => key.startsWith(`${shared}.`));
 }
 
-/** Groups are identified by name, because the document has no line numbers. */
+/** Entries are identified by name, because the document has no line numbers. */
 function issueText(issue: Issue, data: Combined): string {
   const { text } = describeIssue(issue, sourceOf(data));
-  return text.replace(/groups\[(\d+)]/g, (_, index: string) => `groups.${data.groups[Number(index)]?.name ?? index}`);
+  return text.replace(
+    /(groups|notifications)\[(\d+)]/g,
+    (_, section: Section, index: string) => `${section}.${data[section][Number(index)]?.name ?? index}`,
+  );
 }
 
 function sourceOf(data: unknown): Source {
@@ -120,4 +150,8 @@ export function serversIn(group: Named | undefined): readonly string[] {
 function credentialsOf({ name, engine }: GroupConfig, { config }: HostFile): Pick<GroupConfig, 'auth' | 'tls'> {
   const { auth = null, tls = null } = config.groups.find((each) => each.name === name && each.engine === engine) ?? {};
   return { auth, tls };
+}
+
+function secretOf({ name, type }: ReceiverConfig, { config }: HostFile): string | null {
+  return config.notifications.find((each) => each.name === name && each.type === type)?.secret ?? null;
 }

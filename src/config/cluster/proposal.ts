@@ -7,7 +7,17 @@ import { keyNamesUnder } from '../file/describe.js';
 import { isMapping, valueAt } from '../file/path.js';
 import { unknownKey } from '../file/problem.js';
 import { valueDifferences } from './changes.js';
-import { groupsIn, isNamed, sharedPartOf, splitGroup, type ClusterDocument, type Named } from './document.js';
+import {
+  entriesIn,
+  isNamed,
+  isSection,
+  SECTIONS,
+  sharedPartOf,
+  splitEntry,
+  type ClusterDocument,
+  type Named,
+  type Section,
+} from './document.js';
 import { serversIn } from './effective.js';
 
 /** The present members. Those of a led group are in its group state, which takes precedence over the document. */
@@ -47,7 +57,7 @@ export function readProposal(data: unknown, current: ClusterDocument, members: M
   const existing = new Map(current.groups.map((group) => [group.name, group]));
   refuse([
     ...hostProblems(valueAt(data, ['hosts']), members.hosts),
-    ...groupsIn(data).flatMap(ownKeyProblems),
+    ...SECTIONS.flatMap((section) => entriesIn(data, section).flatMap((entry) => ownKeyProblems(section, entry))),
     ...document.groups.flatMap((group) => fixedKeyProblems(group, existing.get(group.name), members)),
   ]);
   return document;
@@ -60,14 +70,20 @@ export function refuse(problems: readonly string[]): void {
 
 function shapeProblems(data: unknown): readonly string[] {
   if (!isMapping(data)) return ['the configuration is not a mapping; begin with the output of ts config show'];
-  const { groups } = data;
-  const unknown = Object.keys(data).filter((key) => key !== 'hosts' && key !== 'groups');
+  const unknown = Object.keys(data).filter((key) => key !== 'hosts' && !isSection(key));
   return [
-    ...unknown.map((key) => `${key}: is not a section of the cluster configuration; its sections are hosts and groups`),
-    ...(Array.isArray(groups)
-      ? groups.flatMap((group, index) => (isNamed(group) ? [] : `groups[${index}].name: is missing; add a name`))
-      : ['groups: is not a list; write groups: [] to remove all groups']),
+    ...unknown.map(
+      (key) =>
+        `${key}: is not a section of the cluster configuration; its sections are hosts, groups and notifications`,
+    ),
+    ...listProblems('groups', data['groups']),
+    ...listProblems('notifications', data['notifications'] ?? []),
   ];
+}
+
+function listProblems(section: Section, entries: unknown): readonly string[] {
+  if (!Array.isArray(entries)) return [`${section}: is not a list; write ${section}: [] to remove all ${section}`];
+  return entries.flatMap((entry, index) => (isNamed(entry) ? [] : `${section}[${index}].name: is missing; add a name`));
 }
 
 function hostProblems(listed: unknown, hosts: readonly MonitorId[]): readonly string[] {
@@ -77,15 +93,18 @@ function hostProblems(listed: unknown, hosts: readonly MonitorId[]): readonly st
 }
 
 /** Values are not shown, because they may be passwords. */
-function ownKeyProblems(group: Named): readonly string[] {
-  return valueDifferences({}, splitGroup(group).own).map(({ path }) => {
+function ownKeyProblems(section: Section, entry: Named): readonly string[] {
+  const why =
+    section === 'groups'
+      ? 'is not a shared setting of this engine; paths, commands and credentials'
+      : 'is not a shared setting of this type; URLs, paths, and the command and events of a program';
+  return valueDifferences({}, splitEntry(section, entry).own).map(({ path }) => {
     const known = path.findIndex(
-      (key, depth) => !keyNamesUnder(['groups[]', ...path.slice(0, depth)].join('.')).includes(key),
+      (key, depth) => !keyNamesUnder([`${section}[]`, ...path.slice(0, depth)].join('.')).includes(key),
     );
-    if (known < 0)
-      return `groups.${group.name}.${path.join('.')}: is not a shared setting of this engine; paths, commands and credentials belong in quorate.yaml on each host`;
-    const { problem, hint } = unknownKey(['groups', 0, ...path.slice(0, known + 1)]);
-    return `${['groups', group.name, ...path.slice(0, known)].join('.')}: ${problem}; ${hint}`;
+    if (known < 0) return `${section}.${entry.name}.${path.join('.')}: ${why} belong in quorate.yaml on each host`;
+    const { problem, hint } = unknownKey([section, 0, ...path.slice(0, known + 1)]);
+    return `${[section, entry.name, ...path.slice(0, known)].join('.')}: ${problem}; ${hint}`;
   });
 }
 

@@ -57,18 +57,22 @@ interface WantedFile {
 }
 
 function wantedFiles(data: unknown): WantedFile[] {
-  const groups = valueAt(data, ['groups']);
-  const indexes = Array.isArray(groups) ? groups.map((_, index) => index) : [];
+  const indexesOf = (section: string): number[] => {
+    const list = valueAt(data, [section]);
+    return Array.isArray(list) ? list.map((_, index) => index) : [];
+  };
   return [
     wanted(data, ['monitor', 'secret_file'], checkSecret, { isSecret: true, isPem: false }),
     wanted(data, ['monitor', 'password_file'], checkPassword, { isSecret: true, isPem: false }),
     wanted(data, ['monitor', 'tls', 'cert_file'], checkPem, { isSecret: false, isPem: true }),
     wanted(data, ['monitor', 'tls', 'key_file'], checkPem, { isSecret: true, isPem: true }),
     wanted(data, ['monitor', 'tls', 'ca_file'], checkPem, { isSecret: false, isPem: true }),
-    wanted(data, ['notifications', 'amqp', 'password_file'], checkPassword, { isSecret: true, isPem: false }),
-    wanted(data, ['notifications', 'webhook', 'secret_file'], checkPassword, { isSecret: true, isPem: false }),
-    wanted(data, ['notifications', 'mail', 'password_file'], checkPassword, { isSecret: true, isPem: false }),
-    ...indexes.flatMap((index) => [
+    ...indexesOf('notifications').flatMap((index) =>
+      ['password_file', 'secret_file'].map((key) =>
+        wanted(data, ['notifications', index, key], checkPassword, { isSecret: true, isPem: false }),
+      ),
+    ),
+    ...indexesOf('groups').flatMap((index) => [
       wanted(data, ['groups', index, 'auth', 'password_file'], checkPassword, { isSecret: true, isPem: false }),
       wanted(data, ['groups', index, 'tls', 'ca_file'], checkPem, { isSecret: false, isPem: true }),
       wanted(data, ['groups', index, 'tls', 'cert_file'], checkPem, { isSecret: false, isPem: true }),

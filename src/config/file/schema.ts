@@ -8,9 +8,10 @@ import { DEFAULT_ENGINE, ENGINE_KEYS, ENGINE_NAMES, ENGINES } from '../../engine
 import { endpoint, hostAddress, interfaceName, portNumber, prefixedAddress } from '../../platform/values/address.js';
 import { optional, optionalList, required, requiredList, withDefault } from '../../platform/values/key.js';
 import { duration, size, wholeSeconds } from '../../platform/values/quantity.js';
-import { flag, oneOf, plainName, text, wholeNumber, url } from '../../platform/values/word.js';
+import { flag, oneOf, plainName, text, wholeNumber } from '../../platform/values/word.js';
 import { advertInterval, mailAddress, vrrpPassword, keepalivedPath } from '../../platform/values/keepalived-words.js';
 import { eventNames } from '../../texts/events.js';
+import { RECEIVER_TYPES, receiverUrl } from './receiver-types.js';
 import type { Kind } from '../../platform/values/reading.js';
 
 const path = text('a path');
@@ -119,53 +120,26 @@ const REMOVED_EVENTS = new Map<unknown, string>([
   ['replica-found', 'it was removed with discovery; use member-added'],
 ]);
 
-const events = optionalList(
-  eventName,
-  'Events to send. By default, all except the individual steps of elections and promotions.',
-);
-
-const notifications = z.strictObject({
-  amqp: z.optional(
-    z.strictObject({
-      url: required(url('amqp', 'amqps'), 'The broker, as in `amqp://user@10.0.0.30/vhost`.'),
-      password_file: optional(path, 'none', 'File containing the password for the user in `url`.'),
-      exchange: withDefault(plainName, 'quorate', 'Durable topic exchange. The routing key is `GROUP.EVENT`.'),
-      events,
-    }),
+const receiver = z.strictObject({
+  name: required(plainName, 'Name of the receiver, as shown in the status and in metrics.'),
+  type: required(oneOf(...RECEIVER_TYPES), 'How events are delivered.'),
+  events: optionalList(
+    eventName,
+    'Events to send. By default, all except the individual steps of elections and promotions. Not shared for `program`.',
   ),
-  webhook: z.optional(
-    z.strictObject({
-      url: required(url('http', 'https'), 'Endpoint that receives each event as a POST request.'),
-      secret_file: optional(path, 'none: no signature', 'File containing the secret used to sign requests.'),
-      events,
-    }),
+  url: optional(
+    receiverUrl,
+    'required, except for `program`',
+    'The mail server, webhook endpoint, broker or syslog server.',
   ),
-  mail: z.optional(
-    z.strictObject({
-      url: required(
-        url('smtp', 'smtps'),
-        'The mail server, as in `smtp://10.0.0.25` or `smtps://user@mail.example.org`.',
-      ),
-      password_file: optional(path, 'none', 'File containing the password for the user in `url`.'),
-      from: required(mailAddress, 'Sender address.'),
-      to: requiredList(mailAddress, 'Recipients.'),
-      events,
-    }),
-  ),
-  program: z.optional(
-    z.strictObject({
-      command: requiredList(
-        text('an argument'),
-        'Program and arguments. Every monitor runs it for each event, and adds arguments that describe the event.',
-      ),
-      events,
-    }),
-  ),
-  syslog: z.optional(
-    z.strictObject({
-      url: required(url('udp'), 'A syslog server, as in `udp://10.0.0.26`; default port 514.'),
-      events,
-    }),
+  password_file: optional(path, 'none', 'For `mail` and `amqp`: file containing the password for the user in `url`.'),
+  secret_file: optional(path, 'none: no signature', 'For `webhook`: file containing the secret used to sign requests.'),
+  from: optional(mailAddress, 'required for `mail`', 'Sender address.'),
+  to: optionalList(mailAddress, 'Recipients; required for `mail`.'),
+  exchange: withDefault(plainName, 'quorate', 'For `amqp`: durable topic exchange. The routing key is `GROUP.EVENT`.'),
+  command: optionalList(
+    text('an argument'),
+    'Program and arguments; required for `program`. Every monitor runs it for each event, and adds arguments that describe the event.',
   ),
 });
 
@@ -360,7 +334,7 @@ const group = z.strictObject({
 
 export const configSchema = z.strictObject({
   monitor,
-  notifications: z.prefault(notifications, {}),
+  notifications: z.prefault(z.array(receiver).check(z.maxLength(1000)), []),
   groups: z.array(group).check(z.maxLength(10_000)),
 });
 

@@ -166,10 +166,13 @@ function isIrrelevant({ password }: SentinelConf, { name, args }: Setting): bool
 }
 
 const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
-  [/^sentinel notification-script$/, 'use notifications.program, which passes different arguments'],
+  [
+    /^sentinel notification-script$/,
+    'use a notification receiver of the type program, which passes different arguments',
+  ],
   [
     /^sentinel client-reconfig-script$/,
-    'use notifications.program with the event master-changed, or groups[].virtual_addresses',
+    'use a notification receiver of the type program with the event master-changed, or groups[].virtual_addresses',
   ],
   [/^sentinel failover-timeout$/, 'not needed; another monitor resumes an interrupted failover immediately'],
   [/^sentinel sentinel-(user|pass)$/, 'monitors authenticate each other with monitor.secret_file'],
@@ -178,7 +181,7 @@ const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
   [/^sentinel rename-command$/, 'restore the command, and restrict it to the ACL user in groups[].auth'],
   [/^tls-/, 'use monitor.tls for clients and peers, and groups[].tls for the servers'],
   [/^(user|aclfile|protected-mode|rename-command)$/, 'any client may read; changes require monitor.password'],
-  [/^(logfile$|syslog-)/, 'quorated logs to standard output; see also notifications.syslog'],
+  [/^(logfile$|syslog-)/, 'quorated logs to standard output; a notification receiver can send events to syslog'],
   [/^include$/, 'patterns are not expanded; name each file'],
 ];
 

@@ -1,6 +1,6 @@
-// Builds the notification channels from the configuration.
+// Builds a channel for each notification receiver.
 
-import type { NotificationConfig } from '../../config/config.js';
+import type { ReceiverConfig } from '../../config/config.js';
 import { isNotable } from '../history/relevance.js';
 import type { RunCommand } from '../../platform/processes/run-command.js';
 import type { Timers } from '../../platform/timers.js';
@@ -12,29 +12,31 @@ import { createSyslog } from './channels/syslog.js';
 import { createWebhook } from './channels/webhook.js';
 
 export interface ChannelsOptions {
-  /** The current configuration. Only its credentials can change after startup. */
-  readonly config: () => NotificationConfig;
   readonly hostName: string;
   readonly run: RunCommand;
   readonly timers: Timers;
   readonly nowUnixMs: () => number;
 }
 
-export function createChannels({ config, ...options }: ChannelsOptions): readonly Channel[] {
-  const { amqp, webhook, mail, program, syslog } = config();
-  return [
-    amqp && filtered(createAmqp({ ...options, ...amqp, password: () => config().amqp?.password ?? null }), amqp.events),
-    webhook &&
-      filtered(
-        createWebhook({ ...options, ...webhook, secret: () => config().webhook?.secret ?? null }),
-        webhook.events,
-      ),
-    mail && filtered(createMail({ ...mail, password: () => config().mail?.password ?? null }), mail.events),
-    program && filtered(createProgram({ ...options, ...program }), program.events),
-    syslog && filtered(createSyslog({ ...options, ...syslog }), syslog.events),
-  ].filter((channel) => channel !== null);
+export function createChannels(receivers: readonly ReceiverConfig[], options: ChannelsOptions): readonly Channel[] {
+  return receivers.map((receiver) => ({
+    ...transportOf(receiver, options),
+    name: receiver.name,
+    wants: (event) => (receiver.events.length === 0 ? isNotable(event) : receiver.events.includes(event.event)),
+  }));
 }
 
-function filtered(transport: Transport, names: readonly string[]): Channel {
-  return { ...transport, wants: (event) => (names.length === 0 ? isNotable(event) : names.includes(event.event)) };
+function transportOf(receiver: ReceiverConfig, options: ChannelsOptions): Transport {
+  switch (receiver.type) {
+    case 'amqp':
+      return createAmqp({ ...options, ...receiver, password: receiver.secret });
+    case 'mail':
+      return createMail({ ...receiver, password: receiver.secret });
+    case 'program':
+      return createProgram({ ...options, ...receiver });
+    case 'syslog':
+      return createSyslog({ ...options, ...receiver });
+    case 'webhook':
+      return createWebhook({ ...options, ...receiver });
+  }
 }

@@ -1,5 +1,6 @@
 // Keeps this monitor in line with the cluster configuration and with its own file, and reports what remains to be done.
 
+import { isDeepStrictEqual } from 'node:util';
 import { CLUSTER, type DurableRecord } from '../../../sentinel/index.js';
 import { unallowedIn } from '../../config/allowlist.js';
 import { sharedPartOf, type ClusterDocument, type Named } from '../../config/cluster/document.js';
@@ -12,7 +13,7 @@ import {
 } from '../../config/cluster/effective.js';
 import { withMembers, type Members } from '../../config/cluster/proposal.js';
 import { groupKey, type Revision } from '../../config/cluster/revision.js';
-import type { MonitorConfig } from '../../config/config.js';
+import type { MonitorConfig, ReceiverConfig } from '../../config/config.js';
 import { errorMessage } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
 import { createMutex } from '../../platform/mutex.js';
@@ -32,6 +33,8 @@ export interface ApplierOptions {
   readonly records: Map<string, DurableRecord>;
   /** Called before these groups are started. */
   readonly onGroups: (names: readonly string[]) => void;
+  /** Called when the receivers, or their passwords, have changed. */
+  readonly onReceivers: (receivers: readonly ReceiverConfig[]) => void;
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>;
 }
 
@@ -126,6 +129,7 @@ export class Applier {
       members: this.members(),
       awaitingRestart: groups.awaitingRestart(),
       unusable: new Map([...this.#effective.unusable, ...failures]),
+      unusableReceivers: this.#effective.unusableReceivers,
       unallowed: unallowedIn(this.config()),
     });
     if (!reports.publish({ revision: this.#revision.number, findings })) return;
@@ -149,11 +153,13 @@ export class Applier {
   }
 
   async #apply(builder: GroupBuilder): Promise<void> {
-    const { cluster, groups, records, onGroups, log } = this.#options;
+    const { cluster, groups, records, onGroups, onReceivers, log } = this.#options;
     const revision = cluster.revision();
     const effective = this.effectiveWith(revision.document);
     const names = revision.document.groups.map(({ name }) => name);
     onGroups(names);
+    const { notifications } = effective.config;
+    if (!isDeepStrictEqual(notifications, this.#effective.config.notifications)) onReceivers(notifications);
     await groups.apply(effective, revision, builder);
     const keys = new Set([CLUSTER, ...names.map((name) => groupKey(revision, name))]);
     // Only the cluster removes a group. A file may just have omitted it.

@@ -224,7 +224,7 @@ export class ClusterController implements ClusterControl {
       const problems = isSelf ? unallowed : isLive ? await reports.check(monitor, document) : null;
       return (problems ?? []).map((problem) => `${this.#nameOf(monitor)}: ${problem}`);
     });
-    const ofGroups = [...new Set(changes.map(({ path }) => path[1] ?? ''))].map(async (name) => {
+    const ofGroups = [...new Set(groupChanges(changes).map(({ path }) => path[1] ?? ''))].map(async (name) => {
       const [old, next] = [before, after].map(({ groups }) => groups.find((group) => group.name === name));
       const snapshot = local.snapshot(name);
       if (old !== undefined && snapshot !== undefined) return changeRisks(snapshot, old, next);
@@ -332,14 +332,23 @@ const UNDECIDED: readonly Outcome['kind'][] = [
   'coordinatorLost',
 ];
 
-const BLOCKING: readonly HostFinding['kind'][] = ['group-unusable', 'not-allowed', 'restart-pending'];
+const BLOCKING: readonly HostFinding['kind'][] = [
+  'group-unusable',
+  'receiver-unusable',
+  'not-allowed',
+  'restart-pending',
+];
 
 function leftoverText(group: string): string {
   return `The servers of ${group} keep their roles, but no longer fail over. Before you restart one, see docs/guides/configuration.md#remove-a-group`;
 }
 
+function groupChanges(changes: readonly Difference[]): readonly Difference[] {
+  return changes.filter(({ path }) => path[0] === 'groups');
+}
+
 function removedBy(changes: readonly Difference[]): readonly string[] {
-  return changes.flatMap(({ path: [, name, ...keys], after }) =>
+  return groupChanges(changes).flatMap(({ path: [, name, ...keys], after }) =>
     keys.length === 0 && after === undefined ? (name ?? []) : [],
   );
 }

@@ -2,7 +2,7 @@
 
 import type { HostFinding } from '../../api/config.js';
 import { differences, valueDifferences } from '../../config/cluster/changes.js';
-import { groupsIn, sharedPartOf, splitGroup, type ClusterDocument } from '../../config/cluster/document.js';
+import { entriesIn, SECTIONS, sharedPartOf, splitEntry, type ClusterDocument } from '../../config/cluster/document.js';
 import { inOrderOf, isSameSet, withMembers, type Members } from '../../config/cluster/proposal.js';
 import { earlierDocuments, type Revision } from '../../config/cluster/revision.js';
 import { mappingAt, valueAt } from '../../config/file/path.js';
@@ -17,6 +17,8 @@ export interface HostFacts {
   readonly awaitingRestart: readonly string[];
   /** Why a group does not run with the settings in force, by name. */
   readonly unusable: ReadonlyMap<string, string>;
+  /** Why this host cannot send to a receiver, by name. */
+  readonly unusableReceivers: ReadonlyMap<string, string>;
   /** The lines that the allowlist of the privileged programs lacks. */
   readonly unallowed: readonly string[];
 }
@@ -28,6 +30,9 @@ export function hostFindings(facts: HostFacts): readonly HostFinding[] {
   return [
     ...[...facts.unusable].map(([name, why]) =>
       finding('group-unusable', `the settings of ${name} cannot be used (${why}). ${fix}`),
+    ),
+    ...[...facts.unusableReceivers].map(([name, why]) =>
+      finding('receiver-unusable', `notifications cannot be sent to ${name} (${why}). ${fix}`),
     ),
     ...(facts.unallowed.length === 0 ? [] : [finding('not-allowed', unallowedText(facts.unallowed, path))]),
     ...fileFindings(facts),
@@ -65,10 +70,9 @@ function fileFindings(facts: HostFacts): readonly HostFinding[] {
   ];
 }
 
-/** A file need not list every group, so no advice removes one. Without any, it leaves everything to the cluster. */
+/** A file need not list every group, so no advice removes one. Without any, it leaves the members to the cluster. */
 function driftFindings({ path, data, config }: HostFile, { revision, members }: HostFacts): readonly HostFinding[] {
   const written = sharedPartOf(data);
-  if (written.groups.length === 0) return [];
   const changesFrom = (document: ClusterDocument) => {
     const current = withMembers(document, members);
     const all = differences(current, inOrderOf(current, withMembers(written, members)));
@@ -88,7 +92,7 @@ function driftFindings({ path, data, config }: HostFile, { revision, members }: 
     ...(unlisted.length === 0
       ? []
       : [`${path} does not list ${keysText(unlisted)}, which the cluster supervises. See: ts config show`]),
-  ].map((text) => finding('file-outdated', text));
+  ].flatMap((text) => (written.groups.length === 0 ? [] : finding('file-outdated', text)));
   if (changes.length === 0) return stale;
   const apply = `ts config apply ${path}`;
   const keys = keysText(changes.map((each) => each.path.join('.')));
@@ -127,8 +131,11 @@ function restartFindings({ file: { started, loaded }, awaitingRestart }: HostFac
 
 /** Everything in the file that does not belong to the cluster configuration. */
 function ownPartOf({ data }: HostFile): unknown {
-  const groups = Object.fromEntries(groupsIn(data).map((group) => [group.name, splitGroup(group).own]));
-  return { ...data, monitor: { ...mappingAt(data, ['monitor']), peers: undefined }, groups };
+  const sections = SECTIONS.map((section) => {
+    const entries = entriesIn(data, section).map((entry) => [entry.name, splitEntry(section, entry).own] as const);
+    return [section, Object.fromEntries(entries)] as const;
+  });
+  return { ...data, monitor: { ...mappingAt(data, ['monitor']), peers: undefined }, ...Object.fromEntries(sections) };
 }
 
 /** Only the keys, because the values may be passwords. */

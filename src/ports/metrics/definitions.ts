@@ -211,12 +211,12 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     {
       name: 'quorate_notifications_pending',
       kind: 'gauge',
-      help: 'Number of events that are queued for delivery, by channel type.',
+      help: 'Number of events that are queued for delivery, by the name of the receiver.',
       labels: ['group', 'channel'],
       read: ({ groups }) =>
         groups.flatMap(({ snapshot: { group }, channels }) =>
           channels.map(({ channel, pending }) => ({
-            labels: { group, channel: channelType(channel) },
+            labels: { group, channel },
             value: pending,
           })),
         ),
@@ -380,11 +380,6 @@ function isFenceable({ lease, master, servers, monitors }: GroupSnapshot): boole
   const localMonitor = servers.find(({ server }) => server === master)?.localMonitor ?? null;
   if (!lease.isOn || localMonitor === null) return null;
   return monitors.some(({ monitor, isLive }) => monitor === localMonitor && isLive);
-}
-
-/** The rest of a channel's name may be long or private, such as mail recipients. There is one channel of each type. */
-function channelType(channel: string): string {
-  return channel.replace(/ .*/s, '');
 }
 
 function onFailover(samples: (group: string, failover: FailoverSummary) => readonly Sample[]) {

@@ -120,7 +120,11 @@ export const SENTINEL_COMMANDS: readonly Command[] = [
     unsupported('debug', -2, SETTINGS_HINT),
     unsupported('flushconfig', 2, 'State is always persisted, so there is nothing to flush.'),
     unsupported('info-cache', -3, 'Send INFO to the server instead.'),
-    unsupported('pending-scripts', 2, 'Quorate does not run Sentinel scripts; use notifications.program.'),
+    unsupported(
+      'pending-scripts',
+      2,
+      'Quorate does not run Sentinel scripts; use a notification receiver of the type program.',
+    ),
   ]),
 ];
 

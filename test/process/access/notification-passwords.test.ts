@@ -81,11 +81,12 @@ describe('the passwords for notifications', () => {
     const file = join(site.dir, 'password');
     writeFileSync(file, 'old\n', { mode: 0o600 });
     const [broker, mailServer, receiver] = [await openBroker(), await openMailServer(), await openReceiver()];
-    const notifications = {
-      amqp: { url: `amqp://user@${broker}`, password_file: file },
-      mail: { url: `smtp://user@${mailServer}`, password_file: file, from: 'a@example.org', to: ['b@example.org'] },
-      webhook: { url: `http://${receiver}`, secret_file: file },
-    };
+    const addresses = { from: 'a@example.org', to: ['b@example.org'] };
+    const notifications = [
+      { name: 'broker', type: 'amqp', url: `amqp://user@${broker}`, password_file: file },
+      { name: 'ops', type: 'mail', url: `smtp://user@${mailServer}`, password_file: file, ...addresses },
+      { name: 'chat', type: 'webhook', url: `http://${receiver}`, secret_file: file },
+    ];
     await site.startMonitor(1, { notifications });
     await waitFor('the start', () => site.log(1).includes('"msg":"started"'));
     await site.ts(1, 'check', 'notifications');

@@ -1,5 +1,8 @@
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { expect } from 'chai';
 import { Redis } from 'ioredis';
 import { parse, stringify } from 'yaml';
@@ -116,7 +119,7 @@ describe('a running cluster', function () {
         'both replicas',
         async () => {
           const info = await caches[0]?.cli('INFO', 'replication');
-          return [`.2,port=6380,state=online`, `.3,port=${port},state=online`].every((text) => info?.includes(text));
+          return [`.2,port=6380,state=online`, `.3,port=${port},state=online`].every((part) => info?.includes(part));
         },
         WAIT_MS,
       );
@@ -155,6 +158,104 @@ describe('a running cluster', function () {
       expect(await onEach('REMOVE cache')).to.equal(1);
       expect(await sentinel(2, 'MASTER cache')).to.equal('ERR No such master with that name');
       expect(await caches[0]?.cli('SET', 'key', 'value')).to.include('OK');
+    });
+  });
+
+  describe('with notification receivers', () => {
+    const arrived: string[] = [];
+    const server = createServer((request, response) => {
+      void text(request).then((body) => {
+        const signed = request.headers['quorate-signature'] === undefined ? '' : ' signed';
+        arrived.push(`${request.url} ${JSON.parse(body).event}${signed}`);
+        response.end();
+      });
+    });
+    const webhook = (name: string) => ({
+      name,
+      type: 'webhook',
+      url: `http://${site.address(1)}:8080/${name}-token`,
+      events: ['request'],
+    });
+    const program = { name: 'hook', type: 'program', command: ['/bin/true'], events: ['master-changed'] };
+    const receivers = () => [{ ...webhook('pager'), secret_file: join(site.dir, 'key') }, webhook('chat'), program];
+    const awaitArrival = (line: string) => waitFor(line, () => arrived.includes(line), WAIT_MS);
+    const awaitKinds = (...kinds: string[]) =>
+      waitFor(
+        `the findings "${kinds.join()}" on host 3`,
+        async () => (await configOf(1)).hosts[2]?.findings.map(({ kind }) => kind).join() === kinds.join(),
+        WAIT_MS,
+      );
+
+    async function run(n: number, ...args: string[]): Promise<string> {
+      const { code, stdout, stderr } = await site.ts(n, ...args);
+      expect(code, `${args.join(' ')}: ${stdout}${stderr}`).to.equal(0);
+      return stdout;
+    }
+
+    before(async () => {
+      writeFileSync(join(site.dir, 'key'), 'signing key', { mode: 0o600 });
+      await once(server.listen(8080, site.address(1)), 'listening');
+    });
+    after(() => server.close().closeAllConnections());
+
+    it('adds those of a file, and names a host that lacks their URLs', async () => {
+      for (const n of [1, 2]) await reload(n, (file) => ({ ...file, notifications: receivers() }));
+      const refused = await site.ts(1, 'config', 'apply', fileOf(1));
+      expect(refused.stderr).to.match(/m3 .*: notifications\.pager\.url: is missing.* systemctl reload quorated/);
+      expect(await run(1, 'config', 'apply', fileOf(1), '--force')).to.match(/On m3 .* cannot be sent to chat/);
+      await reload(3, (file) => ({ ...file, notifications: receivers().toReversed() }));
+      await awaitKinds();
+    });
+
+    it('sends to each one, with the secret of the entry of the same name', async () => {
+      await run(3, 'check', 'notifications');
+      expect(arrived.filter((line) => line.includes(' test'))).to.have.members([
+        '/pager-token test signed',
+        '/chat-token test',
+      ]);
+      await site.ts(2, 'resume');
+      await awaitArrival('/pager-token request signed');
+      await awaitArrival('/chat-token request');
+    });
+
+    it('shares no URL, path or command', async () => {
+      const document = await configOf(2);
+      expect(document.configuration.notifications).to.deep.equal([
+        { name: 'pager', type: 'webhook', events: ['request'] },
+        { name: 'chat', type: 'webhook', events: ['request'] },
+        { name: 'hook', type: 'program' },
+      ]);
+      expect(JSON.stringify(document)).to.not.match(/-token|\/bin\/true|secret_file/);
+    });
+
+    for (const [key, value, message] of [
+      ['pager.url', 'http://127.0.0.1/', /pager\.url: is not a shared setting/],
+      ['hook.events', '[request]', /hook\.events: is not a shared setting/],
+      ['pager.type', 'syslog', /pager\.url: is missing/],
+      ['chat.events', '[nothing]', /notifications\.chat\.events\[0]: is not an event/],
+    ] as const) {
+      it(`refuses ${key}: ${value}`, async () => {
+        const { code, stderr } = await site.ts(2, 'config', 'set', `notifications.${key}`, value);
+        expect(stderr).to.match(message);
+        expect(code).to.equal(64);
+      });
+    }
+
+    it('changes, removes and restores one while the monitors run', async () => {
+      const namesOn = async (n: number) => {
+        const { channels } = await get<{ channels: { channel: string }[] }>(n, 'groups/telemetry/notifications');
+        return channels.map(({ channel }) => channel);
+      };
+      const { revision } = await configOf(1);
+      await run(2, 'config', 'set', 'notifications.chat.events', '[master-changed]');
+      await awaitKinds('file-outdated');
+      await run(3, 'config', 'unset', 'notifications.pager');
+      for (const n of HOSTS) expect(await namesOn(n)).to.deep.equal(['chat', 'hook']);
+      await run(1, 'failover');
+      await awaitArrival('/chat-token master-changed');
+      await run(1, 'config', 'rollback', String(revision));
+      for (const n of HOSTS) expect(await namesOn(n)).to.have.members(['pager', 'chat', 'hook']);
+      await awaitKinds();
     });
   });
 });

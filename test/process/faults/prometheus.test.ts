@@ -20,7 +20,7 @@ describe('Prometheus with the shipped alerts and dashboard', () => {
   before(async () => {
     site = new Site(95);
     await site.startServers();
-    await site.startMonitors({ notifications: { program: { command: ['/bin/true'] } } });
+    await site.startMonitors({ notifications: [{ name: 'hook', type: 'program', command: ['/bin/true'] }] });
     await site.settle();
     prometheus = await startPrometheus();
     await waitFor('two scrapes of every monitor', async () => (await query(`up offset ${STEP} == 1`)).length === 3);

@@ -18,7 +18,9 @@ describe('events in RabbitMQ', () => {
       await channel.bindQueue('all', 'quorate', 'telemetry.*');
     });
     // Requests with an error are sent only to a channel that asks for all requests.
-    await site.startMonitors({ notifications: { amqp: { url: broker.url, events: ['request', 'master-changed'] } } });
+    await site.startMonitors({
+      notifications: [{ name: 'broker', type: 'amqp', url: broker.url, events: ['request', 'master-changed'] }],
+    });
     await site.settle();
   });
   after(async () => {

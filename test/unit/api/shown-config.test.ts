@@ -13,10 +13,10 @@ monitor:
   password: ${WATCHWORD}
   keepalived: { notify_command: /opt/${WATCHWORD}, mail: { to: [a@b.org], from: a@b.org, server: 10.0.0.9 } }
 notifications:
-  amqp: { url: "amqp://user@10.0.0.9", password_file: secret }
-  webhook: { url: "https://example.org/${WATCHWORD}", secret_file: secret }
-  mail: { url: "smtp://user@10.0.0.9", password_file: secret, from: a@b.org, to: [a@b.org] }
-  program: { command: [/bin/tell, --token, ${WATCHWORD}] }
+  - { name: a, type: amqp, url: "amqp://user@10.0.0.9", password_file: secret }
+  - { name: b, type: webhook, url: "https://example.org/${WATCHWORD}", secret_file: secret }
+  - { name: c, type: mail, url: "smtp://user@10.0.0.9", password_file: secret, from: a@b.org, to: [a@b.org] }
+  - { name: d, type: program, command: [/bin/tell, --token, ${WATCHWORD}] }
 groups:
   - name: telemetry
     servers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
@@ -48,7 +48,12 @@ describe('the configuration that a monitor shows', () => {
     expect(shown).to.deep.include({
       secrets: 1,
       has_password: true,
-      notifications: ['amqp', 'webhook', 'mail', 'program'],
+      notifications: [
+        { name: 'a', type: 'amqp' },
+        { name: 'b', type: 'webhook' },
+        { name: 'c', type: 'mail' },
+        { name: 'd', type: 'program' },
+      ],
     });
     expect(shown['groups'])
       .to.have.nested.property('[0].auth')

@@ -56,7 +56,7 @@ describe('notification receivers', () => {
     channels = [];
     expect(await run('show', 'notifications')).to.deep.include({
       exitCode: 0,
-      stdout: 'No notification channels are configured.\n',
+      stdout: 'No notification receivers are configured.\n',
     });
   });
 
@@ -81,7 +81,7 @@ describe('notification receivers', () => {
     tests = [];
     const { exitCode, stderr } = await run('check', 'notifications');
     expect(exitCode).to.equal(64);
-    expect(stderr).to.contain('has no notification channels [E_USAGE]');
+    expect(stderr).to.contain('has no notification receivers [E_USAGE]');
   });
 
   it('have a failed test recorded as failed in the history', async () => {

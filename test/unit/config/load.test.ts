@@ -41,7 +41,7 @@ describe('loadConfig', () => {
       stateFile: '/var/lib/quorate/state.json',
       lockFile: '/var/lib/quorate/lock',
       eventFile: '/var/lib/quorate/events.jsonl',
-      notifications: { amqp: null, webhook: null, mail: null, program: null, syslog: null },
+      notifications: [],
       keepalived: null,
       lostAndFound: {
         directory: '/var/lib/quorate/lost-and-found',
@@ -130,13 +130,28 @@ describe('loadConfig', () => {
     ],
     [
       'the former name of an event',
-      `${MINIMAL}notifications:\n  webhook:\n    url: https://example.org/\n    events: [server-opened]\n`,
-      '10:14  notifications.webhook.events[0]: is not an event (found "server-opened"); it was renamed to server-unfenced',
+      `${MINIMAL}notifications:\n  - name: chat\n    type: webhook\n    url: https://example.org/\n    events: [server-opened]\n`,
+      '11:14  notifications[0].events[0]: is not an event (found "server-opened"); it was renamed to server-unfenced',
     ],
     [
       'a removed event',
-      `${MINIMAL}notifications:\n  webhook:\n    url: https://example.org/\n    events: [replica-found]\n`,
-      '10:14  notifications.webhook.events[0]: is not an event (found "replica-found"); it was removed with discovery; use member-added',
+      `${MINIMAL}notifications:\n  - name: chat\n    type: webhook\n    url: https://example.org/\n    events: [replica-found]\n`,
+      '11:14  notifications[0].events[0]: is not an event (found "replica-found"); it was removed with discovery; use member-added',
+    ],
+    [
+      'a receiver without a key that its type requires',
+      `${MINIMAL}notifications:\n  - { name: ops, type: mail, url: "smtp://a", from: a@b.org, to: [] }\n`,
+      '8:66  notifications[0].to: is missing (found a list); the type mail requires it',
+    ],
+    [
+      'a key of another type of receiver',
+      `${MINIMAL}notifications:\n  - { name: log, type: syslog, url: "udp://a", exchange: x }\n`,
+      '8:58  notifications[0].exchange: does not apply to the type syslog (found "x"); remove it',
+    ],
+    [
+      'a URL of another type of receiver',
+      `${MINIMAL}notifications:\n  - { name: log, type: syslog, url: "http://a" }\n`,
+      '8:37  notifications[0].url: does not match the type syslog (found "http://a"); a URL that begins with udp://',
     ],
     [
       'a misspelled key',

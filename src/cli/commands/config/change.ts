@@ -3,7 +3,15 @@
 import type { ConfigChangeDocument, ConfigDocument } from '../../../api/config.js';
 import { isWatched } from '../../../config/checks/watched-checks.js';
 import { differences, differenceText, withValue } from '../../../config/cluster/changes.js';
-import { groupsIn, sharedPartOf, type ClusterDocument, type Named } from '../../../config/cluster/document.js';
+import {
+  entriesIn,
+  groupsIn,
+  SECTIONS,
+  sharedPartOf,
+  unlistedIn,
+  type ClusterDocument,
+  type Named,
+} from '../../../config/cluster/document.js';
 import { inOrderOf } from '../../../config/cluster/proposal.js';
 import { parseSource } from '../../../config/file/source.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
@@ -23,21 +31,27 @@ type PruneOptions = Options & { readonly prune: boolean | undefined };
 export function setKey(io: Io, options: Options, key: string, text: string | undefined): Promise<number> {
   const value = text === undefined ? undefined : readValue(key, text);
   return change(io, options, ({ configuration }) =>
-    withValue(configuration, pathOf(key, options.group, configuration), value),
+    withValue(
+      configuration,
+      receiverPathOf(key, value, configuration) ?? pathOf(key, options.group, configuration),
+      value,
+    ),
   );
 }
 
-/** Without `prune`, a group that the file does not list is kept: it may have been added with `ts add group`. */
+/** Without `prune`, an entry that the file does not list is kept: it may have been added with `ts add group`. */
 export function applyFile(io: Io, options: PruneOptions, file: string): Promise<number> {
   const wanted = readProposalFile(file);
-  const listed = new Set(groupsIn(wanted).map(({ name }) => name));
   return change(
     io,
     { ...options, reason: options.reason ?? printable(`applied ${file}`).slice(0, 256) },
     ({ configuration }) => {
-      const { groups } = wanted;
-      const kept = options.prune === true ? [] : configuration.groups.filter(({ name }) => !listed.has(name));
-      return Array.isArray(groups) ? { ...wanted, groups: [...(groups as unknown[]), ...kept] } : wanted;
+      const merged = SECTIONS.flatMap((section) => {
+        const listed = wanted[section] ?? (section === 'groups' ? null : []);
+        const kept = options.prune === true ? [] : unlistedIn(wanted, configuration, section);
+        return Array.isArray(listed) ? [[section, [...(listed as unknown[]), ...kept]] as const] : [];
+      });
+      return { ...wanted, ...Object.fromEntries(merged) };
     },
   );
 }
@@ -113,6 +127,25 @@ export function printChange(io: Io, { json }: Options, result: ConfigChangeDocum
 async function change(io: Io, options: Options, edit: ConfigEdit): Promise<number> {
   printChange(io, options, await withMonitor(io, options, (client) => editConfig(client, edit, options)));
   return EXIT.ok;
+}
+
+/** Null unless the key has the form `notifications.NAME.KEY`, or `notifications.NAME` for a removal. */
+function receiverPathOf(key: string, value: unknown, configuration: ClusterDocument): readonly string[] | null {
+  if (key.split('.')[0] !== 'notifications') return null;
+  const names = entriesIn(configuration, 'notifications').map(({ name }) => name);
+  const [name] = names
+    .filter((each) => `${key}.`.startsWith(`notifications.${each}.`))
+    .toSorted((a, b) => b.length - a.length);
+  if (name === undefined) {
+    const known = names.length === 0 ? 'The cluster has no receivers.' : `The receivers are ${names.join(', ')}.`;
+    throw new AppError('E_USAGE', `${key} does not name a receiver`, {
+      hint: `${known} To add one, see docs/guides/notifications.md`,
+    });
+  }
+  const keys = key.slice(`notifications.${name}`.length).split('.').slice(1);
+  if (keys[0] === 'name' || (keys.length === 0 && value !== undefined))
+    throw new AppError('E_USAGE', `${key} is not a setting`, { hint: `For example: notifications.${name}.events` });
+  return ['notifications', name, ...keys];
 }
 
 /** Accepts a key of the selected group, or the full form that differences are printed in. */

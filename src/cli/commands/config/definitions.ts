@@ -54,7 +54,7 @@ export const CONFIG: Entry = {
       args: '<file>',
       summary: 'apply the shared settings of a file to all hosts',
       example: 'config apply /etc/quorate/quorate.yaml --dry-run',
-      options: { '--prune': 'also remove the groups that the file does not list', ...CHANGE },
+      options: { '--prune': 'also remove the groups and receivers that the file does not list', ...CHANGE },
       isChange: true,
       completes: 'files',
       run: async (io, options, file) => (await changes()).applyFile(io, options, file),

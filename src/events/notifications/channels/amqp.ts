@@ -6,8 +6,7 @@ import { targetOf, type Batch, type Transport } from './channel.js';
 export interface AmqpOptions {
   /** `amqp://` or `amqps://`, with the virtual host as its path. */
   readonly url: string;
-  /** Read for each connection. */
-  readonly password: () => string | null;
+  readonly password: string | null;
   readonly exchange: string;
   readonly timers: Timers;
 }
@@ -18,9 +17,8 @@ const MAX_BATCH_SIZE = 500;
 
 /** An event is delivered once the broker confirms it. Events are rare, so each batch opens a new connection. */
 export function createAmqp(options: AmqpOptions): Transport {
-  const { url, exchange, timers } = options;
+  const { timers } = options;
   return {
-    name: `amqp ${new URL(url).host} ${exchange}`,
     isLocal: false,
     collectMs: 0,
     maxBatchSize: MAX_BATCH_SIZE,
@@ -43,7 +41,7 @@ async function publish(events: Batch, { url, password, exchange }: AmqpOptions):
       port,
       vhost: new URL(url).pathname.slice(1),
       heartbeat: TIMEOUT_MS / 1000,
-      ...(user === null ? {} : { username: user, password: password() ?? '' }),
+      ...(user === null ? {} : { username: user, password: password ?? '' }),
     },
     { timeout: TIMEOUT_MS, clientProperties: { connection_name: 'quorate' } },
   );

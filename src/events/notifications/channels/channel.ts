@@ -7,13 +7,13 @@ import { unescape } from 'node:querystring';
 
 /** A transport with an event filter. */
 export interface Channel extends Transport {
+  /** The name of the receiver. */
+  readonly name: string;
   wants(event: EventDocument): boolean;
 }
 
 /** Delivers events over one protocol. It keeps no connection open between batches. */
 export interface Transport {
-  /** A display name without secrets, such as `mail ops@example.org`. It must be identical on all monitors. */
-  readonly name: string;
   /** Whether every monitor sends each event. Otherwise one monitor sends on behalf of all. */
   readonly isLocal: boolean;
   /** How long to collect events for a batch. The delay grows while events keep arriving. */

@@ -5,8 +5,7 @@ import { targetOf, type Batch, type Transport } from './channel.js';
 export interface MailOptions {
   /** `smtp://` uses opportunistic STARTTLS, and `smtps://` implicit TLS. */
   readonly url: string;
-  /** Read for each mail. */
-  readonly password: () => string | null;
+  readonly password: string | null;
   readonly from: string;
   readonly to: readonly string[];
 }
@@ -22,7 +21,6 @@ export function createMail({ url, password, from, to }: MailOptions): Transport 
   const isSecure = url.startsWith('smtps:');
   const { host, port, user } = targetOf(url, isSecure ? 465 : 25);
   return {
-    name: `mail ${to.join(', ')}`,
     isLocal: false,
     collectMs: COLLECT_MS,
     maxBatchSize: Number.POSITIVE_INFINITY,
@@ -36,7 +34,7 @@ export function createMail({ url, password, from, to }: MailOptions): Transport 
         // An attacker who can forge a certificate can also strip STARTTLS, and many mail servers use self-signed
         // certificates.
         tls: { rejectUnauthorized: isSecure },
-        ...(user === null ? {} : { auth: { user, pass: password() ?? '' } }),
+        ...(user === null ? {} : { auth: { user, pass: password ?? '' } }),
         connectionTimeout: TIMEOUT_MS,
         greetingTimeout: TIMEOUT_MS,
         socketTimeout: TIMEOUT_MS,

@@ -13,7 +13,6 @@ const TIMEOUT_MS = 60_000;
 /** Appends the event, group, old master, new master, epoch, text and details as arguments. A missing value is `-`. */
 export function createProgram({ command, run }: ProgramOptions): Transport {
   return {
-    name: `program ${command[0] ?? ''}`,
     isLocal: true,
     collectMs: 0,
     maxBatchSize: 1,

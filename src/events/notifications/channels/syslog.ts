@@ -17,7 +17,6 @@ const PRIORITY = 3 * 8 + 5;
 export function createSyslog({ url, hostName }: SyslogOptions): Transport {
   const { host, port } = targetOf(url, DEFAULT_PORT);
   return {
-    name: `syslog ${host}`,
     isLocal: false,
     collectMs: 0,
     maxBatchSize: 1,

@@ -5,8 +5,8 @@ import type { Transport } from './channel.js';
 
 export interface WebhookOptions {
   readonly url: string;
-  /** Read for each request. Null disables signing. */
-  readonly secret: () => string | null;
+  /** Null disables signing. */
+  readonly secret: string | null;
   readonly nowUnixMs: () => number;
 }
 
@@ -14,17 +14,14 @@ const TIMEOUT_MS = 10_000;
 
 export function createWebhook({ url, secret, nowUnixMs }: WebhookOptions): Transport {
   return {
-    // The rest of the URL is often secret.
-    name: `webhook ${new URL(url).host}`,
     isLocal: false,
     collectMs: 0,
     maxBatchSize: 1,
     send: async ([event]) => {
       const body = JSON.stringify(event);
-      const key = secret();
       const headers = {
         'Content-Type': 'application/json',
-        ...(key === null ? {} : { 'Quorate-Signature': signatureOf(body, key, nowUnixMs()) }),
+        ...(secret === null ? {} : { 'Quorate-Signature': signatureOf(body, secret, nowUnixMs()) }),
       };
       const signal = AbortSignal.timeout(TIMEOUT_MS);
       // A redirected POST would arrive as a GET, without the event.

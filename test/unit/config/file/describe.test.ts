@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parse } from 'yaml';
+import { RECEIVER_TYPES, sharedReceiverKeysOf } from '../../../../src/config/file/receiver-types.js';
 import { sharedKeysOf } from '../../../../src/config/cluster/document.js';
 import { ENGINE_NAMES } from '../../../../src/engines/registry.js';
 import { configKeys, describeConfig, keyNamesUnder } from '../../../../src/config/file/describe.js';
@@ -69,7 +70,10 @@ describe('the configuration reference', () => {
 
   it('docs/reference/configuration.md has the table of the schema', () => {
     const page = () => readFileSync(PAGE, 'utf8');
-    const shared = ENGINE_NAMES.flatMap(sharedKeysOf).map((key) => `groups[].${key}`);
+    const shared = [
+      ...ENGINE_NAMES.flatMap(sharedKeysOf).map((key) => `groups[].${key}`),
+      ...RECEIVER_TYPES.flatMap(sharedReceiverKeysOf).map((key) => `notifications[].${key}`),
+    ];
     const table = () =>
       describeConfig((key) =>
         shared.some((each) => key.startsWith(each) && /^(?:$|[.[])/.test(key.slice(each.length))),

@@ -20,6 +20,7 @@ function findingsOf(listed: readonly object[], revisions: readonly (readonly obj
     members: { hosts: HOSTS, servers: new Map() },
     awaitingRestart: [],
     unusable: new Map(),
+    unusableReceivers: new Map(),
     unallowed: [],
   }).map(({ kind, text }) => `${kind}: ${text}`);
 }

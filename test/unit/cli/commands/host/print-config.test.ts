@@ -86,7 +86,7 @@ groups:
       password: for-servers
 
 # Not converted: sentinel failover-timeout (line 9): not needed; another monitor resumes an interrupted failover immediately
-# Not converted: sentinel notification-script (line 10): use notifications.program, which passes different arguments
+# Not converted: sentinel notification-script (line 10): use a notification receiver of the type program, which passes different arguments
 # Not converted: tls-port (line 11): use monitor.tls for clients and peers, and groups[].tls for the servers
 # Check: monitor.password protects changes only; unlike requirepass, it lets any client read
 # New: a master that loses the majority of the monitors, or too many replicas, refuses writes (lease, min_healthy_replicas).

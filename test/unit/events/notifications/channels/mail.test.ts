@@ -46,7 +46,7 @@ describe('mail', () => {
   const send = (events: Batch, { user = '', scheme = 'smtp' } = {}): Promise<string | null> =>
     createMail({
       url: `${scheme}://${user}127.0.0.1:${port}`,
-      password: () => 'p@ss: word',
+      password: 'p@ss: word',
       from: 'quorate@example.org',
       to: ['ops@example.org', 'boss@example.org'],
     })

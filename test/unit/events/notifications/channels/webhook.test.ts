@@ -32,7 +32,7 @@ describe('a webhook', () => {
   });
 
   const send = (secret: string | null = null): Promise<string | null> =>
-    createWebhook({ url, secret: () => secret, nowUnixMs: () => 1_800_000_000_500 })
+    createWebhook({ url, secret, nowUnixMs: () => 1_800_000_000_500 })
       .send([NEW_MASTER])
       .then(() => null, problemText);
 
@@ -57,15 +57,5 @@ describe('a webhook', () => {
   it('fails on any status other than 2xx', async () => {
     for (status of [302, 307, 400, 500]) expect(await send()).to.equal(`the receiver returned HTTP ${status}`);
     expect(received).to.have.length(4);
-  });
-
-  it('is identified by its host, because the rest of the URL may be secret', async () => {
-    expect(createWebhook({ url, secret: () => null, nowUnixMs: () => 0 }).name).to.equal(
-      `webhook ${new URL(url).host}`,
-    );
-    server.closeAllConnections();
-    server.close();
-    await once(server, 'close');
-    expect(await send()).to.match(/^connect ECONNREFUSED 127\.0\.0\.1:\d+$/);
   });
 });
