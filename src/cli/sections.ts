@@ -2,10 +2,10 @@
 
 import { EXIT } from '../platform/errors.js';
 import { CHECK } from './commands/check.js';
-import { CONFIG } from './commands/config/definitions.js';
+import { CONFIG } from './commands/config.js';
 import { defineCommand, JSON_OUTPUT, type Definition, type Entry } from './commands/definition.js';
 import { HISTORY_COMMANDS } from './commands/history.js';
-import { KEY } from './commands/key/definitions.js';
+import { KEY } from './commands/key.js';
 import { MAINTENANCE_COMMANDS } from './commands/maintain.js';
 import { MEMBER_COMMANDS } from './commands/members.js';
 import { MASTER_COMMANDS } from './commands/master.js';

@@ -11,7 +11,7 @@ import { pause, systemTimers, type Timers } from '../../platform/timers.js';
 import type { MonitorClient } from '../client/monitor-client.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, type Entry } from './definition.js';
 import { editConfig, requestHosts } from '../client/cluster-config.js';
-import { ADD_GROUP, REMOVE_GROUP } from './config/definitions.js';
+import { ADD_GROUP, REMOVE_GROUP } from './config.js';
 import { changeCluster, requireQuorum, type GroupChange } from './group-change.js';
 
 export const MEMBER_COMMANDS: readonly Entry[] = [

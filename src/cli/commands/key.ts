@@ -1,10 +1,10 @@
 // The commands that manage access keys.
 
-import { defineCommand, DRY_RUN, JSON_OUTPUT, type Entry } from '../definition.js';
+import { defineCommand, DRY_RUN, JSON_OUTPUT, type Entry } from './definition.js';
 
 const CHANGE = { '--reason <text>': 'record a reason in the history', ...DRY_RUN, ...JSON_OUTPUT };
 
-const keys = () => import('./keys.js');
+const keys = () => import('./key/keys.js');
 
 export const KEY: Entry = {
   name: 'key',

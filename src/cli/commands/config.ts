@@ -1,6 +1,6 @@
 // The commands that read and change the cluster configuration.
 
-import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, type Definition, type Entry } from '../definition.js';
+import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, type Definition, type Entry } from './definition.js';
 
 const CHANGE = {
   '--reason <text>': 'record a reason in the history',
@@ -9,7 +9,7 @@ const CHANGE = {
   ...JSON_OUTPUT,
 };
 
-const changes = () => import('./change.js');
+const changes = () => import('./config/change.js');
 
 export const CONFIG: Entry = {
   name: 'config',
@@ -20,7 +20,7 @@ export const CONFIG: Entry = {
       summary: 'print the cluster configuration',
       example: 'config show',
       options: { '--revision <number>': 'print an earlier revision', ...JSON_OUTPUT },
-      run: async (io, options) => (await import('./show.js')).showConfig(io, options),
+      run: async (io, options) => (await import('./config/show.js')).showConfig(io, options),
     }),
     defineCommand({
       name: 'config set',
@@ -47,7 +47,7 @@ export const CONFIG: Entry = {
       example: 'config edit',
       options: { '--yes': 'apply the changes without asking', ...CHANGE },
       completes: 'files',
-      run: async (io, options, file) => (await import('./edit.js')).editInEditor(io, options, file),
+      run: async (io, options, file) => (await import('./config/edit.js')).editInEditor(io, options, file),
     }),
     defineCommand({
       name: 'config apply',
@@ -64,7 +64,7 @@ export const CONFIG: Entry = {
       summary: 'list who changed what, and when',
       example: 'config history',
       options: JSON_OUTPUT,
-      run: async (io, options) => (await import('./show.js')).showHistory(io, options),
+      run: async (io, options) => (await import('./config/show.js')).showHistory(io, options),
     }),
     defineCommand({
       name: 'config rollback',
