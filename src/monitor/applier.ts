@@ -1,25 +1,19 @@
 // Keeps this monitor in line with the cluster configuration and with its own file, and reports what remains to be done.
 
 import { isDeepStrictEqual } from 'node:util';
-import { CLUSTER, type DurableRecord } from '../../../sentinel/index.js';
-import { unallowedIn } from '../../config/allowlist.js';
-import { sharedPartOf, type ClusterDocument, type Named } from '../../config/cluster/document.js';
-import {
-  documentProblems,
-  effectiveConfig,
-  ownEntry,
-  serversIn,
-  type Effective,
-} from '../../config/cluster/effective.js';
-import { withMembers, type Members } from '../../config/cluster/proposal.js';
-import { groupKey, type Revision } from '../../config/cluster/revision.js';
-import type { MonitorConfig, ReceiverConfig } from '../../config/config.js';
-import { errorMessage } from '../../platform/errors.js';
-import type { Log } from '../../platform/log.js';
-import { createMutex } from '../../platform/mutex.js';
-import type { GroupBuilder } from '../build-group.js';
-import type { Groups } from '../groups.js';
-import type { TrackedFile } from '../host-file.js';
+import { CLUSTER, type DurableRecord } from '../../sentinel/index.js';
+import { unallowedIn } from '../config/allowlist.js';
+import { sharedPartOf, type ClusterDocument, type Named } from '../config/cluster/document.js';
+import { documentProblems, effectiveConfig, ownEntry, serversIn, type Effective } from '../config/cluster/effective.js';
+import { withMembers, type Members } from '../config/cluster/proposal.js';
+import { groupKey, type Revision } from '../config/cluster/revision.js';
+import type { MonitorConfig, ReceiverConfig } from '../config/config.js';
+import { errorMessage } from '../platform/errors.js';
+import type { Log } from '../platform/log.js';
+import { createMutex } from '../platform/mutex.js';
+import type { GroupBuilder } from './build-group.js';
+import type { Groups } from './groups.js';
+import type { TrackedFile } from './host-file.js';
 import type { Cluster } from './cluster.js';
 import { hostFindings, unallowedText } from './host-findings.js';
 import type { HostReports } from './host-reports.js';

@@ -3,12 +3,12 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod/mini';
-import { CLUSTER, type MonitorId } from '../../../sentinel/index.js';
-import { HOST_FINDING_KINDS, type HostFinding } from '../../api/config.js';
-import { sharedPartOf, type ClusterDocument } from '../../config/cluster/document.js';
-import type { TopicMessage } from '../../net/peers/message-codec.js';
-import { within, type Timers } from '../../platform/timers.js';
-import { countSchema, textSchema } from '../../platform/values/schemas.js';
+import { CLUSTER, type MonitorId } from '../../sentinel/index.js';
+import { HOST_FINDING_KINDS, type HostFinding } from '../api/config.js';
+import { sharedPartOf, type ClusterDocument } from '../config/cluster/document.js';
+import type { TopicMessage } from '../net/peers/message-codec.js';
+import { within, type Timers } from '../platform/timers.js';
+import { countSchema, textSchema } from '../platform/values/schemas.js';
 
 export interface HostReport {
   readonly revision: number;

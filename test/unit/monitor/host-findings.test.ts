@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { sharedPartOf } from '../../../../src/config/cluster/document.js';
-import { nextRevision, revisionOfFile } from '../../../../src/config/cluster/revision.js';
-import { hostFindings } from '../../../../src/monitor/cluster/host-findings.js';
-import { HOSTS, sampleHostFile, TELEMETRY } from '../../../kit/monitor/sample-host-file.js';
+import { sharedPartOf } from '../../../src/config/cluster/document.js';
+import { nextRevision, revisionOfFile } from '../../../src/config/cluster/revision.js';
+import { hostFindings } from '../../../src/monitor/host-findings.js';
+import { HOSTS, sampleHostFile, TELEMETRY } from '../../kit/monitor/sample-host-file.js';
 
 const WEB = { name: 'web', engine: 'http', servers: ['10.0.0.20'] };
 const FASTER = { ...TELEMETRY, down_after: '3s' };

@@ -1,12 +1,12 @@
 // Predicts whether a change of the cluster configuration would stop writes or lose a quorum.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { GroupSnapshot, ProbeResult, ServerId } from '../../../sentinel/index.js';
-import { isServing } from '../../api/group-status.js';
-import { virtualAddressText, type GroupConfig } from '../../config/config.js';
-import { engineOf } from '../../engines/registry.js';
-import { countText } from '../../platform/values/measure-text.js';
-import { minServers } from '../host-control.js';
+import type { GroupSnapshot, ProbeResult, ServerId } from '../../sentinel/index.js';
+import { isServing } from '../api/group-status.js';
+import { virtualAddressText, type GroupConfig } from '../config/config.js';
+import { engineOf } from '../engines/registry.js';
+import { countText } from '../platform/values/measure-text.js';
+import { minServers } from './host-control.js';
 
 /** For a led group that is running. `after` is undefined if the group is removed. Each risk is one sentence. */
 export function changeRisks(

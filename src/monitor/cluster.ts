@@ -11,21 +11,21 @@ import {
   type Input,
   type MonitorId,
   type Outcome,
-} from '../../../sentinel/index.js';
-import { DEFAULT_POLICY, type AccessPolicy } from '../../config/cluster/access.js';
+} from '../../sentinel/index.js';
+import { DEFAULT_POLICY, type AccessPolicy } from '../config/cluster/access.js';
 import {
   decodeRevision,
   encodeRevision,
   nextRevision,
   revisionOfFile,
   type Revision,
-} from '../../config/cluster/revision.js';
-import type { HostFile } from '../../config/load.js';
-import type { Log } from '../../platform/log.js';
-import { pause, type Cancel } from '../../platform/timers.js';
-import { isoTime } from '../../platform/values/times.js';
-import { CoreLoop, type CoreLoopOptions } from '../core-loop.js';
-import type { Requests } from '../pending-requests.js';
+} from '../config/cluster/revision.js';
+import type { HostFile } from '../config/load.js';
+import type { Log } from '../platform/log.js';
+import { pause, type Cancel } from '../platform/timers.js';
+import { isoTime } from '../platform/values/times.js';
+import { CoreLoop, type CoreLoopOptions } from './core-loop.js';
+import type { Requests } from './pending-requests.js';
 
 export interface ClusterOptions extends Omit<CoreLoopOptions, 'config' | 'emitEvent'> {
   /** This host's file, as last loaded. */

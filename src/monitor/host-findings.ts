@@ -1,13 +1,13 @@
 // Compares this host's file with what is in force, and says which command resolves each difference.
 
-import type { HostFinding } from '../../api/config.js';
-import { differences, valueDifferences } from '../../config/cluster/changes.js';
-import { entriesIn, SECTIONS, sharedPartOf, splitEntry, type ClusterDocument } from '../../config/cluster/document.js';
-import { inOrderOf, isSameSet, withMembers, type Members } from '../../config/cluster/proposal.js';
-import { earlierDocuments, type Revision } from '../../config/cluster/revision.js';
-import { mappingAt, valueAt } from '../../config/file/path.js';
-import type { HostFile } from '../../config/load.js';
-import { RELOADED_KEYS, type TrackedFile } from '../host-file.js';
+import type { HostFinding } from '../api/config.js';
+import { differences, valueDifferences } from '../config/cluster/changes.js';
+import { entriesIn, SECTIONS, sharedPartOf, splitEntry, type ClusterDocument } from '../config/cluster/document.js';
+import { inOrderOf, isSameSet, withMembers, type Members } from '../config/cluster/proposal.js';
+import { earlierDocuments, type Revision } from '../config/cluster/revision.js';
+import { mappingAt, valueAt } from '../config/file/path.js';
+import type { HostFile } from '../config/load.js';
+import { RELOADED_KEYS, type TrackedFile } from './host-file.js';
 
 export interface HostFacts {
   readonly file: Pick<TrackedFile, 'started' | 'loaded' | 'onDisk'>;

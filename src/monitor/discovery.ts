@@ -1,11 +1,11 @@
 // Derives a new Redis group from its master, for SENTINEL MONITOR. Replicas are looked up only this once.
 
-import { serverId, type ProbeResult, type ServerId } from '../../../sentinel/index.js';
-import type { ClusterDocument, Named } from '../../config/cluster/document.js';
-import { serversIn, type Effective } from '../../config/cluster/effective.js';
-import { refuse } from '../../config/cluster/proposal.js';
-import type { GroupConfig, MonitorConfig } from '../../config/config.js';
-import { AppError } from '../../platform/errors.js';
+import { serverId, type ProbeResult, type ServerId } from '../../sentinel/index.js';
+import type { ClusterDocument, Named } from '../config/cluster/document.js';
+import { serversIn, type Effective } from '../config/cluster/effective.js';
+import { refuse } from '../config/cluster/proposal.js';
+import type { GroupConfig, MonitorConfig } from '../config/config.js';
+import { AppError } from '../platform/errors.js';
 
 export interface Discoverer {
   /** The shared keys of the group's entry in this host's file. */

@@ -10,7 +10,7 @@ import {
   type Outcome,
   type ProbeResult,
   type ServerId,
-} from '../../../sentinel/index.js';
+} from '../../sentinel/index.js';
 import type {
   AccessRequest,
   ConfigChangeDocument,
@@ -18,23 +18,23 @@ import type {
   ConfigRequest,
   HostChange,
   HostFinding,
-} from '../../api/config.js';
-import type { ClusterControl } from '../../api/supervisor.js';
-import type { AccessPolicy } from '../../config/cluster/access.js';
-import { differences, differenceText, type Difference } from '../../config/cluster/changes.js';
-import type { ClusterDocument, Named } from '../../config/cluster/document.js';
-import type { Effective } from '../../config/cluster/effective.js';
-import { readProposal, refuse, withMembers, type Members } from '../../config/cluster/proposal.js';
-import { nextAccessRevision, nextRevision, type Revision } from '../../config/cluster/revision.js';
-import type { GroupConfig, MonitorConfig } from '../../config/config.js';
-import { AppError } from '../../platform/errors.js';
-import { countText } from '../../platform/values/measure-text.js';
-import { isoTime } from '../../platform/values/times.js';
-import { answerOf, evenText, type Answer } from '../../texts/refusals.js';
+} from '../api/config.js';
+import type { ClusterControl } from '../api/supervisor.js';
+import type { AccessPolicy } from '../config/cluster/access.js';
+import { differences, differenceText, type Difference } from '../config/cluster/changes.js';
+import type { ClusterDocument, Named } from '../config/cluster/document.js';
+import type { Effective } from '../config/cluster/effective.js';
+import { readProposal, refuse, withMembers, type Members } from '../config/cluster/proposal.js';
+import { nextAccessRevision, nextRevision, type Revision } from '../config/cluster/revision.js';
+import type { GroupConfig, MonitorConfig } from '../config/config.js';
+import { AppError } from '../platform/errors.js';
+import { countText } from '../platform/values/measure-text.js';
+import { isoTime } from '../platform/values/times.js';
+import { answerOf, evenText, type Answer } from '../texts/refusals.js';
 import type { Cluster } from './cluster.js';
 import { discoverGroup } from './discovery.js';
 import type { HostReports } from './host-reports.js';
-import { additionRisks, changeRisks } from './risks.js';
+import { additionRisks, changeRisks } from './change-risks.js';
 
 /** What this monitor knows and runs. */
 export interface Local {

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import type { GroupSnapshot } from '../../../../sentinel/index.js';
-import { changeRisks } from '../../../../src/monitor/cluster/risks.js';
-import { HOSTS, sampleHostFile } from '../../../kit/monitor/sample-host-file.js';
-import { sampleMonitor, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
+import type { GroupSnapshot } from '../../../sentinel/index.js';
+import { changeRisks } from '../../../src/monitor/change-risks.js';
+import { HOSTS, sampleHostFile } from '../../kit/monitor/sample-host-file.js';
+import { sampleMonitor, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 
 describe('the risks of removing a group', () => {
   const lease = { isOn: true, localMonitor: HOSTS[0] ?? null, heldMs: 4000, promises: [] };
