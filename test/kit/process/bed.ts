@@ -16,12 +16,12 @@ export class Bed extends Site {
   readonly #writers: Writer[] = [];
 
   /** Without a secret, any program on this machine can make changes over HTTP. */
-  async start({ hasSecret } = { hasSecret: false }): Promise<void> {
+  async start({ hasSecret = false, group = {} } = {}): Promise<void> {
     const secretFile = join(this.dir, 'secret');
     writeFileSync(secretFile, 'correct horse battery', { mode: 0o600 });
     await this.startServers();
     const monitor = { password: PASSWORD, ...(hasSecret ? { secret_file: secretFile } : {}) };
-    await this.startMonitors({ monitor }, ['--allow-simulated-failures']);
+    await this.startMonitors({ monitor, group }, ['--allow-simulated-failures']);
     await this.settle();
   }
 

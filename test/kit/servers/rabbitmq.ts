@@ -20,6 +20,7 @@ export interface RabbitMq {
 
 /** These are bound on all loopback addresses, so only one broker can run at a time. */
 const ERLANG_PORTS = { names: '24369', nodes: '24370' };
+const START_TIMEOUT_MS = 90_000;
 const STOP_TIMEOUT_MS = 10_000;
 
 /** Listens on the standard port, and resolves once the broker responds. */
@@ -61,8 +62,17 @@ export async function startRabbitMq(host: string): Promise<RabbitMq> {
       await connection.close();
     }
   };
-  const isReady = () => waitFor(`RabbitMQ answers at ${url}`, () => ask(async () => true));
-  await isReady();
+  const isReady = () => waitFor(`RabbitMQ answers at ${url}`, () => ask(async () => true), START_TIMEOUT_MS);
+  const close = async (): Promise<void> => {
+    await server.stop(STOP_TIMEOUT_MS);
+    await names.stop(STOP_TIMEOUT_MS);
+    rmSync(dir, { recursive: true });
+  };
+  // A broker that is left behind would answer in place of the next one.
+  await isReady().catch(async (error: unknown) => {
+    await close();
+    throw error;
+  });
   return {
     url,
     ask,
@@ -71,10 +81,6 @@ export async function startRabbitMq(host: string): Promise<RabbitMq> {
       await server.restart();
       await isReady();
     },
-    close: async () => {
-      await server.stop(STOP_TIMEOUT_MS);
-      await names.stop(STOP_TIMEOUT_MS);
-      rmSync(dir, { recursive: true });
-    },
+    close,
   };
 }

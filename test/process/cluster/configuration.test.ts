@@ -326,7 +326,7 @@ describe('a cluster whose configuration changes while it runs', function () {
       },
       WAIT_MS,
     );
-    for (const words of suggestedCommands(refusal).toReversed()) await run(4, ...words);
-    expect(await run(4, 'reset-cluster', '--yes')).to.include(`${site.address(4)}:6379 accepts writes`);
+    for (const words of suggestedCommands(refusal.replace(/\[E_\w+]/, '')).toReversed()) await run(4, ...words);
+    expect(await run(4, 'reset-cluster', '--yes')).to.include(`${site.address(4)} accepts writes`);
   });
 });

@@ -7,9 +7,10 @@ const CRASHED = 99;
 describe('the leader of a failover', () => {
   let bed: Bed;
 
+  // A fence gets a tenth of the lease. A monitor that has just restarted on a busy machine needs more than 100 ms.
   const start = async () => {
     bed = new Bed(51);
-    await bed.start();
+    await bed.start({ group: { lease: '4s' } });
   };
 
   beforeEach(start);
