@@ -184,7 +184,11 @@ class NetlinkRequests {
     const next = this.#lists(async () => {
       await Promise.resolve();
       this.#unsent.delete(make);
-      return this.request('R', Math.max(0, endMs - timers.nowMs()), make);
+      for (;;) {
+        const result = await this.request('R', Math.max(0, endMs - timers.nowMs()), make);
+        // An earlier dump that timed out here may still be running in the kernel.
+        if (result.isDone || result.reason !== 'EBUSY' || timers.nowMs() >= endMs) return result;
+      }
     });
     this.#unsent.set(make, next);
     return next;
