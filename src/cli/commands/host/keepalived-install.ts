@@ -1,9 +1,9 @@
 // Validates and installs keepalived.conf, and reloads keepalived.
 
-import { open, readFile, realpath, rename, rm, stat, mkdtemp, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { readFile, rm, mkdtemp, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { AppError, errorCode, errorMessage } from '../../../platform/errors.js';
-import { nodeFileSystem } from '../../../platform/files/file-system.js';
+import { replaceKeepingOwner } from '../../../platform/files/replace-file.js';
 import { execFile } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { runningKeepalived } from '../../../host/virtual-address/keepalived/keepalived-process.js';
@@ -23,38 +23,9 @@ export async function readExisting(file: string): Promise<string | null> {
  * contains a secret. Throws E_KEEPALIVED_FILE.
  */
 export async function replaceFile(named: string, text: string, hasSecret: boolean): Promise<void> {
-  const file = await realpath(named).catch(() => named);
-  const temporary = `${file}.quorate-new`;
-  try {
-    const before = await stat(file).catch(() => null);
-    await writeDurably(temporary, text, {
-      mode: before === null ? (hasSecret ? 0o640 : 0o644) : before.mode & 0o777,
-      owner: before === null ? null : { uid: before.uid, gid: before.gid },
-    });
-    await rename(temporary, file);
-    await nodeFileSystem.syncDirectory(dirname(file));
-  } catch (error) {
-    await rm(temporary, { force: true }).catch(() => undefined);
+  await replaceKeepingOwner(named, text, hasSecret ? 0o640 : 0o644).catch((error: unknown) => {
     throw fileError('write', named, error);
-  }
-}
-
-interface Permissions {
-  readonly mode: number;
-  readonly owner: { readonly uid: number; readonly gid: number } | null;
-}
-
-async function writeDurably(file: string, text: string, { mode, owner }: Permissions): Promise<void> {
-  await rm(file, { force: true });
-  const handle = await open(file, 'wx', 0o600);
-  try {
-    await handle.writeFile(text);
-    if (owner !== null) await handle.chown(owner.uid, owner.gid);
-    await handle.chmod(mode);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  });
 }
 
 function fileError(what: 'read' | 'write', file: string, cause: unknown): AppError {
