@@ -14,6 +14,7 @@ export const HOST_FINDING_KINDS = [
   'file-outdated',
   'reload-pending',
   'restart-pending',
+  'rotation-unfinished',
 ] as const;
 
 export const configDocumentSchema = documentSchema(() => ({
@@ -57,7 +58,8 @@ const hostFindingSchema = documentSchema(() => ({
   text: string,
   /**
    * `group-unusable`, `receiver-unusable`, `not-allowed`, `file-invalid`, `file-differs`, `file-outdated`,
-   * `reload-pending` or `restart-pending`; see [the guide](../guides/configuration.md#the-file-on-each-host).
+   * `reload-pending`, `restart-pending` or `rotation-unfinished`; see
+   * [the guide](../guides/configuration.md#the-file-on-each-host).
    */
   kind: z.enum(HOST_FINDING_KINDS),
 }));

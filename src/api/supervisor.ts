@@ -23,6 +23,7 @@ import type { ReportedEvent } from './event-id.js';
 import type { EventDocument } from './event.js';
 import type { HostDocument } from './host.js';
 import type { ChannelDocument, ChannelTest } from './notifications.js';
+import type { RotationDocument, RotationRequest } from './rotation.js';
 
 /** Implemented by the daemon, and used by RESP, HTTP and the metrics. */
 export interface Supervisor {
@@ -53,6 +54,11 @@ export interface Supervisor {
   request(group: string, change: Change): Promise<Answer>;
   readonly host: HostControl;
   readonly cluster: ClusterControl;
+  /**
+   * Takes all hosts through the steps of a rotation.
+   * @throws AppError E_NOT_READY, E_NOT_ELIGIBLE, E_CONFLICT, E_USAGE, or E_BUSY if a later attempt may succeed
+   */
+  rotate(request: RotationRequest): Promise<RotationDocument>;
   /** Subscribes to the events of all groups, in order. Returns the unsubscribe function. */
   listen(listener: (group: string, event: ReportedEvent) => void): () => void;
   /** The events reported by all of the group's monitors, oldest first. */

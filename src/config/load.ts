@@ -2,6 +2,7 @@
 
 import { dirname, resolve } from 'node:path';
 import { AppError } from '../platform/errors.js';
+import { keyringFile } from '../store/keyring.js';
 import type { MonitorConfig } from './config.js';
 import { certificateFindings } from './checks/certificate-checks.js';
 import { crossIssues } from './checks/cross-checks.js';
@@ -67,8 +68,13 @@ export function loadHostFile(text: string, file: string, context: HostContext): 
   const groups = config.groups.map((group, index) => {
     const path = parsed.data.groups[index]?.auth?.password_file;
     if (path === undefined || group.auth === null) return group;
-    const read = (): string => context.readReferencedFile(path).text;
-    return { ...group, auth: withPasswordFile(group.auth, resolve(dirname(file), path), read) };
+    const auth = withPasswordFile(group.auth, {
+      group: group.name,
+      file: resolve(dirname(file), path),
+      readFile: () => context.readReferencedFile(path).text,
+      readKeyring: () => context.readReferencedFile(keyringFile(config)).text,
+    });
+    return { ...group, auth };
   });
   return { path: file, data: isMapping(data) ? data : {}, external, config: { ...config, groups } };
 }

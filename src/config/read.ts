@@ -36,7 +36,10 @@ export function readHostFile(file: string, { hostName }: { hostName: string }): 
     readReferencedFile,
   });
   const { config } = loaded;
-  const passwords = [config.password, ...config.groups.map(({ auth }) => auth?.password ?? null)];
+  const passwords = [
+    config.password,
+    ...config.groups.map(({ auth }) => (auth?.file === undefined ? (auth?.password ?? null) : null)),
+  ];
   const holdsPassword = passwords.some((password) => password !== null && !referencedTexts.has(password));
   if (!holdsPassword || !main.isWorldAccessible) return loaded;
   const warning = `${file} contains a password and is world-readable; run: ${restrictCommand(file)}`;
@@ -56,7 +59,7 @@ export function readConfigFile(file: string, hint: string): ReferencedFile {
 const NON_BLOCKING = constants.O_RDONLY | constants.O_NONBLOCK;
 
 /** Opens without blocking, so that a FIFO cannot stall startup. */
-function readWhole(file: string): ReferencedFile {
+export function readWhole(file: string): ReferencedFile {
   const handle = openSync(file, NON_BLOCKING);
   try {
     const stat = fstatSync(handle);

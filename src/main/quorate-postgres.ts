@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
+import { readKeyring } from '../config/credential-files.js';
 import { readConfig } from '../config/read.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { agentSocket } from '../engines/postgres/agent-link/protocol.js';
@@ -12,13 +13,16 @@ import { asUser, ownerOf, type Owner } from '../engines/postgres/host/owner.js';
 import { siteOf, type Site } from '../engines/postgres/host/site.js';
 import { isPostgresGroup } from '../engines/postgres/host/keys.js';
 import { AppError, EXIT, errorMessage } from '../platform/errors.js';
-import { createLog, type Log } from '../platform/log.js';
+import { createLog } from '../platform/log.js';
 import { pause, systemTimers as timers } from '../platform/timers.js';
 import { Agent } from '../engines/postgres/agent/agent.js';
 import { isSocketInUse, commandServer } from '../engines/postgres/agent/listen.js';
 import { prepareCommand } from '../engines/postgres/agent/launcher.js';
 import { preparePasswordReader } from '../engines/postgres/agent/password-reader.js';
+import { keepPassfileCurrent } from '../engines/postgres/agent/passfile.js';
 import { writeLogin } from '../engines/postgres/agent/server/files.js';
+import { passwordOf } from '../engines/postgres/sql/session.js';
+import { entryOf, keyringFile, parseKeyring, valuesInForce } from '../store/keyring.js';
 
 const HELP = `Usage: quorate-postgres --config FILE
 
@@ -96,7 +100,7 @@ async function serve(config: MonitorConfig): Promise<void> {
   const agents: Agent[] = [];
   for (const [index, socket] of sockets.entries()) listen(socket, () => agents[index]);
   const prepared = managed.map(({ group, site }) => ({
-    site: withPasswordReader(site, group),
+    site: withPasswordReader(site, group, config),
     config: group,
     startCommand: prepareCommand(site.settings.start),
     stopCommand: prepareCommand(site.settings.stop, STOP_TIMEOUT_SECONDS),
@@ -106,8 +110,9 @@ async function serve(config: MonitorConfig): Promise<void> {
     mkdirSync(options.site.workDir, { recursive: true });
     agents.push(new Agent({ ...options, log }));
   }
-  await Promise.all(prepared.map(({ site }) => writeLogin(site)));
-  for (const { site } of prepared) void keepLoginCurrent(site, log);
+  await Promise.all(prepared.map(async ({ site }) => writeLogin(site, await passwordOf(site.login))));
+  for (const [index, { site }] of prepared.entries())
+    void keepPassfileCurrent(site, () => agents[index]?.upstream() ?? null, log);
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.on(signal, () => {
       for (const agent of agents) agent.close();
@@ -128,18 +133,18 @@ function managedServersOf({ address, groups }: MonitorConfig): readonly ManagedS
   });
 }
 
-/** Call as root: the data directory's owner cannot read `password_file`. */
-function withPasswordReader(site: Site, { auth }: GroupConfig): Site {
+/** Call as root: the data directory's owner can read neither `password_file` nor the keyring. */
+function withPasswordReader(site: Site, { name, auth }: GroupConfig, config: MonitorConfig): Site {
   if (auth?.file === undefined) return site;
-  return { ...site, login: { ...site.login, password: preparePasswordReader(auth.file, auth.password ?? '', timers) } };
-}
-
-/** A standby, `pg_basebackup` and `pg_rewind` log in by themselves, with the password in the agent's passfile. */
-async function keepLoginCurrent(site: Site, log: Log): Promise<never> {
-  for (;;) {
-    await pause(timers, 1000);
-    await writeLogin(site).catch((err: unknown) => log.warn({ err }, 'cannot update the passfile'));
-  }
+  let keyring = readKeyring(config);
+  const readFile = preparePasswordReader(auth.file, auth.password ?? '', timers);
+  const readRotated = preparePasswordReader(keyringFile(config), '', timers);
+  const password = async (): Promise<readonly string[]> => {
+    const [inFile, rotated] = await Promise.all([readFile(), readRotated()]);
+    keyring = parseKeyring(rotated) ?? keyring;
+    return valuesInForce(entryOf(keyring, name), [inFile]);
+  };
+  return { ...site, login: { ...site.login, password } };
 }
 
 /** Creates the socket as the monitor's user, so that only that user and root can connect. */

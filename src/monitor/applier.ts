@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { CLUSTER, type DurableRecord } from '../../sentinel/index.js';
+import type { HostFinding } from '../api/config.js';
 import { unallowedIn } from '../config/allowlist.js';
 import { sharedPartOf, type ClusterDocument, type Named } from '../config/cluster/document.js';
 import { documentProblems, effectiveConfig, ownEntry, serversIn, type Effective } from '../config/cluster/effective.js';
@@ -29,6 +30,7 @@ export interface ApplierOptions {
   readonly onGroups: (names: readonly string[]) => void;
   /** Called when the receivers, or their passwords, have changed. */
   readonly onReceivers: (receivers: readonly ReceiverConfig[]) => void;
+  readonly rotationFindings: () => readonly HostFinding[];
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>;
 }
 
@@ -117,7 +119,7 @@ export class Applier {
     const { file, groups, reports, log } = this.#options;
     if (!this.#hasApplied) return;
     const failures = [...groups.failures].map(([name, error]) => [name, errorMessage(error)] as const);
-    const findings = hostFindings({
+    const ofFile = hostFindings({
       file,
       revision: this.#revision,
       members: this.members(),
@@ -126,6 +128,7 @@ export class Applier {
       unusableReceivers: this.#effective.unusableReceivers,
       unallowed: unallowedIn(this.config()),
     });
+    const findings = [...this.#options.rotationFindings(), ...ofFile];
     if (!reports.publish({ revision: this.#revision.number, findings })) return;
     for (const { kind, text } of findings) log.warn({ kind, warning: text }, 'configuration');
   }

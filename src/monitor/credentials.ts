@@ -1,7 +1,11 @@
-// The secrets, password and certificate, which SIGHUP reloads without a restart.
+// The secrets, password and certificate, which SIGHUP reloads without a restart, and the keyring.
 
 import type { MonitorConfig } from '../config/config.js';
+import { readKeyring } from '../config/credential-files.js';
 import { MonitorTls } from '../net/tls/monitor-tls.js';
+import { DurableFile } from '../platform/files/durable-file.js';
+import { nodeFileSystem } from '../platform/files/file-system.js';
+import { entryOf, keyringFile, valuesInForce, type Keyring, type KeyringEntry } from '../store/keyring.js';
 
 export interface Credentials {
   /** Preferred first; empty if authentication is disabled. */
@@ -9,6 +13,9 @@ export interface Credentials {
   /** For privileged RESP commands; null if they are disabled. */
   readonly password: () => string | null;
   readonly tls: MonitorTls;
+  readonly keyring: () => Keyring;
+  /** The entry is in force once it is on disk. Call it only after the previous call has settled. */
+  store(entry: KeyringEntry): Promise<void>;
   /** Throws, changing nothing, if the certificate is unusable. */
   replace(config: CredentialConfig): void;
 }
@@ -16,13 +23,22 @@ export interface Credentials {
 /** The part of a configuration that can change without a restart. */
 export type CredentialConfig = Pick<MonitorConfig, 'secrets' | 'password' | 'tls'>;
 
-export function createCredentials(config: CredentialConfig): Credentials {
+/** Throws AppError E_STATE_UNREADABLE if the keyring is damaged. */
+export function createCredentials(config: MonitorConfig): Credentials {
   let { secrets, password } = config;
+  let keyring = readKeyring(config);
+  const file = new DurableFile({ fs: nodeFileSystem, file: keyringFile(config) });
   const tls = new MonitorTls(config.tls);
   return {
-    secrets: () => secrets,
+    secrets: () => valuesInForce(entryOf(keyring, null), secrets),
     password: () => password,
     tls,
+    keyring: () => keyring,
+    store: async (entry) => {
+      const changed = [...keyring.filter(({ group }) => group !== entry.group), entry];
+      await file.replace(`${JSON.stringify(changed)}\n`);
+      keyring = changed;
+    },
     replace: (other) => {
       tls.replace(other.tls);
       ({ secrets, password } = other);

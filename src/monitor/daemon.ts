@@ -2,7 +2,14 @@
 
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { CLUSTER, type Change, type DurableRecord, type Input, type MonitorId } from '../../sentinel/index.js';
+import {
+  CLUSTER,
+  serverId,
+  type Change,
+  type DurableRecord,
+  type Input,
+  type MonitorId,
+} from '../../sentinel/index.js';
 import { requestEvent } from '../api/event.js';
 import type { Supervisor } from '../api/supervisor.js';
 import { groupKey } from '../config/cluster/revision.js';
@@ -32,6 +39,7 @@ import { HostController } from './host-control.js';
 import type { TrackedFile } from './host-file.js';
 import { createRequests } from './pending-requests.js';
 import { createRelays, type Relays } from './relay.js';
+import { Rotation } from './rotation.js';
 
 export interface DaemonOptions {
   readonly file: TrackedFile;
@@ -74,6 +82,7 @@ export class Daemon {
   readonly #host: HostController;
   readonly #controller: ClusterController;
   readonly #relays: Relays;
+  readonly #rotation: Rotation;
   readonly #wanted;
   #builder: GroupBuilder | null = null;
   #hasStarted = false;
@@ -109,6 +118,7 @@ export class Daemon {
       groups: this.#groups,
       reports: this.#reports,
       records: this.#records,
+      rotationFindings: () => this.#rotation.findings(),
       onGroups: (names) => this.#events.setGroups(names),
       onReceivers: (receivers) => this.#events.notifier.update({ channels: options.channels(receivers) }),
     });
@@ -130,6 +140,7 @@ export class Daemon {
       submitToCore: (...given) => this.#submitToCore(...given),
     });
     this.#controller = this.#createController();
+    this.#rotation = this.#createRotation();
     this.#relays = createRelays({
       timers,
       send,
@@ -166,6 +177,7 @@ export class Daemon {
     await this.#applier.start(this.#builder);
     this.#hasStarted = true;
     this.#cluster.start();
+    this.#rotation.start();
     file.watch(() => this.#applier.report());
   }
 
@@ -190,6 +202,7 @@ export class Daemon {
 
   async close(): Promise<void> {
     this.#options.file.close();
+    this.#rotation.close();
     await Promise.all([this.#cluster.close(), this.#applier.close().then(() => this.#groups.close())]);
     await this.#events.close();
     await this.links.close();
@@ -288,6 +301,22 @@ export class Daemon {
     });
   }
 
+  #createRotation(): Rotation {
+    return new Rotation({
+      ...this.#options,
+      self: this.#self,
+      hosts: () => this.#cluster.hosts(),
+      groups: this.#groups,
+      serversOf: (group) =>
+        this.#groups.get(group)?.snapshot().order ?? this.#applier.members().servers.get(group)?.map(serverId) ?? [],
+      isLinked: (host) => this.links.isLinked(host),
+      send: (to, message) => this.links.sendOnTopic(to, message),
+      nameOf: (host) => this.supervisor.nameOf(host),
+      onSecrets: () => this.links.renew(),
+      onFindings: () => this.#applier.report(),
+    });
+  }
+
   #createLinks(): PeerLinks {
     const { credentials, log, random, runId, timers, version } = this.#options;
     const { monitor, name, peers, address } = this.config();
@@ -302,7 +331,7 @@ export class Daemon {
       random,
       onMessage: (from, key, message) => this.#feed(key, { kind: 'received', from, message }),
       onTopicMessage: (from, message) =>
-        [this.#events, this.#relays, this.#reports].forEach((part) => part.receive(from, message)),
+        [this.#events, this.#relays, this.#reports, this.#rotation].forEach((part) => part.receive(from, message)),
       onContacted: (peer) => this.#feedAll({ kind: 'contacted', peer }),
       onDuplicate: (peer, names) => this.#duplicates.found(peer, names),
       onLinked: (peer, info) => {
@@ -344,6 +373,7 @@ export class Daemon {
         change.kind === 'add' ? this.#controller.addToGroup(group, change) : this.#host.request(group, change),
       host: this.#host,
       cluster: this.#controller,
+      rotate: (request) => this.#rotation.rotate(request),
       listen: (listener) => this.#events.listen(listener),
       notifications: (group) => this.#events.notifier.states(group),
       testNotifications: (sample) => this.#events.notifier.test(sample),

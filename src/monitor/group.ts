@@ -23,7 +23,14 @@ import {
   type State,
 } from '../../sentinel/index.js';
 import type { VirtualAddressMover, VirtualAddressReport } from '../host/virtual-address/mover.js';
-import type { Caution, Engine, EngineServer, MasterChange, Steering } from '../engines/contract/engine.js';
+import type {
+  Caution,
+  Engine,
+  EngineServer,
+  MasterChange,
+  PasswordChange,
+  Steering,
+} from '../engines/contract/engine.js';
 import type { Fencer } from '../host/fence/fencer.js';
 import type { PowerFence } from '../host/fence/power-fence.js';
 import type { Watchdog } from '../host/fence/watchdog.js';
@@ -57,6 +64,8 @@ export interface Group {
   preview(change: PreviewedChange): Preview;
   /** Absent for a watched group. */
   cautions?(change: MasterChange): Promise<readonly Caution[]>;
+  /** Absent for a watched group, and undefined if the engine cannot rotate a password. */
+  changePassword?(server: ServerId, change: PasswordChange): Promise<ActionResult> | undefined;
   /** The duration of each server's last successful probe. */
   probeMs(): ReadonlyMap<ServerId, number | null>;
   /** The state of the virtual addresses on this host. */
@@ -124,6 +133,10 @@ export class LedGroup implements Group {
 
   async cautions(change: MasterChange): Promise<readonly Caution[]> {
     return (await this.#options.engine.cautions?.(change)) ?? [];
+  }
+
+  changePassword(server: ServerId, change: PasswordChange): Promise<ActionResult> | undefined {
+    return this.#reach(server).changePassword?.(change);
   }
 
   probeMs(): ReadonlyMap<ServerId, number | null> {

@@ -19,6 +19,7 @@ const COMMANDS = [
   'add arbiter',
   'remove host',
   'replace host',
+  'rotate password',
   'config set',
   'config unset',
 ];

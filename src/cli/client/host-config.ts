@@ -1,10 +1,11 @@
 // Reads the few settings that `ts` needs from the local quorate.yaml, without validating the rest of the file.
 
 import { readFile } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { HTTP_PORT, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
-import { parseSecrets } from '../../platform/secrets.js';
+import { nodeFileSystem } from '../../platform/files/file-system.js';
+import { KEYRING_NAME, parseSecrets } from '../../platform/secrets.js';
 import { isOwnAddress, ownInterfaces } from '../../platform/endpoint/own-address.js';
 import { parseMonitorAddress } from './monitor-address.js';
 
@@ -14,11 +15,14 @@ export interface HostConfig {
   /** The local monitor first, then its peers. */
   readonly monitors: readonly Address[];
   readonly secretFile: string | null;
+  readonly dataDir: string;
   /** Null if TLS is off. Without `caFile`, the system's CAs are trusted. */
   readonly tls: { readonly caFile: string | null } | null;
 }
 
 export const DEFAULT_CONFIG_FILE = '/etc/quorate/quorate.yaml';
+const DEFAULT_DATA_DIR = '/var/lib/quorate';
+const MAX_KEYRING_BYTES = 4 * 1024 * 1024;
 
 /** Returns null if the file is unreadable. Throws E_CONFIG if it is invalid. */
 export async function readHostConfig(file: string): Promise<HostConfig | null> {
@@ -56,15 +60,22 @@ export async function readRunConfig(file: string, name: string): Promise<{ dataD
   }
   const [dataDir, engine] = [asMap(document.get('monitor')).get('data_dir'), group.get('engine')];
   return {
-    dataDir: typeof dataDir === 'string' ? dataDir : '/var/lib/quorate',
+    dataDir: typeof dataDir === 'string' ? dataDir : DEFAULT_DATA_DIR,
     engine: typeof engine === 'string' ? engine : 'redis',
   };
 }
 
-/** Returns an empty list if the user cannot read the secret file. */
+/** Returns an empty list if the user cannot read the secret file. Only root and the monitor can read the keyring. */
 export async function readSecrets(config: HostConfig | null): Promise<readonly string[]> {
-  const secretFile = config?.secretFile ?? null;
-  return parseSecrets((secretFile === null ? null : await readIfPossible(secretFile)) ?? '');
+  if (config === null || config.secretFile === null) return [];
+  const inFile = parseSecrets((await readIfPossible(config.secretFile)) ?? '');
+  const rotated = await nodeFileSystem
+    .readText(join(config.dataDir, KEYRING_NAME), MAX_KEYRING_BYTES)
+    .catch(() => null);
+  if (rotated === null) return inFile;
+  // Loading node:crypto eagerly would slow down every command.
+  const { entryOf, parseKeyring, valuesInForce } = await import('../../store/keyring.js');
+  return valuesInForce(entryOf(parseKeyring(rotated) ?? [], null), inFile);
 }
 
 /** Returns null if TLS is off. */
@@ -89,11 +100,12 @@ function hostConfig(document: unknown, directory: string): HostConfig {
   const address = monitor.get('address');
   const addresses = [...new Set([address, ...listed])];
   const inDirectory = (file: unknown) => (typeof file === 'string' ? resolve(directory, file) : null);
-  const tls = monitor.get('tls');
+  const [tls, dataDir] = [monitor.get('tls'), monitor.get('data_dir')];
   return {
     local: typeof address === 'string' ? withHttpPort(address, port) : null,
     monitors: addresses.filter((item) => typeof item === 'string').map((item) => withHttpPort(item, port)),
     secretFile: inDirectory(monitor.get('secret_file')),
+    dataDir: typeof dataDir === 'string' ? dataDir : DEFAULT_DATA_DIR,
     tls: tls === undefined ? null : { caFile: inDirectory(asMap(tls).get('ca_file')) },
   };
 }

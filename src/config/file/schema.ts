@@ -165,7 +165,7 @@ const monitor = z.strictObject({
   secret_file: optional(
     path,
     'none; see `without_secret`',
-    'File containing the shared secret, at least 16 characters. During rotation it may contain several, one per line: the monitor uses the first and accepts all.',
+    'File containing the shared secret, at least 16 characters. It may contain several, one per line: the monitor uses the first and accepts all. Change it with `ts rotate secret`.',
   ),
   without_secret: withDefault(
     oneOf('refuse', 'anybody-may-command'),

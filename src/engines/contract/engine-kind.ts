@@ -99,6 +99,8 @@ export interface Auth {
   readonly user: string | null;
   /** With a `file`, each access reads it again: take the value at each login, and do not copy this object. */
   readonly password: string | null;
+  /** With a `file`: `password`, and during a rotation the other one. Read again like `password`. */
+  readonly passwords?: readonly string[];
   /** The absolute path of `password_file`. */
   readonly file?: string;
 }

@@ -147,6 +147,8 @@ export interface EngineServer extends WatchedServer {
   hold(forMs: number, timeoutMs: number): Promise<ActionResult>;
   /** Resumes writes and responds to those that were waiting, then optionally disconnects the clients. */
   resume(options: ResumeOptions): Promise<ActionResult>;
+  /** Takes one step of a rotation. Idempotent. `isForbidden` means that trying again would not help. */
+  changePassword?(change: PasswordChange): Promise<ActionResult>;
   /** Reports the server's PID on each new connection. Only for engines without `stop`. */
   onProcess?(listener: (processId: number) => void): void;
   /** Kills all of the server's processes. Absent for single-process servers, where the PID suffices. */
@@ -161,6 +163,19 @@ export interface Advice {
   readonly hint: string;
   /** Informational: Quorate will make this change itself. The hint may be empty. */
   readonly isPlanned?: true;
+}
+
+/** Every host completes a step before any begins the next. */
+export interface PasswordChange {
+  /**
+   * `check`: change nothing, and refuse if a later step would fail; `next` is the password in use. `add`: accept `next`
+   * too, if the server can have two. `prefer`: replicate with it. `verify`: confirm that it is accepted. `finish`: stop
+   * accepting `previous`. Each change must survive a restart.
+   */
+  readonly step: 'check' | 'add' | 'prefer' | 'verify' | 'finish';
+  readonly next: string;
+  readonly previous: readonly string[];
+  readonly timeoutMs: number;
 }
 
 export interface FollowOptions {

@@ -8,6 +8,7 @@ import { agentSocket } from './agent-link/protocol.js';
 import type { PostgresGroup } from './host/keys.js';
 import type { CommitSettings } from './sql/prober.js';
 import { LocalServer } from './local-server.js';
+import { changePassword } from './password-change.js';
 import { ClientCheck } from './sql/client-check.js';
 import { Prober } from './sql/prober.js';
 import { loginOf } from './sql/session.js';
@@ -25,9 +26,10 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
     const listeners = new Set<() => void>();
     const onLost = (): void => listeners.forEach((listener) => listener());
     const isRemote = home?.address !== splitAddress(server).host;
+    const login = { ...loginOf(settings), localAddress: caller.localAddress };
     const prober = new Prober({
       server,
-      login: { ...loginOf(settings), localAddress: caller.localAddress },
+      login,
       clientName,
       commits,
       isRemote,
@@ -50,6 +52,7 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
       group: () => group,
       commits,
       onConnectionLost,
+      changePassword: (change) => changePassword({ login, timers }, server, change),
     }));
   };
   return {

@@ -13,6 +13,7 @@ import type {
   FenceResult,
   FollowOptions,
   GroupNote,
+  PasswordChange,
   PromoteOptions,
   ResumeOptions,
   UnfenceOptions,
@@ -32,6 +33,7 @@ export interface LocalServerOptions {
   readonly group: () => GroupNote | null;
   readonly commits: () => CommitSettings;
   readonly onConnectionLost: (listener: () => void) => void;
+  readonly changePassword: (change: PasswordChange) => Promise<ActionResult>;
 }
 
 /** Probes do not wait for the status request. */
@@ -135,6 +137,12 @@ export class LocalServer implements EngineServer {
 
   stop(timeoutMs: number): Promise<ActionResult> {
     return this.#act({ kind: 'stop' }, timeoutMs);
+  }
+
+  /** Without its agent, a primary would keep the old password, and a standby the old passfile. */
+  async changePassword(change: PasswordChange): Promise<ActionResult> {
+    if (this.#fault?.kind !== 'faulty') return this.#options.changePassword(change);
+    return { isDone: false, reason: `${this.server} is not ready: ${this.#fault.detail}` };
   }
 
   close(): Promise<void> {

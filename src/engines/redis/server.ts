@@ -14,6 +14,7 @@ import { hold, resume } from './actions/switchover.js';
 import type { MasterLimits } from './limits/master-limits.js';
 import { isFence, limitsIn, READ_LIMITS } from './limits/write-limits.js';
 import { probe, ping } from './session/probe.js';
+import { changePassword } from './actions/password.js';
 import { promote } from './actions/promote.js';
 import { createSession, type RedisPeer, type Session, type SessionOptions } from './session/session.js';
 
@@ -33,10 +34,7 @@ const SAVE_FRACTION = 0.1;
 export function createRedisServer({ server, isAudited, limits, ...options }: RedisServerOptions): EngineServer {
   const access = { ...options, server, address: { ...splitAddress(server), localAddress: options.localAddress } };
   const session = createSession(access);
-  const usedPasswords = new Set<string>();
-  session.onIdentified(({ password }) => {
-    if (password !== null) usedPasswords.add(password);
-  });
+  const usedPasswords = passwordsUsedBy(session);
   const withFindings = createAuditor({ server, timers: options.timers, audit: (request) => audit(access, request) });
   const query = async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
     const result = await session.run({ kind: 'query', timeoutMs, task, otherwise: (failure) => failure.result });
@@ -88,17 +86,25 @@ export function createRedisServer({ server, isAudited, limits, ...options }: Red
     advise: (timeoutMs) => advise(session, access, timeoutMs),
     hold: (forMs, timeoutMs) => act(timeoutMs, (peer) => hold(peer, forMs)),
     resume: ({ disconnectsClients, timeoutMs }) => act(timeoutMs, (peer) => resume(peer, disconnectsClients)),
-    onConnectionLost: (listener) => session.onLost(listener),
-    onProcess: (listener) => {
-      session.onIdentified(({ processId }) => {
-        if (processId !== null) listener(processId);
-      });
+    changePassword: (change) => {
+      const request = { ...change, user: options.auth.user ?? 'default', isAlone: session.watchActions() };
+      return act(change.timeoutMs, (peer) => changePassword(peer, request));
     },
+    onConnectionLost: (listener) => session.onLost(listener),
+    onProcess: (listener) => session.onIdentified(({ processId }) => void (processId !== null && listener(processId))),
     close: () => {
       options.profiles.delete(server);
       return session.close();
     },
   };
+}
+
+function passwordsUsedBy(session: Session): ReadonlySet<string> {
+  const used = new Set<string>();
+  session.onIdentified(({ password }) => {
+    if (password !== null) used.add(password);
+  });
+  return used;
 }
 
 async function advise(session: Session, access: AuditOptions, timeoutMs: number): Promise<readonly Advice[]> {

@@ -212,7 +212,7 @@ const ROLE_HINT = 'Use a key with that role, or run ts as root on a host, withou
 const MISMATCH_HINT =
   "The key may have been replaced by another of the same name. Connect to the monitor's own address, not through a tunnel or proxy.";
 const SECRET_HINT =
-  "Compare secret_file on both hosts, and connect to the monitor's own address, not through a tunnel or proxy.";
+  "Compare secret_file on both hosts; after a rotation, root updates it with ts rotate save. Connect to the monitor's own address, not through a tunnel or proxy.";
 const NONCE_HINT = 'Get a new nonce from GET /api/v1/nonce for each request, and use it immediately.';
 const LOCAL_HINT =
   "Set secret_file in quorate.yaml on every host, or run the command on the monitor's host and use its IP address.";

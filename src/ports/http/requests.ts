@@ -16,6 +16,7 @@ import {
   type ServerId,
 } from '../../../sentinel/index.js';
 import type { HostChange } from '../../api/config.js';
+import { REQUESTED_STEPS } from '../../api/rotation.js';
 import { AUTHORIZATION_QUERY, KEY_NAME } from '../../api/signed-request.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { ROLES } from '../../config/cluster/access.js';
@@ -237,6 +238,7 @@ export const configBody = {
 
 const NAME_ERROR = 'must be 1 to 64 letters, digits, dots, hyphens or underscores, and start with a letter or digit';
 const PUBLIC_KEY_ERROR = 'must be 64 lowercase hex digits';
+const SEALED_ERROR = 'must be a value that ts has sealed';
 const nameField = z.string(NAME_ERROR).check(z.regex(KEY_NAME, NAME_ERROR));
 const reasonField = z.prefault(lineField(0, 256), '');
 const flagField = z.prefault(z.boolean(FLAG_ERROR), false);
@@ -284,6 +286,20 @@ export const anonymousBody = {
   }),
   example: '{"anonymous": "deny"}',
   hints: { anonymous: 'For example: deny' },
+};
+
+export const rotateBody = {
+  schema: z.strictObject({
+    /** The group whose password is rotated. Omit it for the cluster secret. */
+    group: z.optional(z.string('must be the name of a group')),
+    /** The last [step](../guides/secret.md#how-a-rotation-works) to take. Only `add` begins a rotation. */
+    step: z.enum(REQUESTED_STEPS, 'must be add, prefer or finish'),
+    /** The new value, as `ts` encrypts it. By default one is generated. */
+    sealed: z.optional(z.string(SEALED_ERROR).check(z.regex(/^[\w-]{43}(\.[\w-]+){1,16}$/, SEALED_ERROR))),
+    /** Checks all hosts, but changes nothing. */
+    dry_run: flagField,
+  }),
+  example: '{"group": "telemetry", "step": "add"}',
 };
 
 function usualPort({ order }: GroupSnapshot): number {

@@ -15,8 +15,9 @@ import { keysDocument, keysDocumentSchema } from '../../api/keys.js';
 import { lostDocumentSchema } from '../../api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../api/notifications.js';
 import { healthDocument, healthDocumentSchema } from '../../api/probe.js';
+import { rotationDocumentSchema } from '../../api/rotation.js';
 import { statusDocument, statusDocumentSchema } from '../../api/status.js';
-import { snapshotOf, type Supervisor } from '../../api/supervisor.js';
+import { findSnapshot, snapshotOf, type Supervisor } from '../../api/supervisor.js';
 import { virtualAddressesDocument, virtualAddressesDocumentSchema } from '../../api/virtual-addresses.js';
 import { whyDocumentSchema } from '../../api/why.js';
 import type { AccessChange } from '../../config/cluster/access.js';
@@ -46,6 +47,7 @@ import {
   removeChange,
   resolveServer,
   revokeKeyBody,
+  rotateBody,
   serverBody,
   STREAM_QUERY,
 } from './requests.js';
@@ -460,6 +462,18 @@ export const ROUTES: readonly Route[] = [
     body: anonymousBody,
     response: configChangeDocumentSchema,
     handle: (call, body) => changeAccess(call, body, { kind: 'anonymous', anonymous: body.anonymous }),
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/rotate',
+    permission: 'admin',
+    summary: '[Rotates](../guides/secret.md) the cluster secret or the password of a group. After `E_BUSY`, retry.',
+    body: rotateBody,
+    response: rotationDocumentSchema,
+    handle: ({ supervisor }, { group: name, step, sealed = null, dry_run: isDryRun }) => {
+      const group = name === undefined ? null : findSnapshot(supervisor, name).group;
+      return supervisor.rotate({ group, step, sealed, isDryRun });
+    },
   }),
   route({
     method: 'GET',

@@ -92,6 +92,7 @@ export function createFakeSupervisor(
         return { isDone: true, text: 'The cluster has its hosts.' };
       },
     },
+    rotate: async ({ step, isDryRun }) => ({ done: !isDryRun, step, text: 'Done.', public_key: '' }),
     listenToFenceAttempts: () => () => undefined,
     listen: (listener) => {
       listeners.add(listener);

@@ -7,13 +7,14 @@ import { waitFor } from '../wait-for.js';
 
 /** Writes every 5 ms from before `work` begins until after it has ended. @returns the errors of the failed writes */
 export async function failedWritesDuring(
-  server: { readonly host: string; readonly port: number },
+  server: { readonly host: string; readonly port: number; readonly password?: string },
   work: () => Promise<unknown>,
 ): Promise<readonly string[]> {
   const failures: string[] = [];
   const client = new Redis({
     host: server.host,
     port: server.port,
+    password: server.password,
     retryStrategy: () => null,
     maxRetriesPerRequest: 0,
   });

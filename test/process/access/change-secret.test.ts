@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { blocksOf, hostDir, runOn, startGuidedMonitor } from './guide-shell.js';
+import { hostDir, runOn, startGuidedMonitor } from './guide-shell.js';
 import { Site } from '../../kit/process/site.js';
 
 const ALL = [1, 2, 3];
@@ -27,8 +27,11 @@ describe('the secret', () => {
   const secretOf = (n: number) => readFileSync(join(hostDir(site, n), 'secret'), 'utf8').trim();
   const countIn = (n: number, text: string) => site.log(n).split(text).length - 1;
 
-  it('can be changed as in the guide: the group always has a majority, and no write is refused', async () => {
-    const [both = '', alone = ''] = blocksOf(site, 'docs/guides/secret.md');
+  it('can be changed by editing the files: the group always has a majority, and no write is refused', async () => {
+    const onAll = (command: string) =>
+      site.addresses.map((host) => `ssh ${host} "${command} && systemctl reload quorated"`).join('\n');
+    const both = `new=$(head -c 32 /dev/urandom | base64)\n${onAll(`printf '%s\\n' $new '${OLD}' > secret`)}`;
+    const alone = onAll('sed -i 2d secret');
     const state = { isOver: false, writes: 0, looks: 0 };
     const write = async () => {
       for (; !state.isOver; state.writes += 1) expect(await site.server(1).cli('SET', 'k', 'v')).to.match(/^OK/);

@@ -58,7 +58,12 @@ describe('readConfig', () => {
   it('reads the files named in it, relative to its own directory', () => {
     const config = read();
     expect(config.secrets).to.deep.equal(['0123456789abcdef']);
-    expect(config.groups[0]?.auth).to.deep.equal({ user: null, password: 'pass word', file: join(directory, 'pw') });
+    expect(config.groups[0]?.auth).to.deep.equal({
+      user: null,
+      password: 'pass word',
+      passwords: ['pass word'],
+      file: join(directory, 'pw'),
+    });
     expect(config.groups[0]?.tls).to.deep.equal({
       ca: '-----BEGIN CERTIFICATE-----\n',
       cert: null,

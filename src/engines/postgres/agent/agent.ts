@@ -7,11 +7,12 @@ import type { AgentStatus, AgentResponse, AgentCommand, Problem, AgentRequest } 
 import { contentOf } from '../host/data-directory.js';
 import { unloggedTables } from '../host/databases.js';
 import { openLocal, using } from '../host/connect.js';
-import type { Facts } from '../sql/facts.js';
+import { followedBy, isStreaming, type Facts } from '../sql/facts.js';
 import { otherCluster, loginAdvice } from './maintenance/adoption.js';
 import { createMutex } from '../../../platform/mutex.js';
 import { pause } from '../../../platform/timers.js';
 import { OtherCluster, copy, detach, follow, promote, type Call } from './commands.js';
+import type { Upstream } from './passfile.js';
 import { isAdopted } from './rejoin/copy-data.js';
 import { Rejoin } from './rejoin/rejoin.js';
 import { HbaFence } from './server/hba-fence.js';
@@ -121,6 +122,14 @@ export class Agent {
       this.#context.log.warn({ command: command.kind, reason: errorMessage(error) }, 'agent command failed');
       return { kind: 'failed', reason: errorMessage(error).slice(0, 500) };
     }
+  }
+
+  /** Null on the master, or while none is known. */
+  upstream(): Upstream | null {
+    const { facts } = this.#watchdog;
+    const server = this.#group.master ?? (facts === null ? null : followedBy(facts));
+    if (server === null || server === this.#context.site.server) return null;
+    return { server, isStreaming: facts !== null && isStreaming(facts) };
   }
 
   /** Leaves the server running. */

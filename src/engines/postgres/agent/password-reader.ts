@@ -1,4 +1,4 @@
-// Reads `password_file` after the agent has dropped its privileges.
+// Reads `password_file` and the keyring after the agent has dropped its privileges.
 
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -11,7 +11,7 @@ const TIMEOUT_MS = 500;
 
 /**
  * Spawns a program that retains the current privileges, can read only this file, and exits with the agent. The returned
- * function yields the last password while the file is unreadable or empty.
+ * function yields the last content while the file is unreadable or empty.
  */
 export function preparePasswordReader(file: string, initial: string, timers: Timers): () => Promise<string> {
   const reader = spawn('/usr/bin/perl', [fileURLToPath(packageFile('bin/quorate-password')), file], {

@@ -46,6 +46,13 @@ export async function missingRole(session: Session, login: Login): Promise<reado
   ];
 }
 
+/** Null if the agent keeps the role's password equal to the configured one. The session is the role's own. */
+export async function whyRoleUnmanaged(session: Session, { user }: Login): Promise<string | null> {
+  const sql = "select shobj_description(oid, 'pg_authid') from pg_roles where rolname = current_user";
+  if (firstValue(await session.query(sql)) === COMMENT) return null;
+  return `Quorate does not manage the password of the role ${user}. To let it, run on the master: comment on role ${identifier(user)} is '${COMMENT}'`;
+}
+
 function grantsFor(role: string, functions: readonly string[]): readonly string[] {
   return [
     `alter role ${role} login replication`,

@@ -4,6 +4,7 @@ import { Socket } from 'node:net';
 import type { Client as PgClient, ClientConfig, Connection } from 'pg';
 import type * as z from 'zod/mini';
 import type { Address } from '../../../platform/endpoint/host-port.js';
+import { errorCode } from '../../../platform/errors.js';
 import { createMutex } from '../../../platform/mutex.js';
 import type { ServerAccess, Tls } from '../../contract/engine-kind.js';
 
@@ -30,8 +31,8 @@ export interface Session {
 /** The role with which monitors and standbys log in. */
 export interface Login {
   readonly user: string;
-  /** A function is called at each login. */
-  readonly password: string | (() => Promise<string>);
+  /** A function is called at each login. During a rotation it yields two passwords, the preferred one first. */
+  readonly password: string | (() => Promise<readonly string[]>);
   readonly tls: Tls | null;
   /** The source address, which `pg_hba.conf` must admit. By default the kernel chooses. */
   readonly localAddress?: string | undefined;
@@ -51,11 +52,15 @@ export interface SessionOptions extends Address, Login {
 }
 
 export function loginOf({ auth, tls }: ServerAccess): Login {
-  return { user: auth?.user ?? 'quorate', password: async () => auth?.password ?? '', tls };
+  return { user: auth?.user ?? 'quorate', password: async () => auth?.passwords ?? [auth?.password ?? ''], tls };
 }
 
-export async function passwordOf({ password }: Login): Promise<string> {
-  return typeof password === 'string' ? password : await password();
+export async function passwordsOf({ password }: Login): Promise<readonly string[]> {
+  return typeof password === 'string' ? [password] : await password();
+}
+
+export async function passwordOf(login: Login): Promise<string> {
+  return (await passwordsOf(login))[0] ?? '';
 }
 
 /** Keepalives free the connection slot of a dead peer. The `search_path` stops users from shadowing functions. */
@@ -65,12 +70,15 @@ const SETTINGS =
 
 /** Loads the driver lazily, because most monitors never need it. */
 export function openSession(options: SessionOptions): Session {
-  const socket = socketFrom(options.localAddress);
+  let socket = socketFrom(options.localAddress);
   const withLock = createMutex();
   let isOpen = true;
-  const connecting = import('pg').then(async ({ Client }) => {
+  const connecting = withEachPassword(options, async (password) => {
+    const { Client } = await import('pg');
     if (!isOpen) throw new Error('the connection was closed');
-    const client = new Client(configOf(options, socket));
+    socket.destroy();
+    socket = socketFrom(options.localAddress);
+    const client = new Client(configOf({ ...options, password }, socket));
     // The pending query also receives the error.
     client.on('error', () => undefined);
     await new Promise<void>((resolve, reject) => {
@@ -104,6 +112,22 @@ export function openSession(options: SessionOptions): Session {
     isOpen: () => isOpen,
     close,
   };
+}
+
+/** What PostgreSQL and PgBouncer report for a wrong password. */
+const REJECTIONS = ['28P01', '08P01'];
+
+/** A role has one password. The first is tried once more, because the role may have got it between two attempts. */
+async function withEachPassword<T>(login: Login, logIn: (password: string) => Promise<T>): Promise<T> {
+  const passwords = await passwordsOf(login);
+  for (const password of passwords.length > 1 ? passwords : []) {
+    try {
+      return await logIn(password);
+    } catch (error) {
+      if (!REJECTIONS.includes(errorCode(error))) throw error;
+    }
+  }
+  return logIn(passwords[0] ?? '');
 }
 
 /** The driver has no option for the local address. It calls `connect(port, host)`. */

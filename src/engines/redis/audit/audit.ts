@@ -51,7 +51,7 @@ async function checkSetup(peer: RedisPeer, options: AuditOptions): Promise<reado
   const [file, readOnly, profile] = await Promise.all([
     checkConfigFile(peer, isOwnAddress(address.host, ownInterfaces())),
     peer.link.call('CONFIG', 'GET', 'replica-read-only'),
-    readProfile(peer.link),
+    readProfile(peer.link, options.auth),
   ]);
   profiles.set(server, profile);
   const others = [...profiles].flatMap(([each, theirs]) => (each === server ? [] : [theirs]));

@@ -1,7 +1,7 @@
 // Checks that a server is compatible with the rest of its group. Settings and users are not replicated, and differences
 // have no effect while it is a replica, so the audits of a group compare what they have read.
 import type { ServerId } from '../../../../sentinel/index.js';
-import { authArguments } from '../connection/greeting.js';
+import { authArguments, type RedisAuth } from '../connection/greeting.js';
 import { parseInfo, parseWhole } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf, textOf } from '../connection/reply.js';
@@ -14,14 +14,14 @@ export interface Profile {
   readonly limitBytes: number;
   /** Whether it holds more than that, and would evict keys as the master. */
   readonly wouldEvict: boolean;
-  /** The AUTH arguments that it uses for replication, if any. */
+  /** The AUTH arguments that it uses for replication; null if it has none, or Quorate's own. */
   readonly login: readonly string[] | null;
 }
 
 export type Profiles = Map<ServerId, Profile>;
 
-/** Unreadable settings count as unset. */
-export async function readProfile(link: RedisLink): Promise<Profile> {
+/** Unreadable settings count as unset. Quorate's own login is omitted here, because a rotation may retire it later. */
+export async function readProfile(link: RedisLink, auth: RedisAuth): Promise<Profile> {
   const setting = async (name: string) => settingOf(await link.call('CONFIG', 'GET', name)) || null;
   const [memory, user, password] = await Promise.all([
     link.call('INFO', 'memory'),
@@ -32,10 +32,13 @@ export async function readProfile(link: RedisLink): Promise<Profile> {
   const bytes = (name: string): number => parseWhole(fields.get(name)) ?? 0;
   const limitBytes = bytes('maxmemory') || Number.POSITIVE_INFINITY;
   const isOver = bytes('used_memory') - bytes('mem_not_counted_for_evict') > limitBytes;
+  const isOwn =
+    (user ?? 'default') === (auth.user ?? 'default') &&
+    (auth.passwords ?? [auth.password]).some((own) => own === password);
   return {
     limitBytes,
     wouldEvict: isOver && fields.get('maxmemory_policy') !== 'noeviction',
-    login: password === null ? null : authArguments({ user, password }),
+    login: password === null || isOwn ? null : authArguments({ user, password }),
   };
 }
 
@@ -63,10 +66,9 @@ const CLOSED: Finding = {
 
 const LOGIN_TIMEOUT_MS = 2000;
 
-/** Skips Quorate's own credentials. Uses a throwaway connection, because AUTH changes its user. */
+/** Uses a throwaway connection, because AUTH changes its user. */
 async function refusesLogin(others: readonly Profile[], options: SessionOptions): Promise<boolean> {
-  const own = JSON.stringify(authArguments(options.auth));
-  const logins = others.flatMap(({ login }) => (login === null || JSON.stringify(login) === own ? [] : [login]));
+  const logins = others.flatMap(({ login }) => (login === null ? [] : [login]));
   if (logins.length === 0) return false;
   const task = async ({ link }: RedisPeer): Promise<boolean> =>
     (await Promise.all(logins.map((login) => link.call('AUTH', ...login)))).some(({ kind }) => kind === 'error');

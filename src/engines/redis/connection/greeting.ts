@@ -69,6 +69,8 @@ function isTooOld(version: string): boolean {
 export interface RedisAuth {
   readonly user: string | null;
   readonly password: string | null;
+  /** Both passwords, during a rotation. */
+  readonly passwords?: readonly string[];
 }
 
 /** Null without credentials. */

@@ -8,7 +8,7 @@ import { settingOf } from '../connection/reply.js';
 import type { Command } from '../connection/transaction.js';
 import { isFence, limitsIn, READ_LIMITS } from '../limits/write-limits.js';
 
-const DELAY = 'repl-diskless-sync-delay';
+export const DELAY = 'repl-diskless-sync-delay';
 /** The maximum that Redis accepts, in seconds. */
 const FOR_EVER = 2_147_483_647;
 

@@ -48,6 +48,8 @@ export interface Job<T> {
  */
 export interface Session {
   run<T>(job: Job<T>): Promise<T>;
+  /** Call just before running an action. The result tells whether that has been the only one in progress since. */
+  watchActions(): () => boolean;
   /** Fires when the server closes the connection while no probe is in progress. */
   onLost(listener: () => void): void;
   /** Fires after each successful handshake. */
@@ -78,6 +80,7 @@ const PAUSE_FRACTION = 0.25;
 interface State {
   current: Connection | null;
   isClosed: boolean;
+  actionsBegun: number;
   readonly inFlight: Record<Job<unknown>['kind'], number>;
   readonly listeners: Set<() => void>;
   readonly identityListeners: Set<(identity: RedisIdentity) => void>;
@@ -94,6 +97,7 @@ export function createSession(options: SessionOptions): Session {
   const state: State = {
     current: null,
     isClosed: false,
+    actionsBegun: 0,
     inFlight: { query: 0, action: 0 },
     listeners: new Set(),
     identityListeners: new Set(),
@@ -102,6 +106,10 @@ export function createSession(options: SessionOptions): Session {
   };
   return {
     run: (job) => runJob(state, options, job),
+    watchActions: () => {
+      const [wasIdle, before] = [state.inFlight.action === 0, state.actionsBegun];
+      return () => wasIdle && state.actionsBegun === before + 1;
+    },
     onLost: (listener) => void state.listeners.add(listener),
     onIdentified: (listener) => void state.identityListeners.add(listener),
     async close() {
@@ -118,6 +126,7 @@ async function runJob<T>(state: State, options: SessionOptions, job: Job<T>): Pr
   if (inFlight.query + inFlight.action >= MAX_JOBS)
     return job.otherwise(silence('has not responded to earlier commands'));
   inFlight[job.kind] += 1;
+  if (job.kind === 'action') state.actionsBegun += 1;
   const { timers } = options;
   const { timeoutMs, mayBeLate = false } = job;
   const endMs = timers.nowMs() + timeoutMs;

@@ -7,7 +7,7 @@ import { countSchema as count, monitorSchema as monitor } from '../../../platfor
 import { MAX_SECRETS } from '../../../platform/secrets.js';
 
 /** Version of the protocol between monitors. Both ends must have the same. */
-export const LINK_PROTOCOL = 16;
+export const LINK_PROTOCOL = 17;
 
 /** The command that starts a handshake. */
 export const LINK_COMMAND = ['QUORATE', 'LINK'] as const;

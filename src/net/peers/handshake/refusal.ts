@@ -49,7 +49,8 @@ export const REFUSAL_TEXTS: Readonly<Record<RefusalReason, string>> = {
 };
 
 const COMPARE_ADDRESSES = 'compare monitor.address and monitor.peers on both hosts';
-const COMPARE_SECRETS = 'give both hosts the same secret_file, and reload their monitors';
+const COMPARE_SECRETS =
+  'give both hosts the same secret_file, and reload their monitors; after a rotation, first run ts rotate save where you copy it from';
 const SAME_PEERS = 'use the same peers on all hosts, or add the host to the group with ts add host';
 
 export const REFUSAL_HINTS: Readonly<Record<RefusalReason, string>> = {

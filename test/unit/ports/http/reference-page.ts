@@ -17,6 +17,7 @@ import { lostDocumentSchema } from '../../../../src/api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../../../src/api/notifications.js';
 import { groupOverviewSchema } from '../../../../src/api/overview.js';
 import { healthDocumentSchema, probeDocumentSchema } from '../../../../src/api/probe.js';
+import { rotationDocumentSchema } from '../../../../src/api/rotation.js';
 import { serverDocumentSchema } from '../../../../src/api/server.js';
 import { statusDocumentSchema } from '../../../../src/api/status.js';
 import { virtualAddressesDocumentSchema } from '../../../../src/api/virtual-addresses.js';
@@ -46,6 +47,7 @@ const DOCUMENTS: Readonly<Record<string, Schema>> = {
   configuration: configDocumentSchema,
   'configuration change': configChangeDocumentSchema,
   keys: keysDocumentSchema,
+  rotation: rotationDocumentSchema,
   lost: lostDocumentSchema,
   manifest: manifestSchema,
   addresses: virtualAddressesDocumentSchema,

@@ -8,7 +8,7 @@ import { missingRole } from '../../host/role.js';
 import { leftoverRecoveryTargets, missingSettings } from '../../host/required-settings.js';
 import { STANDBY_SILENCE_MS } from '../../host/keys.js';
 import { followedBy, isStreaming, type Facts } from '../../sql/facts.js';
-import { firstValue, literal } from '../../sql/session.js';
+import { firstValue, literal, passwordOf } from '../../sql/session.js';
 import { isAdopted } from '../rejoin/copy-data.js';
 import { setOffline } from '../server/files.js';
 import { noteOwnTimeline } from '../server/local-wal.js';
@@ -45,7 +45,7 @@ export class Reconciler {
   readonly #former = new Map<string, string>();
   /** Settings that were reverted because the server failed to start. */
   readonly #undone = new Set<string>();
-  /** The postmaster, role and member count for which the server was last prepared. */
+  /** The postmaster, role, member count and password for which the server was last prepared. */
   #prepared = { key: '', atMs: 0 };
   #comparedAtMs = 0;
   #replay = { lsn: '', sinceMs: 0 };
@@ -111,7 +111,7 @@ export class Reconciler {
 
   async #prepare(facts: Facts, change: Following['change']): Promise<void> {
     const { site, log, postmaster, sessions, writes, rejoin, group } = this.#options;
-    const key = `${facts.started} ${facts.is_standby} ${countHosts(group())}`;
+    const key = `${facts.started} ${facts.is_standby} ${countHosts(group())} ${await passwordOf(site.login)}`;
     if (
       this.problem === null &&
       key === this.#prepared.key &&

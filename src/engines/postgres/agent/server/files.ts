@@ -7,7 +7,6 @@ import type { ServerId } from '../../../../../sentinel/index.js';
 import { splitAddress } from '../../../../platform/endpoint/host-port.js';
 import { readOrEmpty, standbySignal } from '../../host/data-directory.js';
 import { slotOf, type Site } from '../../host/site.js';
-import { passwordOf } from '../../sql/session.js';
 import { historyName } from '../../sql/timeline.js';
 import { DurableFile } from '../../../../platform/files/durable-file.js';
 import { nodeFileSystem } from '../../../../platform/files/file-system.js';
@@ -62,9 +61,8 @@ export async function setOffline({ dataDir }: Site, values: Readonly<Record<stri
 }
 
 /** Writes libpq's credential files, which keep the password out of settings that other roles can read. */
-export async function writeLogin({ workDir, login }: Site): Promise<void> {
+export async function writeLogin({ workDir, login }: Site, password: string): Promise<void> {
   const { tls } = login;
-  const password = await passwordOf(login);
   const texts = {
     pgpass: `*:*:*:*:${password.replace(/[:\\]/g, '\\$&')}\n`,
     'ca.pem': tls?.ca,

@@ -69,7 +69,7 @@ describe('the files of a server', () => {
   it("contain the password in libpq's format, and keep it out of the connection string", async () => {
     const login = { user: "o' host=evil", password: 'a:b\\', tls: null };
     const site = siteOf({ login });
-    await writeLogin(site);
+    await writeLogin(site, login.password);
     expect(readFileSync(join(site.workDir, 'pgpass'), 'utf8')).to.equal('*:*:*:*:a\\:b\\\\\n');
     expect(conninfoTo(sampleSite({ login }), P(2)))
       .to.include("host=10.0.0.2 port=5432 user='o\\' host=evil' passfile=")

@@ -1,0 +1,43 @@
+// The commands that change the cluster secret and the passwords of the servers.
+
+import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, type Entry } from './definition.js';
+
+const rotation = () => import('./rotate/rotation.js');
+
+export const ROTATE: Entry = {
+  name: 'rotate',
+  summary: "change the cluster secret or a group's password",
+  commands: [
+    defineCommand({
+      name: 'rotate secret',
+      summary: 'change the cluster secret on all hosts',
+      example: 'rotate secret',
+      options: {
+        '--secret-file <file>': 'read the new secret from this file (default: generate it)',
+        ...DRY_RUN,
+        ...JSON_OUTPUT,
+      },
+      run: async (io, options) => (await rotation()).rotateSecret(io, options),
+    }),
+    defineCommand({
+      name: 'rotate password',
+      summary: 'change the password of a Redis or PostgreSQL group',
+      example: 'rotate password --group telemetry',
+      options: {
+        ...GROUP,
+        '--password-file <file>': 'read the new password from this file (default: generate it)',
+        '--finish': 'stop accepting the old password',
+        ...DRY_RUN,
+        ...JSON_OUTPUT,
+      },
+      run: async (io, options) => (await rotation()).rotatePassword(io, options),
+    }),
+    defineCommand({
+      name: 'rotate save',
+      summary: "write the rotated values to this host's files",
+      example: 'rotate save',
+      options: { ...DRY_RUN, ...JSON_OUTPUT },
+      run: async (io, options) => (await import('./rotate/save.js')).saveRotated(io, options),
+    }),
+  ],
+};

@@ -1,0 +1,50 @@
+// `ts rotate save`: copies the values in this host's keyring to the files that quorate.yaml names.
+
+import { realpathSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { isDeepStrictEqual } from 'node:util';
+import { credentialFiles, monitorFile, readKeyring, valuesIn } from '../../../config/credential-files.js';
+import { readHostFile } from '../../../config/read.js';
+import { AppError, EXIT, errorMessage } from '../../../platform/errors.js';
+import { replaceKeepingOwner } from '../../../platform/files/replace-file.js';
+import { entryOf, valuesToSave } from '../../../store/keyring.js';
+import type { ChangeOptions } from '../../client/session.js';
+import type { Io } from '../../terminal/io.js';
+import { renderJson } from '../../terminal/json-output.js';
+import { localConfigFile } from '../host/local-config.js';
+
+export async function saveRotated(io: Io, options: ChangeOptions): Promise<number> {
+  const changes = changesFor(localConfigFile(io, options));
+  const done = options.dryRun !== true;
+  for (const [path, values] of done ? changes : []) {
+    await replaceKeepingOwner(path, `${values.join('\n')}\n`, 0o600).catch((cause: unknown) => {
+      const hint = 'Run the command as root. If the file is mounted read-only, update it at its source.';
+      throw new AppError('E_CONFIG_FILE', `cannot write ${path}: ${errorMessage(cause)}`, { cause, hint });
+    });
+  }
+  const files = [...changes.keys()];
+  const lines = files.map((path) => `${done ? 'Updated' : 'Would update'} ${path}.`);
+  const text = lines.join('\n') || 'Nothing to change: the files are up to date.';
+  io.stdout.write(options.json === true ? renderJson({ done, files, text }) : `${text}\n`);
+  return EXIT.ok;
+}
+
+/** The new content by path. Changing a file that has another use would change that password, too, so it is refused. */
+function changesFor(configFile: string): ReadonlyMap<string, readonly string[]> {
+  const file = readHostFile(configFile, { hostName: hostname() });
+  const keyring = readKeyring(file.config);
+  const uses = credentialFiles(file).map((each) => {
+    const inFile = valuesIn(each);
+    return { path: realpathSync(each.path), inFile, values: valuesToSave(entryOf(keyring, each.group), inFile) };
+  });
+  const ofClients = monitorFile(file, 'password_file');
+  const stale = uses.filter(({ inFile, values }) => !isDeepStrictEqual(inFile, values));
+  for (const { path, values } of stale) {
+    const isShared = uses.some((other) => other.path === path && !isDeepStrictEqual(other.values, values));
+    if (!isShared && (ofClients === null || realpathSync(ofClients) !== path)) continue;
+    throw new AppError('E_CONFIG', `${configFile} uses ${path} for several credentials, which now differ`, {
+      hint: 'Nothing was changed. Give each its own copy of the file, restart the monitor and its agents, and try again.',
+    });
+  }
+  return new Map(stale.map(({ path, values }) => [path, values]));
+}

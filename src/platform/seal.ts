@@ -1,0 +1,69 @@
+// Encrypts a password or secret for one process: X25519, HKDF-SHA256 and AES-256-GCM. The key also depends on the
+// cluster secret. Opening thus takes both: an eavesdropper with a leaked secret lacks the private key, and an impostor
+// who has substituted a public key lacks the secret.
+
+import {
+  createCipheriv,
+  createDecipheriv,
+  createPublicKey,
+  diffieHellman,
+  generateKeyPairSync,
+  hkdfSync,
+  type KeyObject,
+} from 'node:crypto';
+
+/** Exists only in memory. */
+export interface SealKey {
+  /** In base64url. */
+  readonly publicKey: string;
+  readonly privateKey: KeyObject;
+}
+
+/** Each key encrypts one message. */
+const NONCE = Buffer.alloc(12);
+const TAG_BYTES = 16;
+
+export function createSealKey(): SealKey {
+  const { publicKey, privateKey } = generateKeyPairSync('x25519');
+  return { publicKey: publicKey.export({ format: 'jwk' }).x ?? '', privateKey };
+}
+
+/** The recipient needs one of the secrets, or none if there are none. Throws if `publicKey` is malformed. */
+export function seal(text: string, publicKey: string, secrets: readonly string[]): string {
+  const own = createSealKey();
+  const boxes = keysOf(own, publicKey, secrets).map((key) => {
+    const cipher = createCipheriv('aes-256-gcm', key, NONCE);
+    return Buffer.concat([cipher.update(text), cipher.final(), cipher.getAuthTag()]).toString('base64url');
+  });
+  return [own.publicKey, ...boxes].join('.');
+}
+
+/** Null if the text is malformed, or was sealed for another key or with other secrets. */
+export function unseal(sealed: string, own: SealKey, secrets: readonly string[]): string | null {
+  const [sender = '', ...boxes] = sealed.split('.');
+  const keys = orNull(() => keysOf(own, sender, secrets)) ?? [];
+  return keys.flatMap((key) => boxes.flatMap((box) => orNull(() => open(box, key)) ?? []))[0] ?? null;
+}
+
+function keysOf({ privateKey }: SealKey, other: string, secrets: readonly string[]): readonly Buffer[] {
+  const publicKey = createPublicKey({ key: { kty: 'OKP', crv: 'X25519', x: other }, format: 'jwk' });
+  const shared = diffieHellman({ privateKey, publicKey });
+  return (secrets.length === 0 ? [''] : secrets).map((secret) =>
+    Buffer.from(hkdfSync('sha256', Buffer.concat([shared, Buffer.from(secret)]), '', 'quorate seal', 32)),
+  );
+}
+
+function open(box: string, key: Buffer): string {
+  const bytes = Buffer.from(box, 'base64url');
+  const decipher = createDecipheriv('aes-256-gcm', key, NONCE, { authTagLength: TAG_BYTES });
+  decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
+  return Buffer.concat([decipher.update(bytes.subarray(0, -TAG_BYTES)), decipher.final()]).toString();
+}
+
+function orNull<T>(attempt: () => T): T | null {
+  try {
+    return attempt();
+  } catch {
+    return null;
+  }
+}

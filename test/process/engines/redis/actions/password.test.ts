@@ -1,0 +1,72 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import type { EngineServer, PasswordChange } from '../../../../../src/engines/contract/engine.js';
+import { answered, done } from '../../../../kit/contract/engine-contract.js';
+import { freshHost } from '../../../../kit/servers/loopback.js';
+import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { startRedis, stopAllRedis } from '../../../../kit/servers/redis-server.js';
+
+describe('a change of the password on a Redis server', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-acl-'));
+  afterEach(async () => {
+    await closeAttached();
+    await stopAllRedis();
+  });
+  after(() => rmSync(dir, { recursive: true }));
+
+  async function start(args: readonly string[]) {
+    const redis = await startRedis({ host: freshHost(), port: 6379, args });
+    return { redis, server: attach(redis.id, { auth: { user: 'quorate', password: 'old' }, hasLeases: true }) };
+  }
+
+  async function take(server: EngineServer, step: PasswordChange['step']) {
+    const result = await server.changePassword?.({ step, next: 'new', previous: ['old'], timeoutMs: TIMEOUT_MS });
+    return result ?? expect.fail('the engine cannot change a password');
+  }
+
+  it("is saved in an ACL file, and keeps the user's other passwords and another user's masterauth", async () => {
+    writeFileSync(join(dir, 'users.acl'), 'user quorate on >old >other ~* &* +@all\n');
+    const { redis, server } = await start([
+      `aclfile ${join(dir, 'users.acl')}`,
+      'masteruser replica',
+      'masterauth old',
+    ]);
+    for (const step of ['check', 'add', 'add', 'prefer', 'verify', 'finish', 'finish'] as const)
+      done(await take(server, step));
+    await redis.restart();
+    const replies = await Promise.all(
+      ['old', 'new', 'other'].map((each) => redis.cli('AUTH', 'quorate', each).catch(String)),
+    );
+    expect(replies.map((reply) => reply === 'OK')).to.deep.equal([false, true, true]);
+    expect(await redis.cli('CONFIG', 'GET', 'masterauth')).to.equal('masterauth\nold');
+  });
+
+  for (const [rules, reason] of [
+    ['>old +@all -acl|setuser', 'answered ACL SETUSER with "NOPERM'],
+    ['nopass +@all', 'does not have the password'],
+  ] as const) {
+    it(`is refused beforehand for a user with ${rules}`, async () => {
+      const { server } = await start([`user quorate on ~* ${rules}`]);
+      expect(await take(server, 'check'))
+        .to.include({ isForbidden: true })
+        .and.have.property('reason')
+        .that.includes(reason);
+    });
+  }
+
+  it('never undoes a fence, whenever that begins', async () => {
+    const { server } = await start(['user quorate on >old ~* +@all']);
+    for (let roundTrips = 0; roundTrips < 6; roundTrips++) {
+      done(await server.unfence({ timeoutMs: TIMEOUT_MS }));
+      const changing = take(server, 'add');
+      for (let count = 0; count < roundTrips; count++) await server.ping(TIMEOUT_MS);
+      const [fence] = await Promise.all([server.fence({ timeoutMs: TIMEOUT_MS }), changing]);
+      expect([fence.isDone, answered(await server.probe(TIMEOUT_MS)).isFenced], `${roundTrips}`).to.deep.equal([
+        true,
+        true,
+      ]);
+    }
+  });
+});
