@@ -242,6 +242,25 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     expect(await openTo('nobody', 'nogroup')).to.deep.equal([]);
     expect((await openTo('nobody', 'quorate')).filter((path) => path.startsWith('/run/'))).to.deep.equal([]);
   });
+
+  // This comes last, because the clients of the other tests keep the old password.
+  it('rotate the secret and the password as the guide says, without a failed write, and then fail over', async () => {
+    const valuesOn = (address: string) => site.host(address).run('cat /etc/quorate/{secret,redis-password}');
+    const [oldSecret = '', oldPassword = ''] = (await valuesOn('10.0.0.5')).split('\n');
+    const writes = await site.write();
+    const output = await site.follow('docs/guides/secret.md');
+    const count = writes().length;
+    await waitFor('more writes', () => writes().length > count + 100);
+    expect(writes().filter(({ outcome }) => outcome !== 'acknowledged')).to.deep.equal([]);
+    expect(output.match(/^The old (?:secret|password) is no longer accepted/gm)).to.have.length(2);
+    const values = await valuesOn('10.0.0.5');
+    expect(values).to.not.include(oldSecret).and.not.include(oldPassword);
+    for (const host of site.hosts) {
+      expect(await valuesOn(host.address)).to.equal(values);
+      expect((await host.attempt(`redis-cli AUTH '${oldPassword}'`)).output).to.include('WRONGPASS');
+    }
+    await gapAfter('kill -KILL $(pidof redis-server)');
+  });
 });
 
 function longestGap(writes: readonly Write[]): number {

@@ -179,6 +179,32 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     );
   });
 
+  it('rotate the password of the role without a failed write, and pause PgBouncer with the old one', async () => {
+    const [client, other] = [site.host('10.0.0.7'), site.host('10.0.0.5')];
+    const password = () => client.run('cat /etc/quorate/postgres-password');
+    const old = await password();
+    const failuresDuring = async (command: string): Promise<string> => {
+      const writes = client.run(`until rm stop 2> /dev/null; do
+        psql -q '${ANY_MASTER} user=app' -c "insert into orders (item) values ('rotated')" || echo failed; done`);
+      const { code, output } = await other.attempt(command);
+      await client.run('touch stop');
+      expect(code, output).to.equal(0);
+      return writes;
+    };
+    expect(await failuresDuring('ts rotate password')).to.equal('');
+    const former = await master();
+    await former.run('ts switchover');
+    await settle();
+    expect(await former.run('journalctl -u quorate-postgres -o cat | grep PAUSE | tail -1')).to.include(
+      '"result":"done"',
+    );
+    await client.run(`ts rotate save
+      sed -i "s/^\\"quorate\\" .*/\\"quorate\\" \\"$(cat /etc/quorate/postgres-password)\\"/" /etc/pgbouncer/userlist.txt
+      systemctl reload pgbouncer`);
+    expect(await password()).to.not.equal(old);
+    expect(await failuresDuring('ts rotate password --finish && ts rotate secret')).to.equal('');
+  });
+
   it('recover from a reboot of the master', async () => {
     await (await master()).reboot();
   });
