@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { GroupSnapshot } from '../../../sentinel/index.js';
 import { changeRisks } from '../../../src/monitor/change-risks.js';
-import { HOSTS, sampleHostFile } from '../../kit/monitor/sample-host-file.js';
+import { HOSTS, sampleHostFile, TELEMETRY } from '../../kit/monitor/sample-host-file.js';
 import { sampleMonitor, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 
 describe('the risks of removing a group', () => {
@@ -26,4 +26,22 @@ describe('the risks of removing a group', () => {
   it('include a master that is fenced', () => {
     expect(risksOf({ writeStop: { cause: 'no-lease' } }).join()).to.include('refuses writes now');
   });
+});
+
+describe('a change of replica_timeout from 10s', () => {
+  for (const [timeout, absent, risks] of [
+    ['3s', 0, [/two masters .* start the monitor on 10\.0\.0\.5$/]],
+    ['3s', null, []],
+    ['20s', 0, []],
+  ] as const) {
+    it(`to ${timeout} is ${risks.length > 0 ? 'un' : ''}safe with ${absent === null ? 'all' : 'two'} monitors`, () => {
+      const monitors = HOSTS.map((monitor, index) => sampleMonitor({ monitor, isLive: index !== absent }));
+      const [after] = sampleHostFile([{ ...TELEMETRY, replica_timeout: timeout }]).config.groups;
+      const found = sampleHostFile().config.groups.flatMap((before) =>
+        changeRisks(sampleSnapshot({ monitors }), before, after),
+      );
+      expect(found).to.have.length(risks.length);
+      for (const risk of risks) expect(found.join()).to.match(risk);
+    });
+  }
 });
