@@ -5,7 +5,14 @@ import { CLUSTER, type DurableRecord } from '../../sentinel/index.js';
 import type { HostFinding } from '../api/config.js';
 import { unallowedIn } from '../config/allowlist.js';
 import { sharedPartOf, type ClusterDocument, type Named } from '../config/cluster/document.js';
-import { documentProblems, effectiveConfig, ownEntry, serversIn, type Effective } from '../config/cluster/effective.js';
+import {
+  documentProblems,
+  effectiveConfig,
+  ownEntry,
+  serversIn,
+  type Effective,
+  type Shared,
+} from '../config/cluster/effective.js';
 import { withMembers, type Members } from '../config/cluster/proposal.js';
 import { groupKey, type Revision } from '../config/cluster/revision.js';
 import type { MonitorConfig, ReceiverConfig } from '../config/config.js';
@@ -21,7 +28,7 @@ import type { HostReports } from './host-reports.js';
 
 export interface ApplierOptions {
   readonly file: TrackedFile;
-  readonly cluster: Pick<Cluster, 'revision' | 'hosts'>;
+  readonly cluster: Pick<Cluster, 'revision' | 'hosts' | 'formerHosts'>;
   readonly groups: Groups;
   readonly reports: Pick<HostReports, 'publish'>;
   /** The latest record of each group, by key. Those of removed groups are deleted. */
@@ -67,11 +74,7 @@ export class Applier {
   }
 
   effectiveWith(document: ClusterDocument): Effective {
-    const members = this.members();
-    return effectiveConfig(this.#options.file.running(), {
-      document: withMembers(document, members),
-      hosts: members.hosts,
-    });
+    return effectiveConfig(this.#options.file.running(), this.#sharing(document));
   }
 
   /** The shared keys of the group's entry in this host's file. */
@@ -84,9 +87,8 @@ export class Applier {
     readonly invalid: readonly string[];
     readonly unallowed: readonly string[];
   } {
-    const [file, members] = [this.#options.file.running(), this.members()];
-    const problemsOf = (each: ClusterDocument) =>
-      documentProblems(file, { document: withMembers(each, members), hosts: members.hosts });
+    const file = this.#options.file.running();
+    const problemsOf = (each: ClusterDocument) => documentProblems(file, this.#sharing(each));
     const invalid = without(problemsOf(document), problemsOf(this.#revision.document));
     const lines = without(unallowedIn(this.effectiveWith(document).config), unallowedIn(this.config()));
     const unallowed = lines.length === 0 ? [] : [unallowedText(lines, file.path)];
@@ -137,6 +139,16 @@ export class Applier {
   close(): Promise<void> {
     this.#isClosed = true;
     return this.#inOrder(() => Promise.resolve());
+  }
+
+  #sharing(document: ClusterDocument): Shared {
+    const members = this.members();
+    return {
+      document: withMembers(document, members),
+      hosts: members.hosts,
+      formerHosts: this.#options.cluster.formerHosts(),
+      formed: [...members.servers.keys()],
+    };
   }
 
   /** A new group takes the password of this host's entry, which is meant only for the servers listed there. */

@@ -98,6 +98,10 @@ export class Cluster {
     return votersOf(this.#core.state);
   }
 
+  formerHosts(): readonly MonitorId[] {
+    return this.#core.state.record.groupState?.former.flatMap(({ monitor }) => monitor ?? []) ?? [];
+  }
+
   snapshot(): GroupSnapshot {
     return this.#core.snapshot();
   }

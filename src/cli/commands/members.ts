@@ -93,7 +93,8 @@ function addMember(io: Io, kind: 'host' | 'arbiter', address: string, options: C
       );
       if (kind === 'arbiter' || (!isOnHosts && options.group === undefined)) return SAME_SERVERS;
       const added = serverOf(address, group.servers[0]?.port);
-      return relist((servers) => (servers.some((each) => isOn(host, each)) ? servers : [...servers, added]));
+      const edit: ServersEdit = (servers) => (servers.some((each) => isOn(host, each)) ? servers : [...servers, added]);
+      return relist(edit, options.group === undefined ? host : undefined);
     },
     finish: (client) => requestHosts(client, 'add', host),
   });
@@ -156,7 +157,8 @@ function replaceHost(
     },
     changeOf(group, isOnly) {
       if (!isWatched(group)) return isOnly || isMember(group, oldHost) ? led : NOT_A_MEMBER;
-      return hasServer(group, oldHost) ? relist((servers) => [...new Set(servers.map(replaced))]) : SAME_SERVERS;
+      if (!hasServer(group, oldHost)) return SAME_SERVERS;
+      return relist((servers) => [...new Set(servers.map(replaced))], options.group === undefined ? newHost : undefined);
     },
     async finish(client) {
       await requestHosts(client, 'add', newHost);
@@ -168,11 +170,17 @@ function replaceHost(
 const SAME_SERVERS = 'Its servers stay as they are.';
 const NOT_A_MEMBER = 'The host is not a member of it.';
 
-/** The servers of a watched group are listed in the cluster configuration. Their own cluster is not changed. */
-function relist(edit: (servers: readonly string[]) => readonly string[]): GroupChange {
+type ServersEdit = (servers: readonly string[]) => readonly string[];
+
+/**
+ * The servers of a watched group are listed in the cluster configuration. Their own cluster is not changed. `newHost`
+ * joins first, because the monitors send the group's password to no other unlisted server.
+ */
+function relist(edit: ServersEdit, newHost?: string): GroupChange {
   return {
     describe: ({ group, servers }) => `watch ${edit(servers.map(({ server }) => server)).join(', ')} in ${group}`,
     async send(client, name) {
+      if (newHost !== undefined) await requestHosts(client, 'add', newHost);
       let servers: readonly string[] = [];
       const relisted = (group: { readonly name: string; readonly servers?: unknown }) => {
         if (group.name !== name || !Array.isArray(group.servers)) return group;

@@ -1,6 +1,6 @@
 // Combines the cluster configuration with this host's file into the configuration that the monitor runs.
 
-import type { MonitorId } from '../../../sentinel/index.js';
+import { hostOf, serverId, type MonitorId } from '../../../sentinel/index.js';
 import { likelyEngine } from '../../engines/registry.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { crossIssues } from '../checks/cross-checks.js';
@@ -28,6 +28,10 @@ export interface Shared {
   readonly document: ClusterDocument;
   /** All hosts of the cluster. */
   readonly hosts: readonly MonitorId[];
+  /** Removed hosts. The document lists their servers until the next revision. */
+  readonly formerHosts?: readonly MonitorId[];
+  /** The groups that have a group state. Only a host that has the cluster secret can join one. */
+  readonly formed?: readonly string[];
 }
 
 export interface Effective {
@@ -48,7 +52,8 @@ export interface Effective {
 export function effectiveConfig(file: HostFile, shared: Shared): Effective {
   const data = combined(file, shared);
   const { invalid, related } = issuesIn(data);
-  const unusable = problemsByName('groups', [...invalid, ...related.filter((each) => isAboutHost(each, data))], data);
+  const ofGroups = problemsByName('groups', [...invalid, ...related.filter((each) => isAboutHost(each, data))], data);
+  const unusable = new Map([...passwordProblems(file, shared), ...ofGroups]);
   const unusableReceivers = problemsByName('notifications', [...invalid, ...related], data);
   const groups = data.groups.filter(({ name }) => !unusable.has(name)).map((group) => withOwnServer(group, file));
   const notifications = data.notifications.filter(({ name }) => !unusableReceivers.has(name));
@@ -76,7 +81,27 @@ export function documentProblems(file: HostFile, shared: Shared): readonly strin
   const data = combined(file, shared);
   const { invalid, related } = issuesIn(data);
   const ownHint = `; this key belongs in the entry of the same name in ${file.path}, followed by: systemctl reload quorated`;
-  return [...invalid, ...related].map((issue) => issueText(issue, data) + (isOwnKey(issue, data) ? ownHint : ''));
+  return [
+    ...[...invalid, ...related].map((issue) => issueText(issue, data) + (isOwnKey(issue, data) ? ownHint : '')),
+    ...[...passwordProblems(file, shared).values()].map(
+      (problem) => `${problem}; list the server there on each host, and run: systemctl reload quorated`,
+    ),
+  ];
+}
+
+/** By group. Whoever may change the document must not obtain a password by listing a machine of their own. */
+function passwordProblems(file: HostFile, shared: Shared): ReadonlyMap<string, string> {
+  const { document, hosts, formerHosts = [], formed = [] } = shared;
+  const problems = document.groups.flatMap((group) => {
+    const entry = ownEntry(file, group);
+    if (entry?.['auth'] === undefined || formed.includes(group.name)) return [];
+    const listed = serversIn(sharedPartOf({ groups: [entry] }).groups[0]).map(serverId);
+    const trusted = [...listed, ...hosts, ...formerHosts].map(hostOf);
+    const foreign = serversIn(group).filter((server) => !trusted.includes(hostOf(serverId(server))));
+    const problem = `groups.${group.name}.servers: its password is not sent to ${foreign.join(', ')}, which is neither on a host of the cluster nor in ${file.path}`;
+    return foreign.length === 0 ? [] : [[group.name, problem] as const];
+  });
+  return new Map(problems);
 }
 
 /** The entry of this host's file that supplies the group's own keys, if it has one for the same engine. */

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { monitorId } from '../../../../sentinel/index.js';
 import { sharedPartOf } from '../../../../src/config/cluster/document.js';
 import { documentProblems, effectiveConfig } from '../../../../src/config/cluster/effective.js';
 import { ADDRESSES, HOSTS, sampleHostFile, TELEMETRY } from '../../../kit/monitor/sample-host-file.js';
@@ -32,6 +33,34 @@ describe('the effective configuration', () => {
     const { config, unusable } = effectiveConfig(sampleHostFile(), sharing(broken, TELEMETRY, orders));
     expect(config.groups.map(({ name }) => name)).to.deep.equal(['telemetry']);
     expect([...unusable.keys()]).to.have.members(['cache', 'orders']);
+  });
+
+  describe('of a group whose entry has a password', () => {
+    const broker = { name: 'broker', engine: 'rabbitmq', servers: ['10.0.0.20'] };
+    const auth = { user: 'quorate', password: 'secret' };
+    const file = sampleHostFile([
+      { ...TELEMETRY, auth },
+      { ...broker, auth },
+    ]);
+    const withServer = (group: typeof TELEMETRY, server: string) =>
+      sharing({ ...group, servers: [...group.servers, server] });
+
+    for (const group of [broker, TELEMETRY]) {
+      it(`does not run ${group.name} with a server on a foreign host`, () => {
+        const shared = withServer(group, '10.0.0.66');
+        expect(effectiveConfig(file, shared).config.groups).to.deep.equal([]);
+        expect(documentProblems(file, shared).join()).to.match(/password is not sent to 10\.0\.0\.66:\d+, which/);
+      });
+    }
+
+    it('runs it with servers on present and former hosts, and with the members of its group state', () => {
+      for (const shared of [
+        withServer(broker, '10.0.0.7'),
+        { ...withServer(TELEMETRY, '10.0.0.8'), formerHosts: [monitorId('10.0.0.8:26379')] },
+        { ...withServer(TELEMETRY, '10.0.0.66'), formed: ['telemetry'] },
+      ])
+        expect(effectiveConfig(file, shared).config.groups).to.have.length(1);
+    });
   });
 
   it('keeps running a group whose quorum exceeds the remaining hosts', () => {
