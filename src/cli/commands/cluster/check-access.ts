@@ -16,20 +16,20 @@ import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-addr
 import { engineOf } from '../../../engines/registry.js';
 import { AppError } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
-import { fetchGroup } from '../../client/requests.js';
-import { withMonitor, type ShowOptions } from '../../client/session.js';
+import type { ShowOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { styleOf } from '../../terminal/style.js';
-import { groupsNamed, readLocalConfig } from '../host/local-config.js';
+import { groupsNamed } from '../host/local-config.js';
+import { readRunningConfig } from '../host/running-config.js';
 import { exitCodeOf, renderResults } from './check-result.js';
 import { evaluateAccess } from './evaluate-access.js';
 
 const RESPONSE_TIMEOUT_MS = 3000;
 
 export async function checkAccess(io: Io, text: string, options: ShowOptions): Promise<number> {
-  const config = readLocalConfig(io, options);
-  const group = await withCurrentServers(io, options, onlyGroup(groupsNamed(config.groups, options.group)));
+  const config = await readRunningConfig(io, options);
+  const group = onlyGroup(groupsNamed(config.groups, options.group));
   const kind = engineOf(group.engine);
   if (group.isActiveActive === true || (kind.elects === 'monitors' && !kind.hasData)) {
     const hint = 'Test the address with a client for that service.';
@@ -56,12 +56,6 @@ function onlyGroup(groups: readonly GroupConfig[]): GroupConfig {
   if (group !== undefined && others.length === 0) return group;
   const names = groups.map(({ name }) => name).join(', ');
   throw new AppError('E_USAGE', 'there are several groups', { hint: `Select one with --group: ${names}.` });
-}
-
-/** The file supplies only the credentials: its servers are outdated after a membership change. */
-async function withCurrentServers(io: Io, options: ShowOptions, group: GroupConfig): Promise<GroupConfig> {
-  const { servers } = await withMonitor(io, options, (client) => fetchGroup(client, group.name));
-  return { ...group, servers: servers.map(({ host, port }) => serverId(joinAddress(host, port))) };
 }
 
 /** The port defaults to that of the servers. */

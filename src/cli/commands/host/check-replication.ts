@@ -12,11 +12,12 @@ import { withMonitor, type ShowOptions } from '../../client/session.js';
 import { fetchGroups } from '../../client/requests.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
-import { groupsNamed, readLocalConfig } from './local-config.js';
+import { groupsNamed } from './local-config.js';
+import { readRunningConfig } from './running-config.js';
 
 /** Writes a marker on each group's master, using the credentials in the local configuration. */
 export async function checkReplication(io: Io, options: ShowOptions): Promise<number> {
-  const groups = groupsNamed(readLocalConfig(io, options).groups, options.group).filter(
+  const groups = groupsNamed((await readRunningConfig(io, options)).groups, options.group).filter(
     (group) => verifierOf(group) !== undefined,
   );
   if (groups.length === 0) {

@@ -1,14 +1,22 @@
 // `ts print keepalived`: prints keepalived.conf for one or all hosts, or installs the local file.
 
-import { movedGroups, type KeepalivedFile } from '../../../host/virtual-address/keepalived/keepalived-files.js';
+import { hostname } from 'node:os';
+import {
+  movedGroups,
+  withPresentServers,
+  type KeepalivedFile,
+} from '../../../host/virtual-address/keepalived/keepalived-files.js';
 import { findKeepalived } from '../../../host/virtual-address/keepalived/keepalived-process.js';
 import { canonicalHost } from '../../../platform/endpoint/host-port.js';
+import { serversIn } from '../../../config/cluster/effective.js';
 import type { MonitorConfig } from '../../../config/config.js';
+import { readConfig } from '../../../config/read.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { Io } from '../../terminal/io.js';
 import { renderDone, renderJson } from '../../terminal/json-output.js';
 import { readExisting, replaceFile, checkWithKeepalived, reloadKeepalived } from './keepalived-install.js';
-import { readLocalConfig } from './local-config.js';
+import { localConfigFile, readLocalConfig } from './local-config.js';
+import { fetchRunning } from './running-config.js';
 import type { ChangeOptions } from '../../client/session.js';
 import { printableLines } from '../../../platform/values/printable.js';
 
@@ -20,7 +28,7 @@ interface PrintOptions extends ChangeOptions {
 
 export async function printKeepalived(io: Io, options: PrintOptions): Promise<number> {
   validateOptions(options);
-  const config = readLocalConfig(io, options);
+  const config = await readSource(io, options);
   const { keepalivedFiles } = await import('../../../host/virtual-address/keepalived/keepalived-files.js');
   const files = keepalivedFiles({ ...config, groups: wantedGroups(config, options) });
   if (options.write === true) {
@@ -47,6 +55,14 @@ function validateOptions({ write = false, reload = false, group, host }: PrintOp
       '--write always installs the local file, with all groups.',
     );
   }
+}
+
+/** keepalived runs as root, so only root's file decides which addresses it moves. The cluster supplies the members. */
+async function readSource(io: Io, options: PrintOptions): Promise<MonitorConfig> {
+  const config = readConfig(localConfigFile(io, options), { hostName: hostname() });
+  const running = await fetchRunning(io, options);
+  if (running === null) return readLocalConfig(io, options);
+  return withPresentServers(config, new Map(running.groups.map((group) => [group.name, serversIn(group)])));
 }
 
 function wantedGroups(config: MonitorConfig, { group }: PrintOptions): MonitorConfig['groups'] {

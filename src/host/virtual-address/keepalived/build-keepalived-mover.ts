@@ -8,7 +8,7 @@ import type { Log } from '../../../platform/log.js';
 import { nodeFileSystem } from '../../../platform/files/file-system.js';
 import type { Timers } from '../../../platform/timers.js';
 import { openTrackFileWatchdog, createTrackFile } from './track-file.js';
-import { keepalivedFiles, type KeepalivedFile } from './keepalived-files.js';
+import { keepalivedFiles, withPresentServers, type KeepalivedFile } from './keepalived-files.js';
 import { KeepalivedMover } from './keepalived-mover.js';
 import { runningKeepalived } from './keepalived-process.js';
 import { createKeepalivedCheck } from './keepalived-check.js';
@@ -16,6 +16,9 @@ import type { VirtualAddressFinding, VirtualAddressMover } from '../mover.js';
 
 interface BuildMoverOptions {
   readonly config: MonitorConfig;
+  /** What this host's file says now, and the present servers of each group. */
+  readonly file: () => MonitorConfig;
+  readonly members: () => ReadonlyMap<string, readonly string[]>;
   readonly timers: Timers;
   readonly log: Log;
   readonly onVirtualAddress: (group: string, finding: VirtualAddressFinding) => void;
@@ -29,9 +32,15 @@ export function keepalivedMoverOf(options: BuildMoverOptions, group: GroupConfig
   if (keepalived === null || config.keepalived === null) return null;
   if (!servers.some((server) => splitAddress(server).host === config.address)) return null;
   const { configFile, pidFile } = config.keepalived;
-  const own = ownFileOf(config, (problem) => onVirtualAddressWarning(name, problem));
+  const generate = (): KeepalivedFile | undefined => {
+    const source = options.file().keepalived === null ? config : options.file();
+    return ownFileOf(withPresentServers(source, options.members()), (problem) =>
+      onVirtualAddressWarning(name, problem),
+    );
+  };
+  const own = generate();
   const checker = createKeepalivedCheck({
-    wanted: own === undefined ? null : { file: configFile, text: own.text },
+    wanted: own === undefined ? null : { file: configFile, text: () => (generate() ?? own).text },
     pidFile,
     isRunning: async (file) => (await runningKeepalived(file)) !== null,
     readText: (file, limitBytes) => nodeFileSystem.readText(file, limitBytes),

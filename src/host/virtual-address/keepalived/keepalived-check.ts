@@ -4,8 +4,8 @@ import { errorCode, errorMessage } from '../../../platform/errors.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 
 export interface KeepalivedCheckOptions {
-  /** The local keepalived.conf and its expected content; null if this host needs none. */
-  readonly wanted: { readonly file: string; readonly text: string } | null;
+  /** The local keepalived.conf and its expected content, which changes with the members; null if this host needs none. */
+  readonly wanted: { readonly file: string; readonly text: () => string } | null;
   readonly pidFile: string;
   /** Never rejects. */
   readonly isRunning: (pidFile: string) => Promise<boolean>;
@@ -55,11 +55,11 @@ export function createKeepalivedCheck(options: KeepalivedCheckOptions): Keepaliv
 }
 
 /** The file is checked only while keepalived is running. */
-async function problemWith(options: KeepalivedCheckOptions, wanted: { file: string; text: string }) {
+async function problemWith(options: KeepalivedCheckOptions, wanted: { file: string; text: () => string }) {
   const { pidFile, isRunning, readText } = options;
   if (!(await isRunning(pidFile))) return deadText(pidFile);
   return await readText(wanted.file, MAX_BYTES).then(
-    (text) => (text === wanted.text ? null : editedText(wanted.file)),
+    (text) => (text === wanted.text() ? null : editedText(wanted.file)),
     (error: unknown) => unreadText(wanted.file, error),
   );
 }

@@ -1,6 +1,7 @@
 // Generates the keepalived configuration for the groups that use it.
 
 import { PlanError, renderFiles, type AddressPlan, type FilePlan } from 'keepalived-conf';
+import { serverId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import {
   virtualAddressText,
@@ -33,6 +34,22 @@ export function keepalivedFiles(config: Pick<MonitorConfig, 'keepalived' | 'grou
     if (!(cause instanceof PlanError)) throw cause;
     throw new AppError('E_CONFIG', `cannot generate keepalived.conf: ${cause.message}`, { cause });
   }
+}
+
+/**
+ * Replaces the servers of each group that `members` has. Their order does not depend on that of the members, which a
+ * switchover changes. This host's server stays, because it may be about to join.
+ */
+export function withPresentServers(
+  config: MonitorConfig,
+  members: ReadonlyMap<string, readonly string[]>,
+): MonitorConfig {
+  const groups = config.groups.map((group) => {
+    const present = members.get(group.name)?.map(serverId) ?? group.servers;
+    const kept = group.servers.filter((each) => present.includes(each) || splitAddress(each).host === config.address);
+    return { ...group, servers: [...new Set([...kept, ...present.toSorted()])] };
+  });
+  return { ...config, groups };
 }
 
 function filePlan({ mail, notify }: KeepalivedFileConfig): Omit<FilePlan, 'groups'> {

@@ -15,11 +15,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { findBlocks, getField, parse, validate } from 'keepalived-conf';
+import { serverId } from '../../../../../sentinel/index.js';
+import { startHttpBed } from '../../../../kit/monitor/http-bed.js';
+import { sampleSnapshot } from '../../../../kit/monitor/sample-snapshot.js';
 import { ts } from '../../ts-bed.js';
 
 /** Stand-ins for keepalived: the first accepts every file, and the second rejects it. */
 const CONTENT = '#!/bin/sh\nexit 0\n';
 const REJECTING = '#!/bin/sh\necho "$3: (Line 9) WARNING - interface eth0 does not exist" >&2\nexit 5\n';
+
+const NO_MONITOR = '127.0.0.1:1';
 
 describe('ts print keepalived', () => {
   let dir: string;
@@ -57,8 +62,8 @@ groups:
     writeFileSync(at('quorate.yaml'), text);
   }
 
-  const print = (words: readonly string[] = [], keepalived: string | null = null) =>
-    ts(['print', 'keepalived', '--config', at('quorate.yaml'), ...words], { keepalived });
+  const print = (words: readonly string[] = [], keepalived: string | null = null, monitor = NO_MONITOR) =>
+    ts(['print', 'keepalived', '--config', at('quorate.yaml'), '--monitor', monitor, ...words], { keepalived });
 
   function program(text: string): string {
     writeFileSync(at('program'), text);
@@ -67,6 +72,19 @@ groups:
   }
 
   const groupsIn = (text: string) => findBlocks(parse({ text }), 'vrrp_instance');
+
+  it('takes the members from the running cluster, whichever of them is the master', async () => {
+    configure();
+    const bed = await startHttpBed();
+    const printWith = async (...hosts: readonly number[]) => {
+      bed.supervisor.snapshots = [sampleSnapshot({ order: hosts.map((n) => serverId(`10.0.0.${n}:6379`)) })];
+      return (await print([], null, `127.0.0.1:${bed.server.port}`)).stdout;
+    };
+    const [before, after] = [await printWith(5, 6, 8), await printWith(8, 6, 5)];
+    await bed.server.close();
+    expect(before).to.include('keepalived.conf of 10.0.0.8').and.not.include('10.0.0.7');
+    expect(after).to.equal(before);
+  });
 
   it('prints the file of every host, in the order of the servers', async () => {
     configure();

@@ -22,6 +22,8 @@ describe('keepalivedMoverOf', () => {
     const warnings: unknown[] = [];
     const options = {
       config: { ...full, groups },
+      file: () => ({ ...full, groups }),
+      members: () => new Map(),
       timers: systemTimers,
       log: listLog([]),
       onVirtualAddress: () => undefined,

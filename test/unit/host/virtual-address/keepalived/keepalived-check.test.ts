@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { createKeepalivedCheck } from '../../../../../src/host/virtual-address/keepalived/keepalived-check.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
 
-function watched(wanted: { file: string; text: string } | null = { file: '/k.conf', text: 'right\n' }) {
+function watched(wanted: { file: string; text: () => string } | null = { file: '/k.conf', text: () => 'right\n' }) {
   const timers = createManualTimers();
   const reported: (string | null)[] = [];
   const disk = { text: 'right\n' as string | null, code: 'EACCES', reads: 0 };
