@@ -8,6 +8,7 @@ import type { Effective } from '../config/cluster/effective.js';
 import { groupKey, type Revision } from '../config/cluster/revision.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
 import { errorMessage } from '../platform/errors.js';
 import type { Log } from '../platform/log.js';
 import type { GroupBuilder, GroupDependencies, WatchedDependencies } from './build-group.js';
@@ -32,6 +33,8 @@ interface Wanted {
   readonly entry: Named;
   /** Everything else that its engine is built from. */
   readonly inputs: readonly unknown[];
+  /** The local server of an application or command group. Its engine opens the member's socket only at the start. */
+  readonly member: string | undefined;
 }
 
 interface Running {
@@ -84,7 +87,8 @@ export class Groups {
   awaitingRestart(): readonly string[] {
     return [...this.#running].flatMap(([name, { started, applied }]) => {
       const changed = valueDifferences(fixedPartOf(started), fixedPartOf(applied));
-      return changed.map(({ path }) => ['groups', name, ...path].join('.'));
+      const joined = applied.member === undefined || applied.member === started.member ? [] : [['servers']];
+      return [...changed.map(({ path }) => path), ...joined].map((path) => ['groups', name, ...path].join('.'));
     });
   }
 
@@ -174,10 +178,12 @@ export class Groups {
   }
 }
 
-function wantedOf(config: GroupConfig, { entries }: Effective, revision: Revision): Wanted {
+function wantedOf(config: GroupConfig, { entries, config: { address } }: Effective, revision: Revision): Wanted {
   const { name, tls, isWatched, voters, dependsOn = '' } = config;
   const inputs = [tls, isWatched ? voters.toSorted() : null, entries.get(dependsOn)];
-  return { key: groupKey(revision, name), config, entry: entries.get(name) ?? { name }, inputs };
+  const hasMembers = config.engine === 'app' || config.engine === 'command';
+  const member = config.servers.find((server) => hasMembers && splitAddress(server).host === address);
+  return { key: groupKey(revision, name), config, entry: entries.get(name) ?? { name }, inputs, member };
 }
 
 /** The settings from which a led group's engine and fences are built. */

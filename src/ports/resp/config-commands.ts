@@ -60,12 +60,13 @@ const OPTIONS = new Map<string, Option>([
 ]);
 
 const IN_FILES = 'in quorate.yaml on each host';
+const THEN_RESTART = `${IN_FILES}, and run on one host at a time: systemctl restart quorated`;
 const SCRIPT_ADVICE = `Add a notification receiver of the type program ${IN_FILES}; see docs/guides/notifications.md`;
 
 /** The options that name a credential, a program or a command, and what to do instead. */
 const LOCAL_OPTIONS = new Map([
-  ['auth-pass', `Set the group's auth.password_file ${IN_FILES}, and run: systemctl reload quorated`],
-  ['auth-user', `Set the group's auth.user ${IN_FILES}, and run: systemctl reload quorated`],
+  ['auth-pass', `Change the file that the group's auth.password_file names. If there is none, set it ${THEN_RESTART}`],
+  ['auth-user', `Set the group's auth.user ${THEN_RESTART}`],
   ['notification-script', SCRIPT_ADVICE],
   ['client-reconfig-script', SCRIPT_ADVICE],
   ['rename-command', "Restore the command's name on the servers, and restrict it with an ACL."],
