@@ -51,7 +51,8 @@ export async function changeCluster(io: Io, options: ChangeOptions, change: Clus
     const text = typeof own === 'string' ? own : await applyChange(io, { ...options, group: only.group }, own);
     const last = finish === undefined ? null : await withMonitor(io, options, finish);
     // The members of a single led group are those of the cluster.
-    io.stdout.write(renderDone(last !== null && isWatched(only) ? `${text}\n${last}` : text, options));
+    const isImplied = !isWatched(only) && typeof own !== 'string';
+    io.stdout.write(renderDone(last !== null && !isImplied ? `${text}\n${last}` : text, options));
     return EXIT.ok;
   }
   change.check?.(all);

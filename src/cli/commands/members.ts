@@ -4,13 +4,13 @@
 import { AppError } from '../../platform/errors.js';
 import { parseAddress, joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Io } from '../terminal/io.js';
-import type { ChangeOptions } from '../client/session.js';
+import { withMonitor, type ChangeOptions } from '../client/session.js';
 import { requestAddMember, requestRemoveMember, fetchGroup } from '../client/requests.js';
 import { isWatched, type GroupDocument } from '../../api/group.js';
 import { pause, systemTimers, type Timers } from '../../platform/timers.js';
 import type { MonitorClient } from '../client/monitor-client.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, type Entry } from './definition.js';
-import { editConfig, requestHosts } from '../client/cluster-config.js';
+import { editConfig, fetchConfig, requestHosts } from '../client/cluster-config.js';
 import { ADD_GROUP, REMOVE_GROUP } from './config.js';
 import { changeCluster, requireQuorum, type GroupChange } from './group-change.js';
 
@@ -100,8 +100,9 @@ function addMember(io: Io, kind: 'host' | 'arbiter', address: string, options: C
   });
 }
 
-function removeHost(io: Io, options: ChangeOptions, address: string): Promise<number> {
+async function removeHost(io: Io, options: ChangeOptions, address: string): Promise<number> {
   const { host } = parseAddress(address);
+  const isHost = await isInCluster(io, options, host);
   const led: GroupChange = {
     describe(group) {
       requireQuorum(group);
@@ -111,16 +112,16 @@ function removeHost(io: Io, options: ChangeOptions, address: string): Promise<nu
     send: (client, group) => requestRemoveMember(client, group, address),
   };
   return changeCluster(io, options, {
-    check: (groups) => checkDeparture(groups, address),
+    check: (groups) => checkDeparture(groups, address, isHost),
     changeOf(group, isOnly) {
-      if (!isWatched(group)) return isOnly || isMember(group, host) ? led : NOT_A_MEMBER;
+      if (!isWatched(group)) return isLeaving(group, host, { isOnly, isHost }) ? led : NOT_A_MEMBER;
       return hasServer(group, host) ? relist((servers) => servers.filter((each) => !isOn(host, each))) : SAME_SERVERS;
     },
     finish: (client) => requestHosts(client, 'remove', host),
   });
 }
 
-function replaceHost(
+async function replaceHost(
   io: Io,
   options: ChangeOptions & { readonly timeout: string | undefined },
   former: string,
@@ -131,6 +132,7 @@ function replaceHost(
     throw new AppError('E_USAGE', 'a host cannot replace itself', { hint: 'Specify two different hosts.' });
   const timeoutMs = readTimeoutMs(options.timeout);
   const timers = io.timers ?? systemTimers;
+  const isHost = await isInCluster(io, options, oldHost);
   const led: GroupChange = {
     describe(group) {
       const addition = planReplacement(group, oldHost, next);
@@ -153,12 +155,15 @@ function replaceHost(
   return changeCluster(io, options, {
     check(groups) {
       refusePort(next);
-      checkDeparture(groups, former);
+      checkDeparture(groups, former, isHost);
     },
     changeOf(group, isOnly) {
-      if (!isWatched(group)) return isOnly || isMember(group, oldHost) ? led : NOT_A_MEMBER;
+      if (!isWatched(group)) return isLeaving(group, oldHost, { isOnly, isHost }) ? led : NOT_A_MEMBER;
       if (!hasServer(group, oldHost)) return SAME_SERVERS;
-      return relist((servers) => [...new Set(servers.map(replaced))], options.group === undefined ? newHost : undefined);
+      return relist(
+        (servers) => [...new Set(servers.map(replaced))],
+        options.group === undefined ? newHost : undefined,
+      );
     },
     async finish(client) {
       await requestHosts(client, 'add', newHost);
@@ -209,12 +214,29 @@ function refusePort(address: string): void {
   });
 }
 
+/** False if a group is selected, because the host then stays in the cluster. */
+async function isInCluster(io: Io, options: ChangeOptions, host: string): Promise<boolean> {
+  if (options.group !== undefined) return false;
+  return (await withMonitor(io, options, fetchConfig)).configuration.hosts.some((monitor) => isOn(host, monitor));
+}
+
+/** The only group is asked even about a stranger, because it has the best explanation. */
+function isLeaving(
+  group: GroupDocument,
+  host: string,
+  { isOnly, isHost }: Record<'isOnly' | 'isHost', boolean>,
+): boolean {
+  return isMember(group, host) || (isOnly && (!isHost || wasMember(group, host)));
+}
+
 /** A host leaves all groups or none, as far as that can be known beforehand. */
-function checkDeparture(groups: readonly GroupDocument[], address: string): void {
+function checkDeparture(groups: readonly GroupDocument[], address: string, isHost: boolean): void {
   refusePort(address);
   const { host } = parseAddress(address);
-  if (groups.length > 0 && !groups.some((group) => isMember(group, host) || wasMember(group, host)))
-    throw new AppError('E_UNKNOWN_SERVER', `${host} is not a member of any group`, { hint: 'See ts status.' });
+  if (!isHost && groups.length > 0 && !groups.some((group) => isMember(group, host) || wasMember(group, host)))
+    throw new AppError('E_UNKNOWN_SERVER', `${host} is not a member of the cluster or of any group`, {
+      hint: 'See ts status.',
+    });
   const led = groups.filter((group) => !isWatched(group) && isMasterOn(group, host)).map(({ group }) => group);
   if (led.length === 0) return;
   throw new AppError('E_IS_MASTER', `${host} is the master of ${led.join(', ')}; nothing was changed`, {

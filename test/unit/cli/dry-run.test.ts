@@ -26,6 +26,7 @@ describe('ts --dry-run and --json', () => {
     const bed = await startHttpBed();
     healthy = (await ask(bed, '/api/v1/groups/telemetry')).json as GroupDocument;
     const groups = (await ask(bed, '/api/v1/groups')).json;
+    const config = (await ask(bed, '/api/v1/config')).json;
     await bed.server.close();
     monitor = createServer(({ method, url = '' }, response) => {
       methods.add(method);
@@ -33,6 +34,7 @@ describe('ts --dry-run and --json', () => {
         '/api/v1/groups': groups,
         '/api/v1/groups/telemetry': group,
         '/api/v1/host': HOST,
+        '/api/v1/config': config,
       };
       const other = method === 'GET' ? { kind: 'preview', text: 'the preview' } : { done: true, text: 'the result' };
       response.end(JSON.stringify(documents[url] ?? other));

@@ -39,6 +39,19 @@ describe('ts', () => {
     });
   }
 
+  for (const names of [['telemetry'], ['telemetry', 'billing']]) {
+    it(`removes a host of the cluster that is not in ${names.join(' or ')}`, async () => {
+      const { cluster } = bed.supervisor;
+      const described = cluster.describe();
+      bed.supervisor.snapshots = names.map((group) => sampleSnapshot({ group }));
+      cluster.describe = () => ({ ...described, configuration: { groups: [], hosts: ['10.0.0.9:26379'] } });
+      const { exitCode, stdout } = await ts(['remove', 'host', '10.0.0.9', ...at]);
+      expect([exitCode, kinds()]).to.deep.equal([0, []]);
+      expect(stdout).to.include('The cluster has its hosts.');
+      expect(bed.supervisor.clusterRequests).to.deep.equal([{ kind: 'remove', monitor: '10.0.0.9:26379' }]);
+    });
+  }
+
   it('refuses host names', async () => {
     expect((await ts(['add', 'host', 'ts04', ...at])).stderr).to.include('E_HOST_NAME');
     expect(kinds()).to.deep.equal([]);
