@@ -63,6 +63,7 @@ const STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   E_ROLLED_BACK: 409,
   E_NO_QUORUM: 503,
   E_NO_MASTER: 503,
+  E_STARTING: 503,
   E_STATE_WRITE: 503,
   E_TIMEOUT: 504,
 };

@@ -147,7 +147,7 @@ export interface GroupStatistics {
   readonly probeMs: ReadonlyMap<string, number | null>;
 }
 
-/** For a client-supplied name. Throws AppError E_UNKNOWN_GROUP, or E_NO_MASTER during startup. */
+/** For a client-supplied name. Throws AppError E_UNKNOWN_GROUP, or E_STARTING during startup. */
 export function findSnapshot(supervisor: Supervisor, name: string): GroupSnapshot {
   if (supervisor.groupNames().includes(name)) return snapshotOf(supervisor, name);
   throw new AppError('E_UNKNOWN_GROUP', `there is no group "${name.slice(0, 256)}"`, {
@@ -159,7 +159,7 @@ export function findSnapshot(supervisor: Supervisor, name: string): GroupSnapsho
 export function snapshotOf(supervisor: Supervisor, group: string): GroupSnapshot {
   const snapshot = supervisor.snapshot(group);
   if (snapshot !== undefined) return snapshot;
-  throw new AppError('E_NO_MASTER', 'this monitor is still starting', {
+  throw new AppError('E_STARTING', 'this monitor is still starting', {
     hint: 'Try again shortly, or use another monitor.',
   });
 }

@@ -45,8 +45,11 @@ async function serve(configFile: string, allowsSimulatedFailures: boolean): Prom
     onFault: reportLogFailure,
   });
   const credentials = createCredentials(config);
-  const { daemon, records } = await openDaemon(file, credentials, log);
-  process.on('SIGHUP', () => daemon.reload() && setLevel(file.loaded.config.logLevel));
+  const opening = openDaemon(file, credentials, log);
+  const reload = ({ daemon }: Awaited<typeof opening>) => daemon.reload() && setLevel(file.loaded.config.logLevel);
+  // The file has been read, so a reload that arrives while the data directory is being opened must not be lost.
+  process.on('SIGHUP', () => void opening.then(reload, () => undefined));
+  const { daemon, records } = await opening;
   const ports = createMonitorPorts({
     config,
     daemon,

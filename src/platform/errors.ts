@@ -25,6 +25,7 @@ export const ERROR_CODES = [
   'E_CONFLICT',
   'E_NO_REPLICA',
   'E_NO_MASTER',
+  'E_STARTING',
   'E_NOT_ELIGIBLE',
   'E_IS_MASTER',
   'E_NOT_READY',

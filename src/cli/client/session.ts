@@ -30,8 +30,8 @@ export interface ChangeOptions extends ShowOptions {
 }
 
 /**
- * Tries `run` on each monitor in turn. A refusal is final unless the monitor is not a member of the group. If all fail,
- * rejects with E_UNREACHABLE and the reason for each.
+ * Tries `run` on each monitor in turn. A refusal is final unless the monitor is starting, or not a member of the group.
+ * If all fail, rejects with E_UNREACHABLE and the reason for each.
  */
 export async function withMonitor<T>(
   io: Io,
@@ -41,20 +41,20 @@ export async function withMonitor<T>(
   const config = await readNamedConfig(io, options);
   const operator = await readOperator(io, options, config);
   const failures: string[] = [];
-  let misdirected: AppError | null = null;
+  let refusal: AppError | null = null;
   for (const monitor of findMonitors(io, options, config)) {
     const client = createMonitorClient({ monitor, operator, timers: io.timers ?? systemTimers });
     try {
       return await run(client);
     } catch (error) {
       if (!shouldTryNext(error)) throw error;
-      if (error.code === 'E_NOT_MEMBER') misdirected = error;
+      if (error.code === 'E_NOT_MEMBER' || error.code === 'E_STARTING') refusal = error;
       failures.push(`  ${joinAddress(monitor.host, monitor.port)}  ${error.message}`);
     } finally {
       client.close();
     }
   }
-  if (misdirected !== null) throw misdirected;
+  if (refusal !== null) throw refusal;
   throw new AppError('E_UNREACHABLE', `no monitor responded:\n${failures.join('\n')}`, {
     hint: 'Start quorated there, or specify another monitor with --monitor HOST[:HTTP_PORT] or QUORATE_MONITOR.',
   });
@@ -88,7 +88,9 @@ async function readOperator(io: Io, { keyFile }: CommonOptions, config: HostConf
 }
 
 function shouldTryNext(error: unknown): error is AppError {
-  return error instanceof AppError && ['E_UNREACHABLE', 'E_BAD_ANSWER', 'E_NOT_MEMBER'].includes(error.code);
+  return (
+    error instanceof AppError && ['E_UNREACHABLE', 'E_BAD_ANSWER', 'E_NOT_MEMBER', 'E_STARTING'].includes(error.code)
+  );
 }
 
 async function readNamedConfig(io: Io, { config: named }: CommonOptions): Promise<HostConfig | null> {

@@ -37,6 +37,7 @@ const ERROR_EXITS: Readonly<Partial<Record<ErrorCode, number>>> = {
   E_NO_QUORUM: EXIT.noQuorum,
   E_NO_MASTER: EXIT.noQuorum,
   E_UNREACHABLE: EXIT.unreachable,
+  E_STARTING: EXIT.unreachable,
   E_BAD_ANSWER: EXIT.unreachable,
   E_UNAUTHORIZED: EXIT.unreachable,
   E_TIMEOUT: EXIT.unreachable,

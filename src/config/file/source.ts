@@ -1,6 +1,6 @@
 // Parses YAML and maps paths back to lines and columns.
 
-import { LineCounter, isMap, isNode, isScalar, parseDocument, type Document } from 'yaml';
+import { LineCounter, isMap, isNode, isScalar, parseDocument, visit, type Document } from 'yaml';
 import { errorMessage } from '../../platform/errors.js';
 import type { Path } from './path.js';
 
@@ -21,7 +21,7 @@ export interface Source {
   locateKey(path: Path): { readonly line: number; readonly column: number };
 }
 
-/** Accepts one YAML 1.2 document without duplicate keys or custom tags. */
+/** Accepts one YAML 1.2 document without duplicate keys, custom tags or circular aliases. */
 export function parseSource(text: string): Source {
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: true });
@@ -33,6 +33,16 @@ export function parseSource(text: string): Source {
     ...position(error.pos[0]),
     text: YAML_TEXTS.get(error.code) ?? error.message,
   }));
+  visit(document, {
+    Alias(_key, alias, parents) {
+      const target = parents.findLast(
+        (parent) => isNode(parent) && 'anchor' in parent && parent.anchor === alias.source,
+      );
+      if (target === undefined || alias.resolve(document) !== target) return;
+      const text = `the alias *${alias.source} is inside the value that it refers to; write the value out`;
+      problems.push({ ...position(alias.range?.[0] ?? 0), text });
+    },
+  });
   return {
     ...plainData(document, problems),
     locate: (path) => position(offsetOf(document, path)),

@@ -39,6 +39,15 @@ Hosts: db5 (10.0.0.5), db6 (10.0.0.6, unreachable), db7 (10.0.0.7)
 `);
   });
 
+  it('asks the next monitor if one is starting, and exits with 3 if there is none', async () => {
+    const other = await startHttpBed();
+    bed.supervisor.snapshot = () => undefined;
+    const [alone, both] = [await status(), await status('--monitor', `127.0.0.1:${other.server.port}`)];
+    await other.server.close();
+    expect([alone.exitCode, both.exitCode]).to.deep.equal([3, 0]);
+    expect(alone.stderr).to.include('this monitor is still starting [E_STARTING]');
+  });
+
   it('exits with 0 despite a dead webhook', async () => {
     bed.supervisor.snapshots = [sampleSnapshot({ notes: EVERY_NOTE.filter(({ kind }) => kind === 'channelFailing') })];
     const { exitCode, stdout } = await status();

@@ -103,7 +103,7 @@ describe('the HTTP server', () => {
       bed.supervisor.snapshot = () => undefined;
       const { status, json } = await ask(bed, path);
       expect(status).to.equal(503);
-      expect(json).to.have.nested.property('error.code', 'E_NO_MASTER');
+      expect(json).to.have.nested.property('error.code', 'E_STARTING');
       expect(json).to.have.nested.property('error.hint', 'Try again shortly, or use another monitor.');
     });
   }
