@@ -61,6 +61,8 @@ export interface Supervisor {
   rotate(request: RotationRequest): Promise<RotationDocument>;
   /** Subscribes to the events of all groups, in order. Returns the unsubscribe function. */
   listen(listener: (group: string, event: ReportedEvent) => void): () => void;
+  /** Subscribes to the groups that this monitor adds, removes or reconfigures. Returns the unsubscribe function. */
+  listenToSettings(listener: (change: SettingsChange) => void): () => void;
   /** The events reported by all of the group's monitors, oldest first. */
   events(group: string): readonly EventDocument[];
   notifications(group: string): readonly ChannelDocument[];
@@ -139,6 +141,16 @@ export interface GroupSettings {
   readonly labels?: Labels;
   readonly rejoin?: 'automatic' | 'manual';
   readonly virtualAddresses?: readonly { readonly address: string }[];
+}
+
+/** `before` is undefined if the group was added, `after` if it was removed. They may be equal. */
+export interface SettingsChange extends Readonly<Record<'before' | 'after', AppliedSettings | undefined>> {
+  readonly group: string;
+}
+
+export interface AppliedSettings extends Pick<GroupSettings, 'downAfterMs' | 'parallelSyncs'> {
+  readonly master: ServerId | null;
+  readonly quorum: number;
 }
 
 /** Measurements taken outside the core. */

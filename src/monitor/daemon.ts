@@ -375,6 +375,7 @@ export class Daemon {
       cluster: this.#controller,
       rotate: (request) => this.#rotation.rotate(request),
       listen: (listener) => this.#events.listen(listener),
+      listenToSettings: (listener) => this.#groups.listen(listener),
       notifications: (group) => this.#events.notifier.states(group),
       testNotifications: (sample) => this.#events.notifier.test(sample),
       events: (group) => this.#events.history.events(group),

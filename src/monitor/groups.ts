@@ -2,10 +2,11 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { DurableRecord } from '../../sentinel/index.js';
+import type { AppliedSettings, SettingsChange } from '../api/supervisor.js';
 import { valueDifferences } from '../config/cluster/changes.js';
 import { splitEntry, type Named } from '../config/cluster/document.js';
 import type { Effective } from '../config/cluster/effective.js';
-import { groupKey, type Revision } from '../config/cluster/revision.js';
+import { groupKey, groupNameOf, type Revision } from '../config/cluster/revision.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
@@ -52,6 +53,7 @@ export class Groups {
   /** By name, in configuration order. */
   #running = new Map<string, Running>();
   readonly #byKey = new Map<string, Group>();
+  readonly #listeners = new Set<(change: SettingsChange) => void>();
   /** Why a group could not be started, by name. */
   readonly failures = new Map<string, unknown>();
 
@@ -83,6 +85,12 @@ export class Groups {
     return this.#running.get(name)?.lostAndFound ?? null;
   }
 
+  /** Returns the unsubscribe function. */
+  listen(listener: (change: SettingsChange) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
   /** The changed keys that a running group cannot apply, such as `groups.cache.tls.ca_file`. */
   awaitingRestart(): readonly string[] {
     return [...this.#running].flatMap(([name, { started, applied }]) => {
@@ -94,6 +102,7 @@ export class Groups {
 
   /** Never rejects: see `failures`. Call it only after the previous call has settled. */
   async apply(effective: Effective, revision: Revision, builder: GroupBuilder): Promise<void> {
+    const before = this.#applied();
     const wanted = new Map(effective.config.groups.map((each) => [each.name, wantedOf(each, effective, revision)]));
     const outdated = [...this.#running].filter(([name, running]) => !this.#canKeep(running, wanted.get(name)));
     // A group whose entry has become unusable continues with its previous settings.
@@ -116,10 +125,24 @@ export class Groups {
     const order = revision.document.groups.map(({ name }) => name);
     this.#running = new Map([...all].toSorted(([a], [b]) => order.indexOf(a) - order.indexOf(b)));
     for (const [name, { group }] of all) if (!kept.has(name)) this.#options.onStarted(name, group);
+    const after = this.#applied();
+    for (const key of new Set([...before.keys(), ...after.keys()])) {
+      const change = { group: groupNameOf(key), before: before.get(key), after: after.get(key) };
+      for (const listener of this.#listeners) listener(change);
+    }
   }
 
   async close(): Promise<void> {
     await Promise.all([...this.#byKey.values()].map((group) => group.close()));
+  }
+
+  /** By key. */
+  #applied(): ReadonlyMap<string, AppliedSettings> {
+    const entries = [...this.#running.values()].map(({ group, applied: { key, config } }) => {
+      const { master, quorum } = group.snapshot();
+      return [key, { master, quorum, downAfterMs: config.downAfterMs, parallelSyncs: config.parallelSyncs }] as const;
+    });
+    return new Map(entries);
   }
 
   /** Only a led group with a group state has a lease to lose. Any other is simply started again. */

@@ -1,6 +1,7 @@
 // Formats events as Redis Sentinel publishes them.
 
 import type { GroupEvent, MonitorId, ServerId } from '../../../sentinel/index.js';
+import type { SettingsChange } from '../../api/supervisor.js';
 import { wireAddress, type RunIdOf } from './identity.js';
 import { EVENTS } from '../../texts/events.js';
 
@@ -16,6 +17,27 @@ export function eventPayload(group: string, event: GroupEvent, runIdOf: RunIdOf)
   const runId = (monitor: MonitorId): string => nameOf(monitor, runIdOf);
   const parts = { group, instance: instance(group, event, runIdOf), address: spaced, runId };
   return EVENTS[event.kind].payload?.(event, parts) ?? parts.instance;
+}
+
+export const SETTINGS_CHANNELS = ['+monitor', '-monitor', '+set'] as const;
+
+const SET_OPTIONS = [
+  ['down-after-milliseconds', 'downAfterMs'],
+  ['parallel-syncs', 'parallelSyncs'],
+  ['quorum', 'quorum'],
+] as const;
+
+/** The channel and payload of each message. */
+export function settingsMessages({
+  group,
+  before,
+  after,
+}: SettingsChange): readonly (readonly [(typeof SETTINGS_CHANNELS)[number], string])[] {
+  const master = `master ${group} ${spaced(after?.master ?? before?.master ?? null)}`;
+  if (after === undefined) return [['-monitor', master]];
+  if (before === undefined) return [['+monitor', `${master} quorum ${after.quorum}`]];
+  const changed = SET_OPTIONS.filter(([, key]) => before[key] !== after[key]);
+  return changed.map(([option, key]) => ['+set', `${master} ${option} ${after[key]}`]);
 }
 
 /** The server or monitor that the event is about: the whole payload of most events. */

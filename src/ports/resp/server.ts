@@ -20,7 +20,7 @@ import { Subscriptions } from './subscriptions.js';
 import { ClientList } from './clients.js';
 import { CommandTable, type Context } from './command.js';
 import { Connection, type AcceptPeer } from './connection.js';
-import { eventChannel, eventChannels, eventPayload } from './event-payload.js';
+import { eventChannel, eventChannels, eventPayload, SETTINGS_CHANNELS, settingsMessages } from './event-payload.js';
 import { runIdOf } from './identity.js';
 import { Statistics } from './statistics.js';
 import { AUTH_COMMANDS } from './auth-commands.js';
@@ -101,7 +101,14 @@ export class RespServer {
     const { supervisor, host, port, log } = this.#options;
     await bind(this.#server, host, port);
     this.#server.on('error', (cause) => log.error({ err: cause }, 'RESP port failed'));
-    this.#stopListening = supervisor.listen((group, event) => publish(this.#context, group, event));
+    const stops = [
+      supervisor.listen((group, event) => publish(this.#context, group, event)),
+      supervisor.listenToSettings((change) => {
+        for (const [channel, payload] of settingsMessages(change))
+          this.#context.subscriptions.publish(channel, payload);
+      }),
+    ];
+    this.#stopListening = () => stops.forEach((stop) => stop());
   }
 
   /** Resolves when the port is free and all clients are disconnected. Peer connections stay open. */
@@ -140,7 +147,7 @@ function createContext(options: RespServerOptions, port: () => number): Context 
     ...options,
     authFailures: new Budgets({ ...AUTH_FAILURES, nowMs }),
     clients: new ClientList(),
-    subscriptions: new Subscriptions(eventChannels()),
+    subscriptions: new Subscriptions([...eventChannels(), ...SETTINGS_CHANNELS]),
     maxClients,
     statistics: new Statistics(),
     commands: new CommandTable(COMMANDS),

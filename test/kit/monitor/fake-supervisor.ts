@@ -93,6 +93,7 @@ export function createFakeSupervisor(
       },
     },
     rotate: async ({ step, isDryRun }) => ({ done: !isDryRun, step, text: 'Done.', public_key: '' }),
+    listenToSettings: () => () => undefined,
     listenToFenceAttempts: () => () => undefined,
     listen: (listener) => {
       listeners.add(listener);

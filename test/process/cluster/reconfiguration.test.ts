@@ -70,6 +70,16 @@ describe('a running cluster', function () {
       return (await configOf(1)).revision - revision;
     }
 
+    const published: string[] = [];
+    let subscriber: Redis;
+    before(async () => {
+      subscriber = new Redis({ host: site.address(3), port: 26_379, password: PASSWORD, enableReadyCheck: false });
+      subscriber.on('pmessage', (_pattern, channel, payload) => published.push(`${channel} ${payload}`));
+      await subscriber.psubscribe('+set', '?monitor');
+    });
+    after(() => subscriber.disconnect());
+    const awaitPublished = (line: string) => waitFor(line, () => published.includes(line), WAIT_MS);
+
     const monitorCache = `MONITOR cache ${site.address(1)} 6380 2`;
 
     it('applies the options of SET as one revision, however many monitors are told', async () => {
@@ -84,6 +94,11 @@ describe('a running cluster', function () {
         ],
       ]);
       expect(JSON.stringify(await sentinel(2, 'MASTER telemetry'))).to.match(/"down-after-milliseconds"[,:]"4500"/);
+      const messages = ['down-after-milliseconds 4500', 'parallel-syncs 1'].map(
+        (option) => `+set master telemetry ${site.address(1)} 6379 ${option}`,
+      );
+      for (const message of messages) await awaitPublished(message);
+      expect(published).to.deep.equal(messages);
     });
 
     it('keeps both of two options that are set at the same time', async () => {
@@ -158,6 +173,8 @@ describe('a running cluster', function () {
       expect(await onEach('REMOVE cache')).to.equal(1);
       expect(await sentinel(2, 'MASTER cache')).to.equal('ERR No such master with that name');
       expect(await caches[0]?.cli('SET', 'key', 'value')).to.include('OK');
+      await awaitPublished('+monitor master cache ? 0 quorum 2');
+      await awaitPublished(`-monitor master cache ${site.address(1)} 6380`);
     });
   });
 
