@@ -3,6 +3,7 @@
 import * as z from 'zod/mini';
 import type { MonitorId } from '../../sentinel/index.js';
 import type { AccessChange } from '../config/cluster/access.js';
+import { differenceSchema, historyEntrySchema } from '../config/cluster/history-schema.js';
 import { boolean, documentSchema, number, numberOrNull, string, stringOrNull, type Infer } from './schema.js';
 
 export const HOST_FINDING_KINDS = [
@@ -64,28 +65,6 @@ const hostFindingSchema = documentSchema(() => ({
   kind: z.enum(HOST_FINDING_KINDS),
 }));
 export type HostFinding = Infer<typeof hostFindingSchema>;
-
-const historyEntrySchema = documentSchema(() => ({
-  /** Its number. */
-  revision: number,
-  /** When it was requested. */
-  at: string,
-  /** Who requested it. */
-  by: string,
-  /** The reason that was given; may be empty. */
-  reason: string,
-  /** How it differs from the revision before. */
-  changes: z.array(differenceSchema),
-}));
-
-const differenceSchema = documentSchema(() => ({
-  /** The section, the name of the entry, and the keys within it, as in `["groups", "telemetry", "lease"]`. */
-  path: z.array(string),
-  /** The previous value; absent if there was none. */
-  before: z.optional(z.unknown()),
-  /** The new value; absent if it was removed. */
-  after: z.optional(z.unknown()),
-}));
 
 export const configChangeDocumentSchema = documentSchema(() => ({
   /** False for a dry run. */

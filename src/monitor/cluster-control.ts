@@ -22,6 +22,7 @@ import type {
 import type { ClusterControl } from '../api/supervisor.js';
 import type { AccessPolicy } from '../config/cluster/access.js';
 import { differences, differenceText, type Difference } from '../config/cluster/changes.js';
+import { retryOnConflict } from '../config/cluster/conflicts.js';
 import type { ClusterDocument, Named } from '../config/cluster/document.js';
 import type { Effective } from '../config/cluster/effective.js';
 import { readProposal, refuse, withMembers, type Members } from '../config/cluster/proposal.js';
@@ -124,7 +125,11 @@ export class ClusterController implements ClusterControl {
     return this.#options.cluster.access();
   }
 
-  async changeAccess(request: AccessRequest): Promise<ConfigChangeDocument> {
+  changeAccess(request: AccessRequest): Promise<ConfigChangeDocument> {
+    return retryOnConflict(() => this.#changeAccess(request));
+  }
+
+  async #changeAccess(request: AccessRequest): Promise<ConfigChangeDocument> {
     const { change, by, reason, isDryRun } = request;
     this.#requireQuorum();
     const current = this.#current();
@@ -140,14 +145,7 @@ export class ClusterController implements ClusterControl {
     if (changes.length === 0)
       return { ...unchanged, text: `Nothing to change: revision ${current.number} stays in force.` };
     if (isDryRun) return { ...unchanged, text: `This would become revision ${next.number}.` };
-    try {
-      await this.#store(next, [], false);
-    } catch (error) {
-      // The change does not depend on its base, so it is repeated on top of a revision that came between.
-      const isOvertaken = error instanceof AppError && error.code === 'E_CONFLICT';
-      if (isOvertaken && this.#current().number > current.number) return this.changeAccess(request);
-      throw error;
-    }
+    await this.#store(next, [], false);
     return { ...unchanged, revision: next.number, text: await this.#awaitHosts(next.number) };
   }
 

@@ -7,7 +7,7 @@ import {
   type ConfigChangeDocument,
   type ConfigDocument,
 } from '../../api/config.js';
-import { AppError } from '../../platform/errors.js';
+import { retryOnConflict } from '../../config/cluster/conflicts.js';
 import type { MonitorClient } from './monitor-client.js';
 
 export interface ConfigOptions {
@@ -19,27 +19,20 @@ export interface ConfigOptions {
 /** Derives the wanted configuration from the one in force. */
 export type ConfigEdit = (current: ConfigDocument) => object;
 
-/** Bounds the attempts while other changes keep arriving. */
-const MAX_ATTEMPTS = 20;
-
 export function fetchConfig(client: MonitorClient): Promise<ConfigDocument> {
   return client.get('/api/v1/config', configDocumentSchema);
 }
 
 /** Applies `edit` again if another change comes between the read and the write, so that neither is lost. */
-export async function editConfig(
+export function editConfig(
   client: MonitorClient,
   edit: ConfigEdit,
   options: ConfigOptions,
 ): Promise<ConfigChangeDocument> {
-  for (let attempt = 1; ; attempt++) {
+  return retryOnConflict(async () => {
     const current = await fetchConfig(client);
-    try {
-      return await requestConfig(client, current.revision, edit(current), options);
-    } catch (error) {
-      if (!(error instanceof AppError) || error.code !== 'E_CONFLICT' || attempt === MAX_ATTEMPTS) throw error;
-    }
-  }
+    return requestConfig(client, current.revision, edit(current), options);
+  });
 }
 
 /** Rejects with E_CONFLICT unless revision `base` is in force. */

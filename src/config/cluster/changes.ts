@@ -42,6 +42,11 @@ export function valueDifferences(before: unknown, after: unknown, path: readonly
   );
 }
 
+/** Whether the group exists or existed, as far as the history reaches. */
+export function mentionsGroup(history: readonly { readonly changes: readonly Difference[] }[], name: string): boolean {
+  return history.some(({ changes }) => changes.some(({ path }) => path[0] === 'groups' && path[1] === name));
+}
+
 /** The document as it was before these changes. */
 export function undo(document: ClusterDocument, changes: readonly Difference[]): ClusterDocument {
   return changes.reduce((each, { path, before }) => withValue(each, path, before), document);

@@ -7,6 +7,7 @@ import { parseJson } from '../../platform/json.js';
 import { accessPolicySchema, changePolicy, DEFAULT_POLICY, type AccessChange, type AccessPolicy } from './access.js';
 import { differences, undo, type Difference } from './changes.js';
 import { sharedPartOf, type ClusterDocument } from './document.js';
+import { historyEntrySchema } from './history-schema.js';
 
 export interface Revision {
   /** 0 until the cluster has stored its first revision; this host's file applies until then. */
@@ -105,25 +106,11 @@ export function encodeRevision({ number, document, access, added, history }: Rev
   });
 }
 
-const differenceSchema = z.object({
-  path: z.array(z.string()),
-  before: z.optional(z.unknown()),
-  after: z.optional(z.unknown()),
-});
-
 const encodedSchema = z.object({
   document: z.unknown(),
   access: accessPolicySchema,
   added: z.array(z.tuple([z.string(), z.int()])),
-  history: z.array(
-    z.object({
-      revision: z.int(),
-      at: z.string(),
-      by: z.string(),
-      reason: z.string(),
-      changes: z.array(differenceSchema),
-    }),
-  ),
+  history: z.array(historyEntrySchema),
 });
 
 /** Null if the text is malformed. Keys that are not shared are dropped. */

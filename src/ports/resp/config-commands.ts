@@ -2,7 +2,8 @@
 // in turn, so a repeated command succeeds and changes nothing.
 
 import type { ConfigDocument } from '../../api/config.js';
-import { withValue } from '../../config/cluster/changes.js';
+import { mentionsGroup, withValue } from '../../config/cluster/changes.js';
+import { retryOnConflict } from '../../config/cluster/conflicts.js';
 import { serversIn } from '../../config/cluster/effective.js';
 import { error, OK, readInteger, type Reply } from '../../net/resp-codec/reply.js';
 import { canonicalHost, joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
@@ -142,10 +143,7 @@ function remove(call: Call): Promise<Reply> {
       const wanted = withValue(configuration, ['groups', name], undefined);
       return { kind: 'wanted', configuration: wanted, forced: `ts remove group ${name} --force` };
     }
-    const wasRemoved = history.some(({ changes }) =>
-      changes.some(({ path }) => path[0] === 'groups' && path[1] === name),
-    );
-    return wasRemoved ? OK : NO_SUCH_MASTER;
+    return mentionsGroup(history, name) ? OK : NO_SUCH_MASTER;
   });
 }
 
@@ -156,9 +154,6 @@ interface Wanted {
   readonly forced: string;
 }
 
-/** Bounds the attempts while other changes keep arriving. */
-const MAX_ATTEMPTS = 20;
-
 /** Calls `edit` again if another change comes in between. A reply from `edit` ends the command. */
 async function change(
   { client, args, context: { supervisor } }: Call,
@@ -168,21 +163,20 @@ async function change(
     by: `a Sentinel client on ${splitAddress(client.address).host}`,
     reason: `SENTINEL ${args[1]?.toUpperCase()}`,
   };
-  for (let attempt = 1; ; attempt++) {
-    const current = supervisor.cluster.describe();
-    let forced = '';
-    try {
+  let forced = '';
+  try {
+    return await retryOnConflict(async () => {
+      const current = supervisor.cluster.describe();
       const result = await edit(current);
       if (result.kind !== 'wanted') return result;
       ({ forced } = result);
       const request = { baseRevision: current.revision, configuration: result.configuration, ...author };
       await supervisor.cluster.apply({ ...request, isForced: false, isDryRun: false });
       return OK;
-    } catch (cause) {
-      if (!(cause instanceof AppError)) throw cause;
-      if (cause.code === 'E_CONFLICT' && attempt < MAX_ATTEMPTS) continue;
-      const hint = cause.code === 'E_UNSAFE' ? `Nothing was changed. To accept this, run: ${forced}` : cause.hint;
-      return error(`ERR ${cause.message.replaceAll('\n', '. ')}. ${hint}`.trim());
-    }
+    });
+  } catch (cause) {
+    if (!(cause instanceof AppError)) throw cause;
+    const hint = cause.code === 'E_UNSAFE' ? `Nothing was changed. To accept this, run: ${forced}` : cause.hint;
+    return error(`ERR ${cause.message.replaceAll('\n', '. ')}. ${hint}`.trim());
   }
 }

@@ -2,7 +2,7 @@
 
 import type { ConfigChangeDocument, ConfigDocument } from '../../../api/config.js';
 import { isWatched } from '../../../config/checks/watched-checks.js';
-import { differences, differenceText, withValue } from '../../../config/cluster/changes.js';
+import { differences, differenceText, mentionsGroup, withValue } from '../../../config/cluster/changes.js';
 import {
   entriesIn,
   groupsIn,
@@ -109,9 +109,8 @@ export function addGroup(io: Io, options: AddOptions, name: string): Promise<num
 
 export function removeGroup(io: Io, options: Options, name: string): Promise<number> {
   return change(io, options, ({ configuration, history }) => {
-    const isKnown = history.some(({ changes }) => changes.some(({ path }) => path[0] === 'groups' && path[1] === name));
     // A group that was removed before is no error, so that the command can be repeated.
-    if (!isKnown) requireGroup(name, configuration);
+    if (!mentionsGroup(history, name)) requireGroup(name, configuration);
     return withValue(configuration, ['groups', name], undefined);
   });
 }

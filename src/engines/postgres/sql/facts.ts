@@ -205,3 +205,8 @@ export function hasBacklog(facts: Facts): boolean {
 export function isPaused({ startup_wait }: Facts): boolean {
   return startup_wait === 'RecoveryPause';
 }
+
+/** The number in a `synchronous_standby_names` of the form `ANY n (...)`; 0 for any other value. */
+export function awaitedStandbys(syncNames: string): number {
+  return Number(/^ANY (\d+) /.exec(syncNames)?.[1] ?? 0);
+}

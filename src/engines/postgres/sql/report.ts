@@ -12,6 +12,7 @@ import {
 import { readAddress } from '../../../platform/endpoint/host-port.js';
 import { sizeText } from '../../../platform/values/measure-text.js';
 import {
+  awaitedStandbys,
   hasAgentFlag,
   detachedInEpoch,
   followedBy,
@@ -81,8 +82,7 @@ function failoverFactsOf({ server, facts }: Reading): Partial<ServerReport> {
 function synchronousFactsOf({ sync_names, standbys }: Facts): Pick<ServerReport, 'acknowledgers' | 'waitsFor'> {
   const named = [...sync_names.matchAll(/"([^"]+)"/g)].map(([, name = '']) => name);
   const counted = standbys.filter(({ sync_state }) => sync_state !== 'async').map(({ name }) => name);
-  const waitsFor = Number(/^ANY (\d+) /.exec(sync_names)?.[1] ?? 0);
-  return { acknowledgers: [...new Set([...named, ...counted])].map(serverId), waitsFor };
+  return { acknowledgers: [...new Set([...named, ...counted])].map(serverId), waitsFor: awaitedStandbys(sync_names) };
 }
 
 function shortageOf({ facts, acknowledgements: needed }: Reading): Shortage | null {

@@ -2,7 +2,7 @@
 
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Facts } from '../../sql/facts.js';
+import { awaitedStandbys, type Facts } from '../../sql/facts.js';
 import { NO_STANDBY } from '../server/writes.js';
 import type { AgentContext } from './context.js';
 
@@ -62,7 +62,7 @@ export function syncNamesNow(
   const { acknowledgements, when_alone: whenAlone } = context.site.settings;
   // On a primary, only unfencing clears this value.
   if (facts.sync_names === NO_STANDBY) return facts.is_standby ? syncNamesOf(context) : NO_STANDBY;
-  const waitsFor = Number(/^ANY (\d+) /.exec(facts.sync_names)?.[1] ?? 0);
+  const waitsFor = awaitedStandbys(facts.sync_names);
   // A failover may rely on the higher number.
   if (!facts.is_standby && acknowledgements < waitsFor && context.group().policy?.mayBeStale === true)
     return facts.sync_names;
