@@ -5,6 +5,7 @@ import type { GroupState, ServerId } from '../../../sentinel/index.js';
 import { holds, type Mark } from '../model/lineage.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Cluster } from '../model/cluster.js';
+import { configsOf } from '../model/timeouts.js';
 import { Violation } from '../model/violation.js';
 import { isNewer, newestGroupState } from '../model/voters.js';
 
@@ -63,14 +64,17 @@ export class Ledger {
  * the newest group state. This rule has no excuses.
  *
  * While the newest group state guarantees replicas, every acknowledged commit is promised, however many the master
- * really waited for. A group state that guarantees none ends all promises. The next one that guarantees some promises
- * everything that its master has acknowledged so far. A master that was replaced without a guarantee promises nothing.
+ * really waited for. A group state that guarantees none ends all promises, if an operator has ever asked for none. The
+ * next one that guarantees some promises everything that its master has acknowledged so far. A master that was replaced
+ * without a guarantee promises nothing.
  */
 export function watchCommits(cluster: Cluster): Observer {
   const promised = new Map<string, Mark>();
   const acknowledged = new Map<ServerId, Mark>();
   const replaced = new Set<ServerId>();
   let newest: GroupState | null = null;
+  const isGuaranteed = (groupState: GroupState | null): boolean =>
+    groupState !== null && ((groupState.acknowledgements?.guaranteed ?? 0) > 0 || !wasAsynchronous(cluster));
   const check = (server: ModelServer): void => {
     for (const mark of promised.values()) {
       if (isHeldBy(server, mark)) continue;
@@ -108,8 +112,10 @@ export function watchCommits(cluster: Cluster): Observer {
   };
 }
 
-function isGuaranteed(groupState: GroupState | null): boolean {
-  return (groupState?.acknowledgements?.guaranteed ?? 0) > 0;
+function wasAsynchronous(cluster: Cluster): boolean {
+  return [...cluster.hosts.values()].some((host) =>
+    configsOf(cluster, host).some(({ acknowledgements = 0 }) => acknowledgements === 0),
+  );
 }
 
 function isHeldBy(server: ModelServer, mark: Mark): boolean {

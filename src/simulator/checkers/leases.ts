@@ -6,7 +6,7 @@ import type { Excuse } from '../model/excuses.js';
 import { isAwake, worldTime, type Host } from '../model/host.js';
 import type { Observer, Cluster } from '../model/cluster.js';
 import { Violation } from '../model/violation.js';
-import { leaseMsOf } from '../model/timeouts.js';
+import { configsOf, leaseMsOf } from '../model/timeouts.js';
 import { electoratesOf, holdsForMajority, localMonitorOf } from '../model/voters.js';
 import { LocalMonitors, isUnaware, trackWatchdog } from './unfenceable.js';
 
@@ -46,7 +46,7 @@ export function watchLeases(cluster: Cluster): Observer {
       if (effect.kind === 'claimVirtualAddress')
         checkCoverage(cluster, {
           localMonitor: host,
-          atMs: fencedAtMs(host, effect.untilMs),
+          atMs: fencedAtMs(cluster, host, effect.untilMs),
           promises,
           electorates,
           longest,
@@ -88,11 +88,13 @@ function excuseOf(localMonitor: Host, isGuarded: boolean, isJustUnfenced: boolea
 
 /**
  * A local monitor claims the virtual addresses until the moment it would start fencing, and fencing may take a fifth of
- * the lease. The promises must cover all of that time, because the monitor can be cut off at any moment.
+ * the lease. The promises must cover all of that time, because the monitor can be cut off at any moment. The
+ * core may say which of its configured leases it uses, but not that it uses a shorter one than all of them.
  */
-function fencedAtMs(localMonitor: Host, claimedUntilMs: number): number {
+function fencedAtMs(cluster: Cluster, localMonitor: Host, claimedUntilMs: number): number {
   const lease = localMonitor.state === null ? null : leaseInUse(localMonitor.state);
-  return worldTime(localMonitor, claimedUntilMs + (lease?.lengthMs ?? 0) / 5);
+  const shortestMs = Math.min(...configsOf(cluster, localMonitor).map((config) => config.lease?.lengthMs ?? 0));
+  return worldTime(localMonitor, claimedUntilMs + Math.max(lease?.lengthMs ?? 0, shortestMs) / 5);
 }
 
 /** The longest lease that any monitor has promised. */

@@ -1,7 +1,13 @@
 // The configured times that apply at this moment. A replaced setting still applies to whatever began under it.
 
+import type { CoreConfig } from '../../../sentinel/index.js';
 import type { Cluster } from './cluster.js';
 import type { Host } from './host.js';
+
+/** All settings that the host has had, oldest first. */
+export function configsOf(cluster: Cluster, host: Host): readonly CoreConfig[] {
+  return [...host.formerConfigs.map(({ config }) => config), cluster.configOf(host.monitor)];
+}
 
 /** The host's lease, or a longer one that it may have asked for and that may still run; 0 without leases. */
 export function leaseMsAt(cluster: Cluster, host: Host): number {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { DurableRecord, Effect, GroupState } from '../../../../sentinel/index.js';
 import { unpersistedPromise } from '../../../../src/simulator/checkers/durability.js';
-import { Ledger } from '../../../../src/simulator/checkers/acknowledged-writes.js';
+import { Ledger, watchCommits } from '../../../../src/simulator/checkers/acknowledged-writes.js';
 import { watchElections } from '../../../../src/simulator/checkers/elections.js';
 import { watchLateActions } from '../../../../src/simulator/checkers/late-actions.js';
 import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
@@ -60,6 +60,29 @@ describe('the election checker', () => {
     };
     expect(replaceAfter([5])).to.not.throw();
     expect(replaceAfter([5, 6])).to.throw('two different group states have version 1/1');
+  });
+});
+
+describe('the commit checker, after a group state that guarantees no acknowledgement,', () => {
+  function loseCommit(asked: number): void {
+    const world = new World({ settings: { acknowledgements: 1 } });
+    const watch = watchCommits(world);
+    const store = (version: number, guaranteed: number) => {
+      const groupState = groupStateOf({ version, acknowledgements: { required: 1, guaranteed } });
+      watch.onStored?.(world.host(5), recordOf({ groupState }));
+    };
+    world.reconfigure(5, { acknowledgements: asked });
+    store(1, 1);
+    store(2, 0);
+    watch.onCommit?.(world.server(6), { lineage: 'elsewhere', offset: 100 });
+  }
+
+  it('accepts a lost commit if an operator has asked for none', () => {
+    expect(() => loseCommit(0)).not.to.throw();
+  });
+
+  it('detects it otherwise', () => {
+    expect(() => loseCommit(2)).to.throw('is missing acknowledged commits');
   });
 });
 
