@@ -121,7 +121,7 @@ describe('the active-active profile, with a real cluster of RabbitMQ,', function
     await fleet.settle(GROUP);
     await pause(systemTimers, 5000);
     expect(await fleet.table(1, GROUP)).to.match(/^ok\n/);
-    expect((await fleet.ts(1, 'rebalance')).said).to.include('needs the administrator tag');
+    expect((await fleet.ts(1, 'rebalance', '--group', GROUP)).said).to.include('needs the administrator tag');
   });
 
   it('reports another name, other members, a wrong password, a wrong port and a failing canary', async () => {
