@@ -1,19 +1,17 @@
 // `npm run soak`: injects random faults in the lab and accounts for every write. The Redis variant is in this file.
 
 import { loadavg } from 'node:os';
-import { pause, systemTimers as timers } from '../../src/platform/timers.js';
+import { systemTimers as timers } from '../../src/platform/timers.js';
 import type { Lab } from '../../test/kit/lab/lab.js';
 import { quoratedProgram } from '../../test/kit/lab/hosts/monitor-program.js';
 import { openLab } from '../../test/kit/lab/open-lab.js';
 import { labObstacle } from '../../test/kit/lab/hosts/permission.js';
 import { reportText, violationsOf } from '../../test/kit/lab/writes/set-report.js';
-import { SOAK_FAULTS, type SoakFault } from './faults.js';
+import { SOAK_FAULTS } from './faults.js';
 import { readSoakOptions, SOAK_USAGE, type SoakOptions } from './options.js';
 import { soakPostgres } from './postgres.js';
-import { randomOf, type Random } from '../random.js';
-
-/** The group must be healthy this long after all faults were repaired. */
-const SETTLE_TIMEOUT_MS = 60_000;
+import { runRound, type Round } from './round.js';
+import { randomOf } from '../random.js';
 
 /** The writes are checked and the clients replaced at this interval, because an hour of writes would be too many. */
 const BATCH_MS = 5 * 60_000;
@@ -45,7 +43,7 @@ async function soak(lab: Lab, { minutes, seed }: SoakOptions): Promise<number> {
   await lab.settle();
   while (violations.length === 0 && timers.nowMs() < endMs) {
     const untilMs = Math.min(endMs, timers.nowMs() + BATCH_MS);
-    violations.push(...(await runBatch({ lab, random, beganMs }, { untilMs, totals })));
+    violations.push(...(await runBatch({ lab, random, beganMs, faults: SOAK_FAULTS, say }, { untilMs, totals })));
   }
   const { rounds, writes, acknowledged, lostInLapse } = totals;
   const load = (loadavg()[0] ?? 0).toFixed(2);
@@ -98,60 +96,6 @@ function printLogTails(lab: Lab, failure: string): void {
   for (const { number, monitor, server } of lab.hosts) {
     say(`monitor ${number}:\n${monitor.logTail()}\nserver ${number}:\n${server?.logTail() ?? 'none'}`);
   }
-}
-
-interface Round {
-  readonly lab: Lab;
-  readonly random: Random;
-  readonly beganMs: number;
-}
-
-/** @returns null if the group recovered; otherwise the reason */
-async function runRound({ lab, random, beganMs }: Round): Promise<string | null> {
-  const names: string[] = [];
-  const strike = async (faults: readonly SoakFault[]) => {
-    const fault = faults[random.roll(faults.length)];
-    const host = 1 + random.roll(lab.hosts.length);
-    if (fault === undefined) return null;
-    const master = (await lab.master()).number;
-    names.push(`${fault.name} (host ${host}, master ${master})`);
-    await fault.inject({ lab, host, master });
-    await pause(timers, 300 + random.roll(4000));
-    return fault;
-  };
-  const first = await strike(SOAK_FAULTS);
-  if (random.roll(4) === 0 && first?.isCombined === true) {
-    // A fault that was injected twice on one host could not be repaired twice.
-    await strike(SOAK_FAULTS.filter((fault) => fault.isCombined && fault !== first));
-  }
-  const repairedMs = timers.nowMs();
-  try {
-    await lab.repair();
-    await lab.settle(SETTLE_TIMEOUT_MS);
-    await waitForReplicas(lab);
-  } catch (error) {
-    return `after ${names.join(', then ')}: ${String(error)}`;
-  }
-  const [atS, tookS] = [(repairedMs - beganMs) / 1000, (timers.nowMs() - repairedMs) / 1000];
-  say(`${atS.toFixed(1).padStart(7)} s  ${names.join(', then ')}; healthy after ${tookS.toFixed(1)} s`);
-  await pause(timers, 300 + random.roll(700));
-  return null;
-}
-
-/**
- * After a partition, TCP may wait for seconds before it retransmits, while Redis reports the link as up. Another
- * partition in that time would leave the master without a replica, and lose writes although it has a majority.
- */
-async function waitForReplicas(lab: Lab): Promise<void> {
-  const offsetOf = async (host: Lab['hosts'][number]): Promise<number> =>
-    Number(/master_repl_offset:(\d+)/.exec(String(await host.ask('redis', 'INFO', 'replication')))?.[1]);
-  let wanted: number | null = null;
-  const missing = async (): Promise<string | null> => {
-    wanted ??= await offsetOf(await lab.master());
-    const offsets = await Promise.all(lab.hosts.map(offsetOf));
-    return Math.min(...offsets) >= wanted ? null : `they are at ${offsets.join(', ')}`;
-  };
-  await lab.waitFor('the replicas to catch up', () => missing().catch(String), SETTLE_TIMEOUT_MS);
 }
 
 function say(text: string): void {

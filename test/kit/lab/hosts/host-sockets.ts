@@ -1,6 +1,6 @@
 // HTTP requests to a lab monitor through its relay's Unix socket.
 
-import { request } from 'node:http';
+import { request, type RequestOptions } from 'node:http';
 
 const TIMEOUT_MS = 2000;
 
@@ -8,20 +8,23 @@ export async function getDocument(socket: string, path: string): Promise<unknown
   return JSON.parse(await getText(socket, path));
 }
 
-export function getText(socket: string, path: string): Promise<string> {
+export async function getText(socket: string, path: string): Promise<string> {
+  const { status, text } = await send({ socketPath: socket, path, timeout: TIMEOUT_MS });
+  if (status !== 200) throw new Error(`${path} returned ${status}: ${text}`);
+  return text;
+}
+
+export function send(options: RequestOptions, payload?: string): Promise<{ status: number; text: string }> {
   return new Promise((resolve, reject) => {
-    const asked = request({ socketPath: socket, path, timeout: TIMEOUT_MS }, (answer) => {
+    const asked = request(options, (answer) => {
       let text = '';
       answer.setEncoding('utf8');
       answer.on('data', (part: string) => (text += part));
       answer.on('error', reject);
-      answer.on('end', () => {
-        if (answer.statusCode !== 200) return reject(new Error(`${path} returned ${answer.statusCode}: ${text}`));
-        resolve(text);
-      });
+      answer.on('end', () => resolve({ status: answer.statusCode ?? 0, text }));
     });
-    asked.on('timeout', () => asked.destroy(new Error(`${path} timed out after ${TIMEOUT_MS} ms`)));
+    asked.on('timeout', () => asked.destroy(new Error(`${options.path} timed out after ${options.timeout} ms`)));
     asked.on('error', reject);
-    asked.end();
+    asked.end(payload);
   });
 }

@@ -9,6 +9,7 @@ import { redisSentinelKind } from '../../../../tools/bench/redis-sentinel.js';
 import { TOOL_PATH } from './system-tool.js';
 
 export const LAB_GROUP = 'telemetry';
+export const LAB_SECRET = 'the secret of the lab';
 const PASSWORD = 'of the lab';
 const ROOT = new URL('../../../..', import.meta.url).pathname;
 
@@ -33,7 +34,7 @@ export function quoratedProgram(group: GroupSettings = {}): MonitorProgram {
     redisLines: [`include ${join(ROOT, 'conf/redis-managed.conf')}`],
     password: PASSWORD,
     prepare: (site) => {
-      writeFileSync(join(site.dir, 'secret'), 'the secret of the lab\n', { mode: 0o600 });
+      writeFileSync(join(site.dir, 'secret'), `${LAB_SECRET}\n`, { mode: 0o600 });
       return prepare(site);
     },
   };
