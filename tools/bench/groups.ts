@@ -1,5 +1,8 @@
-// `npm run bench:groups`: failover times of application and command groups, and the idle cost of watched groups.
+// `npm run bench:groups`: failover times of application and command groups, the idle cost of watched groups, and the
+// speed of `ts status` and of a change.
 
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { renderTextTable } from '../../src/cli/tables/text-table.js';
 import { pause, systemTimers as timers } from '../../src/platform/timers.js';
 import { Fleet, HOSTS } from '../../test/kit/fleet/fleet.js';
@@ -10,12 +13,15 @@ import { waitFor } from '../../test/kit/wait-for.js';
 import { startWebMembers } from '../../test/kit/fleet/web-members.js';
 import { Work } from '../../test/kit/fleet/work.js';
 import { labObstacle } from '../../test/kit/lab/hosts/permission.js';
+import { ROOT } from '../../test/kit/source/source-tree.js';
 import { median } from './report.js';
 import { cpuMs } from './process-usage.js';
 
 const KILLS = 9;
 const SWITCHOVERS = 5;
+const REQUESTS = 21;
 const IDLE_MS = 30_000;
+const WEB_SERVER = `for (const port of process.argv.slice(1)) require('http').createServer((_, r) => r.end()).listen(port)`;
 
 /** All use the default timeouts. Each returns a label and its samples. */
 const SCENARIOS: Readonly<Record<string, (fleet: Fleet) => Promise<readonly [string, number[]]>>> = {
@@ -57,6 +63,22 @@ const SCENARIOS: Readonly<Record<string, (fleet: Fleet) => Promise<readonly [str
     }
     return ['ms without an export in a switchover', times];
   },
+  status: async (fleet) => {
+    await startGroups(fleet, { redis: 4, http: 16 });
+    const status = async (): Promise<void> => {
+      const { said } = await fleet.ts(1, 'status');
+      if (!said.includes('Hosts: ')) throw new Error(said);
+    };
+    return ['ms for ts status with 4 Redis and 16 HTTP groups', await timeEach(status)];
+  },
+  setting: async (fleet) => {
+    await startGroups(fleet, { redis: 1, http: 0 });
+    const set = async (run: number): Promise<void> => {
+      const said = await fleet.order(1 + (run % 3), 'config', 'set', 'down_after', `${4000 + run}ms`);
+      if (!said.includes('in force on all 3 hosts')) throw new Error(said);
+    };
+    return ['ms from starting ts config set until it is in force on 3 hosts', await timeEach(set)];
+  },
   http: async (fleet) => (await startWebMembers(fleet, 80), measureIdle(fleet, { engine: 'http' })),
   mongodb: async (fleet) => (
     await startMongods(fleet, MONGOD_BIN ?? 'mongod'), measureIdle(fleet, { engine: 'mongodb' })
@@ -83,6 +105,42 @@ for (const name of wanted) {
   rows.push([name, what, ...[median(values), Math.min(...values), Math.max(...values), values.length].map(String)]);
 }
 process.stdout.write(renderTextTable(['Scenario', 'Metric', 'Median', 'Min', 'Max', 'Samples'], rows));
+
+async function startGroups(fleet: Fleet, counts: Record<'redis' | 'http', number>): Promise<void> {
+  const portsOf = (length: number, first: number) => Array.from({ length }, (_, index) => String(first + index));
+  const [ports, webPorts] = [portsOf(counts.redis, 7000), portsOf(counts.http, 8000)];
+  for (const n of HOSTS) await fleet.start(n, 'web', [process.execPath, '-e', WEB_SERVER, ...webPorts]);
+  for (const port of ports) {
+    for (const n of HOSTS) {
+      const file = join(fleet.home(n), `redis-${port}.conf`);
+      const follows = n === 1 ? '' : `replicaof ${fleet.address(1)} ${port}\n`;
+      const own = `port ${port}\nprotected-mode no\ndbfilename ${port}.rdb\nrepl-diskless-sync-delay 0\n${follows}`;
+      writeFileSync(file, `${own}include ${join(ROOT, 'conf/redis-managed.conf')}\n`);
+      await fleet.start(n, `redis-${port}`, ['redis-server', file]);
+    }
+  }
+  const groupsOf = (engine: string, all: readonly string[]) =>
+    all.map((port) => ({
+      name: `${engine}-${port}`,
+      engine,
+      servers: fleet.addresses.map((host) => `${host}:${port}`),
+    }));
+  const groups = [...groupsOf('redis', ports), ...groupsOf('http', webPorts)];
+  await fleet.startMonitors(groups);
+  for (const { name } of groups) await fleet.shows(1, name, /^ok\n/);
+  await pause(timers, 3000);
+}
+
+async function timeEach(work: (run: number) => Promise<unknown>): Promise<number[]> {
+  const times: number[] = [];
+  while (times.length < REQUESTS) {
+    const sinceMs = timers.nowMs();
+    await work(times.length);
+    times.push(Math.round(timers.nowMs() - sinceMs));
+    await pause(timers, 100);
+  }
+  return times;
+}
 
 /** Measures the whole process of each monitor, with this as its only group. */
 async function measureIdle(fleet: Fleet, keys: object): Promise<readonly [string, number[]]> {

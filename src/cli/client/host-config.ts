@@ -32,13 +32,23 @@ export async function readHostConfig(file: string): Promise<HostConfig | null> {
   const { withLocalAddress } = await import('../../config/checks/monitor-address.js');
   try {
     const interfaces = ownInterfaces();
-    const document = withLocalAddress(parse(content), (host) => isOwnAddress(host, interfaces));
+    const document = withLocalAddress(monitorPartOf(content, parse), (host) => isOwnAddress(host, interfaces));
     return hostConfig(document, dirname(file));
   } catch (cause) {
     throw new AppError('E_CONFIG', `${file} is not a valid configuration`, {
       hint: `Try ts check config ${file}, or specify a monitor with --monitor HOST.`,
       cause,
     });
+  }
+}
+
+/** Parsing the groups as well would slow down every command. The block cannot stand alone if it has an alias. */
+function monitorPartOf(content: string, parse: (text: string) => unknown): unknown {
+  const [block = content] = /(?<=^|\n)monitor:[ \t]*\n[^]*?(?=\n[^\s#]|$)/.exec(content) ?? [];
+  try {
+    return parse(block);
+  } catch {
+    return parse(content);
   }
 }
 

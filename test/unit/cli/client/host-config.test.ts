@@ -1,0 +1,24 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { readHostConfig } from '../../../../src/cli/client/host-config.js';
+
+describe('the monitor that ts finds in quorate.yaml', () => {
+  let dir: string;
+  before(() => void (dir = mkdtempSync(join(tmpdir(), 'quorate-host-config-'))));
+  after(() => rmSync(dir, { recursive: true }));
+
+  for (const [what, text] of Object.entries({
+    'comments and empty lines': 'monitor:\n  address: 10.0.0.5\n\n# a comment\n  http_port: 81\ngroups: []\n',
+    'no final newline': 'groups: []\nmonitor:\n  address: 10.0.0.5\n  http_port: 81',
+    'an alias': 'groups: [{ servers: [&a 10.0.0.5] }]\nmonitor:\n  address: *a\n  http_port: 81\n',
+    'flow style': 'monitor: { address: 10.0.0.5, http_port: 81 }\n',
+    'a syntax error in the groups': 'monitor:\n  address: 10.0.0.5\n  http_port: 81\ngroups: [\n',
+  })) {
+    it(`is read from a file with ${what}`, async () => {
+      writeFileSync(join(dir, 'quorate.yaml'), text);
+      expect((await readHostConfig(join(dir, 'quorate.yaml')))?.local).to.deep.equal({ host: '10.0.0.5', port: 81 });
+    });
+  }
+});
