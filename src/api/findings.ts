@@ -12,7 +12,7 @@ import { documentSchema, string, stringOrNull, type Infer } from './schema.js';
 import { bySeverity, SEVERITIES } from './severity.js';
 
 export const findingSchema = documentSchema(() => ({
-  /** For programs: `host-unreachable`, `monitor-down`, `group`, or the kind of a [note](#notes) or of a [finding about a host's file](../guides/configuration.md#the-file-on-each-host). */
+  /** For programs: `host-unreachable`, `monitor-down`, `group`, `starting`, or the kind of a [note](#notes) or of a [finding about a host's file](../guides/configuration.md#the-file-on-each-host). */
   kind: string,
   /** `critical`, `warning`, or `notice` if it affects neither clients nor failover. */
   severity: z.enum(SEVERITIES),

@@ -2,7 +2,7 @@
 
 import * as z from 'zod/mini';
 import { clusterView, HOST_STATES, type GroupView } from './cluster-view.js';
-import { findingSchema, findingsIn } from './findings.js';
+import { findingSchema, findingsIn, type Finding } from './findings.js';
 import { groupOverviewSchema } from './overview.js';
 import { documentSchema, string, type Infer } from './schema.js';
 import { SEVERITIES } from './severity.js';
@@ -34,7 +34,22 @@ const statusHostSchema = documentSchema(() => ({
 }));
 export type StatusHost = Infer<typeof statusHostSchema>;
 
-export function statusDocument(supervisor: Supervisor, groups: readonly GroupView[]): StatusDocument {
+/** For this long a monitor may still be connecting to the others, or waiting until it may vote. */
+const STARTING_MS = 5000;
+
+const STARTING: Finding = {
+  kind: 'starting',
+  severity: 'notice',
+  text: 'This monitor has just started, and may not have heard from the others yet.',
+  advice: 'Try again in a few seconds, or ask another monitor with --monitor.',
+  groups: [],
+};
+
+export function statusDocument(
+  supervisor: Supervisor,
+  groups: readonly GroupView[],
+  uptimeMs = STARTING_MS,
+): StatusDocument {
   const cluster = clusterView(supervisor, groups);
   const findings = findingsIn(cluster);
   const worst = findings.find(({ severity }) => severity !== 'notice');
@@ -42,7 +57,7 @@ export function statusDocument(supervisor: Supervisor, groups: readonly GroupVie
     monitor: supervisor.monitor,
     severity: worst?.severity ?? 'ok',
     summary: worst?.text ?? healthyText(groups),
-    findings,
+    findings: worst !== undefined && uptimeMs < STARTING_MS ? [...findings, STARTING] : findings,
     hosts: cluster.hosts.map(({ host, name, state }) => ({ host, name, state })),
     groups: groups.map(({ overview }) => overview),
   };

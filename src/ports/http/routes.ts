@@ -74,9 +74,9 @@ export const ROUTES: readonly Route[] = [
     permission: 'read',
     summary: 'All hosts and groups, and what needs attention.',
     response: statusDocumentSchema,
-    handle: ({ supervisor, viewOf }) => {
+    handle: ({ supervisor, viewOf, nowUnixMs }) => {
       const groups = supervisor.groupNames().map((name) => viewOf(snapshotOf(supervisor, name)));
-      return statusDocument(supervisor, groups);
+      return statusDocument(supervisor, groups, nowUnixMs() - supervisor.startedUnixMs);
     },
   }),
   route({

@@ -48,6 +48,13 @@ Hosts: db5 (10.0.0.5), db6 (10.0.0.6, unreachable), db7 (10.0.0.7)
     expect(alone.stderr).to.include('this monitor is still starting [E_STARTING]');
   });
 
+  it('says that a monitor which sees a problem has just started', async () => {
+    bed.supervisor.snapshots = [sampleSnapshot({ master: null })];
+    expect((await status()).stdout).not.to.include('just started');
+    Object.assign(bed.supervisor, { startedUnixMs: NOW_UNIX_MS - 1000 });
+    expect((await status()).stdout).to.include('Notice: This monitor has just started');
+  });
+
   it('exits with 0 despite a dead webhook', async () => {
     bed.supervisor.snapshots = [sampleSnapshot({ notes: EVERY_NOTE.filter(({ kind }) => kind === 'channelFailing') })];
     const { exitCode, stdout } = await status();
