@@ -112,6 +112,16 @@ describe('a port block', function () {
     });
   }
 
+  it('covers every address of a host that is known by name, and is found by the next monitor', async () => {
+    const listener = serverId('*:6379');
+    expect(await portBlock.block(listener, TIMEOUT_MS)).to.deep.equal(BLOCKED);
+    for (const address of ['10.99.0.1', 'fd99::1']) expect(await whoReaches(address)).to.deep.equal(['monitor']);
+    const next = createPortBlockOn(wire.near);
+    expect((await next.retain([listener], TIMEOUT_MS)).detail).to.equal('still blocked: *:6379');
+    await next.unblock(listener, TIMEOUT_MS);
+    expect(await wire.run(wire.near, ['nft', 'list', 'ruleset'])).to.equal('');
+  });
+
   it('works for several servers, and can be requested twice', async () => {
     for (const server of [...SERVERS, ...SERVERS]) await portBlock.block(server, TIMEOUT_MS);
     await portBlock.unblock(SERVER4, TIMEOUT_MS);
