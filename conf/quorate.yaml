@@ -7,8 +7,9 @@ monitor:
   # Display name of this monitor.
   #name: ts01                          # default: the host name
 
-  # Address on which the monitor listens for peers and clients. All addresses must be numeric.
-  #address: 10.0.0.5                   # default: the local address in peers
+  # The host name or IP address by which peers and clients know this host: docs/guides/host-names.md
+  #address: 10.0.0.5                   # default: this host's entry in peers
+  #listen: 10.0.0.5                    # default: address; all addresses if that is a name
   resp_port: 26379                     # peers and Sentinel clients
   http_port: 8379
   #http_names: [quorate.example.org]   # additional names accepted in the Host header

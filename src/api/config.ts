@@ -10,6 +10,7 @@ export const HOST_FINDING_KINDS = [
   'group-unusable',
   'receiver-unusable',
   'not-allowed',
+  'name-unresolved',
   'file-invalid',
   'file-differs',
   'file-outdated',

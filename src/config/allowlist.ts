@@ -5,16 +5,18 @@ import { existsSync, readFileSync } from 'node:fs';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { MonitorConfig } from './config.js';
 import { isOwnAddress, ownInterfaces, type Interfaces } from '../platform/endpoint/own-address.js';
+import { listenerOf } from '../platform/endpoint/resolver.js';
 import { allowlistFile } from '../platform/processes/launcher.js';
 
 /** One item per line: the local servers, their virtual addresses, and the watchdog device. */
-export function allowlistOf({ address, groups }: MonitorConfig, interfaces: Interfaces | null): string {
+export function allowlistOf(config: MonitorConfig, interfaces: Interfaces | null): string {
+  const { address, groups } = config;
   const isHere = (host: string): boolean => host === address || isOwnAddress(host, interfaces);
   const lines = groups.flatMap(({ servers, isWatched, addressMode, virtualAddresses, watchdogDevice }) => {
     const local = isWatched ? [] : servers.filter((server) => isHere(splitAddress(server).host));
     const moved = local.length > 0 && addressMode === 'quorate' ? virtualAddresses : [];
     return [
-      ...local.map((server) => `server ${server}`),
+      ...local.map((server) => `server ${listenerOf(server, config)}`),
       ...(local.length > 0 && watchdogDevice !== undefined ? [`device ${watchdogDevice}`] : []),
       ...moved.map(({ interfaceName, address: ip, prefix }) => `address ${interfaceName} ${ip}/${prefix}`),
     ];

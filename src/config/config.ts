@@ -5,12 +5,15 @@ import type { EngineSettings } from '../engines/contract/engine-kind.js';
 import type { EngineName } from '../engines/registry.js';
 import type { TlsSettings } from '../net/tls/monitor-tls.js';
 import type { Labels } from '../texts/status-text.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
 
 export interface MonitorConfig {
   /** Display name. */
   readonly name: string;
-  /** Numeric; where peers and clients reach this monitor. */
+  /** The name or IP address by which peers and clients know this host. */
   readonly address: string;
+  /** An IP address or a wildcard; null if it is not set. */
+  readonly listen: string | null;
   /** `address:respPort`. */
   readonly monitor: MonitorId;
   readonly respPort: number;
@@ -36,6 +39,12 @@ export interface MonitorConfig {
   readonly groups: readonly GroupConfig[];
   /** Non-fatal problems, one sentence each. */
   readonly warnings: readonly string[];
+}
+
+/** The names or IP addresses of the peers and of all servers. */
+export function hostsIn({ peers, groups }: MonitorConfig): readonly string[] {
+  const members = [...peers, ...groups.flatMap(({ servers }) => servers)];
+  return [...new Set(members.map((id) => splitAddress(id).host))];
 }
 
 /** Location, retention and quota for diverged writes. */

@@ -19,7 +19,7 @@ export interface HostContext {
   readonly hostName: string;
   /** Default: the system clock. */
   readonly nowUnixMs?: () => number;
-  /** Default: no address is local. */
+  /** Whether a name or an IP address means this host. Default: none does. */
   readonly isOwnAddress?: (host: string) => boolean;
   /** Resolves relative paths; throws if the file is unreadable. */
   readReferencedFile(path: string): ReferencedFile;
@@ -88,7 +88,7 @@ function sentinelConfError(file: string): AppError {
 /** Not E_CONFIG: the network may come up later, so the service manager should retry. */
 function localAddressError(file: string): AppError {
   const hint =
-    'Check that the network is up. If this host has several of these addresses, set monitor.address explicitly.';
+    'Check that the network is up. If this host has several of these addresses, or is listed by a name that is not its hostname, set monitor.address explicitly.';
   return new AppError('E_LISTEN', `${file}: cannot determine which address in monitor.peers is local`, {
     hint,
   });

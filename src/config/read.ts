@@ -3,7 +3,7 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { AppError, errorMessage } from '../platform/errors.js';
-import { isOwnAddress, ownInterfaces } from '../platform/endpoint/own-address.js';
+import { isOwnHost, ownInterfaces } from '../platform/endpoint/own-address.js';
 import type { MonitorConfig } from './config.js';
 import { loadHostFile, type HostFile } from './load.js';
 import { restrictCommand, type ReferencedFile } from './file/referenced-files.js';
@@ -32,7 +32,7 @@ export function readHostFile(file: string, { hostName }: { hostName: string }): 
   };
   const loaded = loadHostFile(main.text, file, {
     hostName,
-    isOwnAddress: (host) => isOwnAddress(host, interfaces),
+    isOwnAddress: (host) => isOwnHost(host, hostName, interfaces),
     readReferencedFile,
   });
   const { config } = loaded;

@@ -33,6 +33,7 @@ export function resolveConfig(tree: ConfigTree, external: ExternalValues): Monit
   const config = {
     name: monitor.name ?? external.hostName,
     address: monitor.address,
+    listen: monitor.listen ?? null,
     monitor: self,
     respPort: monitor.resp_port,
     httpPort: monitor.http_port,

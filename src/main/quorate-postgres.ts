@@ -2,18 +2,18 @@
 
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { GroupConfig, MonitorConfig } from '../config/config.js';
+import { hostsIn, type GroupConfig, type MonitorConfig } from '../config/config.js';
 import { readKeyring } from '../config/credential-files.js';
 import { readConfig } from '../config/read.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { agentSocket } from '../engines/postgres/agent-link/protocol.js';
 import { asUser, ownerOf, type Owner } from '../engines/postgres/host/owner.js';
-import { siteOf, type Site } from '../engines/postgres/host/site.js';
+import { siteOf, workDirOf, type Site } from '../engines/postgres/host/site.js';
 import { isPostgresGroup } from '../engines/postgres/host/keys.js';
 import { AppError, EXIT, errorMessage } from '../platform/errors.js';
-import { createLog } from '../platform/log.js';
+import { createLog, type Log } from '../platform/log.js';
 import { pause, systemTimers as timers } from '../platform/timers.js';
 import { Agent } from '../engines/postgres/agent/agent.js';
 import { isSocketInUse, commandServer } from '../engines/postgres/agent/listen.js';
@@ -23,6 +23,8 @@ import { keepPassfileCurrent } from '../engines/postgres/agent/passfile.js';
 import { writeLogin } from '../engines/postgres/agent/server/files.js';
 import { passwordOf } from '../engines/postgres/sql/session.js';
 import { entryOf, keyringFile, parseKeyring, valuesInForce } from '../store/keyring.js';
+import { AddressBook } from '../platform/endpoint/address-book.js';
+import type { Resolver } from '../platform/endpoint/resolver.js';
 
 const HELP = `Usage: quorate-postgres --config FILE
 
@@ -74,7 +76,9 @@ interface ManagedServer {
 }
 
 async function serve(config: MonitorConfig): Promise<void> {
-  const managed = managedServersOf(config);
+  const { log, close } = createLog({ level: config.logLevel, name: config.name, onFault: () => undefined });
+  const addresses = addressBookOf(config, log);
+  const managed = managedServersOf(config, addresses);
   const [first] = managed;
   if (first === undefined)
     return void process.stdout.write('quorate-postgres: no PostgreSQL server is configured on this host\n');
@@ -83,11 +87,6 @@ async function serve(config: MonitorConfig): Promise<void> {
       hint: 'Make one user the owner of all of them.',
     });
   }
-  const { log, close } = createLog({
-    level: config.logLevel,
-    name: config.name,
-    onFault: () => undefined,
-  });
   const directory = dirname(config.stateFile);
   if (!existsSync(directory)) log.info({ directory }, 'waiting for the monitor to create its data directory');
   while (!existsSync(directory)) await pause(timers, 100);
@@ -106,10 +105,10 @@ async function serve(config: MonitorConfig): Promise<void> {
     stopCommand: prepareCommand(site.settings.stop, STOP_TIMEOUT_SECONDS),
   }));
   become(first.owner);
-  for (const options of prepared) {
-    mkdirSync(options.site.workDir, { recursive: true });
-    agents.push(new Agent({ ...options, log }));
-  }
+  for (const { site } of prepared) mkdirSync(site.workDir, { recursive: true });
+  process.on('exit', addresses.exitWithoutWaiting);
+  await addresses.start();
+  for (const options of prepared) agents.push(new Agent({ ...options, log }));
   await Promise.all(prepared.map(async ({ site }) => writeLogin(site, await passwordOf(site.login))));
   for (const [index, { site }] of prepared.entries())
     void keepPassfileCurrent(site, () => agents[index]?.upstream() ?? null, log);
@@ -123,13 +122,26 @@ async function serve(config: MonitorConfig): Promise<void> {
   log.info({ user: first.owner.name, servers: managed.map(({ site }) => site.server) }, 'started');
 }
 
-function managedServersOf({ address, groups }: MonitorConfig): readonly ManagedServer[] {
+/** The agent resolves the names in root's file by itself: the monitor must not choose where a server copies from. */
+function addressBookOf(config: MonitorConfig, log: Log): AddressBook {
+  const [local] = localServersOf(config);
+  const file = local && join(workDirOf(local.postgres), 'addresses.json');
+  return new AddressBook({ self: config, hosts: () => hostsIn(config), file, timers, log });
+}
+
+function localServersOf({ address, groups }: MonitorConfig) {
   return groups.flatMap((group) => {
     const server = group.servers.find((each) => splitAddress(each).host === address);
-    if (!isPostgresGroup(group) || group.isWatched || server === undefined || group.engineKeys.postgres === undefined)
-      return [];
-    const owner = ownerOf(group.engineKeys.postgres);
-    return [{ group, owner, site: siteOf(group, group.engineKeys.postgres, { server, owner: owner.name, timers }) }];
+    if (!isPostgresGroup(group) || group.isWatched || server === undefined) return [];
+    const { postgres } = group.engineKeys;
+    return postgres === undefined ? [] : [{ group, server, postgres }];
+  });
+}
+
+function managedServersOf(config: MonitorConfig, resolver: Resolver): readonly ManagedServer[] {
+  return localServersOf(config).map(({ group, server, postgres }) => {
+    const owner = ownerOf(postgres);
+    return { group, owner, site: siteOf(group, postgres, { server, owner: owner.name, timers, resolver }) };
   });
 }
 

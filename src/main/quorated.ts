@@ -72,6 +72,7 @@ async function serve(configFile: string, allowsSimulatedFailures: boolean): Prom
       await close();
     });
     exitOnBug(log, close);
+    process.on('exit', daemon.addresses.exitWithoutWaiting);
     const warnings = [...config.warnings, ...(allowsSimulatedFailures ? [UNSAFE] : [])];
     for (const warning of warnings) log.warn({ warning }, 'configuration');
     await daemon.start();

@@ -16,6 +16,7 @@ import {
 import { withMembers, type Members } from '../config/cluster/proposal.js';
 import { groupKey, type Revision } from '../config/cluster/revision.js';
 import type { MonitorConfig, ReceiverConfig } from '../config/config.js';
+import type { AddressBook } from '../platform/endpoint/address-book.js';
 import { errorMessage } from '../platform/errors.js';
 import type { Log } from '../platform/log.js';
 import { createMutex } from '../platform/mutex.js';
@@ -30,6 +31,7 @@ export interface ApplierOptions {
   readonly file: TrackedFile;
   readonly cluster: Pick<Cluster, 'revision' | 'hosts' | 'formerHosts'>;
   readonly groups: Groups;
+  readonly addresses: Pick<AddressBook, 'failures'>;
   readonly reports: Pick<HostReports, 'publish'>;
   /** The latest record of each group, by key. Those of removed groups are deleted. */
   readonly records: Map<string, DurableRecord>;
@@ -129,6 +131,7 @@ export class Applier {
       unusable: new Map([...this.#effective.unusable, ...failures]),
       unusableReceivers: this.#effective.unusableReceivers,
       unallowed: unallowedIn(this.config()),
+      unresolved: this.#options.addresses.failures(),
     });
     const findings = [...this.#options.rotationFindings(), ...ofFile];
     if (!reports.publish({ revision: this.#revision.number, findings })) return;

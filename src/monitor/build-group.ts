@@ -2,6 +2,7 @@
 
 import { dirname } from 'node:path';
 import { isLoopback, splitAddress } from '../platform/endpoint/host-port.js';
+import { listenerOf, type Resolver } from '../platform/endpoint/resolver.js';
 import { HooksMover } from '../host/virtual-address/hooks-mover.js';
 import type { VirtualAddressFinding, VirtualAddressMover } from '../host/virtual-address/mover.js';
 import { QuorateMover } from '../host/virtual-address/own/quorate-mover.js';
@@ -41,6 +42,7 @@ export interface WatchedDependencies {
 }
 
 export interface BuildGroupOptions {
+  readonly resolver: Resolver;
   /** What this host's file says. keepalived.conf is generated from that, and the directories never change. */
   readonly file: () => MonitorConfig;
   /** The servers of each group that has a group state, including the groups that cannot run on this host. */
@@ -72,7 +74,7 @@ export class GroupBuilder {
   constructor(options: BuildGroupOptions) {
     this.#options = options;
     this.#programs = createCoprocessPool(options);
-    this.#portBlock = createPortBlock(() => this.#programs('quorate-block'));
+    this.#portBlock = createPortBlock(() => this.#programs('quorate-block'), options.resolver.self);
     this.#lostStore = openLostStore(options);
   }
 
@@ -130,7 +132,7 @@ export class GroupBuilder {
   }
 
   #caller({ name, address }: MonitorConfig): Caller {
-    return { clientName: `quorate-${name}`, timers: this.#options.timers, address };
+    return { clientName: `quorate-${name}`, timers: this.#options.timers, resolver: this.#options.resolver, address };
   }
 
   /** Retains the port blocks and watchdogs that a previous run left for these groups, and removes all others. */
@@ -158,14 +160,14 @@ async function watchdogOptionsOf(
   guarded: readonly GroupConfig[],
   stalled: readonly ServerId[],
 ): Promise<WatchdogOptions | null> {
-  const { config, log, timers } = options;
-  if (isLoopback(config.address)) return null;
-  const found = { program: createCoprocessPool(options)('quorate-block'), timers, log };
+  const { config, log, timers, resolver } = options;
+  if (isLoopback(resolver.localAddress() ?? '')) return null;
+  const found = { program: createCoprocessPool(options)('quorate-block'), self: resolver.self, timers, log };
   // A watchdog that the monitor may not renew would block its server for good.
   const unallowed = unallowedIn(config);
   const local = guarded
     .flatMap(({ hasWatchdog, servers }) => (hasWatchdog === true ? servers : []))
-    .filter((server) => !unallowed.includes(`server ${server}`))
+    .filter((server) => !unallowed.includes(`server ${listenerOf(server, resolver.self)}`))
     .concat(stalled)
     .filter((server) => splitAddress(server).host === config.address);
   return (await prepareWatchdogs(found, local)) ? found : null;
@@ -220,7 +222,16 @@ async function moverOf(options: WithConfig, group: GroupConfig): Promise<Virtual
   const hosts = [...new Set([...servers, ...voters].map((id) => splitAddress(id).host))];
   const onWarning = (text: string | null): void => onVirtualAddressWarning(name, text);
   const overridesConflicts = group.virtualAddressConflict === 'override';
-  return new QuorateMover({ addresses, hosts, overridesConflicts, timers, log, onFinding, onWarning });
+  return new QuorateMover({
+    resolver: options.resolver,
+    addresses,
+    hosts,
+    overridesConflicts,
+    timers,
+    log,
+    onFinding,
+    onWarning,
+  });
 }
 
 interface FenceDependencies {
@@ -234,6 +245,7 @@ function fencerOf(options: BuildGroupOptions, group: GroupConfig, dependencies: 
   if (group.lease === null) return null;
   const { timers, log, onFenceAttempt } = options;
   return createFencer({
+    resolver: options.resolver,
     engine: dependencies.engine,
     portBlock: dependencies.portBlock,
     watchdogs: dependencies.watchdogs,

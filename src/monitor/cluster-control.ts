@@ -36,6 +36,8 @@ import type { Cluster } from './cluster.js';
 import { discoverGroup } from './discovery.js';
 import type { HostReports } from './host-reports.js';
 import { additionRisks, changeRisks } from './change-risks.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
+import type { Resolver, Resolving } from '../platform/endpoint/resolver.js';
 
 /** What this monitor knows and runs. */
 export interface Local {
@@ -57,7 +59,7 @@ export interface Local {
   nameOf(monitor: MonitorId): string | null;
 }
 
-export interface ClusterControllerOptions {
+export interface ClusterControllerOptions extends Resolving {
   readonly cluster: Cluster;
   readonly reports: HostReports;
   readonly local: Local;
@@ -157,6 +159,7 @@ export class ClusterController implements ClusterControl {
     const { cluster, local } = this.#options;
     if (change.kind === 'reset') return this.#answer(await cluster.request(change));
     const { kind, monitor } = change;
+    if (kind === 'add') await requireResolvable(monitor, this.#options.resolver);
     if (kind === 'add') return this.#answer(await cluster.request({ kind, monitor, server: null, before: null }));
     if (!cluster.hosts().includes(monitor))
       return { isDone: true, text: `${hostOf(monitor)} is not a host of the cluster.` };
@@ -178,6 +181,7 @@ export class ClusterController implements ClusterControl {
   async addToGroup(group: string, change: Extract<Change, { kind: 'add' }>): Promise<Answer> {
     const { cluster, local } = this.#options;
     const { monitor } = change;
+    await requireResolvable(change.server, this.#options.resolver);
     const isLed = local.config().groups.some(({ name, isWatched }) => name === group && !isWatched);
     if (monitor === null || !isLed || cluster.hosts().includes(monitor)) return local.request(group, change);
     const joined = await this.changeHosts({ kind: 'add', monitor });
@@ -316,7 +320,7 @@ export class ClusterController implements ClusterControl {
   #nameOf(monitor: string): string {
     const id = monitorId(monitor);
     const name = this.#options.local.nameOf(id);
-    return name === null ? hostOf(id) : `${name} (${hostOf(id)})`;
+    return name === null || name === hostOf(id) ? hostOf(id) : `${name} (${hostOf(id)})`;
   }
 }
 
@@ -365,4 +369,12 @@ function conflict(base: number, { number, history }: Revision): AppError {
 function errorOf(outcome: Outcome): AppError {
   const answer = answerOf(outcome);
   return new AppError(answer.isDone ? 'E_INTERNAL' : answer.code, answer.text, { hint: 'Nothing was changed.' });
+}
+
+async function requireResolvable(member: string | null, resolver: Resolver | undefined): Promise<void> {
+  const host = member === null ? null : splitAddress(member).host;
+  if (host === null || (await resolver?.find(host)) !== null) return;
+  throw new AppError('E_HOST_NAME', `the name ${host} does not resolve`, {
+    hint: `Check its spelling, or add it to DNS or to /etc/hosts on every host. Test with: getent ahosts ${host}`,
+  });
 }

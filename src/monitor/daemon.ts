@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { dirname, join } from 'node:path';
 import {
   CLUSTER,
   serverId,
@@ -13,7 +14,7 @@ import {
 import { requestEvent } from '../api/event.js';
 import type { Supervisor } from '../api/supervisor.js';
 import { groupKey } from '../config/cluster/revision.js';
-import type { MonitorConfig, ReceiverConfig } from '../config/config.js';
+import { hostsIn, type MonitorConfig, type ReceiverConfig } from '../config/config.js';
 import type { EventFile } from '../events/history/event-file.js';
 import type { Channel } from '../events/notifications/channels/channel.js';
 import type { ProgressFile } from '../events/notifications/progress-file.js';
@@ -40,6 +41,8 @@ import type { TrackedFile } from './host-file.js';
 import { createRequests } from './pending-requests.js';
 import { createRelays, type Relays } from './relay.js';
 import { Rotation } from './rotation.js';
+import { AddressBook } from '../platform/endpoint/address-book.js';
+import { boundAddress } from '../platform/endpoint/resolver.js';
 
 export interface DaemonOptions {
   readonly file: TrackedFile;
@@ -64,6 +67,7 @@ type FenceListener = Parameters<Supervisor['listenToFenceAttempts']>[0];
 export class Daemon {
   readonly supervisor: Supervisor;
   readonly links: PeerLinks;
+  readonly addresses: AddressBook;
   readonly #options: DaemonOptions;
   readonly #self: MonitorId;
   /** By group key. */
@@ -112,8 +116,10 @@ export class Daemon {
     const problemsWith: ConstructorParameters<typeof HostReports>[0]['problemsWith'] = (document) =>
       Object.values(this.#applier.problemsWith(document)).flat();
     this.#reports = new HostReports({ self: this.#self, send, problemsWith, timers });
+    this.addresses = this.#createAddressBook();
     this.#applier = new Applier({
       ...options,
+      addresses: this.addresses,
       cluster: this.#cluster,
       groups: this.#groups,
       reports: this.#reports,
@@ -159,10 +165,12 @@ export class Daemon {
   /** Call once the ports are open. Rejects if a group of this host's file cannot start. */
   async start(): Promise<void> {
     const { file, log } = this.#options;
+    await this.addresses.start();
     // Imported only now, because it is the bulk of the program.
     const { GroupBuilder } = await import('./build-group.js');
     this.#builder = new GroupBuilder({
       ...this.#options,
+      resolver: this.addresses,
       file: () => file.running().config,
       members: () => this.#applier.members().servers,
       relayOf: (group) => this.#relays.of(group),
@@ -205,7 +213,7 @@ export class Daemon {
     this.#rotation.close();
     await Promise.all([this.#cluster.close(), this.#applier.close().then(() => this.#groups.close())]);
     await this.#events.close();
-    await this.links.close();
+    await Promise.all([this.links.close(), this.addresses.close()]);
     await this.#options.store.close();
   }
 
@@ -281,11 +289,23 @@ export class Daemon {
     return this.#options.store.write(new Map(this.#records));
   }
 
+  #createAddressBook(): AddressBook {
+    const { config } = this.#options.file.started;
+    return new AddressBook({
+      ...this.#options,
+      self: config,
+      hosts: () => hostsIn(this.config()),
+      file: join(dirname(config.stateFile), 'addresses.json'),
+      onChange: () => this.#applier.report(),
+    });
+  }
+
   #createController(): ClusterController {
     const applier = this.#applier;
     return new ClusterController({
       cluster: this.#cluster,
       reports: this.#reports,
+      resolver: this.addresses,
       nowUnixMs: this.#options.nowUnixMs,
       local: {
         members: () => applier.members(),
@@ -319,13 +339,14 @@ export class Daemon {
 
   #createLinks(): PeerLinks {
     const { credentials, log, random, runId, timers, version } = this.#options;
-    const { monitor, name, peers, address } = this.config();
+    const { monitor, name, peers } = this.config();
     const voters = [...this.#records.values()].flatMap(({ groupState }) => groupState?.voters ?? []);
     return new PeerLinks({
       self: { monitor, runId, instance: randomBytes(16).toString('hex'), name, version },
       ...credentials,
       expected: [...peers, ...voters].filter((peer) => peer !== monitor),
-      localAddress: address,
+      resolver: this.addresses,
+      localAddress: boundAddress(this.config()),
       timers,
       log,
       random,

@@ -8,6 +8,7 @@ import { earlierDocuments, type Revision } from '../config/cluster/revision.js';
 import { mappingAt, valueAt } from '../config/file/path.js';
 import type { HostFile } from '../config/load.js';
 import { RELOADED_KEYS, type TrackedFile } from './host-file.js';
+import type { LookupFailure } from '../platform/endpoint/address-book.js';
 
 export interface HostFacts {
   readonly file: Pick<TrackedFile, 'started' | 'loaded' | 'onDisk'>;
@@ -21,6 +22,7 @@ export interface HostFacts {
   readonly unusableReceivers: ReadonlyMap<string, string>;
   /** The lines that the allowlist of the privileged programs lacks. */
   readonly unallowed: readonly string[];
+  readonly unresolved: readonly LookupFailure[];
 }
 
 /** The texts do not name the host, so that equal findings of several hosts can be shown as one. */
@@ -35,6 +37,7 @@ export function hostFindings(facts: HostFacts): readonly HostFinding[] {
       finding('receiver-unusable', `notifications cannot be sent to ${name} (${why}). ${fix}`),
     ),
     ...(facts.unallowed.length === 0 ? [] : [finding('not-allowed', unallowedText(facts.unallowed, path))]),
+    ...nameFindings(facts),
     ...fileFindings(facts),
     ...restartFindings(facts),
   ];
@@ -42,6 +45,16 @@ export function hostFindings(facts: HostFacts): readonly HostFinding[] {
 
 export function unallowedText(lines: readonly string[], path: string): string {
   return `root has not allowed the monitor to fence or move ${keysText(lines)}. List the group with these in ${path}, and run: systemctl reload quorated`;
+}
+
+function nameFindings({ unresolved }: HostFacts): readonly HostFinding[] {
+  return [true, false].flatMap((isKnown) => {
+    const names = unresolved.filter(({ address }) => (address !== null) === isKnown).map(({ name }) => name);
+    if (names.length === 0) return [];
+    const effect = isKnown ? 'The last known addresses are used' : 'No address is known';
+    const text = `${keysText(names.toSorted())} cannot be resolved. ${effect}. Check DNS or /etc/hosts, with: getent ahosts ${names.toSorted()[0]}`;
+    return finding('name-unresolved', text);
+  });
 }
 
 function fileFindings(facts: HostFacts): readonly HostFinding[] {

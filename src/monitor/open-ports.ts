@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { createAudit } from '../net/client-limits/audit.js';
+import { boundAddress } from '../platform/endpoint/resolver.js';
 import { RateLimitedLog } from '../platform/rate-limited-log.js';
 import { createClientLimits } from '../net/client-limits/limits.js';
 import { FairScheduler } from '../net/client-limits/scheduler.js';
@@ -69,7 +70,7 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
   const resp = new RespServer({
     ...options,
     ...shared,
-    host: config.address,
+    host: listenAddressOf(config),
     port: config.respPort,
     password: credentials.password,
     acceptPeer: (socket, args, rest) => daemon.links.accept(socket, args, rest),
@@ -107,7 +108,7 @@ type Shared = Pick<HttpServerOptions, 'tls' | 'supervisor' | 'scheduler' | 'limi
 /** Imported after the RESP port is open, so that master discovery does not wait for it. */
 async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Promise<HttpPorts> {
   const { config, credentials } = options;
-  const { address: host, httpPort: port } = config;
+  const [host, port] = [listenAddressOf(config), config.httpPort];
   const { Metrics } = await import('../ports/metrics/metrics.js');
   const { LagHistory } = await import('../ports/page/lag-history.js');
   const { createHttpServer } = await import('../ports/http/server.js');
@@ -116,7 +117,12 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
   const metrics = new Metrics(shared);
   const lag = new LagHistory(shared);
   const scheduler = putFailoverFirst(shared);
-  const allowedHosts = [config.name, ...config.httpNames, ...localHostNames(hostname(), readIfExists(RESOLV_CONF))];
+  const allowedHosts = [
+    config.name,
+    config.address,
+    ...config.httpNames,
+    ...localHostNames(hostname(), readIfExists(RESOLV_CONF)),
+  ];
   const server = createHttpServer({
     ...shared,
     scheduler,
@@ -124,6 +130,7 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
     host,
     port,
     allowedHosts,
+    resolver: options.daemon.addresses,
     secrets: credentials.secrets,
     metrics,
     lag,
@@ -137,7 +144,7 @@ async function openDiagnosis(options: MonitorPortsOptions, { supervisor }: Share
   const { createDiagnosis } = await import('../api/diagnosis.js');
   const { createSystemHost } = await import('../host/preflight/system-host.js');
   const { findKeepalived } = await import('../host/virtual-address/keepalived/keepalived-process.js');
-  const host = createSystemHost({ timers, findKeepalived });
+  const host = createSystemHost({ timers, findKeepalived, resolver: daemon.addresses });
   return createDiagnosis({
     ...options,
     config: () => daemon.config(),
@@ -149,6 +156,11 @@ async function openDiagnosis(options: MonitorPortsOptions, { supervisor }: Share
     certificate: () => credentials.tls.settings()?.cert ?? null,
     nowUnixMs: Date.now,
   });
+}
+
+/** An IPv6 socket also accepts IPv4, but the kernel may lack IPv6. */
+function listenAddressOf(config: MonitorConfig): string {
+  return config.listen ?? boundAddress(config) ?? (existsSync('/proc/net/if_inet6') ? '::' : '0.0.0.0');
 }
 
 function readIfExists(file: string): string {

@@ -2,16 +2,20 @@
 
 import { readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { HTTP_PORT, type Address } from '../../platform/endpoint/host-port.js';
+import { hostname } from 'node:os';
+import { HTTP_PORT, readHost, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { nodeFileSystem } from '../../platform/files/file-system.js';
 import { KEYRING_NAME, parseSecrets } from '../../platform/secrets.js';
-import { isOwnAddress, ownInterfaces } from '../../platform/endpoint/own-address.js';
+import { isOwnHost, ownInterfaces } from '../../platform/endpoint/own-address.js';
+import { boundAddress, isDirect } from '../../platform/endpoint/resolver.js';
 import { parseMonitorAddress } from './monitor-address.js';
 
 export interface HostConfig {
   /** Null if the file names no monitor on this host. */
   readonly local: Address | null;
+  /** Where that monitor listens, if this is not the address by which it is known. */
+  readonly localAddress: string | null;
   /** The local monitor first, then its peers. */
   readonly monitors: readonly Address[];
   readonly secretFile: string | null;
@@ -32,7 +36,7 @@ export async function readHostConfig(file: string): Promise<HostConfig | null> {
   const { withLocalAddress } = await import('../../config/checks/monitor-address.js');
   try {
     const interfaces = ownInterfaces();
-    const document = withLocalAddress(monitorPartOf(content, parse), (host) => isOwnAddress(host, interfaces));
+    const document = withLocalAddress(monitorPartOf(content, parse), (host) => isOwnHost(host, hostname(), interfaces));
     return hostConfig(document, dirname(file));
   } catch (cause) {
     throw new AppError('E_CONFIG', `${file} is not a valid configuration`, {
@@ -113,6 +117,7 @@ function hostConfig(document: unknown, directory: string): HostConfig {
   const [tls, dataDir] = [monitor.get('tls'), monitor.get('data_dir')];
   return {
     local: typeof address === 'string' ? withHttpPort(address, port) : null,
+    localAddress: localAddressOf(address, monitor.get('listen')),
     monitors: addresses.filter((item) => typeof item === 'string').map((item) => withHttpPort(item, port)),
     secretFile: inDirectory(monitor.get('secret_file')),
     dataDir: typeof dataDir === 'string' ? dataDir : DEFAULT_DATA_DIR,
@@ -120,9 +125,17 @@ function hostConfig(document: unknown, directory: string): HostConfig {
   };
 }
 
+/** So `ts` reaches its own monitor without DNS, and without passing through NAT. */
+function localAddressOf(address: unknown, listen: unknown): string | null {
+  if (typeof address !== 'string') return null;
+  const self = { address, listen: typeof listen === 'string' ? listen : null };
+  return isDirect(self) ? null : (boundAddress(self) ?? '127.0.0.1');
+}
+
 /** Peers are listed with their RESP port, or none. Their HTTP port is assumed to match the local one. */
 function withHttpPort(address: string, port: number): Address {
-  return { host: parseMonitorAddress(address).host, port };
+  const { host } = parseMonitorAddress(address);
+  return { host: readHost(host) ?? host, port };
 }
 
 function asMap(value: unknown): Map<string, unknown> {

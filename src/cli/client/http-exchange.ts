@@ -1,12 +1,13 @@
 // Performs one HTTP request, and distinguishes failures that are safe to retry from those with an unknown outcome.
 
 import { Agent, request as startRequest, type ClientRequest, type IncomingMessage } from 'node:http';
-import { joinAddress, type Address } from '../../platform/endpoint/host-port.js';
+import { joinAddress } from '../../platform/endpoint/host-port.js';
+import type { Target } from '../../platform/endpoint/resolver.js';
 import { AppError, errorCode } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 
 export interface Exchange {
-  readonly monitor: Address;
+  readonly monitor: Target;
   readonly method: 'GET' | 'PUT' | 'POST';
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;

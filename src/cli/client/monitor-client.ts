@@ -2,6 +2,7 @@
 
 import type * as z from 'zod/mini';
 import type { Address } from '../../platform/endpoint/host-port.js';
+import { targetAt } from '../../platform/endpoint/resolver.js';
 import { AppError, ERROR_CODES } from '../../platform/errors.js';
 import { parseJson } from '../../platform/json.js';
 import type { Timers } from '../../platform/timers.js';
@@ -43,8 +44,9 @@ const CHANGE_TIMEOUT_MS = 60_000;
 /** Connects lazily, on the first request. */
 export function createMonitorClient({ monitor, operator, timers }: MonitorClientOptions): MonitorClient {
   const agent = createAgent(operator.tls);
+  const target = monitor.host === operator.local?.host ? targetAt(monitor, operator.local.address) : monitor;
   const send = async (request: Omit<Exchange, 'monitor' | 'tls' | 'agent' | 'timers'>): Promise<HttpResponse> =>
-    await exchange({ monitor, tls: operator.tls, agent: await agent, timers, ...request });
+    await exchange({ monitor: target, tls: operator.tls, agent: await agent, timers, ...request });
   const get = (path: string, headers = {}, timeoutMs: number | null = null): Promise<HttpResponse> =>
     send({ method: 'GET', path, headers, payload: null, timeoutMs });
   const canSign = operator.key !== null || operator.secrets.length > 0;

@@ -14,6 +14,8 @@ export interface Operator {
   readonly secrets: readonly string[];
   /** Null if TLS is off. `ca` is PEM text, or null for the system's CAs. */
   readonly tls: { readonly ca: string | null } | null;
+  /** Where the monitor of this host listens, if that is not the address by which it is known. */
+  readonly local?: { readonly host: string; readonly address: string } | undefined;
 }
 
 /** The invoking user, even under sudo, encoded for use in a header. */

@@ -84,7 +84,9 @@ export async function findOperator(io: Io, options: CommonOptions): Promise<Oper
 
 async function readOperator(io: Io, { keyFile }: CommonOptions, config: HostConfig | null): Promise<Operator> {
   const key = await readKey(io.env, keyFile);
-  return { name: operatorName(io.env), key, secrets: await readSecrets(config), tls: await readCa(config) };
+  const [host, address] = [config?.local?.host, config?.localAddress ?? null];
+  const local = host === undefined || address === null ? undefined : { host, address };
+  return { name: operatorName(io.env), key, secrets: await readSecrets(config), tls: await readCa(config), local };
 }
 
 function shouldTryNext(error: unknown): error is AppError {

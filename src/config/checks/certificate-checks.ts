@@ -1,6 +1,7 @@
 // Validates the monitor's TLS certificate and warns before it expires.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { isHostName } from '../../platform/endpoint/host-port.js';
 import { errorMessage } from '../../platform/errors.js';
 import { hostAddress } from '../../platform/values/address.js';
 import type { Issue } from '../file/problem.js';
@@ -28,7 +29,7 @@ export function certificateFindings(
     const certificate = new X509Certificate(cert);
     const issues = [
       ...(certificate.checkPrivateKey(createPrivateKey(key)) ? [] : [KEY_MISMATCH]),
-      ...(address === null || certificate.checkIP(address) !== undefined ? [] : [addressMismatch(address)]),
+      ...(address === null || isValidFor(certificate, address) ? [] : [addressMismatch(address)]),
     ];
     return {
       issues: issues.map((issue): Issue => ({ path, ...issue })),
@@ -42,8 +43,15 @@ export function certificateFindings(
 
 const KEY_MISMATCH = { problem: 'does not match key_file', hint: 'use the key that the certificate was issued for' };
 
+function isValidFor(certificate: X509Certificate, host: string): boolean {
+  return (isHostName(host) ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
+}
+
 function addressMismatch(address: string): Omit<Issue, 'path'> {
-  return { problem: `is not valid for ${address}`, hint: `issue one with subjectAltName=IP:${address}` };
+  return {
+    problem: `is not valid for ${address}`,
+    hint: `issue one with subjectAltName=${isHostName(address) ? 'DNS' : 'IP'}:${address}`,
+  };
 }
 
 /** `cert` must be valid PEM. */

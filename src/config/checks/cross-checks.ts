@@ -10,6 +10,7 @@ import { duration } from '../../platform/values/quantity.js';
 import { valueOf, type Kind } from '../../platform/values/reading.js';
 import { receiverIssues } from './receiver-checks.js';
 import { dependencyIssues, isWatched, watchedIssues } from './watched-checks.js';
+import { hostNameIssues } from './host-name-checks.js';
 
 /** Works on the raw data and skips invalid values, so that these issues are reported together with schema errors. */
 export function crossIssues(data: unknown): Issue[] {
@@ -141,6 +142,7 @@ function groupIssues(data: unknown, group: Path, voters: number): Issue[] {
   }
   return [
     ...issues,
+    ...hostNameIssues(data, group),
     ...replicaIssues(data, group),
     ...neverPromoteIssues(data, group),
     ...powerFenceIssues(data, group),

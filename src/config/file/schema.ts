@@ -5,7 +5,15 @@ import * as z from 'zod/mini';
 import { MAX_MEMBERS } from '../../../sentinel/index.js';
 import { HTTP_PORT, RESP_PORT } from '../../platform/endpoint/host-port.js';
 import { DEFAULT_ENGINE, ENGINE_KEYS, ENGINE_NAMES, ENGINES } from '../../engines/registry.js';
-import { endpoint, hostAddress, interfaceName, portNumber, prefixedAddress } from '../../platform/values/address.js';
+import {
+  endpoint,
+  hostAddress,
+  ipAddress,
+  listenAddress,
+  interfaceName,
+  portNumber,
+  prefixedAddress,
+} from '../../platform/values/address.js';
 import { optional, optionalList, required, requiredList, withDefault } from '../../platform/values/key.js';
 import { duration, size, wholeSeconds } from '../../platform/values/quantity.js';
 import { flag, oneOf, plainName, text, wholeNumber } from '../../platform/values/word.js';
@@ -60,7 +68,7 @@ const lostAndFound = z.strictObject({
 const keepalivedMail = z.strictObject({
   to: requiredList(mailAddress, 'Recipients that keepalived notifies when an address moves.'),
   from: required(mailAddress, 'Sender address.'),
-  server: required(hostAddress, 'SMTP server.'),
+  server: required(ipAddress, 'SMTP server.'),
   port: withDefault(portNumber, 25, 'SMTP port.'),
   timeout: withDefault(wholeSeconds('1s', '10m'), '30s', 'SMTP timeout.'),
 });
@@ -147,8 +155,13 @@ const monitor = z.strictObject({
   name: optional(plainName, 'the host name', 'Display name of this monitor.'),
   address: required(
     hostAddress,
-    'Address on which the monitor listens for peers and clients.',
-    'the local address in `peers`',
+    'The host name or IP address by which peers and clients know this host. It identifies the monitor and its local servers.',
+    'the entry in `peers` that is a local address or the name of this host',
+  ),
+  listen: optional(
+    listenAddress,
+    'as `address`; all addresses if that is a name',
+    'The local address on which the monitor listens, and reaches its own servers. Set it if `address` belongs to a NAT gateway.',
   ),
   resp_port: withDefault(portNumber, RESP_PORT, 'Port for peers and Sentinel clients.'),
   http_port: withDefault(portNumber, HTTP_PORT, 'Port for HTTP.'),

@@ -176,7 +176,10 @@ const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
   ],
   [/^sentinel failover-timeout$/, 'not needed; another monitor resumes an interrupted failover immediately'],
   [/^sentinel sentinel-(user|pass)$/, 'monitors authenticate each other with monitor.secret_file'],
-  [/^sentinel (resolve|announce)-hostnames$/, 'Quorate uses numeric addresses; names were resolved for this file'],
+  [
+    /^sentinel (resolve|announce)-hostnames$/,
+    'names were resolved for this file; you may replace each address with its name',
+  ],
   [/^sentinel announce-port$/, 'a monitor must be reachable at its monitor.resp_port'],
   [/^sentinel rename-command$/, 'restore the command, and restrict it to the ACL user in groups[].auth'],
   [/^tls-/, 'use monitor.tls for clients and peers, and groups[].tls for the servers'],

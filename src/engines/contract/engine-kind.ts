@@ -2,6 +2,7 @@
 // `src/engines/engines.ts` lists all engines.
 
 import type * as z from 'zod/mini';
+import type { Resolving } from '../../platform/endpoint/resolver.js';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Engine, WatchedEngine } from './engine.js';
@@ -113,7 +114,7 @@ export interface Tls {
   readonly isVerified: boolean;
 }
 
-export interface VerifyRequest {
+export interface VerifyRequest extends Resolving {
   readonly master: ServerId;
   readonly replicas: readonly ServerId[];
   readonly timers: Timers;
@@ -158,7 +159,7 @@ export interface Identity {
 }
 
 /** What the monitor provides for the engine. */
-export interface Caller {
+export interface Caller extends Resolving {
   /** Absent where the group is only watched. */
   readonly home?: Home;
   /** The monitor's address; absent if the caller is not a monitor. */

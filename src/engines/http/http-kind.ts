@@ -44,12 +44,12 @@ export const httpKind: WatchedKind<'http', typeof KEYS> = {
   sharedKeys: ['http.path', 'http.min_healthy'],
   sharedTexts: ['http.path'],
   minWorking: ({ http }) => http?.min_healthy ?? 1,
-  open: (settings, { clientName, timers }) => {
+  open: (settings, { clientName, timers, resolver }) => {
     const options = { auth: settings.auth, tls: prepareTls(settings.tls, 'http'), clientName, timers, maxBytes: 1e6 };
     const path = settings.engineKeys.http?.path ?? '/';
     return {
       attach: (server) => {
-        const client = createWebClient({ ...options, address: splitAddress(server) });
+        const client = createWebClient({ ...options, address: { ...splitAddress(server), resolver } });
         let connectedAtMs = timers.nowMs();
         return {
           probe: async (timeoutMs) => {

@@ -3,7 +3,7 @@
 import { Agent as PlainAgent, request as requestPlain, type IncomingMessage } from 'node:http';
 import { Agent as TlsAgent, request as requestTls } from 'node:https';
 import type { ProbeResult } from '../../../sentinel/index.js';
-import type { Address } from '../../platform/endpoint/host-port.js';
+import { targetOf, type Endpoint } from '../../platform/endpoint/resolver.js';
 import { errorCode, toError } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Auth } from '../contract/engine-kind.js';
@@ -26,7 +26,7 @@ export interface WebClient {
 }
 
 export interface WebClientOptions {
-  readonly address: Address;
+  readonly address: Endpoint;
   readonly auth: Auth | null;
   readonly tls: PreparedTls | null;
   readonly clientName: string;
@@ -42,14 +42,16 @@ export function createWebClient({ address, auth, tls, clientName, timers, maxByt
     tls === null
       ? new PlainAgent({ keepAlive: true })
       : new TlsAgent({ keepAlive: true, maxCachedSessions: 0, ...tls });
-  const target = {
-    ...address,
-    agent,
-    headers: { 'user-agent': clientName },
-  };
+  const common = { agent, headers: { 'user-agent': clientName } };
   const sendOnce = async (path: string, timeoutMs: number, method: string): Promise<WebResponse | Error> => {
     const login = auth === null ? {} : { auth: `${auth.user ?? ''}:${auth.password ?? ''}` };
-    const sent = (tls === null ? requestPlain : requestTls)({ ...target, ...login, path, method });
+    const sent = (tls === null ? requestPlain : requestTls)({
+      ...targetOf(address),
+      ...common,
+      ...login,
+      path,
+      method,
+    });
     const cancel = timers.after(timeoutMs, () => sent.destroy(new Error('late')));
     try {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -87,14 +89,18 @@ function failureOf(error: Error): NoReport {
 }
 
 /** Checks whether anything is listening on the address, then disconnects. */
-export function portState(address: Address, timeoutMs: number, timers: Timers): Promise<'open' | 'refused' | 'silent'> {
+export function portState(
+  address: Endpoint,
+  timeoutMs: number,
+  timers: Timers,
+): Promise<'open' | 'refused' | 'silent'> {
   return new Promise((resolve) => {
     const end = (state: 'open' | 'refused' | 'silent'): void => {
       cancel();
       socket.destroy();
       resolve(state);
     };
-    const socket = connect(address, () => end('open'));
+    const socket = connect(targetOf(address), () => end('open'));
     const cancel = timers.after(timeoutMs, () => end('silent'));
     socket.on('error', (error) => end('code' in error && error.code === 'ECONNREFUSED' ? 'refused' : 'silent'));
   });

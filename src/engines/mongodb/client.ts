@@ -2,7 +2,8 @@
 
 import type { Document, MongoClient } from 'mongodb';
 import type { ServerId } from '../../../sentinel/index.js';
-import { splitAddress } from '../../platform/endpoint/host-port.js';
+import { joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
+import { targetOf } from '../../platform/endpoint/resolver.js';
 import { within } from '../../platform/timers.js';
 import type { Auth, Caller } from '../contract/engine-kind.js';
 import { faulty, tlsFault } from '../contract/faults.js';
@@ -66,19 +67,21 @@ export class DirectClient {
   }
 
   async #open(): Promise<MongoClient> {
-    const { auth, tls, settings, clientName, timers, localAddress } = this.#access;
+    const { auth, tls, settings, clientName, timers, localAddress, resolver } = this.#access;
+    const endpoint = { ...splitAddress(this.#server), resolver };
     const password = (this.#password = auth?.password ?? '');
-    const port = await portState(splitAddress(this.#server), CONNECT_TIMEOUT_MS, timers);
-    if (port !== 'open') throw new ProbeFailure({ kind: port });
+    const state = await portState(endpoint, CONNECT_TIMEOUT_MS, timers);
+    if (state !== 'open') throw new ProbeFailure({ kind: state });
+    const { host, port, ...route } = targetOf({ ...endpoint, localAddress });
     const driver = await import('mongodb');
-    return new driver.MongoClient(`mongodb://${this.#server}`, {
+    return new driver.MongoClient(`mongodb://${joinAddress(host, port)}`, {
+      ...route,
       directConnection: true,
       appName: clientName.slice(0, 100),
       serverMonitoringMode: 'poll',
       heartbeatFrequencyMS: 60_000,
       serverSelectionTimeoutMS: SELECTION_TIMEOUT_MS,
       connectTimeoutMS: CONNECT_TIMEOUT_MS,
-      ...(localAddress === undefined ? {} : { localAddress }),
       ...(tls === null ? {} : { tls: true, ...tls }),
       ...(auth === null ? {} : { auth: { username: auth.user ?? '', password }, authSource: settings.auth_source }),
     });

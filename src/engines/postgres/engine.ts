@@ -2,6 +2,7 @@
 
 import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
+import { within, type Timers } from '../../platform/timers.js';
 import type { Engine, EngineServer, GroupNote } from '../contract/engine.js';
 import type { Caller } from '../contract/engine-kind.js';
 import { agentSocket } from './agent-link/protocol.js';
@@ -12,9 +13,10 @@ import { changePassword } from './password-change.js';
 import { ClientCheck } from './sql/client-check.js';
 import { Prober } from './sql/prober.js';
 import { loginOf } from './sql/session.js';
+import { IdentityCheck, REFUSED, UNIDENTIFIED, type Sighting } from '../contract/identity-check.js';
 
 export function createPostgresEngine(settings: PostgresGroup, caller: Caller): Engine<PostgresGroup> {
-  const { clientName, home, timers } = caller;
+  const { clientName, home, timers, resolver } = caller;
   let { postgres } = settings.engineKeys;
   let group: GroupNote | null = null;
   const commits = (): CommitSettings => ({
@@ -22,28 +24,23 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
     when_alone: postgres?.when_alone ?? 'wait',
   });
   let local: LocalServer | null = null;
+  const identities = new IdentityCheck(caller);
   const attach = (server: ServerId): EngineServer => {
     const listeners = new Set<() => void>();
     const onLost = (): void => listeners.forEach((listener) => listener());
     const isRemote = home?.address !== splitAddress(server).host;
-    const login = { ...loginOf(settings), localAddress: caller.localAddress };
-    const prober = new Prober({
-      server,
-      login,
-      clientName,
-      commits,
-      isRemote,
-      timers,
-      onLost,
-    });
+    const login = { ...loginOf(settings, resolver), localAddress: caller.localAddress };
+    const probing = { server, login, clientName, commits, isRemote, timers };
+    const prober = new Prober({ ...probing, onLost });
+    identities.offer(server, (timeoutMs) => observe(new Prober({ ...probing, onLost: () => undefined }), timeoutMs));
     const onConnectionLost = (listener: () => void): void => void listeners.add(listener);
     if (home === undefined || isRemote) {
       const advise = async (timeoutMs: number) =>
-        (await import('./advice/advise.js')).adviseOn({ settings, server, timeoutMs, timers });
-      return { ...remoteServer(server, prober, home !== undefined), onConnectionLost, advise };
+        (await import('./advice/advise.js')).adviseOn({ settings, server, timeoutMs, timers, resolver });
+      return { ...remoteServer(server, prober, home && { identities, timers }), onConnectionLost, advise };
     }
     const agent = { socket: agentSocket(home), timers };
-    const clientCheck = new ClientCheck({ server, login: loginOf(settings), timers });
+    const clientCheck = new ClientCheck({ server, login: loginOf(settings, resolver), timers });
     return (local = new LocalServer({
       server,
       prober,
@@ -60,29 +57,58 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
     cautions: async (change) => {
       if (home === undefined) return [];
       const { cautionsOf } = await import('./advice/cautions.js');
-      return cautionsOf({ socket: agentSocket(home), login: loginOf(settings), timers }, change);
+      return cautionsOf({ socket: agentSocket(home), login: loginOf(settings, resolver), timers }, change);
     },
     reconfigure: (changed) => void ({ postgres } = changed.engineKeys),
     noteGroup: (note) => {
       group = note;
+      identities.noteGroup(note);
       local?.pollAgent();
     },
+    noteLease: (lease) => identities.noteLease(lease),
   };
+}
+
+async function observe(prober: Prober, timeoutMs: number): Promise<Sighting | null> {
+  const result = await prober.probe('report', timeoutMs);
+  prober.close();
+  return sightingOf(result);
+}
+
+function sightingOf(result: ProbeResult): Sighting | null {
+  if (result.kind === 'answered') return result.instance;
+  return result.kind === 'silent' ? null : result.kind === 'refused' ? REFUSED : UNIDENTIFIED;
 }
 
 /**
  * If a postmaster is killed, its port refuses connections while existing sessions still commit. Only the local monitor
- * can prove that they are gone, so in a led group a remote refusal counts as silence.
+ * can prove that they are gone, so in a led group a remote refusal counts as silence. `led` is absent
+ * in a watched group.
  */
-function remoteServer(server: ServerId, prober: Prober, isLed: boolean): Omit<EngineServer, 'onConnectionLost'> {
-  const distrustRefusal = (result: ProbeResult): ProbeResult =>
-    isLed && result.kind === 'refused' ? { kind: 'silent' } : result;
+function remoteServer(
+  server: ServerId,
+  prober: Prober,
+  led?: { identities: IdentityCheck; timers: Timers },
+): Omit<EngineServer, 'onConnectionLost'> {
+  let isForeign = false;
+  const probe = async (depth: 'ping' | 'report', timeoutMs: number): Promise<ProbeResult> => {
+    const startedAtMs = led?.timers.nowMs() ?? 0;
+    const result = await prober.probe(isForeign ? 'report' : depth, timeoutMs);
+    const sighting = sightingOf(result);
+    if (led === undefined || sighting === null || result.kind === 'alive') return result;
+    if (sighting === REFUSED) return { kind: 'silent' };
+    const { identities, timers } = led;
+    const leftMs = Math.max(0, startedAtMs + timeoutMs - timers.nowMs());
+    const work = identities.confirm(server, sighting);
+    isForeign = !(await within({ timers, timeoutMs: leftMs, work, onTimeout: () => false }));
+    return isForeign ? { kind: 'silent' } : result;
+  };
   const failure = { isDone: false, reason: `${server} can be changed only by the monitor on its host` } as const;
   const refuse = (): Promise<ActionResult> => Promise.resolve(failure);
   return {
     server,
-    probe: (timeoutMs) => prober.probe('report', timeoutMs).then(distrustRefusal),
-    ping: (timeoutMs) => prober.probe('ping', timeoutMs).then(distrustRefusal),
+    probe: (timeoutMs) => probe('report', timeoutMs),
+    ping: (timeoutMs) => probe('ping', timeoutMs),
     promote: refuse,
     fence: () => Promise.resolve({ ...failure, server: 'answers' }),
     dismiss: refuse,

@@ -16,7 +16,7 @@ const READ_ONLY = '25006';
 /** Creates a table on the master, checks that each standby receives it and refuses writes, then drops it. */
 export async function verify(
   access: ServerAccess,
-  { master, replicas, timers }: VerifyRequest,
+  { master, replicas, timers, resolver }: VerifyRequest,
 ): Promise<readonly VerifyStep[]> {
   const table = `quorate.verify_${randomBytes(6).toString('hex')}`;
   const step = async (
@@ -25,7 +25,7 @@ export async function verify(
     run: (session: Session) => Promise<string | null>,
     late = 'timed out',
   ): Promise<VerifyStep> => {
-    const session = openSession({ ...splitAddress(server), ...loginOf(access), name: 'quorate-verify' });
+    const session = openSession({ ...splitAddress(server), ...loginOf(access, resolver), name: 'quorate-verify' });
     const work = run(session).catch(errorMessage);
     return {
       server,

@@ -2,14 +2,14 @@
 
 import { randomUUID } from 'node:crypto';
 import type { ChannelModel } from 'amqplib';
-import type { Address } from '../../platform/endpoint/host-port.js';
+import { targetOf, type Endpoint } from '../../platform/endpoint/resolver.js';
 import { errorMessage } from '../../platform/errors.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Auth } from '../contract/engine-kind.js';
 import type { PreparedTls } from '../http/prepare-tls.js';
 
 export interface CanaryOptions {
-  readonly address: Address;
+  readonly address: Endpoint;
   readonly auth: Auth | null;
   readonly tls: PreparedTls | null;
   readonly vhost: string;
@@ -63,12 +63,13 @@ export class Canary {
     const { signal } = this.#end;
     const { connect } = await import('amqplib');
     const login = { username: auth?.user ?? 'guest', password: auth?.password ?? 'guest' };
-    const socket = { ...tls, signal, noDelay: true, clientProperties: { connection_name: clientName } };
+    const { host, port, ...route } = targetOf(address);
+    const socket = { ...tls, ...route, signal, noDelay: true, clientProperties: { connection_name: clientName } };
     return connect(
       {
         protocol: tls === null ? 'amqp' : 'amqps',
-        hostname: address.host,
-        port: address.port,
+        hostname: host,
+        port,
         vhost: encodeURIComponent(vhost),
         ...login,
       },

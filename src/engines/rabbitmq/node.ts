@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { healthyReport, type Concern, type ProbeResult, type ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
+import type { Endpoint } from '../../platform/endpoint/resolver.js';
 import { within } from '../../platform/timers.js';
 import type { Auth, Caller } from '../contract/engine-kind.js';
 import type { WatchedServer } from '../contract/engine.js';
@@ -37,6 +38,7 @@ export class RabbitNode implements WatchedServer {
   /** True only if the node is known not to be serving. */
   isOutOfService = false;
   readonly #server: ServerId;
+  readonly #endpoint: Endpoint;
   readonly #cluster: Cluster;
   readonly #canary: Canary;
   #failure: NoReport | null = null;
@@ -50,7 +52,7 @@ export class RabbitNode implements WatchedServer {
     this.#server = server;
     this.#cluster = cluster;
     const { management_port: port, vhost } = cluster.settings;
-    const address = splitAddress(server);
+    const address = (this.#endpoint = { ...splitAddress(server), resolver: cluster.resolver });
     this.web = createWebClient({ ...cluster, address: { ...address, port }, maxBytes: 20e6 });
     this.#canary = new Canary({ ...cluster, address, vhost });
   }
@@ -123,7 +125,7 @@ export class RabbitNode implements WatchedServer {
   /** In maintenance mode a node closes its client port, but may leave the management port open. */
   async #whyClosed({ overview }: ClusterView): Promise<NoReport | null> {
     this.name = overview.node;
-    return (await portState(splitAddress(this.#server), 1000, this.#cluster.timers)) === 'refused' ? MAINTENANCE : null;
+    return (await portState(this.#endpoint, 1000, this.#cluster.timers)) === 'refused' ? MAINTENANCE : null;
   }
 
   #reportOf(view: ClusterView): ProbeResult {
@@ -153,10 +155,9 @@ export class RabbitNode implements WatchedServer {
   /** A node that has deliberately stopped serving still listens on its distribution port. */
   async #whyRefused(timeoutMs: number): Promise<NoReport> {
     const { timers, settings, nodes } = this.#cluster;
-    const { host, port } = splitAddress(this.#server);
-    if ((await portState({ host, port: settings.distribution_port }, timeoutMs, timers)) !== 'open')
+    if ((await portState({ ...this.#endpoint, port: settings.distribution_port }, timeoutMs, timers)) !== 'open')
       return { kind: 'refused' };
-    if ((await portState({ host, port }, timeoutMs, timers)) === 'open')
+    if ((await portState(this.#endpoint, timeoutMs, timers)) === 'open')
       return faulty('not-ready', 'its management port is closed: run rabbitmq-plugins enable rabbitmq_management');
     const isSeenRunning = [...nodes.values()].some(({ view }) =>
       view?.nodes.some(({ name, running }) => name === this.name && running),

@@ -1,5 +1,6 @@
 // Creates the Redis engine for one group, with the state that its servers share.
 
+import type { Resolving } from '../../platform/endpoint/resolver.js';
 import { AppError } from '../../platform/errors.js';
 import type { Engine } from '../contract/engine.js';
 import type { EngineSettings } from '../contract/engine-kind.js';
@@ -8,8 +9,9 @@ import type { RedisAuth } from './connection/greeting.js';
 import { createRedisServer } from './server.js';
 import { MasterLimits, type MasterLimitsOptions } from './limits/master-limits.js';
 import { prepareTls, type RedisTls } from './connection/socket.js';
+import { IdentityCheck } from '../contract/identity-check.js';
 
-export interface RedisEngineOptions extends MasterLimitsOptions {
+export interface RedisEngineOptions extends MasterLimitsOptions, Resolving {
   readonly auth: RedisAuth;
   readonly tls: RedisTls | null;
   /** How the connections show up in `CLIENT LIST`. */
@@ -19,6 +21,8 @@ export interface RedisEngineOptions extends MasterLimitsOptions {
   readonly hasLeases?: boolean;
   /** Whether to check periodically that the servers could fail over. Default: false. */
   readonly isAudited?: boolean;
+  /** Default: every server is accepted. */
+  readonly identities?: IdentityCheck;
 }
 
 /** Throws `E_CONFIG` if a certificate or key cannot be read. */
@@ -26,22 +30,27 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
   const tls = options.tls === null ? null : readTls(options.tls);
   const profiles: Profiles = new Map();
   const limits = new MasterLimits(options);
+  const identities = options.identities ?? new IdentityCheck({ timers: options.timers });
   return {
     attach: (server) =>
       createRedisServer({
         server,
         profiles,
         limits,
+        identities,
         auth: options.auth,
         tls,
         clientName: options.clientName,
         localAddress: options.localAddress,
+        resolver: options.resolver,
         timers: options.timers,
         isAudited: options.isAudited === true,
         hasLeases: options.hasLeases === true,
       }),
     requireReplicas: (minReplicas) => void (limits.minReplicas = minReplicas),
     reconfigure: ({ engineKeys }) => void (limits.replicaTimeoutSeconds = Number(engineKeys['replica_timeout']) / 1000),
+    noteGroup: (group) => identities.noteGroup(group),
+    noteLease: (lease) => identities.noteLease(lease),
     start: () => limits.load(),
     close: () => limits.close(),
   };

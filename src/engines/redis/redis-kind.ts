@@ -4,6 +4,7 @@ import { withDefault } from '../../platform/values/key.js';
 import { wholeSeconds } from '../../platform/values/quantity.js';
 import type { LedKind } from '../contract/engine-kind.js';
 import { createRedisEngine } from './engine.js';
+import { IdentityCheck } from '../contract/identity-check.js';
 
 const keys = {
   replica_timeout: withDefault(
@@ -26,11 +27,12 @@ export const redisKind: LedKind<'redis', typeof keys> = {
   keys,
   sharedKeys: ['replica_timeout'],
   unfenceableMs: ({ replica_timeout }) => replica_timeout + COUNT_PERIOD_MS,
-  open: ({ auth, tls, engineKeys, lease = null }, caller) =>
+  open: ({ auth, tls, engineKeys, servers, lease = null }, caller) =>
     createRedisEngine({
       auth: auth ?? { user: null, password: null },
       tls: tls === null ? null : { ...tls, rejectUnauthorized: tls.isVerified },
       replicaTimeoutSeconds: engineKeys.replica_timeout / 1000,
+      identities: new IdentityCheck(caller, servers),
       hasLeases: lease !== null,
       isAudited: caller.home !== undefined,
       ...caller,

@@ -3,6 +3,7 @@
 import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
 import type { Advice, EngineServer, FenceResult } from '../contract/engine.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
+import type { Resolving } from '../../platform/endpoint/resolver.js';
 import { adviceFor, adviseOn } from './advice.js';
 import { dismiss, killScript, fence, unfence } from './actions/fence.js';
 import { audit, createAuditor, type AuditOptions } from './audit/audit.js';
@@ -16,9 +17,10 @@ import { isFence, limitsIn, READ_LIMITS } from './limits/write-limits.js';
 import { probe, ping } from './session/probe.js';
 import { changePassword } from './actions/password.js';
 import { promote } from './actions/promote.js';
-import { createSession, type RedisPeer, type Session, type SessionOptions } from './session/session.js';
+import { createSession, sightingOf, type RedisPeer, type Session, type SessionOptions } from './session/session.js';
+import type { IdentityCheck, Sighting } from '../contract/identity-check.js';
 
-export interface RedisServerOptions extends Omit<SessionOptions, 'address'> {
+export interface RedisServerOptions extends Omit<SessionOptions, 'address'>, Resolving {
   /** The source address for connections. By default the kernel chooses. */
   readonly localAddress?: string | undefined;
   readonly server: ServerId;
@@ -26,15 +28,17 @@ export interface RedisServerOptions extends Omit<SessionOptions, 'address'> {
   readonly isAudited: boolean;
   readonly profiles: Profiles;
   readonly limits: MasterLimits;
+  readonly identities: IdentityCheck;
 }
 
 /** The share of its timeout that a promotion or unfence may spend waiting for the disk. */
 const SAVE_FRACTION = 0.1;
 
-export function createRedisServer({ server, isAudited, limits, ...options }: RedisServerOptions): EngineServer {
-  const access = { ...options, server, address: { ...splitAddress(server), localAddress: options.localAddress } };
+export function createRedisServer(options: RedisServerOptions): EngineServer {
+  const { server, isAudited, limits, identities } = options;
+  const access = accessTo(options);
   const session = createSession(access);
-  const usedPasswords = passwordsUsedBy(session);
+  const login = { auth: options.auth, usedPasswords: passwordsUsedBy(session) };
   const withFindings = createAuditor({ server, timers: options.timers, audit: (request) => audit(access, request) });
   const query = async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
     const result = await session.run({ kind: 'query', timeoutMs, task, otherwise: (failure) => failure.result });
@@ -81,8 +85,8 @@ export function createRedisServer({ server, isAudited, limits, ...options }: Red
       return result;
     },
     follow: (master, { keepsClients, timeoutMs }) =>
-      act(timeoutMs, (peer) => follow(peer, { master, keepsClients, auth: options.auth, usedPasswords })),
-    copyDivergedWrites: (request) => copyDivergedWrites(copyContextOf({ session, request, options, server })),
+      act(timeoutMs, (peer) => follow(peer, { master, address: identities.addressOf(master), keepsClients, ...login })),
+    copyDivergedWrites: (request) => copyDivergedWrites(copyContextOf({ session, request, options: access, server })),
     advise: (timeoutMs) => advise(session, access, timeoutMs),
     hold: (forMs, timeoutMs) => act(timeoutMs, (peer) => hold(peer, forMs)),
     resume: ({ disconnectsClients, timeoutMs }) => act(timeoutMs, (peer) => resume(peer, disconnectsClients)),
@@ -97,6 +101,25 @@ export function createRedisServer({ server, isAudited, limits, ...options }: Red
       return session.close();
     },
   };
+}
+
+/** Also offers the server to the other monitors' identity checks. */
+function accessTo({ identities, localAddress, resolver, ...options }: RedisServerOptions): AuditOptions {
+  const { server } = options;
+  const access = { ...options, address: { ...splitAddress(server), localAddress, resolver } };
+  identities.offer(server, (timeoutMs) => observe(access, timeoutMs));
+  return {
+    ...access,
+    confirm: (sighting, address) => identities.confirm(server, sighting, address),
+    onClosed: () => identities.noteClosed(server),
+    memberAt: (id) => identities.memberAt(id),
+  };
+}
+
+async function observe(access: SessionOptions, timeoutMs: number): Promise<Sighting | null> {
+  const session = createSession(access);
+  const task = ({ identity }: RedisPeer) => Promise.resolve(sightingOf(identity));
+  return session.run({ kind: 'query', timeoutMs, task, otherwise: sightingOf }).finally(() => void session.close());
 }
 
 function passwordsUsedBy(session: Session): ReadonlySet<string> {

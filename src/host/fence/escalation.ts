@@ -8,9 +8,9 @@ import type { Log } from '../../platform/log.js';
 import type { PortBlock } from './port-block.js';
 import { done, failed, skipped, outcomeOf, type FenceMethod, type FenceOutcome, type FenceAttempt } from './method.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
+import { isThisHost, listenerOf, type Resolver } from '../../platform/endpoint/resolver.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
 import { uptimeAfter } from '../../platform/processes/uptime.js';
-import { isOwnAddress, ownInterfaces } from '../../platform/endpoint/own-address.js';
 
 export interface EscalationOptions {
   readonly engineServer: EngineServer;
@@ -177,16 +177,23 @@ export interface ServerProcess {
 const REPLY_GRACE_MS = 20;
 
 /** Starts `quorate-process` only if the server is local. */
-export function createServerProcess(server: ServerId, open: (() => LineCoprocess) | null): ServerProcess {
+export function createServerProcess(
+  server: ServerId,
+  open: (() => LineCoprocess) | null,
+  resolver?: Resolver,
+): ServerProcess {
   const { host } = splitAddress(server);
-  const program = isOwnAddress(host, ownInterfaces()) ? (open?.() ?? null) : null;
+  const program = isThisHost(host, resolver) ? (open?.() ?? null) : null;
   let known = 0;
   return {
     learn: (processId) => void (known = processId > 1 ? processId : 0),
     stop: async (timeoutMs) => {
       if (program === null) return skipped('it is not on this host');
       return outcomeOf(
-        await program.ask(`stop ${server} ${known} ${uptimeAfter(timeoutMs)}`, timeoutMs + REPLY_GRACE_MS),
+        await program.ask(
+          `stop ${listenerOf(server, resolver?.self)} ${known} ${uptimeAfter(timeoutMs)}`,
+          timeoutMs + REPLY_GRACE_MS,
+        ),
       );
     },
   };

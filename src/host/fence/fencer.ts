@@ -8,6 +8,7 @@ import {
   type ServerReport,
 } from '../../../sentinel/index.js';
 import type { Engine, EngineServer } from '../../engines/contract/engine.js';
+import type { Resolving } from '../../platform/endpoint/resolver.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
 import { escalate, createServerProcess, type EscalationOptions } from './escalation.js';
 import type { Log } from '../../platform/log.js';
@@ -17,7 +18,7 @@ import type { FenceAttempt } from './method.js';
 import type { Watchdog } from './watchdog.js';
 import { ActionQueue } from './action-queue.js';
 
-export interface FencerOptions {
+export interface FencerOptions extends Resolving {
   readonly engine: Engine;
   readonly timers: Timers;
   readonly log: Log;
@@ -113,7 +114,11 @@ interface ServerFence {
 function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFence {
   const { log, onFenceAttempt, openProcesses, portBlock, timers } = options;
   const { server } = engineServer;
-  const serverProcess = createServerProcess(server, engineServer.stop === undefined ? openProcesses : null);
+  const serverProcess = createServerProcess(
+    server,
+    engineServer.stop === undefined ? openProcesses : null,
+    options.resolver,
+  );
   engineServer.onProcess?.((processId) => serverProcess.learn(processId));
   const escalation = { engineServer, serverProcess, portBlock, timers, log, onFenceAttempt };
   return { engineServer, escalation, queue: new ActionQueue(), renewAtMs: null };

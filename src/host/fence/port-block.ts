@@ -1,6 +1,7 @@
 // Blocks all access to local servers, except by this monitor, through `quorate-block`.
 
 import { serverId, type ServerId } from '../../../sentinel/index.js';
+import { listenerOf, type ThisHost } from '../../platform/endpoint/resolver.js';
 import { createMutex } from '../../platform/mutex.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
 import { outcomeOf, done, failed, type FenceOutcome } from './method.js';
@@ -20,7 +21,21 @@ export interface PortBlock {
 }
 
 /** Requests are serialized, so changes take effect in order. */
-export function createPortBlock(open: () => LineCoprocess): PortBlock {
+export function createPortBlock(open: () => LineCoprocess, self?: ThisHost): PortBlock {
+  const listeners = createListenerBlock(open);
+  const listener = (server: ServerId): ServerId => listenerOf(server, self);
+  return {
+    block: (server, timeoutMs) => listeners.block(listener(server), timeoutMs),
+    renew: (server, timeoutMs) => listeners.renew(listener(server), timeoutMs),
+    unblock: (server, timeoutMs) => listeners.unblock(listener(server), timeoutMs),
+    isBlocked: (server) => listeners.isBlocked(listener(server)),
+    mayBeBlocked: (server) => listeners.mayBeBlocked(listener(server)),
+    retain: (servers, timeoutMs) => listeners.retain(servers.map(listener), timeoutMs),
+  };
+}
+
+/** Takes the servers as `quorate-block` knows them. */
+function createListenerBlock(open: () => LineCoprocess): PortBlock {
   const blocked = new Set<ServerId>();
   /** Servers whose request timed out. The block may be in place, or may still take effect. */
   const uncertain = new Set<ServerId>();

@@ -2,6 +2,7 @@
 // its traffic, and the device (bin/quorate-watchdog) resets the host. Both take the same commands, which come from
 // sentinel/fencing/guard.ts.
 import type { Concern, ServerId, WatchdogCommand } from '../../../sentinel/index.js';
+import { listenerOf, type ThisHost } from '../../platform/endpoint/resolver.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
@@ -11,6 +12,8 @@ import { outcomeOf, type FenceOutcome } from './method.js';
 export interface WatchdogOptions {
   /** `quorate-watchdog`, or a dedicated `quorate-block`, so that a renewal never queues behind a block. */
   readonly program: Pick<LineCoprocess, 'ask'>;
+  /** Only for `quorate-block`, which resolves no names. */
+  readonly self?: ThisHost;
   /** Only for `quorate-watchdog`. */
   readonly device?: string;
   readonly timers: Timers;
@@ -27,15 +30,16 @@ const RETRY_MS = 500;
  * @returns false if nftables, or the privilege to use it, is missing on this host
  */
 export async function prepareWatchdogs(
-  { program, log }: WatchdogOptions,
+  { program, log, self }: WatchdogOptions,
   servers: readonly ServerId[],
 ): Promise<boolean> {
-  const { result, detail } = outcomeOf(await program.ask(['retain', ...servers].join(' '), REQUEST_MS));
+  const listeners = servers.map((server) => listenerOf(server, self));
+  const { result, detail } = outcomeOf(await program.ask(['retain', ...listeners].join(' '), REQUEST_MS));
   if (result === 'skipped' && servers.length > 0) {
     log.warn({ reason: detail }, 'no watchdog: a master will keep accepting writes if this monitor dies');
   }
   // Otherwise the first probe of an expired port would time out.
-  for (const server of result === 'done' ? servers : []) await program.ask(admissionOf(server), REQUEST_MS);
+  for (const server of result === 'done' ? listeners : []) await program.ask(admissionOf(server), REQUEST_MS);
   return result !== 'skipped';
 }
 
@@ -103,11 +107,12 @@ export class Watchdog {
   }
 
   async #sendAll(): Promise<void> {
-    const { program, device, timers } = this.#options;
+    const { program, device, self, timers } = this.#options;
     const suffix = device === undefined ? '' : ` ${device}`;
     for (let command = this.#due(); command !== null; command = this.#due()) {
       this.#sent = command;
-      this.#record(command, outcomeOf(await program.ask(requestOf(command, timers.nowMs()) + suffix, REQUEST_MS)));
+      const request = requestOf({ ...command, server: listenerOf(command.server, self) }, timers.nowMs());
+      this.#record(command, outcomeOf(await program.ask(request + suffix, REQUEST_MS)));
     }
     this.#sending = null;
   }

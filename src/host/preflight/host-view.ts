@@ -4,11 +4,12 @@ import type { ServerId } from '../../../sentinel/index.js';
 import type { KernelAddress } from '../virtual-address/netlink/address-message.js';
 import type { GroupConfig } from '../../config/config.js';
 import type { Advice } from '../../engines/contract/engine.js';
+import type { Resolving } from '../../platform/endpoint/resolver.js';
 import type { ProgramAnswer } from '../../platform/processes/coprocess.js';
 import type { ProgramName } from '../../platform/processes/launcher.js';
 import { readFile, readlink } from 'node:fs/promises';
 
-export interface HostView {
+export interface HostView extends Resolving {
   isOwnAddress(host: string): boolean;
   /** Names of the interfaces that another host may reach. */
   interfaceNames(): readonly string[];

@@ -1,6 +1,7 @@
 // Checks that this host has the programs, privileges, servers and interfaces that its configuration needs.
 
 import { splitAddress } from '../../platform/endpoint/host-port.js';
+import { addressesOf } from '../../platform/endpoint/resolver.js';
 import type { GroupConfig, MonitorConfig, VirtualAddress } from '../../config/config.js';
 import type { Issue } from '../../config/file/problem.js';
 import type { Path } from '../../config/file/path.js';
@@ -201,7 +202,7 @@ export type InterfaceViews = ReadonlyMap<string, InterfaceView>;
 /** Inspects each interface once for all groups, and probes their addresses on its link. */
 async function inspectInterfaces({ config, host }: Preflight, local: readonly LocalGroup[]): Promise<InterfaceViews> {
   const wanted = local.flatMap(({ group }) => group.virtualAddresses);
-  const hosts = local.flatMap(({ group }) => hostsOf(config, group));
+  const hosts = local.flatMap(({ group }) => hostsOf({ config, host }, group));
   const names = [...new Set(wanted.map(({ interfaceName }) => interfaceName))];
   const inspections = names.map(async (name) => {
     const own = wanted.filter(({ interfaceName }) => interfaceName === name).map(({ address }) => address);
@@ -225,12 +226,14 @@ function virtualAddressFindings(
     const here: AddressCheck = { wanted, view, path: [...at, 'address'] };
     // keepalived adds addresses without a lifetime, too.
     const permanent = group.addressMode === 'keepalived' ? [] : permanentFinding(here);
-    return [...outsideFinding(here), ...permanent, ...conflictFinding(here, hostsOf(config, group))];
+    return [...outsideFinding(here), ...permanent, ...conflictFinding(here, hostsOf({ config, host }, group))];
   });
 }
 
-function hostsOf({ peers }: MonitorConfig, { servers, voters }: GroupConfig): readonly string[] {
-  return [...new Set([...servers, ...voters, ...peers].map((id) => splitAddress(id).host))];
+function hostsOf({ config: { peers }, host }: Preflight, { servers, voters }: GroupConfig): readonly string[] {
+  return [
+    ...new Set([...servers, ...voters, ...peers].flatMap((id) => addressesOf(splitAddress(id).host, host.resolver))),
+  ];
 }
 
 interface AddressCheck {

@@ -8,7 +8,6 @@ import type { GroupConfig } from '../../config/config.js';
 import type { Advice } from '../../engines/contract/engine.js';
 import { engineOf } from '../../engines/registry.js';
 import { kindOf, whyNotRun } from '../../platform/processes/executable.js';
-import { isOwnAddress, ownInterfaces } from '../../platform/endpoint/own-address.js';
 import { openLineCoprocess, type ProgramAnswer } from '../../platform/processes/coprocess.js';
 import { socketOf, launcherFor } from '../../platform/processes/launcher.js';
 import { isAlive } from '../../platform/processes/process-identity.js';
@@ -18,8 +17,10 @@ import { readCapabilities, viewProcess, type HostView, type ProcessView, type In
 import { openNetworkLink, type LinkState, type NetworkLink } from '../virtual-address/own/network-interface.js';
 import { holderIn, probeOf } from '../virtual-address/own/frames.js';
 import type { Log } from '../../platform/log.js';
+import { ownInterfaces } from '../../platform/endpoint/own-address.js';
+import { isThisHost, listenerOf, type Resolving } from '../../platform/endpoint/resolver.js';
 
-export interface SystemHostOptions {
+export interface SystemHostOptions extends Resolving {
   readonly timers: Timers;
   /** Used for programs given by name only. Default: systemd's search path. */
   readonly searchPath?: string | undefined;
@@ -29,16 +30,17 @@ export interface SystemHostOptions {
 const SYSTEMD_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 export function createSystemHost(options: SystemHostOptions): HostView {
-  const { timers, searchPath = SYSTEMD_PATH, findKeepalived } = options;
+  const { timers, searchPath = SYSTEMD_PATH, findKeepalived, resolver } = options;
   return {
-    isOwnAddress: (host) => isOwnAddress(host, ownInterfaces()),
+    resolver,
+    isOwnAddress: (host) => isThisHost(host, resolver),
     interfaceNames,
     inspectInterface: (interfaceName, addresses) => inspectInterface({ interfaceName, addresses, timers }),
     runningMonitor,
     offers: (program) => existsSync(socketOf(program)),
-    findProcess: (server) => findProcess(server, timers),
-    serverProcess: (server) => serverProcess(server, timers),
-    adviseOn: (server, group) => adviseOn(server, group, timers),
+    findProcess: (server) => findProcess(listenerOf(server, resolver?.self), timers),
+    serverProcess: (server) => serverProcess(listenerOf(server, resolver?.self), timers),
+    adviseOn: (server, group) => adviseOn(server, group, options),
     capabilities: () => readCapabilities('self'),
     whyNotRun: (program) =>
       program.includes('/') && !isAbsolute(program)
@@ -72,11 +74,15 @@ async function requestFind(server: ServerId, socket: string | null, timers: Time
   }
 }
 
-async function adviseOn(server: ServerId, group: GroupConfig, timers: Timers): Promise<readonly Advice[]> {
+async function adviseOn(
+  server: ServerId,
+  group: GroupConfig,
+  { timers, resolver }: SystemHostOptions,
+): Promise<readonly Advice[]> {
   const kind = engineOf(group.engine);
   // Such an engine's advice applies only to led groups.
   if (group.isWatched && kind.elects === 'monitors') return [];
-  const attached = kind.open(group, { clientName: 'quorate-check', timers }).attach(server);
+  const attached = kind.open(group, { clientName: 'quorate-check', timers, resolver }).attach(server);
   try {
     return (await attached.advise?.(REPLY_TIMEOUT_MS)) ?? [];
   } finally {

@@ -2,11 +2,12 @@
 
 import { connect, type Socket } from 'node:net';
 import type { Address } from '../../platform/endpoint/host-port.js';
+import { addressesOf, targetOf, type Resolving } from '../../platform/endpoint/resolver.js';
 import type { MonitorTls } from '../tls/monitor-tls.js';
 
-export interface ConnectorOptions {
-  /** The source address that peers expect. */
-  readonly localAddress: string;
+export interface ConnectorOptions extends Resolving {
+  /** The source address that peers expect. Null: the kernel chooses. */
+  readonly localAddress: string | null;
   /** Null: links are not encrypted. */
   readonly tls: Pick<MonitorTls, 'call' | 'settings'> | null;
 }
@@ -19,12 +20,13 @@ export interface Connector {
   needsTls(isEncrypted: boolean): boolean;
 }
 
-export function createConnector({ localAddress, tls }: ConnectorOptions): Connector {
+export function createConnector({ localAddress, tls, resolver }: ConnectorOptions): Connector {
   return {
-    open: ({ host, port }) => {
+    open: (address) => {
       // Peers reserve handshake slots by address, so the kernel must not choose another source address.
-      const isSameFamily = localAddress.includes(':') === host.includes(':');
-      return connect({ host, port, ...(isSameFamily ? { localAddress } : {}) });
+      const isSameFamily =
+        localAddress !== null && localAddress.includes(':') === addressesOf(address.host, resolver)[0]?.includes(':');
+      return connect(targetOf({ ...address, resolver, ...(isSameFamily ? { localAddress } : {}) }));
     },
     secure: (socket, isPlain) => {
       const settings = tls?.settings() ?? null;

@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net';
 import { monitorId, type Message, type MonitorId } from '../../../sentinel/index.js';
 import { readAddress, splitAddress } from '../../platform/endpoint/host-port.js';
+import { addressesOf } from '../../platform/endpoint/resolver.js';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
 import { createConnections, type Established, type PeerConnections } from './handshake/connections.js';
@@ -154,8 +155,10 @@ export class PeerLinks {
     return (this.#peers.get(peer)?.link ?? null) !== null;
   }
 
-  isPeerHost(host: string): boolean {
-    return this.#expectedHosts.has(host) || [...this.#peers.keys()].some((id) => splitAddress(id).host === host);
+  /** `address` is the IP address of a client. */
+  isPeerHost(address: string): boolean {
+    const hosts = [...this.#expectedHosts, ...[...this.#peers.keys()].map((id) => splitAddress(id).host)];
+    return hosts.some((host) => addressesOf(host, this.#options.resolver).includes(address));
   }
 
   stateOf(peer: MonitorId): LinkState {

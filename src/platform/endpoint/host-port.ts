@@ -46,7 +46,7 @@ export function splitGiven(text: string): { readonly host: string; readonly port
 }
 
 export function isLoopback(host: string): boolean {
-  return host.startsWith('127.') || host === '::1';
+  return /^127\.[\d.]+$/.test(host) || host === '::1' || host === 'localhost';
 }
 
 export function readPort(digits: string): number | null {
@@ -61,6 +61,21 @@ export function canonicalHost(host: string): string | null {
   return new URL(`http://[${host}]`).hostname.slice(1, -1);
 }
 
+/** For a valid host: whether it is a name, and not an IP address. */
+export function isHostName(host: string): boolean {
+  return !host.includes(':') && !/^[\d.]+$/.test(host);
+}
+
+/** Normalizes an IP address or a host name for string comparison. Returns null for anything else. */
+export function readHost(text: string): string | null {
+  const name = text.toLowerCase().replace(/\.$/, '');
+  // The resolver would read a name that ends in a number, such as 10.5 or 0x7f, as an IPv4 address.
+  const isName = name.length <= 253 && HOST_NAME.test(name) && !/(?:^|\.)(?:\d+|0x[\da-f]*)$/.test(name);
+  return isName ? name : canonicalHost(text);
+}
+
+const HOST_NAME = /^[a-z\d_][a-z\d_-]{0,62}(?:\.[a-z\d_][a-z\d_-]{0,62})*$/;
+
 /** The default port for peers and Sentinel clients. */
 export const RESP_PORT = 26379;
 
@@ -73,17 +88,17 @@ export function shownAddresses(servers: readonly string[]): (server: string) => 
   return isUnique ? (server) => splitAddress(server).host : (server) => server;
 }
 
-/** Parses an IP address with an optional port. Throws E_HOST_NAME otherwise: a failover must not depend on DNS. */
+/** Parses a host name or an IP address, with an optional port. Throws E_HOST_NAME otherwise. */
 export function parseAddress(text: string): GivenAddress {
   const given = splitGiven(text);
-  const host = canonicalHost(given.host);
+  const host = readHost(given.host);
   const port = given.port === null ? null : readPort(given.port);
   if (host === null || (given.port !== null && port === null)) throw notAnAddress(text);
   return { host, port };
 }
 
 function notAnAddress(text: string): AppError {
-  return new AppError('E_HOST_NAME', `"${text.slice(0, 256)}" is not an IP address`, {
-    hint: 'Use an address such as 10.0.0.5 or 10.0.0.5:6379; host names are never resolved during a failover.',
+  return new AppError('E_HOST_NAME', `"${text.slice(0, 256)}" is not a host name or an IP address`, {
+    hint: 'Write the host as in ts status, for example db1, 10.0.0.5 or 10.0.0.5:6379.',
   });
 }

@@ -1,10 +1,9 @@
-// Discovers the IP addresses of this host.
+// Discovers the IP addresses of this host, and recognizes its name.
 
 import { isIPv4 } from 'node:net';
 import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os';
-import { canonicalHost, splitAddress } from './host-port.js';
+import { canonicalHost, isHostName, isLoopback } from './host-port.js';
 import { createSocket } from 'node:dgram';
-import type { ServerId } from '../../../sentinel/index.js';
 
 export type Interfaces = Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
 
@@ -26,9 +25,47 @@ export function isOwnAddress(host: string, interfaces: Interfaces | null): boole
   return Object.values(interfaces ?? {}).some((each) => each?.some(({ address }) => isWanted(address)));
 }
 
-/** The source address of the route to a server, or 127.0.0.1 if there is no route. No packet is sent. */
-export function localAddressTowards(server: ServerId): Promise<string> {
-  const { host } = splitAddress(server);
+/** Whether two host names are equal, or one is the other's first label. */
+export function isSameName(a: string, b: string): boolean {
+  return a === b || a === b.split('.')[0] || b === a.split('.')[0];
+}
+
+/** Whether a listed host is this one. A name is compared with `hostName`, so the answer never depends on DNS. */
+export function isOwnHost(host: string, hostName: string, interfaces: Interfaces | null): boolean {
+  if (!isHostName(host)) return isOwnAddress(host, interfaces);
+  return host === 'localhost' || isSameName(host, hostName.toLowerCase());
+}
+
+export interface LocalAddressFacts {
+  /** The previous result. */
+  readonly current: string | null;
+  /** What this host's own name resolves to. */
+  readonly announced: readonly string[];
+  /** The address of each other host; null where it is unknown. */
+  readonly peers: readonly (string | null)[];
+}
+
+/**
+ * The local address at which the other hosts' connections arrive. An announced address may be a loopback address, as in
+ * Debian's /etc/hosts, or belong to a NAT gateway; then the routes to the other hosts decide. Null if nothing does.
+ */
+export async function findLocalAddress({ current, announced, peers }: LocalAddressFacts): Promise<string | null> {
+  const isRoutable = (address: string | null): address is string => address !== null && !isLoopback(address);
+  const interfaces = ownInterfaces();
+  for (const address of [...announced, current].filter(isRoutable)) {
+    // The list omits an interface whose cable is unplugged.
+    if (isOwnAddress(address, interfaces) || (await localAddressTowards(address)) === address) return address;
+  }
+  for (const peer of peers.filter(isRoutable)) {
+    const source = await localAddressTowards(peer);
+    if (isRoutable(source)) return source;
+  }
+  const isAlone = peers.every((peer) => peer !== null && isLoopback(peer));
+  return isAlone ? (announced.find(isLoopback) ?? null) : null;
+}
+
+/** The source address of the route to an IP address, or 127.0.0.1 if there is no route. No packet is sent. */
+export function localAddressTowards(host: string): Promise<string> {
   const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4');
   return new Promise((resolve) => {
     const end = (address: string): void => {
@@ -36,6 +73,6 @@ export function localAddressTowards(server: ServerId): Promise<string> {
       resolve(address);
     };
     socket.once('error', () => end('127.0.0.1'));
-    socket.connect(1, host, () => end(socket.address().address));
+    socket.connect(1, host, (error?: Error) => end(error === undefined ? socket.address().address : '127.0.0.1'));
   });
 }

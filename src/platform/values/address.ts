@@ -1,11 +1,11 @@
-// Configuration value types for IP addresses, ports and network interfaces.
+// Configuration value types for hosts, IP addresses, ports and network interfaces.
 
 import { addressOf, bytesOf } from '../endpoint/ip-bytes.js';
-import { canonicalHost, readPort, splitGiven, type GivenAddress } from '../endpoint/host-port.js';
+import { canonicalHost, isHostName, readHost, readPort, splitGiven, type GivenAddress } from '../endpoint/host-port.js';
 import type { Kind, Reading, Refusal } from './reading.js';
 
 export const hostAddress: Kind<string> = {
-  form: 'a numeric IPv4 or IPv6 address',
+  form: 'a host name, or an IPv4 or IPv6 address',
   read: (input) => {
     const reading = endpoint.read(input);
     if (!('value' in reading)) return reading;
@@ -17,12 +17,29 @@ export const hostAddress: Kind<string> = {
   },
 };
 
+export const ipAddress: Kind<string> = {
+  form: 'a numeric IPv4 or IPv6 address',
+  read: (input) => {
+    const reading = hostAddress.read(input);
+    if (!('value' in reading) || !isHostName(reading.value)) return reading;
+    return { problem: 'is a host name where an IP address is required', hint: 'write the numeric address' };
+  },
+};
+
+export const listenAddress: Kind<string> = {
+  form: 'a numeric IPv4 or IPv6 address; 0.0.0.0 or "::" for all',
+  read: (input) => {
+    const canonical = typeof input === 'string' ? canonicalHost(input) : null;
+    return canonical === '0.0.0.0' || canonical === '::' ? { value: canonical } : ipAddress.read(input);
+  },
+};
+
 export const endpoint: Kind<GivenAddress> = {
-  form: 'address, address:port or [IPv6 address]:port, numeric',
+  form: 'host, host:port or [IPv6 address]:port; a host is a name or an IP address',
   read: (input) => {
     if (typeof input !== 'string') return { problem: 'is not an address', hint: NOT_TEXT_HINT };
     const { host, port } = splitGiven(input);
-    const canonical = canonicalHost(host);
+    const canonical = readHost(host);
     if (canonical === null) return refuseHost(host);
     if (canonical === '0.0.0.0' || canonical === '::') {
       return {
@@ -30,7 +47,7 @@ export const endpoint: Kind<GivenAddress> = {
         hint: 'write the address of that host',
       };
     }
-    const mapped = ipv4In(canonical);
+    const mapped = isHostName(canonical) ? null : ipv4In(canonical);
     if (mapped !== null) return { problem: 'is an IPv4-mapped IPv6 address', hint: `write ${mapped}` };
     if (port === null) return { value: { host: canonical, port: null } };
     const portReading = portNumber.read(readPort(port));
@@ -56,7 +73,7 @@ export const prefixedAddress: Kind<PrefixedAddress> = {
   form: 'address/prefix, numeric; without a prefix /32 or /128',
   read: (input) => {
     const [host = '', digits, ...more] = typeof input === 'string' ? input.split('/') : [];
-    const reading = hostAddress.read(host);
+    const reading = ipAddress.read(host);
     if (!('value' in reading))
       return { problem: reading.problem, hint: 'for example 10.0.0.100/32 or "fd00::100/128"' };
     const max = reading.value.includes(':') ? 128 : 32;
@@ -97,10 +114,7 @@ function refuseHost(host: string): Reading<never> {
   if (/^[\d.[\]]*$/.test(host) || host.includes(':')) {
     return { problem: 'is not an address', hint: 'for example 10.0.0.5:6379 or [fd00::5]:6379' };
   }
-  return {
-    problem: 'is a host name where an address is required',
-    hint: 'write the numeric address: names are never resolved while a failover depends on it',
-  };
+  return { problem: 'is not a host name', hint: 'use letters, digits, hyphens and dots, as in db1.example.org' };
 }
 
 function whyNotVirtual(address: string, prefix: number): Refusal | null {

@@ -14,8 +14,10 @@ import { AppError } from '../../platform/errors.js';
 import { constantTimeEqual } from '../../platform/secrets.js';
 import type { Timers } from '../../platform/timers.js';
 import { isoTime } from '../../platform/values/times.js';
+import { joinAddress } from '../../platform/endpoint/host-port.js';
+import type { Resolving } from '../../platform/endpoint/resolver.js';
 
-export interface AccessOptions {
+export interface AccessOptions extends Resolving {
   /** The cluster secrets. If there are none, only local clients can make changes. */
   readonly secrets: () => readonly string[];
   readonly policy: () => AccessPolicy;
@@ -106,7 +108,7 @@ export class Access {
     const claim = readClaim(header);
     const secrets = this.#options.secrets();
     if (secrets.length === 0 && claim?.key === undefined) {
-      requireLocalClient(request);
+      requireLocalClient(request, this.#options.resolver?.self.address);
       return { claim: null, key: null };
     }
     if (claim === null && role === 'read')
@@ -114,11 +116,21 @@ export class Access {
     if (claim === null)
       throw unauthorized('this request must be signed with the cluster secret or an access key', SIGN_HINT);
     const monitor = connectedTo(request.socket);
-    const signed = { ...claim, method: request.method ?? '', path, monitor };
+    // A client signs the address that it connected to, which NAT may have translated.
+    const { resolver } = this.#options;
+    const announced = (resolver?.addressesOf(resolver.self.address) ?? []).map((address) =>
+      joinAddress(address, request.socket.localPort ?? 0),
+    );
+    const variants = [...new Set([monitor, ...announced])].map((each) => ({
+      ...claim,
+      method: request.method ?? '',
+      path,
+      monitor: each,
+    }));
     const key = claim.key === undefined ? null : this.#keyNamed(claim.key);
-    if (key === null && !isSigned(signed, claim, secrets))
+    if (key === null && !variants.some((signed) => isSigned(signed, claim, secrets)))
       throw unauthorized(`the signature does not match the secret of ${monitor}`, SECRET_HINT);
-    if (key !== null && !isSignedByKey(signed, claim, key.publicKey))
+    if (key !== null && !variants.some((signed) => isSignedByKey(signed, claim, key.publicKey)))
       throw unauthorized(`the signature does not match the access key "${key.name}" on ${monitor}`, MISMATCH_HINT);
     if (!this.#nonces.spend(claim.nonce))
       throw unauthorized('the nonce is unknown, expired or already used', NONCE_HINT);
@@ -217,15 +229,15 @@ const NONCE_HINT = 'Get a new nonce from GET /api/v1/nonce for each request, and
 const LOCAL_HINT =
   "Set secret_file in quorate.yaml on every host, or run the command on the monitor's host and use its IP address.";
 
-function requireLocalClient({ socket, headers }: IncomingMessage): void {
-  if (isLocalClient(socket) && isNumericHost(headers.host ?? '')) return;
+function requireLocalClient({ socket, headers }: IncomingMessage, ownName: string | undefined): void {
+  if (isLocalClient(socket) && isOwnHostHeader(headers.host ?? '', ownName)) return;
   throw unauthorized('without a cluster secret, this request is accepted only from the local host', LOCAL_HINT);
 }
 
 /** Prevents DNS rebinding: a web page whose name resolves to this host must not make changes through a local browser. */
-function isNumericHost(header: string): boolean {
+function isOwnHostHeader(header: string, ownName: string | undefined): boolean {
   const host = header.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
-  return host === 'localhost' || isIP(host) !== 0;
+  return host === 'localhost' || isIP(host) !== 0 || host === ownName;
 }
 
 function unauthorized(message: string, hint: string): AppError {

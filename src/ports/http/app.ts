@@ -3,6 +3,7 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import express from 'express';
 import type { Express, NextFunction, Request, RequestHandler, Response } from 'express';
+import type { Resolving } from '../../platform/endpoint/resolver.js';
 import { AppError } from '../../platform/errors.js';
 import type { LagHistory } from '../page/lag-history.js';
 import type { Log } from '../../platform/log.js';
@@ -31,7 +32,7 @@ interface MetricsSource {
   readonly contentType: string;
 }
 
-export interface AppOptions {
+export interface AppOptions extends Resolving {
   readonly supervisor: Supervisor;
   readonly diagnosis: Diagnosis;
   /** The cluster secrets. If there are none, only local clients can make changes. */

@@ -7,6 +7,7 @@ import type { ErrorDocument } from '../../api/error.js';
 import type { ChannelTest, NotificationTestDocument } from '../../api/notifications.js';
 import type { Access } from './access.js';
 import { HttpConnection } from './connection.js';
+import { plainAddress } from '../../net/client-limits/sender.js';
 
 interface ChangeAudit {
   /** Must precede every handler that can reject the request. */
@@ -40,7 +41,7 @@ export function createChangeAudit({ audit, access, nowMs }: ChangeAuditOptions):
           by: !authorized.has(request) ? null : key !== null ? 'key' : isSigned ? 'secret' : 'local',
           ...(key === null ? {} : { key }),
           ...(user === null ? {} : { user }),
-          from: joinAddress(remoteAddress, remotePort),
+          from: joinAddress(plainAddress(remoteAddress), remotePort),
           request: `${request.method} ${request.path}`,
           group: name === undefined ? null : String(name),
           args: JSON.stringify(request.body)?.slice(0, MAX_LOGGED_CHARACTERS) ?? '',

@@ -52,6 +52,7 @@ import {
   STREAM_QUERY,
 } from './requests.js';
 import { groupRoute, route, type Call, type GroupCall, type Route } from './route.js';
+import { plainAddress } from '../../net/client-limits/sender.js';
 
 export const ROUTES: readonly Route[] = [
   route({
@@ -527,7 +528,7 @@ function changeAccess(
 
 function authorOf({ access, request }: Pick<Call, 'access' | 'request'>): string {
   const { user, key } = access.operatorOf(request);
-  return operatorText(user ?? 'unknown', key, request.socket.remoteAddress ?? '?');
+  return operatorText(user ?? 'unknown', key, plainAddress(request.socket.remoteAddress ?? '?'));
 }
 
 /** Throws the AppError with which the change itself would be refused. */

@@ -6,7 +6,7 @@ import { mentionsGroup, withValue } from '../../config/cluster/changes.js';
 import { retryOnConflict } from '../../config/cluster/conflicts.js';
 import { serversIn } from '../../config/cluster/effective.js';
 import { error, OK, readInteger, type Reply } from '../../net/resp-codec/reply.js';
-import { canonicalHost, joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
+import { readHost, joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import type { Call, Subcommand } from './command.js';
 
@@ -112,7 +112,7 @@ const MAX_PORT = 65_535;
 /** Checks the arguments in the same order as Sentinel. */
 function monitor(call: Call): Reply | Promise<Reply> {
   const [, , name = '', hostText = '', portText = '', quorumText = ''] = call.args;
-  const [host, port, quorum] = [canonicalHost(hostText), readInteger(portText), readInteger(quorumText)];
+  const [host, port, quorum] = [readHost(hostText), readInteger(portText), readInteger(quorumText)];
   if (quorum === null) return error('ERR Invalid quorum');
   if (port === null) return error('ERR Invalid port');
   if (quorum < 1) return error('ERR Quorum must be 1 or greater.');

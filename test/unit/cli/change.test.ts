@@ -47,10 +47,10 @@ describe('ts', () => {
     expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'order', order } }]);
   });
 
-  it('changes nothing for a host name, and reports that an address is required', async () => {
-    const { exitCode, stderr } = await ts(['add', 'server', 'ts02', '10.0.0.5', ...at]);
+  it('changes nothing for an argument that is neither a name nor an address', async () => {
+    const { exitCode, stderr } = await ts(['add', 'server', '10.0.6', '10.0.0.5', ...at]);
     expect(exitCode).to.equal(64);
-    expect(stderr).to.match(/^ts: "ts02" is not an IP address \[E_HOST_NAME\]\nUse an address such as 10\.0\.0\.5 /);
+    expect(stderr).to.match(/^ts: "10\.0\.6" is not a host name or an IP address \[E_HOST_NAME\]\nWrite the host as /);
     expect(bed.supervisor.requests).to.deep.equal([]);
   });
 

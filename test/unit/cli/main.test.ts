@@ -141,7 +141,7 @@ Options: ts help add server
       const file = join(directory, 'quorate.yaml');
       writeFileSync(
         file,
-        'monitor: { address: ts01 }\ngroups: [{ name: telemetry, servers: [10.0.0.5], down_afer: 5s }]\n',
+        'monitor: { address: 10.0.5 }\ngroups: [{ name: telemetry, servers: [10.0.0.5], down_afer: 5s }]\n',
       );
       const { exitCode, stdout, stderr } = await ts(['check', 'config', file]);
       expect([exitCode, stdout]).to.deep.equal([64, '']);

@@ -52,8 +52,8 @@ describe('ts', () => {
     });
   }
 
-  it('refuses host names', async () => {
-    expect((await ts(['add', 'host', 'ts04', ...at])).stderr).to.include('E_HOST_NAME');
+  it('refuses an invalid host name', async () => {
+    expect((await ts(['add', 'host', 'ts 04', ...at])).stderr).to.include('E_HOST_NAME');
     expect(kinds()).to.deep.equal([]);
   });
 

@@ -37,6 +37,7 @@ describe('loadConfig', () => {
       monitor: '10.0.0.5:26379',
       respPort: 26379,
       httpPort: 8379,
+      listen: null,
       httpNames: [],
       stateFile: '/var/lib/quorate/state.json',
       lockFile: '/var/lib/quorate/lock',
@@ -242,7 +243,7 @@ describe('loadConfig', () => {
     [
       'a missing address',
       'monitor: {}\n' + MINIMAL.slice(MINIMAL.indexOf('groups')),
-      '1:10  monitor.address: is missing; add a numeric IPv4 or IPv6 address',
+      '1:10  monitor.address: is missing; add a host name, or an IPv4 or IPv6 address',
     ],
     [
       'an invalid group name',
@@ -266,10 +267,10 @@ describe('loadConfig', () => {
     });
   }
 
-  it('refuses a host name and gives the reason', () => {
+  it('refuses a host name among IP addresses, and gives the reason', () => {
     expect(problemsOf(MINIMAL.replace('10.0.0.6:6380', 'ts02:6379'))).to.deep.equal([
-      'q.yaml:6:25  groups[0].servers[1]: is a host name where an address is required (found "ts02:6379"); write the ' +
-        'numeric address: names are never resolved while a failover depends on it',
+      'q.yaml:6:25  groups[0].servers[1]: is a host name, but the monitors are listed by IP address (found "ts02:6379"); ' +
+        'write each host in the same way everywhere: 10.0.0.5',
     ]);
   });
 

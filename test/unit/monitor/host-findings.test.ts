@@ -22,6 +22,7 @@ function findingsOf(listed: readonly object[], revisions: readonly (readonly obj
     unusable: new Map(),
     unusableReceivers: new Map(),
     unallowed: [],
+    unresolved: [],
   }).map(({ kind, text }) => `${kind}: ${text}`);
 }
 

@@ -24,6 +24,8 @@ import { groupsNamed } from '../host/local-config.js';
 import { readRunningConfig } from '../host/running-config.js';
 import { exitCodeOf, renderResults } from './check-result.js';
 import { evaluateAccess } from './evaluate-access.js';
+import { withAddresses } from '../host/with-addresses.js';
+import type { Caller } from '../../../engines/contract/engine-kind.js';
 
 const RESPONSE_TIMEOUT_MS = 3000;
 
@@ -40,11 +42,13 @@ export async function checkAccess(io: Io, text: string, options: ShowOptions): P
   const { host, port } = readGiven(text, group);
   const address = serverId(joinAddress(host, port));
   const found = await lookup(host, { all: true }).catch(() => []);
-  const source = sourceFor(found[0]?.address ?? host, config.address);
-  const [answers, direct] = await Promise.all([
-    Promise.all(group.servers.map(() => probe(group, address, source))),
-    Promise.all(group.servers.map(async (server) => [server, await probe(group, server)] as const)),
-  ]);
+  const [answers, direct] = await withAddresses(config, (resolver) => {
+    const localAddress = sourceFor(found[0]?.address ?? host, resolver.localAddress() ?? config.address);
+    return Promise.all([
+      Promise.all(group.servers.map(() => probe(group, address, { resolver, localAddress }))),
+      Promise.all(group.servers.map(async (server) => [server, await probe(group, server, { resolver })] as const)),
+    ]);
+  });
   const resolved = found.map((each) => joinAddress(each.address, port));
   const results = evaluateAccess({ address, resolved, answers, servers: new Map(direct) });
   io.stdout.write(options.json === true ? renderJson({ results }) : renderResults(results, styleOf(io, options)));
@@ -76,11 +80,15 @@ function sourceFor(target: string, monitor: string): string | undefined {
 }
 
 /** Uses the group's password and certificates. */
-async function probe(group: GroupConfig, address: ServerId, localAddress?: string): Promise<ProbeResult> {
+async function probe(
+  group: GroupConfig,
+  address: ServerId,
+  route: Pick<Caller, 'resolver' | 'localAddress'>,
+): Promise<ProbeResult> {
   const engine = engineOf(group.engine).open(group, {
     clientName: 'quorate-check',
     timers: systemTimers,
-    localAddress,
+    ...route,
   });
   const server = engine.attach(address);
   try {

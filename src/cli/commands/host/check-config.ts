@@ -12,6 +12,9 @@ import type { Io } from '../../terminal/io.js';
 import { printable } from '../../../platform/values/printable.js';
 import { readFileSync } from 'node:fs';
 import { renderJson } from '../../terminal/json-output.js';
+import { withAddresses } from './with-addresses.js';
+import { isOwnHost, ownInterfaces } from '../../../platform/endpoint/own-address.js';
+import { isDirect, type Resolver } from '../../../platform/endpoint/resolver.js';
 
 interface CheckOptions {
   readonly offline: boolean | undefined;
@@ -65,7 +68,7 @@ function hintFor({ code, cause, hint }: AppError): string {
 
 /** Skips the checks if the configuration is for another host. */
 async function printHostCheck(io: Io, config: MonitorConfig, file: string): Promise<number> {
-  const check = await checkHost(io, config, file);
+  const check = await withAddresses(config, (resolver) => checkHost(io, config, file, resolver));
   if (check === null) {
     io.stderr.write(`note: ${config.address} is not an address of this host, so only the file was checked\n`);
     return EXIT.ok;
@@ -91,9 +94,9 @@ interface HostCheck {
 }
 
 /** Returns null if the configuration is for another host. */
-async function checkHost(io: Io, config: MonitorConfig, file: string): Promise<HostCheck | null> {
-  const host = io.host ?? (await systemHost(io));
-  if (!host.isOwnAddress(config.address)) return null;
+async function checkHost(io: Io, config: MonitorConfig, file: string, resolver: Resolver): Promise<HostCheck | null> {
+  const host = io.host ?? (await systemHost(io, resolver));
+  if (!(isDirect(config) ? host.isOwnAddress(config.address) : mayBeThisHost(resolver))) return null;
   const { findingsOf, localGroups } = await import('../../../host/preflight/preflight.js');
   const groups = localGroups({ config, host });
   const findings = await findingsOf({ config, host });
@@ -112,11 +115,19 @@ async function checkHost(io: Io, config: MonitorConfig, file: string): Promise<H
   };
 }
 
-async function systemHost(io: Io) {
+/** Behind NAT nothing shows which host an announced address belongs to, so `listen` counts as proof. */
+function mayBeThisHost(resolver: Resolver): boolean {
+  const { address, listen } = resolver.self;
+  const [announced = address] = resolver.addressesOf(address);
+  return listen !== null || [address, announced].some((host) => isOwnHost(host, hostname(), ownInterfaces()));
+}
+
+async function systemHost(io: Io, resolver: Resolver) {
   const { createSystemHost } = await import('../../../host/preflight/system-host.js');
   const { findKeepalived } = await import('../../../host/virtual-address/keepalived/keepalived-process.js');
   const { systemTimers } = await import('../../../platform/timers.js');
   return createSystemHost({
+    resolver,
     timers: io.timers ?? systemTimers,
     searchPath: io.env['PATH'],
     findKeepalived: () => (io.keepalived === undefined ? findKeepalived() : io.keepalived),

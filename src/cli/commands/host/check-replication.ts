@@ -3,6 +3,7 @@
 import { serverId } from '../../../../sentinel/index.js';
 import type { GroupConfig } from '../../../config/config.js';
 import { joinAddress } from '../../../platform/endpoint/host-port.js';
+import type { Resolver } from '../../../platform/endpoint/resolver.js';
 import type { VerifyStep } from '../../../engines/contract/engine-kind.js';
 import { engineOf } from '../../../engines/registry.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
@@ -14,20 +15,22 @@ import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { groupsNamed } from './local-config.js';
 import { readRunningConfig } from './running-config.js';
+import { withAddresses } from './with-addresses.js';
 
 /** Writes a marker on each group's master, using the credentials in the local configuration. */
 export async function checkReplication(io: Io, options: ShowOptions): Promise<number> {
-  const groups = groupsNamed((await readRunningConfig(io, options)).groups, options.group).filter(
-    (group) => verifierOf(group) !== undefined,
-  );
+  const config = await readRunningConfig(io, options);
+  const groups = groupsNamed(config.groups, options.group).filter((group) => verifierOf(group) !== undefined);
   if (groups.length === 0) {
     throw new AppError('E_USAGE', 'only groups with engine: postgres can be verified', {
       hint: 'For other groups try: ts check cluster',
     });
   }
   const steps: (VerifyStep & { readonly group: string })[] = [];
-  for (const group of groups)
-    steps.push(...(await stepsOf(io, options, group)).map((step) => ({ group: group.name, ...step })));
+  for (const group of groups) {
+    const found = await withAddresses(config, (resolver) => stepsOf(io, options, group, resolver));
+    steps.push(...found.map((step) => ({ group: group.name, ...step })));
+  }
   const lines = steps.map(({ group, server, claim, problem }) =>
     printable(
       problem === null ? `PASS  ${group}: ${server} ${claim}` : `FAIL  ${group}: ${server} ${claim}: ${problem}`,
@@ -42,7 +45,12 @@ function verifierOf({ engine, isWatched }: GroupConfig) {
   return kind.elects === 'monitors' && !isWatched ? kind.verify : undefined;
 }
 
-async function stepsOf(io: Io, options: ShowOptions, group: GroupConfig): Promise<readonly VerifyStep[]> {
+async function stepsOf(
+  io: Io,
+  options: ShowOptions,
+  group: GroupConfig,
+  resolver: Resolver,
+): Promise<readonly VerifyStep[]> {
   const [document] = await withMonitor(io, options, (client) => fetchGroups(client, group.name));
   const withRole = (role: string) =>
     (document?.servers ?? [])
@@ -52,7 +60,11 @@ async function stepsOf(io: Io, options: ShowOptions, group: GroupConfig): Promis
   if (master === undefined)
     throw new AppError('E_NO_MASTER', `group ${group.name} has no master`, { hint: 'See ts show server.' });
   return (
-    (await verifierOf(group)?.(group, { master, replicas: withRole('replica'), timers: io.timers ?? systemTimers })) ??
-    []
+    (await verifierOf(group)?.(group, {
+      master,
+      replicas: withRole('replica'),
+      timers: io.timers ?? systemTimers,
+      resolver,
+    })) ?? []
   );
 }

@@ -24,7 +24,7 @@ export async function printConfig(
     const reasons = conf.omitted.filter((text) => text.startsWith('sentinel monitor'));
     throw new AppError('E_CONFIG', [`${file} has no valid \`sentinel monitor\` line`, ...reasons].join('\n'), { hint });
   }
-  const owner = ownerOf(conf, await localAddressTowards(first.master));
+  const owner = ownerOf(conf, await localAddressTowards(splitAddress(first.master).host));
   const monitors = [...new Set([owner, ...conf.peers])];
   const self = host === undefined ? owner : findHost(monitors, host);
   const text = printableLines(toQuorateYaml(conf, self, monitors));

@@ -3,6 +3,7 @@
 import { dirname } from 'node:path';
 import { statSync } from 'node:fs';
 import type { ServerId } from '../../../../sentinel/index.js';
+import type { Resolving } from '../../../platform/endpoint/resolver.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
 import { within, type Timers } from '../../../platform/timers.js';
 import { isExecutable } from '../../../platform/processes/executable.js';
@@ -19,7 +20,7 @@ import { leftoverRecoveryTargets, missingSettings } from '../host/required-setti
 import { readerOf } from '../sql/facts.js';
 import { firstValue, type Session } from '../sql/session.js';
 
-export interface AdviceRequest {
+export interface AdviceRequest extends Resolving {
   readonly settings: PostgresGroup;
   readonly server: ServerId;
   readonly timeoutMs: number;
@@ -35,6 +36,7 @@ export async function adviseOn({
   server,
   timeoutMs,
   timers,
+  resolver,
 }: AdviceRequest): Promise<readonly Advice[]> {
   const { postgres } = group.engineKeys;
   if (postgres === undefined) return [];
@@ -42,7 +44,7 @@ export async function adviseOn({
     const owner = ownerOf(postgres);
     if (![0, owner.uid].includes(process.geteuid?.() ?? 0)) return [];
     const site = {
-      ...siteOf(group, postgres, { server, owner: owner.name, timers }),
+      ...siteOf(group, postgres, { server, owner: owner.name, timers, resolver }),
       asOwner: (run: () => void) => asUser(owner.uid, run),
     };
     const onTimeout = (): readonly Advice[] => [{ problem: 'does not respond', hint: 'see its log' }];

@@ -2,6 +2,7 @@
 // notes and in `ts check config`.
 
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import { addressesOf } from '../../../platform/endpoint/resolver.js';
 import type { Advice } from '../../contract/engine.js';
 import { listOf, literal, type Session } from '../sql/session.js';
 import { SLOT_PREFIX, type Site } from './site.js';
@@ -38,7 +39,8 @@ function undercutsTls({ login }: Site): Advice {
 
 /** Returns a row if the operator's rules require TLS for clients at this member's address. */
 function tlsOnlyQuery({ server, login }: Site): string {
-  const [member, user] = [`${literal(splitAddress(server).host)}::inet`, literal(login.user)];
+  const [address = '0.0.0.0'] = addressesOf(splitAddress(server).host, login.resolver);
+  const [member, user] = [`${literal(address)}::inet`, literal(login.user)];
   return `with rules as (select * from pg_hba_file_rules() with ordinality
       where not (user_name = array[${user}] and database = '{postgres,replication}'))
     select where current_setting('ssl')::bool and coalesce(

@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { isIP } from 'node:net';
 import { isLoopback, splitAddress } from '../../../platform/endpoint/host-port.js';
+import { addressesOf } from '../../../platform/endpoint/resolver.js';
 import { identifier } from '../sql/session.js';
 import type { Site } from './site.js';
 
@@ -26,7 +27,7 @@ const BLOCK = /^# BEGIN Quorate.*?^# END Quorate\n/ms;
 
 /** The rules that admit the agent, the monitors and the standbys. `members` are `host:port`. */
 export function rulesOf({ owner, login, settings }: Site, members: readonly string[]): readonly string[] {
-  const hosts = members.map((member) => splitAddress(member).host).filter((host) => isIP(host) !== 0);
+  const hosts = members.flatMap((member) => addressesOf(splitAddress(member).host, login.resolver));
   // Connections between loopback addresses originate from 127.0.0.1.
   const sources = new Set(hosts.some(isLoopback) ? [...hosts, '127.0.0.1'] : hosts);
   const networks = [

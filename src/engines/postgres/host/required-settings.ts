@@ -2,6 +2,7 @@
 
 import * as z from 'zod/mini';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import { listenerOf } from '../../../platform/endpoint/resolver.js';
 import { NO_RECOVERY_TARGET } from '../sql/facts.js';
 import type { Session } from '../sql/session.js';
 import { SLOT_PREFIX, SLOT_WAL_FACTOR, type Site } from './site.js';
@@ -119,10 +120,13 @@ export async function leftoverRecoveryTargets(site: Site, session: Session): Pro
 }
 
 /** A virtual address is not yet assigned when the server starts, so it requires a wildcard. */
-export function listensOnRequiredAddresses({ server, virtualAddresses }: Site, listenAddresses: string): boolean {
+export function listensOnRequiredAddresses(
+  { server, virtualAddresses, login }: Site,
+  listenAddresses: string,
+): boolean {
   const listed = listenAddresses.split(',').map((each) => each.trim());
   const hasAll = (host: string): boolean =>
     listed.includes('*') || listed.includes(host.includes(':') ? '::' : '0.0.0.0');
-  const { host } = splitAddress(server);
+  const { host } = splitAddress(listenerOf(server, login.resolver?.self));
   return (hasAll(host) || listed.includes(host)) && virtualAddresses.every(hasAll);
 }

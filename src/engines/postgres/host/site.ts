@@ -1,10 +1,13 @@
 // Describes the local PostgreSQL installation: its paths, owner, credentials and settings.
 
 import { join } from 'node:path';
+import { createHash } from 'node:crypto';
 import type { ServerId } from '../../../../sentinel/index.js';
 import type { Timers } from '../../../platform/timers.js';
 import type { PostgresGroup, PostgresSettings } from './keys.js';
 import { loginOf, type Login } from '../sql/session.js';
+import { isHostName, splitAddress } from '../../../platform/endpoint/host-port.js';
+import type { Resolving } from '../../../platform/endpoint/resolver.js';
 
 export interface Site {
   readonly server: ServerId;
@@ -25,14 +28,14 @@ export interface Site {
 export function siteOf(
   group: PostgresGroup,
   settings: PostgresSettings,
-  given: Pick<Site, 'server' | 'owner' | 'timers'>,
+  { resolver, ...given }: Pick<Site, 'server' | 'owner' | 'timers'> & Resolving,
 ): Site {
   return {
     ...given,
     settings: { ...settings },
     dataDir: settings.data_dir,
     workDir: workDirOf(settings),
-    login: loginOf(group),
+    login: loginOf(group, resolver),
     virtualAddresses: group.virtualAddresses?.map(({ address }) => address) ?? [],
   };
 }
@@ -47,7 +50,10 @@ export function programOf({ settings }: Site, name: string): string {
 
 /** The replication slot that retains WAL for a server. */
 export function slotOf(server: ServerId): string {
-  return `${SLOT_PREFIX}${server.replace(/[^a-z0-9]/g, '_')}`;
+  const slot = `${SLOT_PREFIX}${server.replace(/[^a-z0-9]/g, '_')}`;
+  if (!isHostName(splitAddress(server).host)) return slot;
+  // A slot's name has at most 63 characters, and must also tell db-1 from db.1.
+  return `${slot.slice(0, 54)}_${createHash('sha256').update(server).digest('hex').slice(0, 8)}`;
 }
 
 /** All slots with this prefix belong to Quorate. */

@@ -113,7 +113,8 @@ export class Prober {
   }
 
   #probeStartup(attempt: Attempt): Promise<string> {
-    const startupProbe = probeStartup(splitAddress(this.#options.server));
+    const { server, login } = this.#options;
+    const startupProbe = probeStartup({ ...splitAddress(server), resolver: login.resolver });
     attempt.startupProbe = startupProbe;
     this.#startupProbes.add(startupProbe);
     return startupProbe.reply.finally(() => this.#startupProbes.delete(startupProbe));

@@ -4,6 +4,7 @@ import { Socket } from 'node:net';
 import type { Client as PgClient, ClientConfig, Connection } from 'pg';
 import type * as z from 'zod/mini';
 import type { Address } from '../../../platform/endpoint/host-port.js';
+import { targetOf, type Resolver, type Resolving } from '../../../platform/endpoint/resolver.js';
 import { errorCode } from '../../../platform/errors.js';
 import { createMutex } from '../../../platform/mutex.js';
 import type { ServerAccess, Tls } from '../../contract/engine-kind.js';
@@ -29,7 +30,7 @@ export interface Session {
 }
 
 /** The role with which monitors and standbys log in. */
-export interface Login {
+export interface Login extends Resolving {
   readonly user: string;
   /** A function is called at each login. During a rotation it yields two passwords, the preferred one first. */
   readonly password: string | (() => Promise<readonly string[]>);
@@ -51,8 +52,13 @@ export interface SessionOptions extends Address, Login {
   readonly onLost?: () => void;
 }
 
-export function loginOf({ auth, tls }: ServerAccess): Login {
-  return { user: auth?.user ?? 'quorate', password: async () => auth?.passwords ?? [auth?.password ?? ''], tls };
+export function loginOf({ auth, tls }: ServerAccess, resolver: Resolver | undefined): Login {
+  return {
+    user: auth?.user ?? 'quorate',
+    password: async () => auth?.passwords ?? [auth?.password ?? ''],
+    tls,
+    resolver,
+  };
 }
 
 export async function passwordsOf({ password }: Login): Promise<readonly string[]> {
@@ -70,14 +76,14 @@ const SETTINGS =
 
 /** Loads the driver lazily, because most monitors never need it. */
 export function openSession(options: SessionOptions): Session {
-  let socket = socketFrom(options.localAddress);
+  let socket = socketTo(options);
   const withLock = createMutex();
   let isOpen = true;
   const connecting = withEachPassword(options, async (password) => {
     const { Client } = await import('pg');
     if (!isOpen) throw new Error('the connection was closed');
     socket.destroy();
-    socket = socketFrom(options.localAddress);
+    socket = socketTo(options);
     const client = new Client(configOf({ ...options, password }, socket));
     // The pending query also receives the error.
     client.on('error', () => undefined);
@@ -130,12 +136,12 @@ async function withEachPassword<T>(login: Login, logIn: (password: string) => Pr
   return logIn(passwords[0] ?? '');
 }
 
-/** The driver has no option for the local address. It calls `connect(port, host)`. */
-function socketFrom(localAddress: string | undefined): Socket {
+/** The driver has no option for the resolver or the local address. It calls `connect(port, host)`. */
+function socketTo(options: SessionOptions): Socket {
   const socket = new Socket();
-  if (localAddress === undefined) return socket;
+  if (options.host.startsWith('/')) return socket;
   const connect = socket.connect.bind(socket);
-  return Object.assign(socket, { connect: (port: number, host: string) => connect({ port, host, localAddress }) });
+  return Object.assign(socket, { connect: () => connect(targetOf(options)) });
 }
 
 /** The server responds to Sync with ReadyForQuery. */

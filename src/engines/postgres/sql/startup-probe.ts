@@ -8,7 +8,8 @@ import {
   type ServerId,
   type ServerReport,
 } from '../../../../sentinel/index.js';
-import { readAddress, type Address } from '../../../platform/endpoint/host-port.js';
+import { readAddress } from '../../../platform/endpoint/host-port.js';
+import { targetOf, type Endpoint } from '../../../platform/endpoint/resolver.js';
 
 export interface StartupProbe {
   /** Everything that the peer sent. */
@@ -21,8 +22,8 @@ export interface StartupProbe {
  * Connects and immediately half-closes. A healthy postmaster closes silently and logs nothing. This detects a hung
  * postmaster or a blocked port while existing sessions still respond.
  */
-export function probeStartup(address: Address): StartupProbe {
-  const socket = connect(address, () => socket.end());
+export function probeStartup(address: Endpoint): StartupProbe {
+  const socket = connect(targetOf(address), () => socket.end());
   const reply = new Promise<string>((resolve, reject) => {
     let text = '';
     socket.on('data', (chunk: Buffer) => {

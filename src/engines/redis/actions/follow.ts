@@ -13,6 +13,8 @@ import { transact, type Command } from '../connection/transaction.js';
 
 export interface FollowRequest {
   readonly master: ServerId;
+  /** Its IP address, because Redis blocks while it resolves a name. Null if it is unknown. */
+  readonly address: string | null;
   readonly keepsClients: boolean;
   readonly auth: RedisAuth;
   /** The passwords with which this process has logged in to the server. */
@@ -20,16 +22,17 @@ export interface FollowRequest {
 }
 
 export async function follow(peer: RedisPeer, request: FollowRequest): Promise<ActionResult> {
-  const { master, keepsClients } = request;
+  const { master, address, keepsClients } = request;
   const before = await readReport(peer);
   if (before.kind === 'failure') return { isDone: false, reason: before.why };
   if (isFollowing(before, master)) return { isDone: true, position: before.position };
+  if (address === null) return { isDone: false, reason: `cannot follow ${master}, whose address is not confirmed` };
   if (peer.identity.password !== null) await lendPassword(peer, request);
-  const { host, port } = splitAddress(master);
+  const { port } = splitAddress(master);
   // Replicas may be waiting for its stale data. Full syncs resume once it has the master's data.
   const withholding = peer.fullSync === null ? [] : [WITHHOLD_FULL_SYNC];
   const refusal = await transact(peer.link, {
-    essential: [['REPLICAOF', host, String(port)]],
+    essential: [['REPLICAOF', address, String(port)]],
     optional: [...withholding, ['CONFIG', 'REWRITE'], ...(keepsClients ? [] : KILL_CLIENTS)],
   });
   const after = await readReport(peer);

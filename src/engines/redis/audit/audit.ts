@@ -1,7 +1,6 @@
 // Periodically checks that a Redis server has the settings and permissions that a failover needs.
 
 import type { ServerId, Concern, ProbeResult, ServerReport } from '../../../../sentinel/index.js';
-import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-address.js';
 import type { Failure } from '../connection/failure.js';
 import { settingOf } from '../connection/reply.js';
 import { createSession, type RedisPeer, type Session, type SessionOptions } from '../session/session.js';
@@ -9,6 +8,7 @@ import { checkCommands } from './commands.js';
 import { checkConfigFile } from './config-file.js';
 import type { Finding } from './finding.js';
 import { checkFit, readProfile, type Profiles } from './fit.js';
+import { isThisHost } from '../../../platform/endpoint/resolver.js';
 import type { Timers } from '../../../platform/timers.js';
 
 export interface Audit {
@@ -49,7 +49,7 @@ export async function audit(options: AuditOptions, { triesWrite }: { triesWrite:
 async function checkSetup(peer: RedisPeer, options: AuditOptions): Promise<readonly Finding[]> {
   const { address, server, profiles, hasLeases = false } = options;
   const [file, readOnly, profile] = await Promise.all([
-    checkConfigFile(peer, isOwnAddress(address.host, ownInterfaces())),
+    checkConfigFile(peer, isThisHost(address.host, address.resolver)),
     peer.link.call('CONFIG', 'GET', 'replica-read-only'),
     readProfile(peer.link, options.auth),
   ]);

@@ -2,10 +2,10 @@
 
 import type { Socket } from 'node:net';
 import { Redis, AbstractConnector } from 'ioredis';
-import type { Address } from '../../../platform/endpoint/host-port.js';
 import { failureOfConnect, isResetByPeer, type Failure } from './failure.js';
 import { errorReplyOf, type RedisReply } from './reply.js';
 import { openSocket, type PreparedTls } from './socket.js';
+import type { Endpoint } from '../../../platform/endpoint/resolver.js';
 
 /** `dropped`: by Quorate. `closed`: by the server. `garbage`: by Quorate, after a protocol error. */
 export type LinkEnd = 'dropped' | 'closed' | 'garbage';
@@ -30,6 +30,8 @@ export function ignoreLoss(error: unknown): void {
 export interface RedisLink {
   /** Resolves with null once connected. Rejects with LinkLost if the connection closes first. */
   readonly connected: Promise<Failure | null>;
+  /** The server's IP address; null unless connected. */
+  address(): string | null;
   /** Sends one command; replies come in the order of the calls. Rejects with LinkLost and nothing else. */
   call(command: string, ...args: readonly string[]): Promise<RedisReply>;
   /** Sends PING without batching, which is cheaper than `call` for a lone command. */
@@ -41,10 +43,10 @@ export interface RedisLink {
 }
 
 export interface RedisLinkOptions {
-  readonly address: Address;
+  readonly address: Endpoint;
   readonly tls: PreparedTls | null;
-  /** Called once, synchronously from the event that closed the connection. */
-  readonly onEnd: (end: LinkEnd) => void;
+  /** Called once, synchronously from the event that closed the connection. `isOrderly`: the server sent FIN. */
+  readonly onEnd: (end: LinkEnd, isOrderly: boolean) => void;
 }
 
 /** Far larger than any expected reply, yet small enough to parse without delay. */
@@ -63,7 +65,7 @@ export function openRedisLink({ address, tls, onEnd }: RedisLinkOptions): RedisL
     if (end !== null) return;
     end = how;
     socket.destroy();
-    onEnd(how);
+    onEnd(how, how === 'closed' && socket.readableEnded);
   };
   const gone = watchEnd(socket, (error) => {
     socketError ??= error;
@@ -106,7 +108,16 @@ export function openRedisLink({ address, tls, onEnd }: RedisLinkOptions): RedisL
     }
   };
 
-  return { connected: start(), call, ping: () => send('PING'), drop: () => finish('dropped'), gone };
+  let remote: string | null = null;
+  socket.once('connect', () => void (remote = socket.remoteAddress ?? null));
+  return {
+    connected: start(),
+    address: () => remote,
+    call,
+    ping: () => send('PING'),
+    drop: () => finish('dropped'),
+    gone,
+  };
 }
 
 /** `end` fires before `close`, and is the earliest sign that the server has disconnected. */

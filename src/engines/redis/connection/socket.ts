@@ -1,8 +1,8 @@
 // Opens TCP or TLS sockets to Redis servers.
 
-import { connect as connectTcp, type LookupFunction, type Socket } from 'node:net';
+import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
-import type { Address } from '../../../platform/endpoint/host-port.js';
+import { targetOf, type Endpoint } from '../../../platform/endpoint/resolver.js';
 
 /** `ca`, `cert` and `key` are PEM strings. */
 export interface RedisTls {
@@ -41,8 +41,8 @@ export interface OpeningSocket {
 }
 
 /** Never throws. The caller enforces the timeout and destroys the socket. */
-export function openSocket(address: Address, tls: PreparedTls | null): OpeningSocket {
-  const target = { ...address, lookup: refuseNames };
+export function openSocket(address: Endpoint, tls: PreparedTls | null): OpeningSocket {
+  const target = targetOf(address);
   const socket = tls === null ? connectTcp(target) : connectTls({ ...target, ...tls });
   const connected = new Promise<Error | null>((resolve) => {
     socket.once(tls === null ? 'connect' : 'secureConnect', () => resolve(null));
@@ -51,9 +51,3 @@ export function openSocket(address: Address, tls: PreparedTls | null): OpeningSo
   });
   return { socket, connected };
 }
-
-/** Names are resolved in advance, because a lookup here could block for seconds during a failover. */
-const refuseNames: LookupFunction = (hostname, _options, callback) => {
-  const error: NodeJS.ErrnoException = new Error(`${hostname} is a name, not an address`);
-  process.nextTick(() => callback(error, '', 0));
-};

@@ -6,6 +6,7 @@ import type { Timers } from '../../../platform/timers.js';
 import type { CopyRequest, CopySink } from '../../contract/diverged-writes.js';
 
 export interface AppendOnlyOptions {
+  /** As `quorate-process` knows it. */
   readonly server: ServerId;
   /** The server's `appendonly` setting; null if unreadable. */
   readonly appendonly: string | null;

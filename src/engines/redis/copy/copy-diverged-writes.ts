@@ -12,12 +12,12 @@ import {
   type ReplicationSocketOptions,
 } from './replication-socket.js';
 import { WriteCounter } from './write-counter.js';
-import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { promote } from '../actions/promote.js';
 import { settingOf, textOf } from '../connection/reply.js';
 import { ALLOW_FULL_SYNC, isWithholding, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
 import type { RedisPeer, Session, SessionOptions } from '../session/session.js';
 import { copyAppendOnly } from './append-only.js';
+import { listenerOf } from '../../../platform/endpoint/resolver.js';
 
 export interface CopyContext extends ReplicationSocketOptions {
   readonly request: CopyRequest;
@@ -153,19 +153,24 @@ interface CopyOptions {
   readonly session: Session;
   readonly request: CopyRequest;
   readonly server: ServerId;
-  readonly options: Omit<SessionOptions, 'address'>;
+  readonly options: SessionOptions;
 }
 
 const QUERY_TIMEOUT_MS = 2000;
 const DETACH_TIMEOUT_MS = 5000;
 
 /** Control commands use the regular session, while the data arrives on a separate connection. */
-export function copyContextOf({ session, request, server, options: { auth, tls, timers } }: CopyOptions): CopyContext {
+export function copyContextOf({
+  session,
+  request,
+  server,
+  options: { address, auth, tls, timers },
+}: CopyOptions): CopyContext {
   const send = <T>(task: (peer: RedisPeer) => Promise<T | null>): Promise<T | null> =>
     session.run({ kind: 'query', timeoutMs: QUERY_TIMEOUT_MS, task, otherwise: () => null });
   return {
     request,
-    address: splitAddress(server),
+    address,
     auth,
     tls,
     timers,
@@ -185,7 +190,13 @@ export function copyContextOf({ session, request, server, options: { auth, tls, 
       }
     },
     readPercent: () => send(readSavedPercent),
-    copyAppendOnly: async () => copyAppendOnly({ server, appendonly: await send(readAppendOnly), request, timers }),
+    copyAppendOnly: async () =>
+      copyAppendOnly({
+        server: listenerOf(server, address.resolver?.self),
+        appendonly: await send(readAppendOnly),
+        request,
+        timers,
+      }),
   };
 }
 

@@ -1,7 +1,7 @@
 // Reads the replication stream and RDB snapshots from a server, as a replica would.
 
 import { encodeCommand } from '../../../net/resp-codec/request-encoder.js';
-import type { Address } from '../../../platform/endpoint/host-port.js';
+import type { Endpoint } from '../../../platform/endpoint/resolver.js';
 import { within, type Timers } from '../../../platform/timers.js';
 import { authArguments, type RedisAuth } from '../connection/greeting.js';
 import { failureOfConnect } from '../connection/failure.js';
@@ -30,7 +30,7 @@ export interface ReplicationSocket {
 }
 
 export interface ReplicationSocketOptions {
-  readonly address: Address;
+  readonly address: Endpoint;
   readonly tls: PreparedTls | null;
   readonly auth: RedisAuth;
   readonly timers: Timers;

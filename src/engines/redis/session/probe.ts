@@ -48,8 +48,10 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
   const shortage = shortageOf(fields, limits);
   const refusal = ownRefusal(report, vitals) ?? (shortage === null ? null : 'few-replicas');
   const countedReplicas = limits === null ? [] : countedReplicasOf(fields, limits.min_replicas_max_lag);
-  const counted = countedReplicas.length === 0 ? {} : { countedReplicas };
-  return peer.lineages({ ...report, ...counted, isFenced, refusal, shortage, hasData: vitals.hasData });
+  const counted = countedReplicas.length === 0 ? {} : { countedReplicas: countedReplicas.map(peer.memberAt) };
+  const upstream = report.upstream && { ...report.upstream, master: peer.memberAt(report.upstream.master) };
+  const members = { upstream, replicas: report.replicas.map(peer.memberAt), ...counted };
+  return peer.lineages({ ...report, ...members, isFenced, refusal, shortage, hasData: vitals.hasData });
 }
 
 /** PING shows whether a master can save its data at present. In Redis 6.2 it does not show this for a replica. */

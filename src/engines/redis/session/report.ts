@@ -8,7 +8,7 @@ import {
   type ServerReport,
   type Upstream,
 } from '../../../../sentinel/index.js';
-import { canonicalHost, joinAddress, readAddress } from '../../../platform/endpoint/host-port.js';
+import { joinAddress, readAddress, readHost } from '../../../platform/endpoint/host-port.js';
 import { faultyFailure, type Failure } from '../connection/failure.js';
 import { parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
 
@@ -138,6 +138,6 @@ const NO_ADDRESS = serverId('not-an-address.invalid:6379');
 
 /** Null if the address is invalid. */
 function serverOf(host = '', port = ''): ServerId | null {
-  const id = joinAddress(canonicalHost(host) ?? host, port);
+  const id = joinAddress(readHost(host) ?? host, port);
   return readAddress(id) === null ? null : serverId(id);
 }

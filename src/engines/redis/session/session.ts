@@ -1,7 +1,7 @@
 // Runs probes and actions over one persistent connection to a Redis server, with timeouts and reconnects.
 
+import type { Endpoint } from '../../../platform/endpoint/resolver.js';
 import { within, type Timers } from '../../../platform/timers.js';
-import type { Address } from '../../../platform/endpoint/host-port.js';
 import { greet, type RedisAuth, type RedisIdentity } from '../connection/greeting.js';
 import { isTlsError } from '../../../net/tls/tls-error.js';
 import { failureOfConnect, faultyFailure, silence, type Failure } from '../connection/failure.js';
@@ -12,6 +12,8 @@ import { LimitsReader } from '../limits/write-limits.js';
 import { createPriorityReader } from './priority.js';
 import { createVitalsReader, type Vitals } from './vitals.js';
 import type { PreparedTls } from '../connection/socket.js';
+import type { ServerId } from '../../../../sentinel/index.js';
+import { REFUSED, UNIDENTIFIED, type Sighting } from '../../contract/identity-check.js';
 
 /** A server with an open connection. */
 export interface RedisPeer {
@@ -27,6 +29,8 @@ export interface RedisPeer {
   readonly latestProbe: { hasReported: boolean };
   /** Must be given every report. */
   readonly lineages: Lineage;
+  /** The member that the server means by `address:port`. */
+  readonly memberAt: (id: ServerId) => ServerId;
   /** Null in a watched group, where nothing would allow full syncs again. */
   readonly fullSync: FullSyncGuard | null;
 }
@@ -58,13 +62,18 @@ export interface Session {
 }
 
 export interface SessionOptions {
-  readonly address: Address;
+  readonly address: Endpoint;
   readonly auth: RedisAuth;
   readonly tls: PreparedTls | null;
   readonly clientName: string;
   readonly timers: Timers;
   /** False (the default) in a watched group. */
   readonly hasLeases?: boolean;
+  /** Whether a new connection has reached the right server. If not, it is closed before any job uses it. */
+  readonly confirm?: (sighting: Sighting, address: string | null) => Promise<boolean>;
+  /** Called when the server closes an established connection in an orderly way, as at its exit. */
+  readonly onClosed?: () => void;
+  readonly memberAt?: (id: ServerId) => ServerId;
 }
 
 /** At this many pending jobs, the server counts as silent. */
@@ -167,7 +176,7 @@ async function tryJob<T>({ state, options, job, isExpired }: Trial<T>): Promise<
       const failure = failureOfLoss(error);
       const isWorthwhile =
         error.end === 'closed' && failure.result.kind === 'silent' && tries < MAX_TRIES && !isExpired();
-      if (!isWorthwhile) return job.otherwise(failure);
+      if (!isWorthwhile) return job.otherwise(await unlessForeign(options, failure));
     }
   }
 }
@@ -183,18 +192,29 @@ function bounded(peer: RedisPeer, isExpired: () => boolean): RedisPeer {
   return { ...peer, link: { ...link, call } };
 }
 
+/** An error of TLS or of the protocol may come from a foreign server, and end the handshake before it is checked. */
+async function unlessForeign({ confirm }: SessionOptions, failure: Failure): Promise<Failure> {
+  return failure.result.kind === 'faulty' && (await confirm?.(UNIDENTIFIED, null)) === false ? UNCONFIRMED : failure;
+}
+
+const UNCONFIRMED = silence('is not confirmed by the monitor on its host');
+
 function connect(state: State, options: SessionOptions): Connection {
   let isUp = false;
   const link = openRedisLink({
     address: options.address,
     tls: options.tls,
-    onEnd: (end) => {
+    onEnd: (end, isOrderly) => {
+      if (isUp && isOrderly) options.onClosed?.();
       if (state.current === connection) state.current = null;
       if (isUp && end === 'closed' && state.inFlight.query === 0) for (const listener of state.listeners) listener();
     },
   });
   const handshake = async (): Promise<RedisPeer | Failure> => {
-    const identity = (await link.connected) ?? (await greet({ link, ...options }));
+    const found = (await link.connected) ?? (await greet({ link, ...options }));
+    const sighting = sightingOf(found);
+    const isForeign = sighting !== null && (await options.confirm?.(sighting, link.address())) === false;
+    const identity = isForeign ? UNCONFIRMED : found;
     isUp = identity.kind === 'identity';
     if (identity.kind === 'identity') {
       for (const listener of state.identityListeners) listener(identity);
@@ -210,6 +230,7 @@ function connect(state: State, options: SessionOptions): Connection {
         ...readers,
         latestProbe,
         lineages: state.lineages,
+        memberAt: options.memberAt ?? ((id) => id),
         fullSync: state.fullSync,
       };
     }
@@ -218,6 +239,13 @@ function connect(state: State, options: SessionOptions): Connection {
   };
   const connection: Connection = { link, peer: handshake() };
   return connection;
+}
+
+/** Null if the server is silent. */
+export function sightingOf(found: RedisIdentity | Failure): Sighting | null {
+  if (found.kind === 'identity') return found.runId;
+  if (found.result.kind === 'refused') return REFUSED;
+  return found.result.kind === 'silent' && found.isAnswer !== true ? null : UNIDENTIFIED;
 }
 
 /** A missing client certificate is reported only after the connection is established. */

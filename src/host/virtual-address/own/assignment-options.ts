@@ -1,11 +1,12 @@
 // Options shared by an address assignment and its conflict detector.
 
+import type { Resolving } from '../../../platform/endpoint/resolver.js';
 import type { Timers } from '../../../platform/timers.js';
 import type { NetworkLink } from './network-interface.js';
 import type { VirtualAddressFinding } from '../mover.js';
 import type { VirtualAddress } from '../../../config/config.js';
 
-export interface AssignmentOptions {
+export interface AssignmentOptions extends Resolving {
   readonly wanted: VirtualAddress;
   readonly link: NetworkLink;
   readonly timers: Timers;

@@ -3,6 +3,7 @@
 import { pause } from '../../../platform/timers.js';
 import { linkProblemOf } from './address-problems.js';
 import { macText } from '../../../platform/endpoint/ip-bytes.js';
+import { addressesOf } from '../../../platform/endpoint/resolver.js';
 import { holderIn, probeOf, type Holder } from './frames.js';
 import type { AssignmentOptions } from './assignment-options.js';
 import { virtualAddressText } from '../../../config/config.js';
@@ -106,7 +107,8 @@ export class ConflictDetector {
     const { link, hosts, timers } = this.#options;
     if (mac === this.#peer.mac && timers.nowMs() - this.#peer.atMs < FRESH_MS) return true;
     const entries = await link.kernel.neighbours(timeoutMs);
-    const isOurs = entries.isDone && entries.value.some((each) => each.mac === mac && hosts.includes(each.address));
+    const members = hosts.flatMap((host) => addressesOf(host, this.#options.resolver));
+    const isOurs = entries.isDone && entries.value.some((each) => each.mac === mac && members.includes(each.address));
     if (isOurs) this.#peer = { mac, atMs: timers.nowMs() };
     return isOurs;
   }

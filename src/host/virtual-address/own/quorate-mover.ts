@@ -1,6 +1,7 @@
 // `address_mode: quorate`: adds addresses to the kernel with a limited lifetime, and announces them on the link.
 
 import type { VirtualAddressResult } from '../../../../sentinel/index.js';
+import type { Resolving } from '../../../platform/endpoint/resolver.js';
 import type { Log } from '../../../platform/log.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 import { openNetworkLink, type NetworkLink } from './network-interface.js';
@@ -8,7 +9,7 @@ import { failed, type VirtualAddressFinding, type VirtualAddressMover } from '..
 import { AddressAssignment, type FailureReason } from './address-assignment.js';
 import { virtualAddressText, type VirtualAddress } from '../../../config/config.js';
 
-export interface QuorateMoverOptions {
+export interface QuorateMoverOptions extends Resolving {
   readonly addresses: readonly VirtualAddress[];
   /** The hosts of the group's servers and monitors, without ports. */
   readonly hosts: readonly string[];

@@ -50,7 +50,7 @@ describe('virtual addresses in the configuration', () => {
     ['10.0.0.100/24/24', 'has an invalid prefix length'],
     ['fd00::1/129', 'has an invalid prefix length'],
     ['10.0.0.300/32', 'is not an address'],
-    ['ts01/32', 'is a host name where an address is required'],
+    ['ts01/32', 'is a host name where an IP address is required'],
     ['10.0.0.100:6379', 'must not have a port'],
     ['127.0.0.9/32', 'is a loopback address, which other hosts cannot reach'],
     ['::1', 'is a loopback address, which other hosts cannot reach'],

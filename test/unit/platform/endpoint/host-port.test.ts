@@ -95,8 +95,9 @@ describe('addresses', () => {
 
   for (const text of [
     '',
-    'ts02',
-    'ts02:6379',
+    '-ts02',
+    'ts02..example.org',
+    '0x7f',
     '10.0.0',
     '10.0.0.5:',
     '10.0.0.5:0',
@@ -106,7 +107,7 @@ describe('addresses', () => {
   ]) {
     it(`exclude "${text}", with E_HOST_NAME`, () => {
       expect(() => parseAddress(text))
-        .to.throw(AppError, `"${text}" is not an IP address`)
+        .to.throw(AppError, `"${text}" is not a host name or an IP address`)
         .with.property('code', 'E_HOST_NAME');
     });
   }

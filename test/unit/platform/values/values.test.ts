@@ -79,9 +79,9 @@ describe('configuration value parsing', () => {
     ['0.0.0.0:6379', 'is the wildcard address, which other hosts cannot connect to'],
     ['::', 'is the wildcard address, which other hosts cannot connect to'],
     ['fe80::1%eth0', 'has a zone ID, which is meaningless on other hosts'],
-    ['ts01', 'is a host name where an address is required'],
-    ['ts01.example.org:6379', 'is a host name where an address is required'],
-    ['localhost', 'is a host name where an address is required'],
+    ['ts01', 'ts01 null'],
+    ['TS01.example.org.:6379', 'ts01.example.org 6379'],
+    ['ts01 ts02', 'is not a host name'],
   ];
   for (const [text, expected] of endpoints) {
     it(`reads the address ${JSON.stringify(text)}: ${expected}`, () => {

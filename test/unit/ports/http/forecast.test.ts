@@ -53,7 +53,7 @@ describe('the forecasts over HTTP', () => {
     ['?accept_loss_bytes=1e3', 400, 'E_USAGE'],
     ['?accept_loss_bytes=-1', 400, 'E_USAGE'],
     ['?order=', 400, 'E_HOST_NAME'],
-    ['?order=ts02', 400, 'E_HOST_NAME'],
+    ['?order=ts02', 400, 'E_UNKNOWN_SERVER'],
     ['?order=10.0.0.9', 400, 'E_UNKNOWN_SERVER'],
   ] as const) {
     it(`refuse the preview "${query}" with ${code}, as they would refuse the change`, async () => {

@@ -56,7 +56,7 @@ describe('members over HTTP', () => {
   const mistakes: readonly [string, string, unknown, string][] = [
     ['no host', ADD, {}, 'E_USAGE'],
     ['a host and an arbiter', ADD, { host: '10.0.0.8', arbiter: '10.0.0.9' }, 'E_USAGE'],
-    ['a host name', ADD, { host: 'ts04' }, 'E_HOST_NAME'],
+    ['an invalid host name', ADD, { host: 'ts/04' }, 'E_HOST_NAME'],
     ['a number', ADD, { host: 8 }, 'E_USAGE'],
     ['an unknown field', ADD, { host: '10.0.0.8', force: 'yes' }, 'E_USAGE'],
     ['no host to remove', REMOVE, {}, 'E_USAGE'],

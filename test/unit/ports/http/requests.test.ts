@@ -36,8 +36,8 @@ describe('resolving a server that an operator named', () => {
       .that.includes('10.0.0.6:6379');
   });
 
-  it('refuses a host name', () => {
-    expect(() => resolveServer('ts02', SERVERS))
+  it('refuses an invalid host name', () => {
+    expect(() => resolveServer('-ts02', SERVERS))
       .to.throw()
       .with.property('code', 'E_HOST_NAME');
   });

@@ -3,11 +3,11 @@
 import type { ServerId } from '../../../../../sentinel/index.js';
 import { readOrEmpty } from '../../host/data-directory.js';
 import { queryServer } from '../../host/connect.js';
-import { followedBy, historyOf, isPaused, isReplaying, isStreaming, type Facts } from '../../sql/facts.js';
+import { followedBy, historyOf, isDetached, isPaused, isReplaying, isStreaming, type Facts } from '../../sql/facts.js';
 import { firstValue, listOf } from '../../sql/session.js';
 import { segmentName, offsetOf } from '../../sql/timeline.js';
 import { compareWith, type Comparison } from '../rejoin/compare.js';
-import { historyFile, timelinesIn } from '../server/files.js';
+import { historyFile, hostaddrOf, linkTo, timelinesIn } from '../server/files.js';
 import { MASTERS_LIMITS } from '../server/launch.js';
 import { terminateReaders } from '../server/promotion.js';
 import { readControl } from '../server/run-program.js';
@@ -39,6 +39,11 @@ export async function repairReplication(
     log.warn({ master, bytes: fork.bytes }, 'standby has diverged from the master');
     return change(() => sessions.set({ primary_conninfo: '' }));
   }
+  const address = hostaddrOf(site, master);
+  if (address !== undefined && usesOtherAddress(facts, address)) {
+    log.info({ master, address }, 'following the master to its new address');
+    return change(() => sessions.set(linkTo(site, master)));
+  }
   if (!isStreaming(facts) && isReplaying(facts)) await terminateReaders(sessions);
   await advanceSlots(context, facts, masterFacts);
   if (!isStalled || followedBy(masterFacts) !== null) return;
@@ -54,6 +59,11 @@ export async function repairReplication(
   if (isStreaming(facts) || masterFacts.is_standby || (await hasWalFor(context, master, comparison))) return;
   log.warn({ master }, 'master no longer has the required WAL: cloning');
   await change(() => rejoin.begin(master, 'cloning', null));
+}
+
+/** A standby that a failover has detached must stay so. */
+function usesOtherAddress(facts: Facts, address: string): boolean {
+  return !isDetached(facts) && !facts.conninfo.includes(` hostaddr=${address} `);
 }
 
 /** A standby pauses replay when the master raises one of these settings above the local value. */

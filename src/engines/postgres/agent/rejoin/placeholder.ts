@@ -2,6 +2,7 @@
 
 import { createServer, type Server } from 'node:net';
 import { splitAddress } from '../../../../platform/endpoint/host-port.js';
+import { EVERY_ADDRESS, listenerOf } from '../../../../platform/endpoint/resolver.js';
 import type { Site } from '../../host/site.js';
 import { noDataNotice, type Copy } from '../../sql/startup-probe.js';
 
@@ -31,7 +32,8 @@ export class Placeholder {
     });
     server.maxConnections = MAX_CONNECTIONS;
     server.on('error', () => this.close());
-    this.#server = server.listen(splitAddress(this.#site.server));
+    const { host, port } = splitAddress(listenerOf(this.#site.server, this.#site.login.resolver?.self));
+    this.#server = server.listen(host === EVERY_ADDRESS ? { port } : { host, port });
   }
 
   close(): void {

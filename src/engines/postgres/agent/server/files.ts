@@ -4,7 +4,8 @@ import { closeSync, existsSync, fsync, openSync, readdirSync, rmSync, statSync, 
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ServerId } from '../../../../../sentinel/index.js';
-import { splitAddress } from '../../../../platform/endpoint/host-port.js';
+import { isHostName, splitAddress } from '../../../../platform/endpoint/host-port.js';
+import { addressesOf } from '../../../../platform/endpoint/resolver.js';
 import { readOrEmpty, standbySignal } from '../../host/data-directory.js';
 import { slotOf, type Site } from '../../host/site.js';
 import { historyName } from '../../sql/timeline.js';
@@ -82,8 +83,10 @@ export function linkTo(site: Site, master: ServerId | null): Readonly<Record<str
 
 /** Keepalives and timeouts let both ends detect a dead peer within seconds. */
 export function conninfoTo(site: Site, master: ServerId): string {
+  const hostaddr = hostaddrOf(site, master);
   const values = {
     ...splitAddress(master),
+    ...(hostaddr === undefined ? {} : { hostaddr }),
     user: site.login.user,
     passfile: join(site.workDir, 'pgpass'),
     application_name: site.server,
@@ -99,6 +102,12 @@ export function conninfoTo(site: Site, master: ServerId): string {
   return Object.entries(values)
     .map(([name, value]) => `${name}=${quoted(String(value))}`)
     .join(' ');
+}
+
+/** With `hostaddr`, libpq needs no DNS, and uses the name only to check the certificate. Undefined for an IP address. */
+export function hostaddrOf({ login }: Site, master: ServerId): string | undefined {
+  const { host } = splitAddress(master);
+  return isHostName(host) ? addressesOf(host, login.resolver)[0] : undefined;
 }
 
 function tlsValues({ workDir, login: { tls } }: Site): Readonly<Record<string, string>> {

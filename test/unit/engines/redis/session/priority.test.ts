@@ -9,6 +9,7 @@ describe('priority of a Redis master', () => {
     let nowMs = 0;
     const link: RedisLink = {
       connected: Promise.resolve(null),
+      address: () => null,
       gone: Promise.resolve(),
       drop: () => undefined,
       call: () => Promise.resolve(replies[asked++] ?? refused),
