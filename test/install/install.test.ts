@@ -243,6 +243,27 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     expect((await openTo('nobody', 'quorate')).filter((path) => path.startsWith('/run/'))).to.deep.equal([]);
   });
 
+  it('change a setting, and add and remove a group as the guide says, without a failed write', async () => {
+    const onAll = (script: string) => Promise.all(site.hosts.map((host) => host.run(script)));
+    const [first, second] = [site.host('10.0.0.5'), site.host('10.0.0.6')];
+    const writes = await site.write();
+    expect(await first.run('ts config set groups.telemetry.reboot_after 70s')).to.include('in force on all');
+    await second.run('ts config unset groups.telemetry.reboot_after');
+    await onAll(`echo -e 'port 6380\\nprotected-mode no\\ndir /var/lib/redis\\ndbfilename cache.rdb' > /etc/redis/cache.conf
+      [ "$(ip address show to 10.0.0.5)" ] || echo 'replicaof 10.0.0.5 6380' >> /etc/redis/cache.conf
+      chown redis /etc/redis/cache.conf
+      systemd-run --unit cache --uid redis redis-server /etc/redis/cache.conf
+      cp -p /etc/quorate/quorate.yaml before.yaml
+      sed -i '/^groups:/a \\  - { name: cache, servers: [10.0.0.5:6380, 10.0.0.6:6380, 10.0.0.7:6380] }' /etc/quorate/quorate.yaml
+      systemctl reload quorated`);
+    await first.run('ts add group cache');
+    await site.settle();
+    expect(await first.run('redis-cli -p 6380 SET key value')).to.equal('OK\n');
+    await second.run('ts remove group cache');
+    await onAll('cp -p before.yaml /etc/quorate/quorate.yaml; systemctl reload quorated; systemctl stop cache');
+    expect(writes().filter(({ outcome }) => outcome !== 'acknowledged')).to.deep.equal([]);
+  });
+
   // This comes last, because the clients of the other tests keep the old password.
   it('rotate the secret and the password as the guide says, without a failed write, and then fail over', async () => {
     const valuesOn = (address: string) => site.host(address).run('cat /etc/quorate/{secret,redis-password}');
