@@ -3,6 +3,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isIP } from 'node:net';
 import { runCommand } from './run-command.js';
 
 const NEW_KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
@@ -33,7 +34,10 @@ export async function makeCertificates(addresses: readonly string[]): Promise<Ce
     at('ca.pem'),
   );
   await openssl('req', ...NEW_KEY, '-subj', '/CN=server', '-keyout', at('server.key'), '-out', at('server.csr'));
-  await writeFile(at('extensions'), `subjectAltName=${addresses.map((address) => `IP:${address}`).join(',')}\n`);
+  await writeFile(
+    at('extensions'),
+    `subjectAltName=${addresses.map((address) => `${isIP(address) === 0 ? 'DNS' : 'IP'}:${address}`).join(',')}\n`,
+  );
   const signer = ['-CA', at('ca.pem'), '-CAkey', at('ca.key'), '-CAcreateserial', '-extfile', at('extensions')];
   await openssl('x509', '-req', '-days', '1', ...signer, '-in', at('server.csr'), '-out', at('server.pem'));
   const files = { ca: at('ca.pem'), cert: at('server.pem'), key: at('server.key') };

@@ -9,20 +9,22 @@ import { Lab } from './lab.js';
 import { SOCKET_TIMEOUT_MS, startMonitor, startServer, type HostPlan } from './hosts/lab-host.js';
 import { beginLab } from './hosts/lifecycle.js';
 import { LAB_GROUP, type MonitorProgram } from './hosts/monitor-program.js';
-import { createNetwork } from './hosts/network.js';
+import { createNetwork, type Network } from './hosts/network.js';
 
 export interface LabOptions {
   readonly program: MonitorProgram;
   readonly servers?: number;
   /** Additional hosts that run only a monitor. */
   readonly arbiters?: number;
+  /** Changes the network before anything is started, as to give the hosts names. */
+  readonly adapt?: (network: Network, dir: string) => Promise<Network>;
 }
 
 /** A process may have only one lab open at a time. */
 export async function openLab(options: LabOptions): Promise<Lab> {
   const { dir, close } = beginLab();
   try {
-    const plans = plansOf(options, dir);
+    const plans = await plansOf(options, dir);
     const [first] = plans;
     if (first === undefined) throw new Error('a lab without hosts');
     const servers = await Promise.all(plans.map(startServer));
@@ -42,9 +44,13 @@ export async function openLab(options: LabOptions): Promise<Lab> {
   }
 }
 
-function plansOf({ program, servers = 3, arbiters = 0 }: LabOptions, dir: string): readonly HostPlan[] {
+async function plansOf(
+  { program, servers = 3, arbiters = 0, adapt }: LabOptions,
+  dir: string,
+): Promise<readonly HostPlan[]> {
   const count = servers + arbiters;
-  const network = createNetwork(count + 1);
+  const created = createNetwork(count + 1);
+  const network = (await adapt?.(created, dir)) ?? created;
   const addresses = Array.from({ length: count }, (_, place) => network.address(place + 1));
   const all = { group: LAB_GROUP, servers: addresses.slice(0, servers), monitors: addresses, downAfterMs: 1000 };
   return addresses.map((address, place) => ({

@@ -8,6 +8,7 @@ import { startProcess, type Launch, type ProcessHandle } from '../../../../tools
 import { findProgram } from '../../../../tools/local-hosts/programs.js';
 import { askRedis } from '../../../../tools/local-hosts/redis-client.js';
 import { prepareRedis } from '../../../../tools/local-hosts/redis-process.js';
+import { isHostName } from '../../../../src/platform/endpoint/host-port.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import type { MonitorProgram } from './monitor-program.js';
 import { bundled } from './bundled.js';
@@ -46,7 +47,7 @@ export async function startServer(plan: HostPlan): Promise<ProcessHandle | null>
   const { number, site, program, network } = plan;
   const { address, dir, servers } = site;
   mkdirSync(dir, { recursive: true });
-  const argument = LAB_PORTS.map((port): Route => ({ socket: socketFile(dir, port), address, port: PORTS[port] }));
+  const argument = LAB_PORTS.map((port) => routeTo(address, port, dir));
   await startScript({ script: 'hosts/relay.ts', name: `relay-${number}`, argument, host: number, dir, network });
   if (!plan.hasServer) return null;
   const [first = address] = servers;
@@ -91,6 +92,11 @@ export function startOn(network: Network, host: number, launch: Launch): Promise
 }
 
 const LAB_PORTS: readonly LabPort[] = ['redis', 'resp', 'http'];
+
+/** A host with a name listens on all addresses, and its relay must work without DNS. */
+export function routeTo(address: string, port: LabPort, dir: string): Route {
+  return { socket: socketFile(dir, port), address: isHostName(address) ? '127.0.0.1' : address, port: PORTS[port] };
+}
 
 function socketFile(dir: string, port: LabPort): string {
   return join(dir, `${port}.sock`);

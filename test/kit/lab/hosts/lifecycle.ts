@@ -41,6 +41,7 @@ function watchSignals(): { stop(): void } {
 }
 
 const NAMESPACES = '/run/netns';
+export const NAMESPACE_FILES = '/etc/netns';
 const NAME = /^qlab-(\d+)(?:-|$)/;
 
 /** Records the owner's start time, so that a later run can check whether the owner is still alive. */
@@ -71,6 +72,7 @@ export function removeLab(owner: number): void {
   const namespaces = namesIn(NAMESPACES).filter((name) => ownerOf(name) === owner);
   for (const name of namespaces) killWithin(name);
   for (const name of namespaces) runTool('ip', ['netns', 'del', name]);
+  for (const name of namespaces) rmSync(join(NAMESPACE_FILES, name), { recursive: true, force: true });
   rmSync(directoryOf(owner), { recursive: true, force: true, maxRetries: 5 });
 }
 

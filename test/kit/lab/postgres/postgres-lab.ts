@@ -6,14 +6,13 @@ import { join } from 'node:path';
 import type { GroupDocument } from '../../../../src/api/group.js';
 import type { Address } from '../../../../src/platform/endpoint/host-port.js';
 import { waitUntil } from '../../../../tools/local-hosts/deadline.js';
-import { PORTS } from '../../../../tools/local-hosts/free-ports.js';
 import { APP, POSTGRES_PORT } from '../../../../tools/local-hosts/postgres/postgres-host.js';
 import type { ProcessHandle } from '../../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { sharedNowMs } from '../clients/client-plan.js';
 import { between } from '../hosts/cut.js';
 import { getDocument, getText } from '../hosts/host-sockets.js';
-import { startOn, startScript } from '../hosts/lab-host.js';
+import { routeTo, startOn, startScript } from '../hosts/lab-host.js';
 import { beginLab } from '../hosts/lifecycle.js';
 import { LAB_GROUP } from '../hosts/monitor-program.js';
 import { createNetwork, type Network } from '../hosts/network.js';
@@ -35,6 +34,8 @@ export interface PostgresLabOptions {
   readonly postgres?: Readonly<Record<string, unknown>>;
   /** Extra postgresql.conf lines. */
   readonly lines?: readonly string[];
+  /** Changes the network before anything is started, as to give the hosts names. */
+  readonly adapt?: (network: Network, dir: string) => Promise<Network>;
   /** Runs when host 1 has its database, before any monitor or agent is started. */
   readonly prepare?: (hosts: readonly Files[], network: Network) => Promise<void>;
 }
@@ -49,14 +50,15 @@ export async function openPostgresLab(options: PostgresLabOptions = {}): Promise
   const { dir, close } = beginLab();
   try {
     chmodSync(dir, 0o711);
-    const network = createNetwork(CLIENT_HOST);
+    const created = createNetwork(CLIENT_HOST);
+    const network = (await options.adapt?.(created, dir)) ?? created;
     const files = [1, 2, 3].map((number) => filesOf(network, { number, dir, lines: options.lines ?? [] }));
     const launches = files.map((each) => writeConfig(each, files, options));
     await files[0]?.server.create(files[0].inside);
     await options.prepare?.(files, network);
     const hosts = files.map(async (each, index) => {
       const { number, address } = each;
-      const argument = [{ socket: join(each.dir, 'http.sock'), address, port: PORTS.http }];
+      const argument = [routeTo(address, 'http', each.dir)];
       await startScript({
         script: 'hosts/relay.ts',
         name: `relay-${number}`,
