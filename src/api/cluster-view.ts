@@ -35,6 +35,8 @@ export interface HostView {
   readonly state: (typeof HOST_STATES)[number];
   /** When it was lost; null if it is not, or if that is unknown. */
   readonly since: string | null;
+  /** Set if its monitor is lost although it runs. */
+  readonly refusal?: ReturnType<Supervisor['refusalOf']>;
   /** The groups that have a server or a monitor on it. */
   readonly groups: readonly GroupView[];
 }
@@ -122,7 +124,12 @@ function hostView(supervisor: Supervisor, host: string, groups: readonly GroupVi
     groups.flatMap(({ lostAt }) => lostAt.get(id ?? '') ?? []).toSorted()[0];
   // The history of a watched group has no events about monitors.
   const since = earliest(monitor) ?? (state === 'unreachable' ? earliest(servers[0]?.server) : undefined);
-  return { ...known, state, since: since ?? null };
+  return {
+    ...known,
+    state,
+    since: since ?? null,
+    refusal: monitor === undefined ? null : supervisor.refusalOf(monitor),
+  };
 }
 
 function isResponding({ views }: ServerSnapshot): boolean {

@@ -74,7 +74,16 @@ function lossOf(
   const groups = [...new Set(lost.flatMap((host) => host.groups))];
   const outcomes = groups.map((group) => ({ group: group.overview.group, outcome: outcomeOf(group, lost) }));
   const quorum = groups.flatMap(({ overview }) => overview.notes).find((note) => note.kind === 'no-quorum');
-  return [about(groups, { kind, text: `${text}${since}; ${outcomesText(outcomes)}.`, advice: quorum?.text ?? advice })];
+  const summary = `${text}${since}; ${outcomesText(outcomes)}.`;
+  return [about(groups, { kind, text: summary, advice: refusalAdvice(lost) ?? quorum?.text ?? advice })];
+}
+
+/** Starting a monitor does not help if it runs, and its link is refused. */
+function refusalAdvice(lost: readonly HostView[]): string | null {
+  const refusal = lost.find((host) => host.refusal)?.refusal ?? null;
+  if (refusal === null) return null;
+  const names = lost.flatMap((host) => (host.refusal?.problem === refusal.problem ? host.name : []));
+  return `The link to ${listText(names)} is refused: ${refusal.problem}. To fix this, ${refusal.hint}.`;
 }
 
 /** What the clients of a group experience. Only a failover away from one of `hosts` is mentioned. */

@@ -50,6 +50,8 @@ export interface Supervisor {
   runIdOf(monitor: MonitorId): string | null;
   /** A monitor's display name; null before the first contact. */
   nameOf(monitor: MonitorId): string | null;
+  /** Why a monitor that is running has no link, and what to do; null if it has one, or is not known to run. */
+  refusalOf(monitor: MonitorId): { readonly problem: string; readonly hint: string } | null;
   /** Executes an operator's request. Enforces its own timeout and never rejects. */
   request(group: string, change: Change): Promise<Answer>;
   readonly host: HostControl;

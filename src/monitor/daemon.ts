@@ -19,6 +19,7 @@ import type { EventFile } from '../events/history/event-file.js';
 import type { Channel } from '../events/notifications/channels/channel.js';
 import type { ProgressFile } from '../events/notifications/progress-file.js';
 import { PeerLinks, type PeerInfo } from '../net/peers/links.js';
+import { Machines } from '../net/peers/machines.js';
 import { createWantedPeers } from '../net/peers/wanted-peers.js';
 import type { Log } from '../platform/log.js';
 import type { Timers } from '../platform/timers.js';
@@ -87,6 +88,7 @@ export class Daemon {
   readonly #controller: ClusterController;
   readonly #relays: Relays;
   readonly #rotation: Rotation;
+  readonly #machines: Machines;
   readonly #wanted;
   #builder: GroupBuilder | null = null;
   #hasStarted = false;
@@ -153,6 +155,7 @@ export class Daemon {
       linkedIn: (group) => this.#votersOf(group).filter((voter) => this.links.isLinked(voter)),
     });
     this.supervisor = this.#createSupervisor();
+    this.#machines = this.#createMachines();
     this.links = this.#createLinks();
     this.#wanted = createWantedPeers({ links: this.links });
   }
@@ -214,6 +217,7 @@ export class Daemon {
     await Promise.all([this.#cluster.close(), this.#applier.close().then(() => this.#groups.close())]);
     await this.#events.close();
     await Promise.all([this.links.close(), this.addresses.close()]);
+    await this.#machines.close();
     await this.#options.store.close();
   }
 
@@ -329,11 +333,20 @@ export class Daemon {
       groups: this.#groups,
       serversOf: (group) =>
         this.#groups.get(group)?.snapshot().order ?? this.#applier.members().servers.get(group)?.map(serverId) ?? [],
+      refusalOf: (host) => this.links.refusalOf(host),
       isLinked: (host) => this.links.isLinked(host),
       send: (to, message) => this.links.sendOnTopic(to, message),
       nameOf: (host) => this.supervisor.nameOf(host),
       onSecrets: () => this.links.renew(),
       onFindings: () => this.#applier.report(),
+    });
+  }
+
+  #createMachines(): Machines {
+    return new Machines({
+      ...this.#options,
+      file: join(dirname(this.config().stateFile), 'peers.json'),
+      leaseMs: () => Math.max(0, ...[...this.#records.values()].map(({ longestLeaseMs }) => longestLeaseMs)),
     });
   }
 
@@ -345,6 +358,7 @@ export class Daemon {
       self: { monitor, runId, instance: randomBytes(16).toString('hex'), name, version },
       ...credentials,
       expected: [...peers, ...voters].filter((peer) => peer !== monitor),
+      machines: this.#machines,
       resolver: this.addresses,
       localAddress: boundAddress(this.config()),
       timers,
@@ -390,6 +404,7 @@ export class Daemon {
       settings: (group) => this.#groups.settings(group) ?? this.config().groups.find(({ name }) => name === group),
       runIdOf: (monitor) => (monitor === config.monitor ? runId : (this.#peerInfo.get(monitor)?.runId ?? null)),
       nameOf: (monitor) => (monitor === config.monitor ? config.name : (this.#peerInfo.get(monitor)?.name ?? null)),
+      refusalOf: (monitor) => this.links.refusalOf(monitor),
       request: (group, change) =>
         change.kind === 'add' ? this.#controller.addToGroup(group, change) : this.#host.request(group, change),
       host: this.#host,

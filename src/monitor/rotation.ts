@@ -8,6 +8,7 @@ import { CLUSTER, hostOf, type MonitorId } from '../../sentinel/index.js';
 import type { HostFinding } from '../api/config.js';
 import { REQUESTED_STEPS, type RotationDocument, type RotationRequest } from '../api/rotation.js';
 import type { TopicMessage } from '../net/peers/message-codec.js';
+import type { LinkFailure } from '../net/peers/peer.js';
 import { AppError, ERROR_CODES, errorMessage } from '../platform/errors.js';
 import { createMutex } from '../platform/mutex.js';
 import { createSealKey, seal, unseal } from '../platform/seal.js';
@@ -17,6 +18,7 @@ import { credentialText, rotateCommand, stepText } from '../texts/rotation-text.
 import { RotationSteps, type RotationStepsOptions } from './rotation-steps.js';
 
 export interface RotationOptions extends RotationStepsOptions {
+  readonly refusalOf: (host: MonitorId) => LinkFailure | null;
   readonly isLinked: (host: MonitorId) => boolean;
   readonly send: (to: MonitorId, message: TopicMessage) => void;
   readonly nameOf: (host: MonitorId) => string | null;
@@ -159,6 +161,16 @@ export class Rotation {
     const { self, nameOf } = this.#options;
     const reply = await (host === self ? this.#obey(order) : this.#askPeer(host, order));
     const name = nameOf(host) ?? hostOf(host);
+    const refusal = reply === null ? this.#options.refusalOf(host) : null;
+    if (refusal !== null) {
+      throw new AppError(
+        'E_NOT_READY',
+        `a rotation needs every host, and the link to ${name} is refused: ${refusal.problem}`,
+        {
+          hint: `To fix this, ${refusal.hint}. Then repeat the command.`,
+        },
+      );
+    }
     if (reply === null) {
       throw new AppError('E_NOT_READY', `a rotation needs every host, and the monitor on ${name} is unreachable`, {
         hint: `Start it, and repeat the command. If the host is lost for good, first run: ts remove host ${hostOf(host)}`,

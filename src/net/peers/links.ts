@@ -6,6 +6,7 @@ import { readAddress, splitAddress } from '../../platform/endpoint/host-port.js'
 import { addressesOf } from '../../platform/endpoint/resolver.js';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
+import { plainAddress } from '../client-limits/sender.js';
 import { createConnections, type Established, type PeerConnections } from './handshake/connections.js';
 import { createConnector, type Connector, type ConnectorOptions } from './connector.js';
 import { Dialler } from './dialler.js';
@@ -13,10 +14,17 @@ import { createAdmission, type Admission } from './handshake/admission.js';
 import { createFrameSeal } from './frame-seal.js';
 import type { Greeting, Identity } from './handshake/greeting.js';
 import { PeerLink } from './link.js';
+import type { Machines } from './machines.js';
 import { encodeMessage, encodeTopicMessage, type TopicMessage } from './message-codec.js';
-import { UNREACHABLE_HINT, createPeer, linkStateOf, type LinkState, type Peer } from './peer.js';
+import { UNREACHABLE_HINT, createPeer, linkStateOf, type LinkFailure, type LinkState, type Peer } from './peer.js';
 import { RateLimitedLog } from '../../platform/rate-limited-log.js';
-import { REFUSAL_HINTS, REFUSAL_TEXTS, logRefusal, type RefusedHandshake } from './handshake/refusal.js';
+import {
+  REFUSAL_HINTS,
+  REFUSAL_TEXTS,
+  logRefusal,
+  type RefusalReason,
+  type RefusedHandshake,
+} from './handshake/refusal.js';
 import { createRenewal, type Renewal } from './renewal.js';
 
 /** From the peer's greeting. */
@@ -24,6 +32,7 @@ export type PeerInfo = Pick<Identity, 'runId' | 'name' | 'version'>;
 
 export interface PeerLinksOptions extends ConnectorOptions {
   readonly self: Identity;
+  readonly machines?: Pick<Machines, 'refusalOf' | 'noteLinked' | 'noteLost'>;
   /** Secrets that all monitors share, the preferred one first; empty when none is configured. */
   readonly secrets: () => readonly string[];
   readonly timers: Timers;
@@ -55,6 +64,17 @@ const TOO_MANY_HANDSHAKES = 'too many pending link handshakes';
 const MAX_PROCESSES = 8;
 /** A handshake takes two round trips. Its timeout is at least this multiple of the connect time. */
 const TRIPS = 8;
+/** The refusals that starting a monitor or opening a port would not end. */
+const LASTING: readonly RefusalReason[] = [
+  'other-protocol',
+  'secret-missing-here',
+  'secret-missing-there',
+  'wrong-secret',
+  'replaced-here',
+  'replaced-there',
+];
+/** A running dialler tries again well within this time. */
+const REFUSAL_MS = 5000;
 
 export class PeerLinks {
   readonly #options: PeerLinksOptions;
@@ -78,6 +98,7 @@ export class PeerLinks {
     this.#connections = createConnections({
       ...options,
       isKnownPeer: (monitor) => this.#peers.has(monitor),
+      refusalOf: (peer, address) => options.machines?.refusalOf({ ...peer, address: plainAddress(address) }) ?? null,
       onGreeted: (socket) => this.#admission.confirm(socket),
       onAgreed: (established) => this.#establish(established),
       onRefused: (refused) => this.#onRefused(refused),
@@ -161,6 +182,14 @@ export class PeerLinks {
     return hosts.some((host) => addressesOf(host, this.#options.resolver).includes(address));
   }
 
+  /** Why a monitor that is running has no link; null if it has one, or is not known to run. */
+  refusalOf(id: MonitorId): LinkFailure | null {
+    const { link = null, refusal = null } = this.#peers.get(id) ?? {};
+    return link === null && refusal !== null && this.#options.timers.nowMs() - refusal.atMs < REFUSAL_MS
+      ? refusal
+      : null;
+  }
+
   stateOf(peer: MonitorId): LinkState {
     return linkStateOf(this.#peers.get(peer), this.#options.timers.nowMs());
   }
@@ -202,6 +231,12 @@ export class PeerLinks {
     // The peer may have been removed during the handshake.
     const peer = this.#peers.get(id);
     if (peer === undefined) return wire.destroy();
+    // Or another machine may have completed its handshake first.
+    const machine = { ...agreed.peer, address: plainAddress(wire.remoteHost) };
+    if ((this.#options.machines?.refusalOf(machine) ?? null) !== null) {
+      wire.destroy();
+      return peer.dialler?.again();
+    }
     const link = new PeerLink({
       wire,
       seal: createFrameSeal(agreed.keys),
@@ -220,6 +255,7 @@ export class PeerLinks {
     const linkedAtMs = this.#options.timers.nowMs();
     Object.assign(peer, { secret: agreed.secret, isEncrypted: wire.binding() !== '', handshakeTimeoutMs, linkedAtMs });
     this.#replace(peer, agreed.peer, link);
+    this.#options.machines?.noteLinked(machine);
     this.#options.onLinked(id, { runId, name, version });
   }
 
@@ -241,6 +277,7 @@ export class PeerLinks {
   #lose(peer: Peer, link: PeerLink, { reason, isClosed }: { reason: string; isClosed: boolean }): void {
     if (peer.link !== link) return;
     peer.link = null;
+    this.#options.machines?.noteLost(peer.id, isClosed);
     peer.failure = { problem: `the link was lost: ${reason}`, hint: UNREACHABLE_HINT };
     peer.dialler?.again();
     this.#options.onUnlinked(peer.id, reason, isClosed);
@@ -258,13 +295,17 @@ export class PeerLinks {
     const { reason, claimed } = refused.refusal;
     const caller = refused.dialled === null && claimed !== null ? monitorId(claimed) : null;
     if (caller !== null && reason === 'unknown-here') this.#options.onContacted?.(caller);
+    const failure = { problem: REFUSAL_TEXTS[reason].replace('link refused: ', ''), hint: REFUSAL_HINTS[reason] };
+    const other = peer ?? (caller === null ? undefined : this.#peers.get(caller));
+    if (other !== undefined && LASTING.includes(reason))
+      other.refusal = { ...failure, atMs: this.#options.timers.nowMs() };
     // An announcement is always refused.
     if (peer?.dialler === null || (caller !== null && reason === 'wrong-direction' && this.#peers.has(caller))) return;
     if (peer === undefined) logRefusal(this.#unknownPeersLog, refused);
     else if (!peer.isFormer) logRefusal(this.#limitedLog, refused);
     if (peer === undefined) return;
 
-    peer.failure = { problem: REFUSAL_TEXTS[reason].replace('link refused: ', ''), hint: REFUSAL_HINTS[reason] };
+    peer.failure = failure;
     peer.isPlain = !peer.isPlain;
     if (reason === 'timeout') peer.handshakeTimeoutMs = Math.min(HANDSHAKE_TIMEOUT_MS.max, peer.handshakeTimeoutMs * 2);
     peer.dialler?.again();

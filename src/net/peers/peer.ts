@@ -15,6 +15,8 @@ export interface Peer extends Renewable {
   linkedAtMs: number;
   /** Why there is no link at present. */
   failure: LinkFailure;
+  /** The latest refusal, in either direction, that shows a running monitor with the wrong credentials or identity. */
+  refusal: (LinkFailure & { readonly atMs: number }) | null;
   /** The processes that have linked under this identity, the latest first. */
   processes: readonly Greeting[];
   handshakeTimeoutMs: number;
@@ -45,6 +47,7 @@ export function createPeer(known: Pick<Peer, 'id' | 'dialler' | 'isFormer' | 'ha
     link: null,
     linkedAtMs: 0,
     failure: NOT_YET,
+    refusal: null,
     processes: [],
     secret: null,
     isEncrypted: false,

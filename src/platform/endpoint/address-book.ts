@@ -3,13 +3,10 @@
 
 import { ADDRCONFIG } from 'node:dns';
 import { lookup } from 'node:dns/promises';
-import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod/mini';
 import { errorCode } from '../errors.js';
-import { CoalescingWriter } from '../files/coalescing-writer.js';
-import { DurableFile } from '../files/durable-file.js';
-import { nodeFileSystem } from '../files/file-system.js';
+import { JsonFile } from '../files/json-file.js';
 import type { Log } from '../log.js';
 import { within, type Cancel, type Timers } from '../timers.js';
 import { compareAddresses } from './address-order.js';
@@ -54,24 +51,28 @@ const START_TIMEOUT_MS = 2000;
 /** One lost packet is not worth a finding. */
 const FAILURES_TO_REPORT = 2;
 
-const fileSchema = z.record(z.string(), z.array(z.string().check(z.refine((text) => canonicalHost(text) === text))));
+const fileSchema = z.record(
+  z.string(),
+  z.readonly(z.array(z.string().check(z.refine((text) => canonicalHost(text) === text)))),
+);
 
 export class AddressBook implements Resolver {
   readonly self: ThisHost;
   readonly #options: AddressBookOptions;
   readonly #entries = new Map<string, Entry>();
-  readonly #writer = new CoalescingWriter((text: string) => this.#write(text));
+  readonly #file: JsonFile<z.output<typeof fileSchema>> | null;
   #local: string | null;
   #cancelRound: Cancel = () => undefined;
-  /** Whether the last write failed. */
-  #isUnsaved = false;
   #isClosed = false;
 
   constructor(options: AddressBookOptions) {
     this.#options = options;
     this.self = options.self;
     this.#local = boundAddress(options.self);
-    for (const [name, addresses] of Object.entries(readAnswers(options.file)))
+    const { file, log } = options;
+    const onError = (err: unknown) => log?.warn({ file, err }, 'cannot save the addresses of the hosts');
+    this.#file = file === undefined ? null : new JsonFile({ file, schema: fileSchema, onError });
+    for (const [name, addresses] of Object.entries(this.#file?.read() ?? {}))
       this.#entries.set(name, newEntry(addresses));
   }
 
@@ -119,10 +120,10 @@ export class AddressBook implements Resolver {
     process.removeAllListeners('SIGTERM').kill(process.pid, code === 0 ? 'SIGTERM' : 'SIGKILL');
   };
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelRound();
-    return this.#writer.close();
+    await this.#file?.close();
   }
 
   #answersOf(host: string): readonly string[] {
@@ -137,7 +138,7 @@ export class AddressBook implements Resolver {
       const isInUse = names.has(name) || running !== null || timers.nowMs() - startedAtMs < PERIOD_MS;
       if (!isInUse) this.#entries.delete(name);
     }
-    if (this.#isUnsaved) this.#save();
+    this.#file?.retry();
     for (const name of names) void this.#refresh(name);
     this.#cancelRound = timers.after(PERIOD_MS, () => {
       void this.#findLocal();
@@ -168,7 +169,7 @@ export class AddressBook implements Resolver {
     if (isDeepStrictEqual(addresses, entry.addresses)) return;
     entry.addresses = addresses;
     log?.info({ host: name, addresses }, 'host name resolved');
-    this.#save();
+    this.#file?.save(Object.fromEntries([...this.#entries].map(([each, known]) => [each, known.addresses])));
     await this.#findLocal();
   }
 
@@ -183,34 +184,6 @@ export class AddressBook implements Resolver {
     if (address === null || address === this.#local || this.#isClosed) return;
     this.#local = address;
     this.#options.log?.info({ address }, 'local address');
-  }
-
-  #save(): void {
-    const answers = [...this.#entries].map(([name, { addresses }]) => [name, addresses] as const);
-    void this.#writer.write(`${JSON.stringify(Object.fromEntries(answers))}\n`);
-  }
-
-  async #write(text: string): Promise<void> {
-    const { file, log } = this.#options;
-    if (file === undefined) return;
-    const durable = new DurableFile({ fs: nodeFileSystem, file });
-    try {
-      await durable.prepare();
-      await durable.replace(text);
-      this.#isUnsaved = false;
-    } catch (err) {
-      if (!this.#isUnsaved) log?.warn({ file, err }, 'cannot save the addresses of the hosts');
-      this.#isUnsaved = true;
-    }
-  }
-}
-
-/** The file only saves lookups, so a missing or damaged one is no error. */
-function readAnswers(file: string | undefined): Readonly<Record<string, readonly string[]>> {
-  try {
-    return file === undefined ? {} : fileSchema.parse(JSON.parse(readFileSync(file, 'utf8')));
-  } catch {
-    return {};
   }
 }
 

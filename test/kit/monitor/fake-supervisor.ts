@@ -93,6 +93,7 @@ export function createFakeSupervisor(
       },
     },
     rotate: async ({ step, isDryRun }) => ({ done: !isDryRun, step, text: 'Done.', public_key: '' }),
+    refusalOf: () => null,
     listenToSettings: () => () => undefined,
     listenToFenceAttempts: () => () => undefined,
     listen: (listener) => {

@@ -53,7 +53,7 @@ export function createAcceptingHandshake(options: AcceptingOptions): Handshake {
     if (knowsSecret && !offersSecret) return 'secret-missing-there';
     if (knowsSecret && !hasCommonSecret) return 'wrong-secret';
     if (!options.isKnownPeer(peer.monitor)) return 'unknown-here';
-    return peer.monitor > options.self.monitor ? 'wrong-direction' : null;
+    return peer.monitor > options.self.monitor ? 'wrong-direction' : (options.refusalOf?.(peer) ?? null);
   };
   const onProof = (proof: string, { greetings, secret }: Session): HandshakeStep => {
     const peer = greetings.dialler;

@@ -28,6 +28,8 @@ export interface ConnectionsOptions {
   readonly secrets: () => readonly string[];
   readonly timers: Timers;
   readonly isKnownPeer: (monitor: MonitorId) => boolean;
+  /** A further reason to refuse a process that connects from this IP address. */
+  readonly refusalOf: (peer: Identity, address: string) => RefusalReason | null;
   /** An inbound connection has sent a valid greeting. */
   readonly onGreeted: (socket: Socket) => void;
   readonly onAgreed: (established: Established) => void;
@@ -84,24 +86,18 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
     });
     wires.set(wire, negotiation);
   };
-  const handshakeOptions = (wire: Wire): HandshakeOptions => ({
-    self: options.self,
-    secrets: options.secrets(),
-    nonce: randomBytes(NONCE_BYTES).toString('hex'),
-    binding: () => wire.binding(),
-  });
 
   return {
     greet: (expected, socket, timeoutMs) => {
       const wire = wireOver(socket);
-      const handshake = createDiallingHandshake({ ...handshakeOptions(wire), expected });
+      const handshake = createDiallingHandshake({ ...handshakeOptions(options, wire), expected });
       start(wire, { handshake, timeoutMs, dialled: expected });
       wire.send(handshake.opening);
     },
     receive: ({ socket, args, rest }) => {
       const wire = wireOver(socket);
       const callbacks = { isKnownPeer: options.isKnownPeer, onGreeted: () => options.onGreeted(socket) };
-      const handshake = createAcceptingHandshake({ ...handshakeOptions(wire), ...callbacks });
+      const handshake = createAcceptingHandshake({ ...handshakeOptions(options, wire), ...callbacks });
       start(wire, { handshake, timeoutMs: RECEIVING_TIMEOUT_MS, dialled: null });
       wire.feed(Buffer.concat([encodeCommand([...LINK_COMMAND, args.at(-1) ?? '']), rest]));
     },
@@ -115,6 +111,16 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
         }
         if (wires.size === 0) resolve();
       }),
+  };
+}
+
+function handshakeOptions(options: ConnectionsOptions, wire: Wire): HandshakeOptions {
+  return {
+    self: options.self,
+    secrets: options.secrets(),
+    nonce: randomBytes(NONCE_BYTES).toString('hex'),
+    binding: () => wire.binding(),
+    refusalOf: (peer) => options.refusalOf(peer, wire.remoteHost),
   };
 }
 

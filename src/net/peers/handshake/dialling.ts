@@ -32,7 +32,7 @@ export function createDiallingHandshake(
     if (read.kind === 'otherProtocol') return refuse('other-protocol', { theirProtocol: read.protocol });
     if (read.kind !== 'greeting') return refuse('malformed');
     const peer = read.greeting;
-    const reason = refusalReason(peer);
+    const reason = refusalReason(peer) ?? options.refusalOf?.(peer) ?? null;
     if (reason !== null) return refuse(reason, { claimed: peer.monitor });
     const greetings = { dialler: own, acceptor: peer, binding: options.binding() };
     const secret = secrets[peer.chosen ?? 0] ?? null;

@@ -41,6 +41,8 @@ export interface HandshakeOptions {
   readonly nonce: string;
   /** The TLS channel binding; empty without TLS. Called only after the peer's first command. */
   readonly binding: () => string;
+  /** A further reason to refuse the process that has greeted. */
+  readonly refusalOf?: (peer: Greeting) => RefusalReason | null;
 }
 
 export function ownGreeting(options: HandshakeOptions, peer: MonitorId): Greeting {

@@ -16,6 +16,9 @@ export type RefusalReason =
   | 'meant-for-another'
   | 'unknown-here'
   | 'unknown-there'
+  | 'replaced-here'
+  | 'replaced-there'
+  | 'name-in-use'
   | 'wrong-direction'
   | 'malformed'
   | 'not-quorate'
@@ -40,6 +43,9 @@ export const REFUSAL_TEXTS: Readonly<Record<RefusalReason, string>> = {
   'unknown-here': 'link refused: this monitor does not know the peer',
   'unknown-there': 'link refused: the peer does not know this monitor',
   'meant-for-another': 'link refused: the peer expects a different monitor at this address',
+  'replaced-here': 'link refused: another machine has replaced this one under its host name',
+  'replaced-there': 'link refused: another machine has replaced the peer under its host name',
+  'name-in-use': 'link refused: another machine has just used the same host name',
   'wrong-direction': 'link refused: the monitor with the lower ID must initiate the connection',
   malformed: 'link refused: malformed handshake',
   'not-quorate': 'link refused: the program at this address is not a Quorate monitor',
@@ -49,15 +55,19 @@ export const REFUSAL_TEXTS: Readonly<Record<RefusalReason, string>> = {
 };
 
 const COMPARE_ADDRESSES = 'compare monitor.address and monitor.peers on both hosts';
-const COMPARE_SECRETS =
-  'give both hosts the same secret_file, and reload their monitors; after a rotation, first run ts rotate save where you copy it from';
+const COMPARE_SECRETS = 'give both hosts the same secret_file, and reload their monitors';
+const REPLACED = 'shut the old machine down; if the new one is gone, empty the data_dir of the old one instead';
 const SAME_PEERS = 'use the same peers on all hosts, or add the host to the group with ts add host';
 
 export const REFUSAL_HINTS: Readonly<Record<RefusalReason, string>> = {
   'other-protocol': 'upgrade the older monitor',
   'secret-missing-here': COMPARE_SECRETS,
   'secret-missing-there': COMPARE_SECRETS,
-  'wrong-secret': COMPARE_SECRETS,
+  'wrong-secret':
+    'run ts rotate save on a host that works, copy its secret and password files to the other, and reload that monitor',
+  'replaced-here': REPLACED,
+  'replaced-there': REPLACED,
+  'name-in-use': 'wait for one lease; if this lasts, shut down one of the two machines',
   'other-monitor': COMPARE_ADDRESSES,
   'meant-for-another': COMPARE_ADDRESSES,
   'wrong-direction': COMPARE_ADDRESSES,
@@ -97,6 +107,8 @@ function mirrored(reason: RefusalReason): RefusalReason {
       return 'unknown-there';
     case 'unknown-there':
       return 'unknown-here';
+    case 'replaced-there':
+      return 'replaced-here';
     default:
       return reason;
   }
