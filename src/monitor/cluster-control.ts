@@ -36,8 +36,9 @@ import type { Cluster } from './cluster.js';
 import { discoverGroup } from './discovery.js';
 import type { HostReports } from './host-reports.js';
 import { additionRisks, changeRisks } from './change-risks.js';
-import { splitAddress } from '../platform/endpoint/host-port.js';
-import type { Resolver, Resolving } from '../platform/endpoint/resolver.js';
+import { isHostName, joinAddress, splitAddress } from '../platform/endpoint/host-port.js';
+import { addressesOf, type Resolver, type Resolving } from '../platform/endpoint/resolver.js';
+import { serversIn } from '../config/cluster/effective.js';
 
 /** What this monitor knows and runs. */
 export interface Local {
@@ -108,7 +109,7 @@ export class ClusterController implements ClusterControl {
     const unchanged = { done: !request.isDryRun, revision: current.number, changes, warnings: [] };
     if (changes.length === 0)
       return { ...unchanged, text: `Nothing to change: revision ${current.number} stays in force.` };
-    const warnings = await this.#risksOf(document, changes);
+    const warnings = [...(await this.#unresolved(document)), ...(await this.#risksOf(document, changes))];
     if (warnings.length > 0 && !request.isForced) {
       throw new AppError('E_UNSAFE', warnings.join('\n'), {
         hint: 'Nothing was changed. To accept this, repeat the command with --force.',
@@ -152,7 +153,16 @@ export class ClusterController implements ClusterControl {
   }
 
   discover(name: string, master: string): Promise<Named> {
-    return discoverGroup(this.#options.local, this.#current().document, { name, master });
+    const { local, resolver } = this.#options;
+    const named = (server: string): string => {
+      const { host: address, port } = splitAddress(server);
+      const names = local
+        .members()
+        .hosts.map((monitor) => splitAddress(monitor).host)
+        .filter(isHostName);
+      return joinAddress(names.find((each) => addressesOf(each, resolver).includes(address)) ?? address, port);
+    };
+    return discoverGroup({ ...local, named }, this.#current().document, { name, master });
   }
 
   async changeHosts(change: HostChange): Promise<Answer> {
@@ -189,6 +199,19 @@ export class ClusterController implements ClusterControl {
     const answer = await local.request(group, change);
     if (!answer.isDone && answer.code !== 'E_TIMEOUT') await this.changeHosts({ kind: 'remove', monitor });
     return answer;
+  }
+
+  /** The names of new servers that do not resolve, which are usually typing errors. */
+  async #unresolved(document: ClusterDocument): Promise<readonly string[]> {
+    const hostsOf = ({ groups }: ClusterDocument) =>
+      groups.flatMap(serversIn).map((server) => splitAddress(server).host);
+    const known = hostsOf(this.#current().document);
+    const checks = [...new Set(hostsOf(document))]
+      .filter((host) => !known.includes(host))
+      .map(async (host) =>
+        (await this.#options.resolver?.find(host)) === null ? [`the name ${host} does not resolve`] : [],
+      );
+    return (await Promise.all(checks)).flat();
   }
 
   #current(): Revision {

@@ -10,6 +10,8 @@ import { AppError } from '../platform/errors.js';
 export interface Discoverer {
   /** The shared keys of the group's entry in this host's file. */
   entryOf(group: Named): Named | undefined;
+  /** Replaces the IP address of a named host of the cluster with that name. */
+  named(server: string): string;
   effectiveWith(document: ClusterDocument): Effective;
   problemsWith(document: ClusterDocument): { readonly invalid: readonly string[] };
   probe(config: MonitorConfig, group: GroupConfig): Promise<ReadonlyMap<ServerId, ProbeResult>>;
@@ -25,8 +27,9 @@ type Report = Extract<ProbeResult, { kind: 'answered' }>;
 export async function discoverGroup(
   local: Discoverer,
   current: ClusterDocument,
-  { name, master }: { readonly name: string; readonly master: string },
+  { name, master: given }: { readonly name: string; readonly master: string },
 ): Promise<Named> {
+  const master = local.named(given);
   const entry = local.entryOf({ name, engine: 'redis' });
   const groupOf = (servers: readonly string[]): Named => ({ name, engine: 'redis', ...entry, servers });
   const probe = async (servers: readonly string[]): Promise<ReadonlyMap<ServerId, ProbeResult>> => {
@@ -44,14 +47,15 @@ export async function discoverGroup(
     return local.probe(config, { ...group, servers: servers.map(serverId) });
   };
   const report = masterReport(master, (await probe([master])).get(serverId(master)));
-  for (const [replica, result] of await probe(report.replicas)) {
+  const replicas = report.replicas.map((replica) => local.named(replica));
+  for (const [replica, result] of await probe(replicas)) {
     if (result.kind === 'answered' && follows(result, master, report)) continue;
     throw refusal(
       `${master} names ${replica} as its replica, but no replica of it responds there`,
       "Check that replica's replica-announce-ip and replica-announce-port, and that the monitors can log in to it.",
     );
   }
-  const others = entry === undefined ? report.replicas.toSorted() : serversIn(entry);
+  const others = entry === undefined ? replicas.toSorted() : serversIn(entry);
   return groupOf([...new Set([master, ...others])]);
 }
 

@@ -66,7 +66,10 @@ const SCRIPT_ADVICE = `Add a notification receiver of the type program ${IN_FILE
 
 /** The options that name a credential, a program or a command, and what to do instead. */
 const LOCAL_OPTIONS = new Map([
-  ['auth-pass', `Change the file that the group's auth.password_file names. If there is none, set it ${THEN_RESTART}`],
+  [
+    'auth-pass',
+    `Use ts rotate password; see docs/guides/secret.md. If the group has no auth.password_file, set it ${THEN_RESTART}`,
+  ],
   ['auth-user', `Set the group's auth.user ${THEN_RESTART}`],
   ['notification-script', SCRIPT_ADVICE],
   ['client-reconfig-script', SCRIPT_ADVICE],

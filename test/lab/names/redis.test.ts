@@ -1,3 +1,4 @@
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
@@ -90,6 +91,40 @@ describe('Redis hosts that are known by name', function () {
     expect(stderr).to.include('the name db9.lab.test does not resolve');
   });
 
+  it('refuse a new group with such a name, unless it is forced', async () => {
+    const { code, stderr } = await ts(master, 'add', 'group', 'web', '--engine', 'http', '--servers', 'db9.lab.test');
+    expect(code).not.to.equal(0);
+    expect(stderr).to.include('the name db9.lab.test does not resolve').and.include('--force');
+  });
+
+  it('name the servers of a group that a Sentinel client adds by IP address', async () => {
+    const servers = [1, 3].map((host) => {
+      const { dir } = lab.host(host);
+      const own = ['--port', '6380', '--protected-mode', 'no', '--save', '', '--dbfilename', 'cache.rdb'];
+      const args = [
+        ...own,
+        '--repl-diskless-sync-delay',
+        '0',
+        ...(host === 1 ? [] : ['--replicaof', '10.77.0.1', '6380']),
+      ];
+      return startOn(lab.network, host, {
+        name: 'cache',
+        command: 'redis-server',
+        args,
+        cwd: dir,
+        logFile: join(dir, 'cache.log'),
+      });
+    });
+    const started = await Promise.all(servers);
+    lab.untilRepaired(async () => {
+      await ts(master, 'remove', 'group', 'cache', '--force');
+      for (const server of started) await server.stop(1000);
+    });
+    const add = () => lab.host(2).ask('resp', 'SENTINEL', 'MONITOR', 'cache', '10.77.0.1', '6380', '2');
+    await waitFor('the group to be added', async () => (await add()) === 'OK');
+    expect((await ts(master, 'config', 'show')).stdout).to.match(/db1\.lab\.test:6380[^]*db3\.lab\.test:6380/);
+  });
+
   it('kill a hung master', async () => {
     await awaitSuccessor(lab.signalServer(master.number, 'SIGSTOP'));
     await lab.server(master.number).ended();
@@ -125,9 +160,26 @@ describe('Redis hosts that are known by name', function () {
     await lab.settle();
   });
 
-  describe('when another Redis takes over the address of a host', () => {
+  it('tell the operator that a monitor has another secret, and not to start it', async () => {
+    const { dir, monitor } = lab.host(2);
+    const secret = readFileSync(join(dir, 'secret'));
+    await monitor.stop(3000);
+    writeFileSync(join(dir, 'secret'), 'the secret before a rotation\n');
+    lab.untilRepaired(async () => {
+      await monitor.stop(3000);
+      writeFileSync(join(dir, 'secret'), secret);
+    });
+    await monitor.restart();
+    // Host 1 dials host 2, which dials host 3.
+    for (const host of [lab.host(1), lab.host(3)])
+      await waitFor('the advice', async () =>
+        /refused:\s+the\s+secrets\s+do\s+not/.test((await ts(host, 'status')).stdout),
+      );
+  });
+
+  describe('when a host is lost', () => {
     let address = '10.77.0.1';
-    let foreign: ProcessHandle;
+    let foreign: ProcessHandle | undefined;
     const socket = (): string => join(lab.host(1).dir, 'foreign.sock');
 
     async function replaceFirstHost(...options: readonly string[]): Promise<void> {
@@ -140,26 +192,58 @@ describe('Redis hosts that are known by name', function () {
       for (const host of [2, 3]) names.ip(host, 'neigh flush all');
     }
 
-    async function returnAt(next: string): Promise<void> {
+    async function bootAt(next: string): Promise<void> {
       lab.network.setLink(1, 'up');
       names.renumber(1, (address = next));
       routeToNat(1);
       await lab.boot(1);
       names.publish(1, address);
-      await lab.settle();
     }
 
-    afterEach(() => foreign.stop(1000));
+    afterEach(() => foreign?.stop(1000));
 
-    it('replace the master, although that server rejects their login; the host returns at a new address', async () => {
+    it('replace the master, although a Redis at its address rejects their login; the host returns at a new address', async () => {
       const sinceMs = sharedNowMs();
       await replaceFirstHost('--requirepass', 'another');
       await awaitSuccessor(sinceMs);
-      await returnAt('10.77.0.11');
+      await bootAt('10.77.0.11');
+      await lab.settle();
       await expectSound(lab);
     });
 
-    it('change nothing on that server, although it accepts their login', async () => {
+    it('never again admit a machine whose name a new one has taken', async () => {
+      await switchTo(2);
+      const { dir } = lab.host(1);
+      const [state, former, fresh] = [join(dir, 'quorate'), join(dir, 'former'), join(dir, 'fresh')];
+      const moveTo = async (next: string, kept: string, restored?: string): Promise<void> => {
+        await lab.crash(1);
+        renameSync(state, kept);
+        if (restored !== undefined) renameSync(restored, state);
+        await bootAt(next);
+      };
+      const oldAddress = address;
+      await moveTo('10.77.0.15', former);
+      await lab.settle();
+      for (const host of [2, 3]) {
+        await lab.host(host).monitor.stop(3000);
+        await lab.host(host).monitor.restart();
+        await lab.settle();
+      }
+      await moveTo(oldAddress, fresh, former);
+      const refusal = 'another machine has replaced this one';
+      await waitFor('the refusal', async () =>
+        (await ts(lab.host(1), 'status')).stdout.replace(/\s+/g, ' ').includes(refusal),
+      );
+      for (const host of [2, 3]) {
+        const { monitors } = await documentOf(lab.host(host));
+        expect(monitors.filter(({ is_live }) => is_live)).to.have.length(2);
+      }
+      await moveTo('10.77.0.15', former, fresh);
+      await lab.settle();
+      await expectSound(lab);
+    });
+
+    it('change nothing on a Redis at its address, although that accepts their login', async () => {
       await switchTo(2);
       await replaceFirstHost();
       const ask = async (...command: [string, ...string[]]) =>
@@ -169,7 +253,8 @@ describe('Redis hosts that are known by name', function () {
       await waitFor('many visits by the monitors', async () => (await visits()) >= 20);
       const { servers } = await documentOf(lab.host(2));
       expect(servers.find(({ host }) => host === hostName(1))?.role).not.to.equal('master');
-      await returnAt('10.77.0.21');
+      await bootAt('10.77.0.21');
+      await lab.settle();
       const commands = [...(await ask('INFO', 'commandstats')).matchAll(/cmdstat_(\S+?):/g)].map(([, name]) => name);
       expect(commands).to.have.members(['client|setname', 'info']);
       await expectSound(lab);

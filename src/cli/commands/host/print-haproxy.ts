@@ -3,7 +3,7 @@
 import type { GroupDocument } from '../../../api/group.js';
 import type { ServerDocument } from '../../../api/server.js';
 import { likelyEngine } from '../../../engines/registry.js';
-import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
+import { isHostName, joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { EXIT } from '../../../platform/errors.js';
 import { readHostConfig } from '../../client/host-config.js';
 import { fetchGroupList, fetchGroups } from '../../client/requests.js';
@@ -148,7 +148,10 @@ function checks({ httpPort, caFile }: HaproxySource): string {
 function serverLines(group: GroupDocument): string {
   const lines = group.servers.map((server) => {
     // HAProxy does not allow brackets in names.
-    const line = `    server ${server.server.replace(/[[\]]/g, '')} ${joinAddress(server.host, server.port)}\n`;
+    const address = joinAddress(server.host, server.port);
+    // Otherwise HAProxy does not start while one name does not resolve.
+    const resolution = isHostName(server.host) ? ' init-addr last,libc,none' : '';
+    const line = `    server ${server.server.replace(/[[\]]/g, '')} ${address}${resolution}\n`;
     return hasLocalMonitor(server, group) ? line : `${NO_LOCAL_MONITOR}${line}`;
   });
   return lines.join('');
