@@ -18,7 +18,7 @@ const MAX_CAUSES = 5;
 const FAILURES: readonly (readonly [codes: RegExp, problem: string, advice: string])[] = [
   [
     /^ERR_TLS_CERT_ALTNAME_INVALID$/,
-    'the TLS certificate is not valid for this host',
+    'the TLS certificate is not valid for this address',
     'add the name or address in servers to its subjectAltName, or set groups[].tls.verify to false',
   ],
   [
