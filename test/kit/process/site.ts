@@ -137,7 +137,10 @@ export class Site {
       return isWanted(group);
     };
     await waitFor(what, look, 30_000).catch((cause: unknown) => {
-      throw new Error(`monitor ${seenBy} does not show ${what}, but: ${shown}`, { cause });
+      const monitor = shown === 'nothing' ? this.#monitors.get(seenBy) : undefined;
+      const why =
+        monitor === undefined ? '' : `; it ${monitor.isAlive() ? 'runs' : 'has ended'}:\n${monitor.logTail()}`;
+      throw new Error(`monitor ${seenBy} does not show ${what}, but: ${shown}${why}`, { cause });
     });
   }
 
