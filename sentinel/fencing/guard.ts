@@ -209,9 +209,13 @@ function maybeFence(state: State, server: ServerId): void {
   become(state, 'fencing');
   const { report, isMadeReplica, isDown, unansweredSinceMs } = healthOf(state, server);
   const isHarmless = report?.isFenced === true && guard.state === 'unknown' && guard.minReplicas === null;
+  // The first group state may arrive before this run's first fence. If it names another master, this one had no lease.
+  const { groupState } = state.record;
+  const isFirstFence = guard.state === 'unknown' && guard.sinceMs <= state.startedAtMs && report?.role === 'master';
+  const lostFounding = isFirstFence && groupState?.version === 1 && groupState.master !== server;
   // A server that has been unresponsive this long is unlikely to respond now, so escalate quickly.
   const { askMs, timeoutMs } =
-    isDown && unansweredSinceMs !== null ? hungFenceTimeouts(guard) : fenceTimeouts(state, isHarmless);
+    isDown && unansweredSinceMs !== null ? hungFenceTimeouts(guard) : fenceTimeouts(state, isHarmless || lostFounding);
   // A server that has not responded yet may just be busy, so its clients stay connected until it is down.
   const keepsClients = isMadeReplica || (report === null ? !isDown : report.role === 'replica');
   emit(state, { kind: 'fence', server, askMs, timeoutMs, keepsClients });
@@ -227,12 +231,12 @@ const FIRST_METHOD_FRACTION = 0.45;
 
 /**
  * A fence must complete within the remaining promises, less this monitor's scheduling delay. Two cases get the full
- * `downAfterMs`, so that a slow server is not stopped as hung: before the first group state, when there are no
- * promises, and a harmless server that started fenced and was never unfenced.
+ * `downAfterMs`, so that a slow server is not stopped as hung: a server that predates the group state, for which there
+ * are no promises, and a harmless server that started fenced and was never unfenced.
  */
-function fenceTimeouts(state: State, isHarmless: boolean): { askMs: number; timeoutMs: number } {
+function fenceTimeouts(state: State, mayBeSlow: boolean): { askMs: number; timeoutMs: number } {
   const { periods, lease, now, config } = state;
-  if (state.record.groupState === null || isHarmless) {
+  if (state.record.groupState === null || mayBeSlow) {
     return { askMs: config.downAfterMs, timeoutMs: 2 * config.downAfterMs };
   }
   const leftMs = lease.heldUntilMs > now ? lease.heldUntilMs - now - maxLateMs(state) : periods.fenceLeadMs;

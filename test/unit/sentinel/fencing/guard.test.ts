@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { tick } from '../../../../sentinel/core.js';
 import { finalWatchdogCommand, watchdogCommand } from '../../../../sentinel/fencing/guard.js';
 import { minReplicas } from '../../../../sentinel/members/members.js';
-import { E, Lab, M, S, at, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, at, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
@@ -60,6 +60,15 @@ describe('the guard of the local server', () => {
     const restarted = reportOf('master', { instance: 'next', isFenced: true });
     lab.see(5, restarted).pass(60).see(5, restarted);
     expect(lab.wanted('fence').map(({ askMs }) => askMs)).to.deep.equal([lab.state.config.downAfterMs]);
+  });
+
+  it('gives a rival of the first master the usual time to respond, but not a master of any later time', () => {
+    const askMsUnder = (version: number) => {
+      const record = { ...recordOf(), groupState: groupStateOf({ version }) };
+      const lab = new Lab({ self: 6, record, settings: { lease } }).meet().see(6, reportOf('master'));
+      return lab.wanted('fence').map(({ askMs }) => askMs);
+    };
+    expect([askMsUnder(1), askMsUnder(2)]).to.deep.equal([[1000], [90]]);
   });
 
   it('doubles the timeout for each further attempt to stop a hung server', () => {
