@@ -8,6 +8,7 @@ import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { replicationObstacle } from '../../../tools/local-hosts/redis-process.js';
 import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
 import type { GroupDocument } from '../../../src/api/group.js';
+import { errorMessage } from '../../../src/platform/errors.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { readLogLines } from '../log-lines.js';
 import { startRedis, type RedisProcess, type RedisStart } from '../servers/redis-server.js';
@@ -156,7 +157,21 @@ export class Site {
   /** Waits until these monitors (by default all) report no problem in the group. */
   async settle(monitors: readonly number[] = this.addresses.map((_, place) => place + 1)): Promise<void> {
     await Promise.all([...this.#servers.values()].map((server) => server.revive()));
-    for (const n of monitors) await this.waitFor('a healthy group', n, isHealthy);
+    for (const n of monitors) {
+      await this.waitFor('a healthy group', n, isHealthy).catch((cause: unknown) => {
+        throw new Error([errorMessage(cause), ...this.#obituaries()].join('\n'), { cause });
+      });
+    }
+  }
+
+  /** For each server that is not running: the end of its log, and the fences of its monitor. */
+  #obituaries(): readonly string[] {
+    return [...this.#servers].flatMap(([n, server]) => {
+      if (server.isAlive()) return [];
+      const own = readFileSync(join(server.dir, 'redis.log'), 'utf8').split('\n').slice(-40);
+      const fences = this.#monitors.has(n) ? (this.log(n).match(/^.*"msg":"fence".*$/gm) ?? []) : [];
+      return [`server ${n} is not running:`, ...own, ...fences];
+    });
   }
 
   async close(): Promise<void> {
