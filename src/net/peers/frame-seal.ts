@@ -1,18 +1,21 @@
-// Frames and authenticates the messages on a link.
+// Frames, encrypts and authenticates the messages on a link.
 
-import { createHmac, timingSafeEqual } from 'node:crypto';
+import { createCipheriv, createDecipheriv } from 'node:crypto';
 import type { LinkKeys } from './handshake/proof.js';
 
-/** Turns bodies into frames and back: `FRAME body`, or with keys `FRAME body sequence mac`. */
+/** Turns bodies into frames and back: `FRAME body`, or with keys `FRAME ciphertext tag`. */
 export interface FrameSeal {
   seal(body: Buffer): readonly (string | Buffer)[];
   /** The body; null if the frame is forged, malformed or out of sequence. */
   open(args: readonly Buffer[]): Buffer | null;
 }
 
+const CIPHER = 'aes-256-gcm';
+const TAG_BYTES = 16;
+
 /**
- * With keys, each frame carries a sequence number and an HMAC-SHA256 of that number and the body. Keys are unique per
- * link and direction, so replayed, reordered and reflected frames are rejected.
+ * With keys, each frame is encrypted with its sequence number as the nonce. Keys are unique per link and direction, so
+ * replayed, reordered and reflected frames are rejected.
  */
 export function createFrameSeal(keys: LinkKeys | null): FrameSeal {
   if (keys === null) return PLAIN;
@@ -21,14 +24,21 @@ export function createFrameSeal(keys: LinkKeys | null): FrameSeal {
   return {
     seal(body) {
       sent += 1;
-      return ['FRAME', body, String(sent), macOf(keys.outgoing, sent, body)];
+      const cipher = createCipheriv(CIPHER, keys.outgoing, nonceOf(sent));
+      const ciphertext = cipher.update(body);
+      cipher.final();
+      return ['FRAME', ciphertext, cipher.getAuthTag()];
     },
     open(args) {
-      const [name, body, sequence, mac] = args;
-      if (args.length !== 4 || body === undefined || mac === undefined || !isFrame(name)) return null;
-      if (sequence?.toString('latin1') !== String(received + 1)) return null;
-      const expected = macOf(keys.incoming, received + 1, body);
-      if (mac.length !== expected.length || !timingSafeEqual(mac, expected)) return null;
+      const [name, ciphertext, tag] = args;
+      if (args.length !== 3 || ciphertext === undefined || tag?.length !== TAG_BYTES || !isFrame(name)) return null;
+      const decipher = createDecipheriv(CIPHER, keys.incoming, nonceOf(received + 1)).setAuthTag(tag);
+      const body = decipher.update(ciphertext);
+      try {
+        decipher.final();
+      } catch {
+        return null;
+      }
       received += 1;
       return body;
     },
@@ -42,6 +52,8 @@ const PLAIN: FrameSeal = {
 
 const isFrame = (name: Buffer | undefined): boolean => name?.toString('latin1') === 'FRAME';
 
-function macOf(key: Buffer, sequence: number, body: Buffer): Buffer {
-  return createHmac('sha256', key).update(`${sequence}:`).update(body).digest();
+function nonceOf(sequence: number): Buffer {
+  const nonce = Buffer.alloc(12);
+  nonce.writeUIntBE(sequence, 6, 6);
+  return nonce;
 }

@@ -15,7 +15,14 @@ describe('peers/frame-seal', () => {
     }
   });
 
-  it('refuses a frame that is replayed, out of order, reflected, modified, or missing its MAC', () => {
+  it('reveals nothing of a body, not even that it repeats', () => {
+    const ours = createFrameSeal(KEYS);
+    const frames = [1, 2].map(() => Buffer.concat(bytes(ours.seal(body('["telemetry"]')))).toString('latin1'));
+    expect(frames.join()).not.to.include('telemetry');
+    expect(frames[0]?.slice(0, 18)).not.to.equal(frames[1]?.slice(0, 18));
+  });
+
+  it('refuses a frame that is replayed, out of order, reflected, modified, or missing its tag', () => {
     const ours = createFrameSeal(KEYS);
     const theirs = createFrameSeal(CROSSED);
     const [first, second] = [bytes(ours.seal(body('[1]'))), bytes(ours.seal(body('[2]')))];
@@ -23,7 +30,7 @@ describe('peers/frame-seal', () => {
     expect(ours.open(first)).to.equal(null);
     expect(theirs.open(first.with(1, body('[9]')))).to.equal(null);
     expect(theirs.open(first.slice(0, 2))).to.equal(null);
-    expect(theirs.open(first.with(3, body('short')))).to.equal(null);
+    expect(theirs.open(first.with(2, body('short')))).to.equal(null);
     expect(theirs.open(first)?.toString()).to.equal('[1]');
     expect(theirs.open(first)).to.equal(null);
     expect(theirs.open(second)?.toString()).to.equal('[2]');
