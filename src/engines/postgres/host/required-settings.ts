@@ -27,11 +27,14 @@ const QUERY = `select json_build_object(
   'settings', (select json_object_agg(name, json_build_object('value', setting, 'context', context, 'source', source))
                from pg_settings where name ~ '^(wal_|max_|hot_standby$|listen_addresses|data_checksums|full_page|restart_after)'))`;
 
+/** A group that is set up on one host must not need another restart when the next two join. */
+const MIN_HOSTS = 3;
+
 /** Values that are already sufficient for a group of `hosts` hosts are left alone. */
 export async function missingSettings(site: Site, session: Session, hosts: number): Promise<readonly Change[]> {
   const { settings, has_other_slots: hasOtherSlots } = await session.json(QUERY, schema);
   const now = (name: string): string => settings[name]?.value ?? '';
-  return rulesOf({ site, hosts, hasOtherSlots, now })
+  return rulesOf({ site, hosts: Math.max(hosts, MIN_HOSTS), hasOtherSlots, now })
     .filter(([name, isMissing]) => isMissing && settings[name]?.source !== 'command line')
     .map(([name, , value, why]) => ({
       name,
