@@ -47,6 +47,7 @@ const STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   E_DUPLICATE_SERVER: 400,
   E_MISSING_SERVER: 400,
   E_UNAUTHORIZED: 403,
+  E_TOKEN: 403,
   E_UNKNOWN_GROUP: 404,
   E_NO_DIVERGED_WRITES: 404,
   E_BUSY: 409,

@@ -22,6 +22,7 @@ import type { AccessRequest, ConfigChangeDocument, ConfigDocument, ConfigRequest
 import type { ReportedEvent } from './event-id.js';
 import type { EventDocument } from './event.js';
 import type { HostDocument } from './host.js';
+import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from './join.js';
 import type { ChannelDocument, ChannelTest } from './notifications.js';
 import type { RotationDocument, RotationRequest } from './rotation.js';
 
@@ -56,6 +57,7 @@ export interface Supervisor {
   request(group: string, change: Change): Promise<Answer>;
   readonly host: HostControl;
   readonly cluster: ClusterControl;
+  readonly joining: JoinControl;
   /**
    * Takes all hosts through the steps of a rotation.
    * @throws AppError E_NOT_READY, E_NOT_ELIGIBLE, E_CONFLICT, E_USAGE, or E_BUSY if a later attempt may succeed
@@ -83,6 +85,15 @@ export interface Supervisor {
   /** The state of the virtual addresses on this host; undefined if the group is not running. */
   addresses(group: string): Promise<readonly VirtualAddressReport[] | undefined>;
   statistics(group: string): GroupStatistics | undefined;
+}
+
+/** Serves the hosts that join, and root on this host. */
+export interface JoinControl {
+  members(): MembersDocument;
+  /** Returns when the invitation expires, in ISO 8601. */
+  invite(invitation: Invitation): string;
+  /** @throws AppError E_TOKEN, E_NOT_READY, E_USAGE */
+  respond(request: JoinRequest): Promise<OfferDocument>;
 }
 
 /** Reads and changes the cluster configuration. */

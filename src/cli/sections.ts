@@ -10,6 +10,7 @@ import { MAINTENANCE_COMMANDS } from './commands/maintain.js';
 import { MEMBER_COMMANDS } from './commands/members.js';
 import { MASTER_COMMANDS } from './commands/master.js';
 import { ROTATE } from './commands/rotate.js';
+import { SETUP_COMMANDS } from './commands/setup.js';
 import { SHOW } from './commands/show.js';
 import { STATUS } from './commands/status.js';
 import { TOOL_COMMANDS } from './commands/tools.js';
@@ -36,7 +37,7 @@ export const SECTIONS: Readonly<Record<string, readonly Entry[]>> = {
   Look: [STATUS, SHOW, WATCH, ...HISTORY_COMMANDS, CHECK],
   'Move the master': MASTER_COMMANDS,
   Maintain: MAINTENANCE_COMMANDS,
-  'Set up': [CONFIG, KEY, ROTATE, ...MEMBER_COMMANDS],
+  'Set up': [...SETUP_COMMANDS, CONFIG, KEY, ROTATE, ...MEMBER_COMMANDS],
   Tools: [...TOOL_COMMANDS, COMPLETION],
 };
 

@@ -16,6 +16,7 @@ import {
 import { withMembers, type Members } from '../config/cluster/proposal.js';
 import { groupKey, type Revision } from '../config/cluster/revision.js';
 import type { MonitorConfig, ReceiverConfig } from '../config/config.js';
+import { valueAt } from '../config/file/path.js';
 import type { AddressBook } from '../platform/endpoint/address-book.js';
 import { errorMessage } from '../platform/errors.js';
 import type { Log } from '../platform/log.js';
@@ -39,6 +40,8 @@ export interface ApplierOptions {
   readonly onGroups: (names: readonly string[]) => void;
   /** Called when the receivers, or their passwords, have changed. */
   readonly onReceivers: (receivers: readonly ReceiverConfig[]) => void;
+  /** Called whenever the file has been compared with what is in force. */
+  readonly onReport: () => void;
   readonly rotationFindings: () => readonly HostFinding[];
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>;
 }
@@ -134,7 +137,11 @@ export class Applier {
       unresolved: this.#options.addresses.failures(),
     });
     const findings = [...this.#options.rotationFindings(), ...ofFile];
-    if (!reports.publish({ revision: this.#revision.number, findings })) return;
+    const admission = valueAt(file.loaded.data, ['monitor', 'admission']);
+    const admitted = typeof admission === 'string' ? { admission } : {};
+    const isNew = reports.publish({ revision: this.#revision.number, findings, ...admitted });
+    this.#options.onReport();
+    if (!isNew) return;
     for (const { kind, text } of findings) log.warn({ kind, warning: text }, 'configuration');
   }
 

@@ -39,6 +39,7 @@ import type { Group } from './group.js';
 import { Groups } from './groups.js';
 import { HostController } from './host-control.js';
 import type { TrackedFile } from './host-file.js';
+import { Joining } from './joining.js';
 import { createRequests } from './pending-requests.js';
 import { createRelays, type Relays } from './relay.js';
 import { Rotation } from './rotation.js';
@@ -88,6 +89,7 @@ export class Daemon {
   readonly #controller: ClusterController;
   readonly #relays: Relays;
   readonly #rotation: Rotation;
+  readonly #joining: Joining;
   readonly #machines: Machines;
   readonly #wanted;
   #builder: GroupBuilder | null = null;
@@ -126,6 +128,7 @@ export class Daemon {
       groups: this.#groups,
       reports: this.#reports,
       records: this.#records,
+      onReport: () => this.#joining.noteMembers(),
       rotationFindings: () => this.#rotation.findings(),
       onGroups: (names) => this.#events.setGroups(names),
       onReceivers: (receivers) => this.#events.notifier.update({ channels: options.channels(receivers) }),
@@ -149,6 +152,12 @@ export class Daemon {
     });
     this.#controller = this.#createController();
     this.#rotation = this.#createRotation();
+    this.#joining = new Joining({
+      ...options,
+      cluster: this.#cluster,
+      reports: this.#reports,
+      members: () => this.#applier.members(),
+    });
     this.#relays = createRelays({
       timers,
       send,
@@ -217,7 +226,7 @@ export class Daemon {
     await Promise.all([this.#cluster.close(), this.#applier.close().then(() => this.#groups.close())]);
     await this.#events.close();
     await Promise.all([this.links.close(), this.addresses.close()]);
-    await this.#machines.close();
+    await Promise.all([this.#machines.close(), this.#joining.close()]);
     await this.#options.store.close();
   }
 
@@ -409,6 +418,7 @@ export class Daemon {
         change.kind === 'add' ? this.#controller.addToGroup(group, change) : this.#host.request(group, change),
       host: this.#host,
       cluster: this.#controller,
+      joining: this.#joining,
       rotate: (request) => this.#rotation.rotate(request),
       listen: (listener) => this.#events.listen(listener),
       listenToSettings: (listener) => this.#groups.listen(listener),

@@ -24,6 +24,7 @@ export const RELOADED_KEYS = [
   'tls',
   'log_level',
   'peers',
+  'admission',
 ];
 
 export class TrackedFile {

@@ -84,7 +84,8 @@ function fileFindings(facts: HostFacts): readonly HostFinding[] {
 }
 
 /** A file need not list every group, so no advice removes one. Without any, it leaves the members to the cluster. */
-function driftFindings({ path, data, config }: HostFile, { revision, members }: HostFacts): readonly HostFinding[] {
+function driftFindings(file: HostFile, { revision, members }: HostFacts): readonly HostFinding[] {
+  const { path, data } = file;
   const written = sharedPartOf(data);
   const changesFrom = (document: ClusterDocument) => {
     const current = withMembers(document, members);
@@ -94,12 +95,9 @@ function driftFindings({ path, data, config }: HostFile, { revision, members }: 
   const unlisted = revision.document.groups
     .map(({ name }) => name)
     .filter((name) => !written.groups.some((group) => group.name === name));
-  const hasMembers =
-    isSameSet([config.monitor, ...config.peers], members.hosts) &&
-    differences(written, withMembers(written, members)).length === 0;
   const changes = changesFrom(revision.document);
   const stale = [
-    ...(hasMembers
+    ...(listsMembers(file, members)
       ? []
       : [`${path} lists other hosts or servers than the cluster has. Copy them from: ts config show`]),
     ...(unlisted.length === 0
@@ -121,6 +119,14 @@ function driftFindings({ path, data, config }: HostFile, { revision, members }: 
           `${path} has the settings of revision ${earlier}, and differs from those in force in ${keys}. Update the file, or return to it with: ${apply}`,
         );
   return [...stale, drift];
+}
+
+export function listsMembers({ data, config }: HostFile, members: Members): boolean {
+  const written = sharedPartOf(data);
+  return (
+    isSameSet([config.monitor, ...config.peers], members.hosts) &&
+    differences(written, withMembers(written, members)).length === 0
+  );
 }
 
 function restartFindings({ file: { started, loaded }, awaitingRestart }: HostFacts): readonly HostFinding[] {

@@ -13,6 +13,8 @@ import { countSchema, textSchema } from '../platform/values/schemas.js';
 export interface HostReport {
   readonly revision: number;
   readonly findings: readonly HostFinding[];
+  /** Its `monitor.admission`, which only root can verify. */
+  readonly admission?: string | undefined;
 }
 
 export interface HostReportsOptions {
@@ -26,6 +28,7 @@ export interface HostReportsOptions {
 const TOPIC = 'cluster';
 const MAX_ITEMS = 50;
 const MAX_TEXT_LENGTH = 2000;
+const MAX_ADMISSION_LENGTH = 65_536;
 const CHECK_TIMEOUT_MS = 3000;
 
 const findingSchema = z.object({ kind: z.enum(HOST_FINDING_KINDS), text: textSchema });
@@ -34,6 +37,7 @@ const messageSchema = z.discriminatedUnion('kind', [
     kind: z.literal('report'),
     revision: countSchema,
     findings: z.array(findingSchema).check(z.maxLength(MAX_ITEMS)),
+    admission: z.optional(z.string().check(z.maxLength(MAX_ADMISSION_LENGTH))),
   }),
   z.object({ kind: z.literal('check'), id: countSchema, document: z.unknown() }),
   z.object({
@@ -60,14 +64,19 @@ export class HostReports {
   }
 
   /** Sets this host's report. Returns whether it has changed. */
-  publish({ revision, findings }: HostReport): boolean {
+  publish({ findings, ...rest }: HostReport): boolean {
     const bounded = findings
       .slice(0, MAX_ITEMS)
       .map(({ kind, text }) => ({ kind, text: text.slice(0, MAX_TEXT_LENGTH) }));
-    if (isDeepStrictEqual({ revision, findings: bounded }, this.of(this.#options.self))) return false;
-    this.#note(this.#options.self, { revision, findings: bounded });
+    if (isDeepStrictEqual({ ...rest, findings: bounded }, this.of(this.#options.self))) return false;
+    this.#note(this.#options.self, { ...rest, findings: bounded });
     this.greet('all');
     return true;
+  }
+
+  /** Calls the listener after each report, including those of this host. */
+  listen(listener: () => void): void {
+    this.#listeners.add(listener);
   }
 
   greet(peer: MonitorId | 'all'): void {
@@ -101,7 +110,10 @@ export class HostReports {
   /** Ignores messages of other topics. */
   receive(from: MonitorId, { topic, body }: TopicMessage): void {
     const message = topic === TOPIC ? messageSchema.safeParse(body).data : undefined;
-    if (message?.kind === 'report') this.#note(from, { revision: message.revision, findings: message.findings });
+    if (message?.kind === 'report') {
+      const { kind: _, ...report } = message;
+      this.#note(from, report);
+    }
     if (message?.kind === 'checked' && this.#checks.get(message.id)?.host === from)
       this.#checks.get(message.id)?.resolve(message.problems);
     if (message?.kind !== 'check') return;

@@ -36,6 +36,8 @@ export const ERROR_CODES = [
   'E_UNSAFE',
   'E_ROLLED_BACK',
   'E_TIMEOUT',
+  'E_SETUP',
+  'E_TOKEN',
   'E_KEEPALIVED',
   'E_KEEPALIVED_FILE',
   'E_INTERNAL',

@@ -31,10 +31,7 @@ export function createSealKey(): SealKey {
 /** The recipient needs one of the secrets, or none if there are none. Throws if `publicKey` is malformed. */
 export function seal(text: string, publicKey: string, secrets: readonly string[]): string {
   const own = createSealKey();
-  const boxes = keysOf(own, publicKey, secrets).map((key) => {
-    const cipher = createCipheriv('aes-256-gcm', key, NONCE);
-    return Buffer.concat([cipher.update(text), cipher.final(), cipher.getAuthTag()]).toString('base64url');
-  });
+  const boxes = keysOf(own, publicKey, secrets).map((key) => encrypt(text, key));
   return [own.publicKey, ...boxes].join('.');
 }
 
@@ -42,7 +39,18 @@ export function seal(text: string, publicKey: string, secrets: readonly string[]
 export function unseal(sealed: string, own: SealKey, secrets: readonly string[]): string | null {
   const [sender = '', ...boxes] = sealed.split('.');
   const keys = orNull(() => keysOf(own, sender, secrets)) ?? [];
-  return keys.flatMap((key) => boxes.flatMap((box) => orNull(() => open(box, key)) ?? []))[0] ?? null;
+  return keys.flatMap((key) => boxes.flatMap((box) => decrypt(box, key) ?? []))[0] ?? null;
+}
+
+/** Returns base64url. The key has 32 bytes, and must encrypt nothing else. */
+export function encrypt(text: string, key: Buffer): string {
+  const cipher = createCipheriv('aes-256-gcm', key, NONCE);
+  return Buffer.concat([cipher.update(text), cipher.final(), cipher.getAuthTag()]).toString('base64url');
+}
+
+/** Null if the box is malformed, or was encrypted with another key. */
+export function decrypt(box: string, key: Buffer): string | null {
+  return orNull(() => open(box, key));
 }
 
 function keysOf({ privateKey }: SealKey, other: string, secrets: readonly string[]): readonly Buffer[] {

@@ -25,7 +25,7 @@ export interface HostConfig {
 }
 
 export const DEFAULT_CONFIG_FILE = '/etc/quorate/quorate.yaml';
-const DEFAULT_DATA_DIR = '/var/lib/quorate';
+export const DEFAULT_DATA_DIR = '/var/lib/quorate';
 const MAX_KEYRING_BYTES = 4 * 1024 * 1024;
 
 /** Returns null if the file is unreadable. Throws E_CONFIG if it is invalid. */

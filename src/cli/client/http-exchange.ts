@@ -16,7 +16,7 @@ export interface Exchange {
   /** Response timeout, counted from connection. If null, connecting and responding share the default timeout. */
   readonly timeoutMs: number | null;
   /** Null if TLS is off. A null `ca` selects the system's CAs. */
-  readonly tls: { readonly ca: string | null } | null;
+  readonly tls: { readonly ca: string | null; readonly isVerified?: boolean } | null;
   readonly agent: Agent;
   readonly timers: Timers;
 }
@@ -37,7 +37,7 @@ export async function createAgent(tls: Exchange['tls']): Promise<Agent> {
   const options = { keepAlive: true, maxSockets: 1 };
   if (tls === null) return new Agent(options);
   const https = await import('node:https');
-  return new https.Agent({ ...options, ca: tls.ca ?? undefined });
+  return new https.Agent({ ...options, ca: tls.ca ?? undefined, rejectUnauthorized: tls.isVerified !== false });
 }
 
 /**

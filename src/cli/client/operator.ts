@@ -13,7 +13,7 @@ export interface Operator {
   /** Used to sign requests. Empty if the user cannot read them. */
   readonly secrets: readonly string[];
   /** Null if TLS is off. `ca` is PEM text, or null for the system's CAs. */
-  readonly tls: { readonly ca: string | null } | null;
+  readonly tls: { readonly ca: string | null; readonly isVerified?: boolean } | null;
   /** Where the monitor of this host listens, if that is not the address by which it is known. */
   readonly local?: { readonly host: string; readonly address: string } | undefined;
 }

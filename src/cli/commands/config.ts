@@ -60,6 +60,13 @@ export const CONFIG: Entry = {
       run: async (io, options, file) => (await changes()).applyFile(io, options, file),
     }),
     defineCommand({
+      name: 'config pull',
+      summary: "copy joined and removed members to this host's file",
+      example: 'config pull',
+      options: { ...DRY_RUN, ...JSON_OUTPUT },
+      run: async (io, options) => (await import('./setup/upkeep.js')).pullMembers(io, options),
+    }),
+    defineCommand({
       name: 'config history',
       summary: 'list who changed what, and when',
       example: 'config history',

@@ -12,6 +12,7 @@ import type { MonitorClient } from '../client/monitor-client.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, type Entry } from './definition.js';
 import { editConfig, fetchConfig, requestHosts } from '../client/cluster-config.js';
 import { ADD_GROUP, REMOVE_GROUP } from './config.js';
+import { readTimeoutMs } from './timeout.js';
 import { changeCluster, requireQuorum, type GroupChange } from './group-change.js';
 
 export const MEMBER_COMMANDS: readonly Entry[] = [
@@ -307,12 +308,4 @@ function wasMember({ former }: GroupDocument, host: string): boolean {
 
 function isOn(host: string, id: string | null): boolean {
   return id !== null && splitAddress(id).host === host;
-}
-
-function readTimeoutMs(text = '600'): number {
-  const seconds = Number(text);
-  if (/^\d+$/.test(text) && Number.isSafeInteger(seconds * 1000)) return seconds * 1000;
-  throw new AppError('E_USAGE', `--timeout must be a whole number of seconds, not "${text}"`, {
-    hint: 'The default is 600.',
-  });
 }

@@ -1,4 +1,4 @@
-// The commands that change the cluster secret and the passwords of the servers.
+// The commands that change the cluster secret, the passwords of the servers, and the monitor's certificate.
 
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, type Entry } from './definition.js';
 
@@ -6,7 +6,7 @@ const rotation = () => import('./rotate/rotation.js');
 
 export const ROTATE: Entry = {
   name: 'rotate',
-  summary: "change the cluster secret or a group's password",
+  summary: 'change the secret, a password or a certificate',
   commands: [
     defineCommand({
       name: 'rotate secret',
@@ -31,6 +31,13 @@ export const ROTATE: Entry = {
         ...JSON_OUTPUT,
       },
       run: async (io, options) => (await rotation()).rotatePassword(io, options),
+    }),
+    defineCommand({
+      name: 'rotate certificate',
+      summary: "renew this host's certificate if it expires soon",
+      example: 'rotate certificate',
+      options: { '--force': 'renew it even if it is not due', ...DRY_RUN, ...JSON_OUTPUT },
+      run: async (io, options) => (await import('./setup/upkeep.js')).renewCertificate(io, options),
     }),
     defineCommand({
       name: 'rotate save',

@@ -48,6 +48,11 @@ export function readReferencedFiles(
   return { texts, issues, warnings, fault };
 }
 
+/** Each key that names a file which is read here, and its value. */
+export function referencedKeys(data: unknown): readonly Pick<WantedFile, 'path' | 'file'>[] {
+  return wantedFiles(data);
+}
+
 interface WantedFile {
   readonly path: Path;
   readonly file: string;

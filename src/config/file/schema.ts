@@ -49,10 +49,15 @@ const monitorTls = z.strictObject({
   cert_file: required(path, 'Certificate (PEM) for this monitor, valid for its `address`.'),
   key_file: required(path, 'Private key (PEM) for `cert_file`.'),
   ca_file: optional(path, 'the system trust store', 'CA certificate (PEM) that `ts` uses to verify the monitors.'),
+  ca_key_file: optional(
+    path,
+    'none',
+    'Private key (PEM, P-256) for `ca_file`, which only root may read. With it, hosts can join and `cert_file` renews itself.',
+  ),
   plaintext: withDefault(
     oneOf('refuse', 'accept'),
     'refuse',
-    'Whether to accept clients and peers without TLS. Use `accept` only while rolling out TLS.',
+    'Whether to accept clients and peers without TLS. `ts setup` writes `accept`, so that existing clients keep working.',
   ),
 });
 
@@ -179,6 +184,11 @@ const monitor = z.strictObject({
     path,
     'none; see `without_secret`',
     'File containing the shared secret, at least 16 characters. It may contain several, one per line: the monitor uses the first and accepts all. Change it with `ts rotate secret`.',
+  ),
+  admission: optional(
+    text('an admission'),
+    'none',
+    'Written by `ts join`: proof that root has admitted this host and its servers. The other hosts then add them to their files.',
   ),
   without_secret: withDefault(
     oneOf('refuse', 'anybody-may-command'),

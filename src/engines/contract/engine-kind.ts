@@ -6,6 +6,7 @@ import type { Resolving } from '../../platform/endpoint/resolver.js';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Engine, WatchedEngine } from './engine.js';
+import type { EngineSetup } from './setup.js';
 import type { MonitorId, ServerId } from '../../../sentinel/index.js';
 
 export type EngineKind = LedKind | WatchedKind;
@@ -61,6 +62,8 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   readonly actionTimeoutMs?: number;
   /** How many times more often the local server is probed than the others. Set where probes are expensive. */
   readonly localProbeFactor?: number;
+  /** For `ts setup` and `ts join`. Absent if the operator prepares the servers. */
+  setup?(this: void): Promise<EngineSetup>;
   /** Uses a marker to verify that writes reach each replica, and that replicas refuse direct writes. */
   verify?(this: void, settings: EngineSettings<Keys>, request: VerifyRequest): Promise<readonly VerifyStep[]>;
   /** Creates the engine for one group. Throws `E_CONFIG` if a certificate or key cannot be read. */

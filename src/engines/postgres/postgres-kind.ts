@@ -23,5 +23,6 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   unfenceableMs: () => STANDBY_SILENCE_MS + FENCE_MARGIN_MS,
   acknowledgements: ({ postgres }) => postgres?.acknowledgements ?? 0,
   open: createPostgresEngine,
+  setup: async () => (await import('./setup/setup.js')).postgresSetup,
   verify: async (settings, request) => (await import('./verify.js')).verify(settings, request),
 };

@@ -27,6 +27,7 @@ export const redisKind: LedKind<'redis', typeof keys> = {
   keys,
   sharedKeys: ['replica_timeout'],
   unfenceableMs: ({ replica_timeout }) => replica_timeout + COUNT_PERIOD_MS,
+  setup: async () => (await import('./setup/setup.js')).redisSetup,
   open: ({ auth, tls, engineKeys, servers, lease = null }, caller) =>
     createRedisEngine({
       auth: auth ?? { user: null, password: null },

@@ -4,8 +4,13 @@ import { open, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { nodeFileSystem } from './file-system.js';
 
-/** Atomic and durable. Follows a symbolic link, and preserves the owner and mode. `newMode` is for a new file. */
-export async function replaceKeepingOwner(named: string, text: string, newMode: number): Promise<void> {
+/** Atomic and durable. Follows a symbolic link, and preserves the owner and mode. The others are for a new file. */
+export async function replaceKeepingOwner(
+  named: string,
+  text: string | Buffer,
+  newMode: number,
+  newOwner?: { readonly uid: number; readonly gid: number },
+): Promise<void> {
   const file = await realpath(named).catch(() => named);
   const temporary = `${file}.quorate-new`;
   const before = await stat(file).catch(() => null);
@@ -14,7 +19,8 @@ export async function replaceKeepingOwner(named: string, text: string, newMode: 
     const handle = await open(temporary, 'wx', 0o600);
     try {
       await handle.writeFile(text);
-      if (before !== null) await handle.chown(before.uid, before.gid);
+      const owner = before ?? newOwner;
+      if (owner !== undefined) await handle.chown(owner.uid, owner.gid);
       await handle.chmod(before === null ? newMode : before.mode & 0o777);
       await handle.sync();
     } finally {

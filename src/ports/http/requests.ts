@@ -20,7 +20,7 @@ import { REQUESTED_STEPS } from '../../api/rotation.js';
 import { AUTHORIZATION_QUERY, KEY_NAME } from '../../api/signed-request.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { ROLES } from '../../config/cluster/access.js';
-import { joinAddress, parseAddress, splitAddress } from '../../platform/endpoint/host-port.js';
+import { joinAddress, parseAddress, readHost, splitAddress } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { printable } from '../../platform/values/printable.js';
 import { duration } from '../../platform/values/quantity.js';
@@ -300,6 +300,49 @@ export const rotateBody = {
     dry_run: flagField,
   }),
   example: '{"group": "telemetry", "step": "add"}',
+};
+
+const hexField = (digits: number) => {
+  const error = `must be ${digits} lowercase hex digits`;
+  return z.string(error).check(z.regex(new RegExp(`^[0-9a-f]{${digits}}$`), error));
+};
+const HOSTS_ERROR = `must be a whole number from 1 to ${MAX_MEMBERS}`;
+const PORTS_ERROR = 'must be a list of at most 1000 ports';
+const HOST_ERROR = 'must be a host name or an IP address';
+
+export const invitationBody = {
+  schema: z.strictObject({
+    /** Derived from the token; 64 hex digits. */
+    key: hexField(64),
+    /** What a new host needs, as `ts invite` encrypts it. */
+    content: z.string(SEALED_ERROR),
+    /** How many hosts may join. */
+    hosts: z.int(HOSTS_ERROR).check(z.gte(1, HOSTS_ERROR), z.lte(MAX_MEMBERS, HOSTS_ERROR)),
+    /** How long it is valid, from `1s` to `30d`. */
+    expires: durationField('1s', '30d'),
+  }),
+  example: `{"key": "${'5e'.repeat(32)}", "content": "3q2-7w", "hosts": 2, "expires": "1h"}`,
+  maxBytes: 4 * 1024 * 1024,
+};
+
+export const joinBody = {
+  schema: z.strictObject({
+    /** `offer` fetches the invitation; `finish` counts a host that has joined. */
+    step: z.enum(['offer', 'finish'], 'must be offer or finish'),
+    /** Identifies the invitation; 16 hex digits. */
+    invitation: hexField(16),
+    /** The joining host. */
+    host: z.string(HOST_ERROR).check(z.refine((host) => readHost(host) === host, HOST_ERROR)),
+    /** Its ports, to which the monitor tries to connect. */
+    ports: z
+      .array(z.int(PORTS_ERROR).check(z.gte(1, PORTS_ERROR), z.lte(65_535, PORTS_ERROR)), PORTS_ERROR)
+      .check(z.maxLength(1000, PORTS_ERROR)),
+    /** An X25519 key in base64url, for which the response is encrypted. */
+    public_key: z.string('must be a string'),
+    /** An HMAC-SHA256 of the request with the invitation's key, in hex. */
+    proof: hexField(64),
+  }),
+  example: `{"step": "offer", "invitation": "${'5e'.repeat(8)}", "host": "10.0.0.6", "ports": [], "public_key": "3q2-7w", "proof": "${'5e'.repeat(32)}"}`,
 };
 
 function usualPort({ order }: GroupSnapshot): number {

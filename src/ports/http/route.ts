@@ -45,7 +45,8 @@ interface Read<Input, Schema> extends Endpoint<Schema> {
 /** Every change requires a JSON body, which a web page of another origin cannot send. */
 interface Write<Input, Body, Schema> extends Endpoint<Schema> {
   readonly method: 'PUT' | 'POST';
-  readonly permission: Exclude<Role, 'read'>;
+  /** `public`: the body itself must authenticate the client. */
+  readonly permission: 'public' | Exclude<Role, 'read'>;
   readonly body: BodySchema<Body>;
   handle(input: Input, body: Body): Result<Schema>;
 }

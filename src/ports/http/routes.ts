@@ -11,6 +11,7 @@ import { factDocument, factDocumentSchema, type FactDocument } from '../../api/f
 import { groupDocumentSchema, groupsDocumentSchema, groupSummary } from '../../api/group.js';
 import { eventsDocumentSchema, historyDocumentSchema } from '../../api/history.js';
 import { hostDocumentSchema, withGroupsNamed } from '../../api/host.js';
+import { membersDocumentSchema, offerDocumentSchema } from '../../api/join.js';
 import { keysDocument, keysDocumentSchema } from '../../api/keys.js';
 import { lostDocumentSchema } from '../../api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../api/notifications.js';
@@ -37,6 +38,8 @@ import {
   failoverChange,
   hostBody,
   hostChange,
+  invitationBody,
+  joinBody,
   LIMIT_QUERY,
   limitOf,
   orderBody,
@@ -475,6 +478,35 @@ export const ROUTES: readonly Route[] = [
       const group = name === undefined ? null : findSnapshot(supervisor, name).group;
       return supervisor.rotate({ group, step, sealed, isDryRun });
     },
+  }),
+  route({
+    method: 'GET',
+    path: '/api/v1/members',
+    permission: 'read',
+    summary: 'The hosts and servers of the cluster, and their admissions.',
+    response: membersDocumentSchema,
+    handle: ({ supervisor }) => supervisor.joining.members(),
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/invitations',
+    permission: 'admin',
+    summary: 'Stores an [invitation](../guides/members.md#add-a-host) on this monitor. Used by `ts invite`.',
+    body: invitationBody,
+    response: doneDocumentSchema,
+    handle: ({ supervisor }, { expires, ...invitation }) => ({
+      done: true as const,
+      text: `The invitation is valid until ${supervisor.joining.invite({ ...invitation, expiresMs: expires })}.`,
+    }),
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/join',
+    permission: 'public',
+    summary: 'Serves an invitation to a host that proves that it has the token. Used by `ts join`.',
+    body: joinBody,
+    response: offerDocumentSchema,
+    handle: ({ supervisor }, request) => supervisor.joining.respond(request),
   }),
   route({
     method: 'GET',

@@ -92,6 +92,11 @@ export function createFakeSupervisor(
         return { isDone: true, text: 'The cluster has its hosts.' };
       },
     },
+    joining: {
+      members: () => ({ hosts: [], servers: {}, admissions: [] }),
+      invite: () => '2027-01-01T00:00:00.000Z',
+      respond: async () => ({ sealed: '' }),
+    },
     rotate: async ({ step, isDryRun }) => ({ done: !isDryRun, step, text: 'Done.', public_key: '' }),
     refusalOf: () => null,
     listenToSettings: () => () => undefined,

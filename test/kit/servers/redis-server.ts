@@ -109,7 +109,7 @@ export async function stopAllRedis(): Promise<void> {
 async function awaitAnswer(server: RedisProcess, { isAwaited = true }: RedisStart): Promise<void> {
   if (!isAwaited) return;
   await waitFor(`redis-server at ${server.id} answers PING (its log is in ${server.dir})`, async () => {
-    return (await server.cli('PING')).startsWith('PONG');
+    return /^(?:PONG|NOAUTH)/.test(await server.cli('PING'));
   });
 }
 

@@ -4,12 +4,12 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { createInterface } from 'node:readline/promises';
 import { readConfigFile } from '../../../config/read.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { printableLines } from '../../../platform/values/printable.js';
 import { fetchConfig, requestConfig } from '../../client/cluster-config.js';
 import { withMonitor } from '../../client/session.js';
+import { confirm } from '../../terminal/confirm.js';
 import type { Io } from '../../terminal/io.js';
 import { printChange, type Options } from './change.js';
 import { readProposalFile } from './proposal-file.js';
@@ -72,15 +72,4 @@ function runEditor({ env }: Io, file: string): void {
   const editor = env['VISUAL'] || env['EDITOR'] || '"$(command -v editor || echo vi)"';
   const { status } = spawnSync('/bin/sh', ['-c', `${editor} "$1"`, 'sh', file], { stdio: 'inherit', env });
   if (status !== 0) throw new AppError('E_USAGE', 'the editor failed', { hint: 'To use another one, set EDITOR.' });
-}
-
-/** False without a terminal, and at the end of the input. */
-async function confirm(io: Io, question: string): Promise<boolean> {
-  const terminal = io.openTerminal?.() ?? null;
-  if (terminal === null) return false;
-  const lines = createInterface({ input: terminal.input, output: terminal.output });
-  const ended = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
-  const answer = await Promise.race([lines.question(`${question} [y/N] `).catch(() => ''), ended]);
-  lines.close();
-  return /^y(?:es)?$/i.test(answer.trim());
 }

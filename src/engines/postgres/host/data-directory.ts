@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Site } from './site.js';
 
 /** `other`: files that are not a database. */
-export function contentOf({ dataDir }: Site): 'database' | 'nothing' | 'other' {
+export function contentOf({ dataDir }: Pick<Site, 'dataDir'>): 'database' | 'nothing' | 'other' {
   if (existsSync(join(dataDir, 'PG_VERSION'))) return 'database';
   return existsSync(dataDir) && readdirSync(dataDir).length > 0 ? 'other' : 'nothing';
 }
@@ -24,7 +24,7 @@ export interface PidFile {
 }
 
 /** Null when there is no such file. */
-export function readPidFile({ dataDir }: Site): PidFile | null {
+export function readPidFile({ dataDir }: Pick<Site, 'dataDir'>): PidFile | null {
   const [pid, , started, port, socketDir = '', , , status = 'starting'] = readOrEmpty(
     join(dataDir, 'postmaster.pid'),
   ).split('\n');
@@ -48,7 +48,7 @@ export function readOrEmpty(file: string): string {
 }
 
 /** While this file exists, the server starts as a standby. A running primary ignores it. */
-export function standbySignal({ dataDir }: Site): string {
+export function standbySignal({ dataDir }: Pick<Site, 'dataDir'>): string {
   return join(dataDir, 'standby.signal');
 }
 
@@ -69,7 +69,7 @@ export function isDiskFull({ dataDir }: Site): boolean {
 }
 
 /** The system identifier, shared by all servers of a cluster, is the first field of the control file. */
-export function systemIdOf({ dataDir }: Site): string {
+export function systemIdOf({ dataDir }: Pick<Site, 'dataDir'>): string {
   const control = readFileSync(join(dataDir, 'global', 'pg_control'));
   return String(endianness() === 'LE' ? control.readBigUInt64LE() : control.readBigUInt64BE());
 }

@@ -1,0 +1,59 @@
+// The commands that create a cluster, and add hosts to it.
+
+import { defineCommand, DRY_RUN, JSON_OUTPUT, TIMEOUT, type Entry } from './definition.js';
+
+const HOST = {
+  '--address <host>': 'the IP address or name by which the other hosts know this one',
+  '--server-config <file...>': 'use the servers with these configuration files (default: all that are found)',
+  '--password-file <file>': 'the present password of Redis, if redis.conf does not reveal it',
+  '--data-dir <directory>': "the monitor's directory (default: /var/lib/quorate)",
+  '--yes': 'make the changes without asking',
+};
+
+const EXPIRES = { '--expires <duration>': 'how long the token is valid (default: 1h)' };
+
+export const SETUP_COMMANDS: readonly Entry[] = [
+  defineCommand({
+    name: 'setup',
+    summary: 'create a cluster around the server on this host',
+    example: 'setup --group telemetry',
+    options: {
+      '--group <name>': 'the name of the group, by which clients find its master (default: main)',
+      '--engine <name>': 'use only the servers of this engine: redis or postgres',
+      '--hosts <count>': 'how many further hosts may join with the token (default: 2)',
+      ...EXPIRES,
+      ...HOST,
+      ...TIMEOUT,
+      ...DRY_RUN,
+      ...JSON_OUTPUT,
+    },
+    run: async (io, options) => (await import('./setup/setup.js')).setUp(io, options),
+  }),
+  defineCommand({
+    name: 'invite',
+    summary: 'print the command with which a host joins',
+    example: 'invite --hosts 2 --expires 1d',
+    options: {
+      '--hosts <count>': 'how many hosts may join with the token (default: 1)',
+      ...EXPIRES,
+      ...DRY_RUN,
+      ...JSON_OUTPUT,
+    },
+    run: async (io, options) => (await import('./setup/invite.js')).invite(io, options),
+  }),
+  defineCommand({
+    name: 'join',
+    args: '<address> [token]',
+    summary: 'add this host to a cluster',
+    example: 'join 10.0.0.5 5f1c09ab-7d3e6b2a90c84f15a6e0d9b8c7f21e43',
+    options: {
+      '--arbiter': 'only vote, without a server',
+      '--replace-data': "replace a server's data that is not the cluster's, after making a copy",
+      ...HOST,
+      ...TIMEOUT,
+      ...DRY_RUN,
+      ...JSON_OUTPUT,
+    },
+    run: async (io, options, address, token) => (await import('./setup/join.js')).join(io, options, address, token),
+  }),
+];

@@ -1,0 +1,145 @@
+// The cluster's certificate authority. Only root can read its key, so its signature is root's word: on the certificate
+// of a monitor, and on the admission of a host.
+
+import 'reflect-metadata';
+import { createPrivateKey, createPublicKey, generateKeyPairSync, randomBytes, sign, verify } from 'node:crypto';
+import { webcrypto, X509Certificate, type KeyObject } from 'node:crypto';
+import * as x509 from '@peculiar/x509';
+import { isHostName } from '../../../platform/endpoint/host-port.js';
+
+/** Both are PEM-encoded. */
+export interface Authority {
+  readonly cert: string;
+  readonly key: string;
+}
+
+const DAY_MS = 86_400_000;
+/** Clients pin the authority, so it cannot renew itself. */
+const AUTHORITY_DAYS = 30 * 365;
+const CERTIFICATE_DAYS = 365;
+/** Leaves months to notice a renewal that fails. */
+const RENEWAL_DAYS = 120;
+
+const CURVE = { name: 'ECDSA', namedCurve: 'P-256' };
+
+export function createKey(): string {
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: CURVE.namedCurve });
+  return privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+}
+
+export async function createAuthority(nowUnixMs: number): Promise<Authority> {
+  const key = createKey();
+  const name = `CN=Quorate cluster ${randomBytes(4).toString('hex')}`;
+  const extensions = [
+    new x509.BasicConstraintsExtension(true, 0, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+  ];
+  const fields = { subject: name, issuer: name, extensions, ...validity(nowUnixMs, AUTHORITY_DAYS) };
+  return { key, cert: await signCertificate(fields, key, key) };
+}
+
+/** Whether the key belongs to the certificate, and is of the only type that can sign here. */
+export function isUsable({ cert, key }: Authority): boolean {
+  try {
+    const privateKey = createPrivateKey(key);
+    const isCurve = privateKey.asymmetricKeyDetails?.namedCurve === 'prime256v1';
+    return isCurve && new X509Certificate(cert).checkPrivateKey(privateKey);
+  } catch {
+    return false;
+  }
+}
+
+/** Eight hex digits that identify the cluster in a token. */
+export function clusterIdOf({ cert }: Authority): string {
+  return new X509Certificate(cert).fingerprint256.replaceAll(':', '').slice(0, 8).toLowerCase();
+}
+
+export interface Subject {
+  /** A host name or an IP address. */
+  readonly host: string;
+  /** Its private key, in PEM. */
+  readonly key: string;
+}
+
+export async function issueCertificate(
+  authority: Authority,
+  { host, key }: Subject,
+  nowUnixMs: number,
+): Promise<string> {
+  const issuer = new x509.X509Certificate(new X509Certificate(authority.cert).raw);
+  const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
+  const extensions = [
+    new x509.SubjectAlternativeNameExtension([{ type: isHostName(host) ? 'dns' : 'ip', value: host }]),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+    new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+    ...(keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]),
+  ];
+  // A common name has at most 64 characters, and clients ignore it.
+  const names = { subject: `CN=${host.slice(0, 64)}`, issuer: issuer.subjectName };
+  return signCertificate({ ...names, extensions, ...validity(nowUnixMs, CERTIFICATE_DAYS) }, key, authority.key);
+}
+
+/** Whether the certificate is valid for the subject, by this authority, for several more months. */
+export function isCurrent(cert: string, authority: Authority, { host, key }: Subject, nowUnixMs: number): boolean {
+  try {
+    const certificate = new X509Certificate(cert);
+    return (
+      isIssuedBy(cert, authority) &&
+      certificate.checkPrivateKey(createPrivateKey(key)) &&
+      (isHostName(host) ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined &&
+      Date.parse(certificate.validFrom) <= nowUnixMs &&
+      Date.parse(certificate.validTo) - nowUnixMs > RENEWAL_DAYS * DAY_MS
+    );
+  } catch {
+    return false;
+  }
+}
+
+export function isIssuedBy(cert: string, authority: Authority): boolean {
+  return new X509Certificate(cert).verify(new X509Certificate(authority.cert).publicKey);
+}
+
+/** Valid from the day before, because the clocks of the hosts need not agree. */
+function validity(nowUnixMs: number, days: number) {
+  return { notBefore: new Date(nowUnixMs - DAY_MS), notAfter: new Date(nowUnixMs + days * DAY_MS) };
+}
+
+type Fields = Pick<x509.X509CertificateCreateParamsBase, 'notBefore' | 'notAfter'> & {
+  readonly subject: string;
+  readonly issuer: string | x509.Name;
+  readonly extensions: readonly x509.Extension[];
+};
+
+async function signCertificate(fields: Fields, subjectKey: string, issuerKey: string): Promise<string> {
+  const publicKey = new x509.PublicKey(createPublicKey(subjectKey).export({ type: 'spki', format: 'der' }));
+  const certificate = await x509.X509CertificateGenerator.create({
+    ...fields,
+    extensions: [...fields.extensions, await x509.SubjectKeyIdentifierExtension.create(publicKey)],
+    publicKey,
+    signingKey: await signingKeyOf(createPrivateKey(issuerKey)),
+    signingAlgorithm: { name: CURVE.name, hash: 'SHA-256' },
+  });
+  return `${certificate.toString('pem')}\n`;
+}
+
+function signingKeyOf(key: KeyObject): Promise<webcrypto.CryptoKey> {
+  return webcrypto.subtle.importKey('pkcs8', key.export({ type: 'pkcs8', format: 'der' }), CURVE, false, ['sign']);
+}
+
+/** The value of `monitor.admission`: the IDs of a monitor and its servers, and their signature. */
+export function admit({ key }: Authority, members: readonly string[]): string {
+  const listed = members.join(',');
+  return `${listed} ${sign('sha256', admissionBytes(listed), key).toString('base64url')}`;
+}
+
+/** The IDs in an admission; none unless this authority has signed it. */
+export function admittedBy({ cert }: Authority, admission: string): readonly string[] {
+  const [listed = '', signature = ''] = admission.split(' ');
+  const { publicKey } = new X509Certificate(cert);
+  const isSigned = verify('sha256', admissionBytes(listed), publicKey, Buffer.from(signature, 'base64url'));
+  return isSigned ? listed.split(',') : [];
+}
+
+function admissionBytes(listed: string): Buffer {
+  return Buffer.from(`quorate admission ${listed}`);
+}

@@ -1,0 +1,186 @@
+// This host as the setup commands see it: its files in the configuration directory, its address and its servers.
+
+import { spawnSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { chmod, mkdir, rmdir } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import type { GroupConfig } from '../../../config/config.js';
+import { valueAt } from '../../../config/file/path.js';
+import { loadHostFile, type HostFile } from '../../../config/load.js';
+import { readHostFile, readWhole } from '../../../config/read.js';
+import type { FoundServer } from '../../../engines/contract/setup.js';
+import { ENGINE_NAMES, engineOf, type EngineName } from '../../../engines/registry.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import { AppError, errorMessage } from '../../../platform/errors.js';
+import { writeSteps, type NewFile, type Step } from '../../../platform/steps.js';
+import { DEFAULT_DATA_DIR } from '../../client/host-config.js';
+import type { ChangeOptions } from '../../client/session.js';
+import type { Io } from '../../terminal/io.js';
+import { localConfigFile } from '../host/local-config.js';
+import { createKey, isCurrent, issueCertificate, isUsable, type Authority } from './authority.js';
+
+export interface HostOptions extends ChangeOptions {
+  readonly address: string | undefined;
+  readonly serverConfig: readonly string[] | undefined;
+  readonly passwordFile: string | undefined;
+  readonly dataDir: string | undefined;
+  readonly timeout: string | undefined;
+  readonly yes: boolean | undefined;
+}
+
+export interface LocalServer extends FoundServer {
+  readonly engine: EngineName;
+}
+
+export class Host {
+  /** The absolute path of quorate.yaml. */
+  readonly file: string;
+  readonly directory: string;
+  /** Null if the file does not exist yet. */
+  readonly own: HostFile | null;
+  readonly #options: HostOptions;
+  /** The files that `steps` writes, by path. */
+  readonly #planned = new Map<string, NewFile>();
+
+  /** @throws AppError E_CONFIG if the file is invalid, E_SETUP if an earlier cluster has left its state */
+  constructor(io: Io, options: HostOptions) {
+    this.#options = options;
+    this.file = resolve(localConfigFile(io, options));
+    this.directory = dirname(this.file);
+    if (process.getuid?.() !== 0 && options.config === undefined)
+      throw new AppError('E_SETUP', 'this command needs root', { hint: 'Run it with sudo.' });
+    this.own = existsSync(this.file) ? readHostFile(this.file, { hostName: hostname() }) : null;
+    const dataDir = options.dataDir ?? DEFAULT_DATA_DIR;
+    if (this.own !== null || !existsSync(join(dataDir, 'state.json'))) return;
+    throw new AppError('E_SETUP', `${dataDir} has the state of an earlier cluster, but ${this.file} is missing`, {
+      hint: `Nothing was changed. Restore that file, or start afresh with: mv ${dataDir} ${dataDir}.old`,
+    });
+  }
+
+  path(name: string): string {
+    return resolve(this.directory, name);
+  }
+
+  /** Null if the file does not exist. */
+  read(name: string): string | null {
+    return existsSync(this.path(name)) ? readFileSync(this.path(name), 'utf8') : null;
+  }
+
+  /** `readers`: `root`, the `monitor` too, or `all`. Returns the path. */
+  plan(name: string, text: string, readers: 'root' | 'monitor' | 'all'): string {
+    const path = this.path(name);
+    const mode = { root: 0o600, monitor: 0o640, all: 0o644 }[readers];
+    this.#planned.set(path, { path, text, mode, owner: readers === 'monitor' ? monitorGroup() : undefined });
+    return path;
+  }
+
+  /** Empty if the file has none. */
+  admission(): string {
+    const admission = valueAt(this.own?.data, ['monitor', 'admission']);
+    return typeof admission === 'string' ? admission : '';
+  }
+
+  /** Plans the files of `monitor.tls`, and returns those keys. A certificate from an interrupted run is kept. */
+  async planCertificates(authority: Authority, address: string): Promise<Readonly<Record<string, string>>> {
+    const subject = { host: address, key: this.read('monitor.key') ?? createKey() };
+    const found = this.read('monitor.pem') ?? '';
+    const isKept = isCurrent(found, authority, subject, Date.now());
+    return {
+      ca_key_file: this.plan('ca.key', authority.key, 'root'),
+      ca_file: this.plan('ca.pem', authority.cert, 'all'),
+      key_file: this.plan('monitor.key', subject.key, 'monitor'),
+      cert_file: this.plan(
+        'monitor.pem',
+        isKept ? found : await issueCertificate(authority, subject, Date.now()),
+        'all',
+      ),
+    };
+  }
+
+  /** Validates a quorate.yaml as if the planned files existed. Throws AppError E_CONFIG. */
+  load(text: string): HostFile {
+    return loadHostFile(text, this.file, {
+      hostName: hostname(),
+      readReferencedFile: (path) => {
+        const planned = this.#planned.get(resolve(this.directory, path));
+        return planned ? { text: planned.text, isWorldAccessible: false } : readWhole(resolve(this.directory, path));
+      },
+    });
+  }
+
+  /** Writes the planned files, in the order in which they were planned. */
+  steps(): readonly Step[] {
+    const { directory } = this;
+    // Redis reads a file in it.
+    const apply = () => mkdir(directory, { recursive: true }).then(() => chmod(directory, 0o751));
+    const undo = async () => (existsSync(directory) ? rmdir(directory) : undefined);
+    const first = existsSync(directory) ? [] : [{ text: `create ${directory}`, apply, undo }];
+    return [...first, ...[...this.#planned.values()].flatMap(writeSteps)];
+  }
+
+  async findServers(): Promise<readonly LocalServer[]> {
+    const configFiles = (this.#options.serverConfig ?? []).map((file) => resolve(file));
+    const searches = ENGINE_NAMES.map(async (engine) => {
+      const groups = this.own?.config.groups.filter((group) => group.engine === engine && !group.isWatched) ?? [];
+      const known = groups.flatMap((group) => {
+        const port = localPortOf(group, this.own?.config.address ?? '');
+        return port === null ? [] : { group, port };
+      });
+      const found = await (await setupOf(engine))?.find({ configFiles, known });
+      return found?.map((server) => ({ ...server, engine })) ?? [];
+    });
+    return (await Promise.all(searches)).flat();
+  }
+
+  /** From `--password-file`. Throws AppError E_CONFIG_FILE. */
+  currentPassword(): string | null {
+    const { passwordFile } = this.#options;
+    try {
+      return passwordFile === undefined ? null : readWhole(passwordFile).text.trim();
+    } catch (cause) {
+      const hint = 'Check the file path and permissions.';
+      throw new AppError('E_CONFIG_FILE', `cannot read ${passwordFile}: ${errorMessage(cause)}`, { cause, hint });
+    }
+  }
+}
+
+export function setupOf(engine: EngineName) {
+  const kind = engineOf(engine);
+  return kind.elects === 'monitors' ? kind.setup?.() : undefined;
+}
+
+/** Null if the group has no server at this address. */
+export function localPortOf({ servers }: GroupConfig, address: string): number | null {
+  return servers.map(splitAddress).find(({ host }) => host === address)?.port ?? null;
+}
+
+/** Undefined unless this is root, and the package has created the monitor's user. */
+function monitorGroup(): NewFile['owner'] {
+  const gid = spawnSync('getent', ['group', 'quorate'], { encoding: 'utf8' }).stdout?.split(':')[2];
+  return gid === undefined || process.getuid?.() !== 0 ? undefined : { uid: 0, gid: Number(gid) };
+}
+
+/** The absolute path in a key of `monitor.tls`; null if it is not set. */
+export function tlsFile({ path, data }: HostFile, key: string): string | null {
+  const named = valueAt(data, ['monitor', 'tls', key]);
+  return typeof named === 'string' ? resolve(dirname(path), named) : null;
+}
+
+/** @throws AppError E_SETUP if the file names none, or it cannot be used */
+export function readAuthority(file: HostFile): Authority {
+  const [certFile, keyFile] = [tlsFile(file, 'ca_file'), tlsFile(file, 'ca_key_file')];
+  if (certFile === null || keyFile === null) {
+    throw new AppError('E_SETUP', `${file.path} was written by hand: it has no monitor.tls.ca_key_file`, {
+      hint: 'Nothing was changed. See docs/guides/tls.md#certificates to add one, or docs/guides/members.md to add hosts by hand.',
+    });
+  }
+  try {
+    const authority = { cert: readWhole(certFile).text, key: readWhole(keyFile).text };
+    if (isUsable(authority)) return authority;
+    throw new Error(`it is not the P-256 key of ${certFile}`);
+  } catch (cause) {
+    const hint = 'Run the command as root. If the file is lost, copy it from another host.';
+    throw new AppError('E_SETUP', `cannot use ${keyFile}: ${errorMessage(cause)}`, { cause, hint });
+  }
+}

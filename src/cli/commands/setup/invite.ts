@@ -1,0 +1,127 @@
+// `ts invite`: locks what a new host needs with a new token, and leaves it with the monitor of this host.
+
+import { hostname } from 'node:os';
+import { basename, dirname, resolve } from 'node:path';
+import { doneDocumentSchema } from '../../../api/change.js';
+import { credentialFiles, readKeyring, valuesIn } from '../../../config/credential-files.js';
+import { referencedKeys } from '../../../config/file/referenced-files.js';
+import type { HostFile } from '../../../config/load.js';
+import { readHostFile, readWhole } from '../../../config/read.js';
+import { HTTP_PORT, joinAddress } from '../../../platform/endpoint/host-port.js';
+import { AppError, EXIT } from '../../../platform/errors.js';
+import { duration } from '../../../platform/values/quantity.js';
+import { valueOf } from '../../../platform/values/reading.js';
+import { entryOf, valuesInForce } from '../../../store/keyring.js';
+import { withMonitor, type ChangeOptions, type CommonOptions } from '../../client/session.js';
+import type { Io } from '../../terminal/io.js';
+import { renderDone, renderJson } from '../../terminal/json-output.js';
+import { localConfigFile } from '../host/local-config.js';
+import { clusterIdOf } from './authority.js';
+import { localPortOf, readAuthority, setupOf } from './host.js';
+import { createToken, lockContent, type Content } from './token.js';
+
+export interface InviteOptions {
+  readonly hosts: string | undefined;
+  readonly expires: string | undefined;
+}
+
+export interface Terms {
+  readonly hosts: number;
+  readonly expires: string;
+}
+
+export async function invite(io: Io, options: ChangeOptions & InviteOptions): Promise<number> {
+  const terms = readTerms(options, 1);
+  const file = readHostFile(localConfigFile(io, options), { hostName: hostname() });
+  if (options.dryRun === true) {
+    await contentOf(file);
+    io.stdout.write(
+      renderDone(`Would issue a token for ${terms.hosts} of the hosts to come, valid for ${terms.expires}.`, options),
+    );
+    return EXIT.ok;
+  }
+  const issued = await issue(io, file, terms);
+  io.stdout.write(options.json === true ? renderJson({ done: true, ...issued }) : `${issued.text}\n`);
+  return EXIT.ok;
+}
+
+const MAX_HOSTS = 64;
+
+/** @throws AppError E_USAGE */
+export function readTerms({ hosts, expires = '1h' }: InviteOptions, defaultHosts: number): Terms {
+  const count = Number(hosts ?? defaultHosts);
+  const kind = duration('1s', '30d');
+  if (!Number.isInteger(count) || count < 1 || count > MAX_HOSTS)
+    throw new AppError('E_USAGE', `--hosts must be a whole number from 1 to ${MAX_HOSTS}, not "${hosts}"`);
+  if (valueOf(kind, expires) === null)
+    throw new AppError('E_USAGE', `--expires must be ${kind.form}, not "${expires}"`, { hint: 'For example: 1h' });
+  return { hosts: count, expires };
+}
+
+/** The options that select the monitor of this host, and no other. */
+export function localMonitorOf({ path, config }: HostFile): CommonOptions {
+  return { config: path, monitor: [joinAddress(config.address, config.httpPort)] };
+}
+
+/** `text` tells the operator what to run. */
+export async function issue(io: Io, file: HostFile, { hosts, expires }: Terms) {
+  const content = await contentOf(file);
+  const token = createToken(clusterIdOf(content.authority));
+  const body = { key: token.key, content: lockContent(token, content), hosts, expires };
+  await withMonitor(io, localMonitorOf(file), (client) =>
+    client.change('POST', '/api/v1/invitations', { body, read: doneDocumentSchema }),
+  );
+  const { address: host, httpPort } = file.config;
+  const address = httpPort === HTTP_PORT ? host : joinAddress(host, httpPort);
+  const command = `${io.programName ?? 'ts'} join ${address} ${token.text}`;
+  const where = hosts === 1 ? 'the new host' : `each of ${hosts} new hosts`;
+  const text = `Within ${expires}, run this on ${where}. Keep it private: it gives access to all data.\n\n  ${command}\n`;
+  return { address, token: token.text, command, text };
+}
+
+async function contentOf(file: HostFile): Promise<Content> {
+  const authority = readAuthority(file);
+  const { groups, address } = file.config;
+  const local = groups.filter((group) => !group.isWatched && localPortOf(group, address) !== null);
+  const descriptions = local.map(
+    async (group) => [group.name, (await setupOf(group.engine))?.describe?.(group)] as const,
+  );
+  return {
+    config: readWhole(file.path).text,
+    authority,
+    files: sharedFilesOf(file),
+    descriptions: Object.fromEntries(await Promise.all(descriptions)),
+  };
+}
+
+/** The names of the files that each host has for itself. */
+const RESERVED_NAMES = ['ca.key', 'ca.pem', 'monitor.key', 'monitor.pem', 'quorate.yaml', 'redis-managed.conf'];
+
+/** With the credentials in force, which a rotation may not have saved yet. Certificates and their keys are not shared. */
+function sharedFilesOf(file: HostFile): Content['files'] {
+  const keyring = readKeyring(file.config);
+  if (keyring.some(({ step }) => step !== 'finish')) {
+    throw new AppError('E_NOT_READY', 'a rotation has not finished', {
+      hint: 'Finish it first. For the command, see ts status.',
+    });
+  }
+  const rotated = new Map(
+    credentialFiles(file).map((each) => [each.path, valuesInForce(entryOf(keyring, each.group), valuesIn(each))]),
+  );
+  const shared = referencedKeys(file.data)
+    .filter(({ path }) => !path.includes('tls') || (path[0] === 'groups' && path.at(-1) === 'ca_file'))
+    .map(({ path, file: named }) => ({ key: [...path], source: resolve(dirname(file.path), named) }));
+  const sources = [...new Set(shared.map(({ source }) => source))];
+  return sources.map((source, index) => {
+    const taken = [...RESERVED_NAMES, ...sources.slice(0, index).map((each) => basename(each))];
+    return {
+      keys: shared.filter((each) => each.source === source).map(({ key }) => key),
+      name: taken.includes(basename(source)) ? `${index}-${basename(source)}` : basename(source),
+      text:
+        rotated
+          .get(source)
+          ?.map((value) => `${value}\n`)
+          .join('') ?? readWhole(source).text,
+    };
+  });
+}

@@ -1,0 +1,70 @@
+// The requests of a joining host to the monitor that holds its invitation.
+
+import { invitationId, joinProof, offerDocumentSchema, offerSchema } from '../../../api/join.js';
+import type { JoinRequest, Offer } from '../../../api/join.js';
+import { joinAddress, type Address } from '../../../platform/endpoint/host-port.js';
+import { AppError } from '../../../platform/errors.js';
+import { parseJson } from '../../../platform/json.js';
+import { createSealKey, unseal } from '../../../platform/seal.js';
+import { systemTimers } from '../../../platform/timers.js';
+import { createMonitorClient } from '../../client/monitor-client.js';
+import { operatorName } from '../../client/operator.js';
+import type { Io } from '../../terminal/io.js';
+import { unlockContent, type Content, type Token } from './token.js';
+
+export class Inviter {
+  readonly #io: Io;
+  readonly #monitor: Address;
+  readonly #token: Token;
+
+  constructor(io: Io, monitor: Address, token: Token) {
+    this.#io = io;
+    this.#monitor = monitor;
+    this.#token = token;
+  }
+
+  /** `ports` are those that the monitor should try on `host`. Throws AppError E_TOKEN, E_UNREACHABLE or E_BAD_ANSWER. */
+  async offer(host: string, ports: readonly number[] = []): Promise<Omit<Offer, 'content'> & { content: Content }> {
+    const offer = await this.#request({ step: 'offer', host, ports });
+    const content = unlockContent(this.#token, offer.content);
+    if (content === null) throw this.#impostor();
+    return { ...offer, content };
+  }
+
+  /** Counts this host against the token. */
+  async finish(host: string): Promise<void> {
+    await this.#request({ step: 'finish', host, ports: [] });
+  }
+
+  async #request(given: Pick<JoinRequest, 'step' | 'host' | 'ports'>): Promise<Offer> {
+    const [{ key }, own, monitor] = [this.#token, createSealKey(), this.#monitor];
+    const request = { ...given, invitation: invitationId(key), public_key: own.publicKey };
+    // The certificate cannot be verified yet. The response proves its origin by being sealed with the token.
+    const operator = { name: operatorName(this.#io.env), key: null, secrets: [], tls: { ca: null, isVerified: false } };
+    const client = createMonitorClient({ monitor, operator, timers: this.#io.timers ?? systemTimers });
+    const change = { body: { ...request, proof: joinProof(key, request) }, read: offerDocumentSchema };
+    const { sealed } = await client
+      .change('POST', '/api/v1/join', change)
+      .catch((cause: unknown) => {
+        if (!(cause instanceof AppError) || !['E_UNREACHABLE', 'E_TIMEOUT'].includes(cause.code)) throw cause;
+        throw new AppError(
+          'E_UNREACHABLE',
+          `cannot reach ${joinAddress(monitor.host, monitor.port)}: ${cause.message}`,
+          {
+            cause,
+            hint: `Check that its monitor is running, and that no firewall blocks TCP port ${monitor.port}. Then repeat the command.`,
+          },
+        );
+      })
+      .finally(() => client.close());
+    const { data } = offerSchema.safeParse(parseJson(unseal(sealed, own, [key]) ?? ''));
+    if (data === undefined) throw this.#impostor();
+    return data;
+  }
+
+  #impostor(): AppError {
+    return new AppError('E_BAD_ANSWER', `${this.#monitor.host} has responded, but does not know the token`, {
+      hint: 'Nothing was changed. Check the address: another machine may be posing as that host.',
+    });
+  }
+}

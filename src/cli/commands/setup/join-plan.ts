@@ -1,0 +1,147 @@
+// Plans the files and the servers of a joining host from its invitation, and tests the network in both directions.
+
+import { hostname } from 'node:os';
+import { resolve } from 'node:path';
+import type { MonitorConfig } from '../../../config/config.js';
+import type { HostFile } from '../../../config/load.js';
+import type { Preparation } from '../../../engines/contract/setup.js';
+import { isHostName, joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
+import { localAddressTowards } from '../../../platform/endpoint/own-address.js';
+import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
+import { resolveHost } from '../../../platform/endpoint/resolve-host.js';
+import { AppError } from '../../../platform/errors.js';
+import { admit, admittedBy } from './authority.js';
+import { ConfigText, trustedMembers, type Members } from './config-text.js';
+import { localPortOf, type Host, type HostOptions, type LocalServer } from './host.js';
+import type { Inviter } from './inviter.js';
+import { localAddressFor, requireFree, requireOwn, whileListening } from './network.js';
+import type { Content } from './token.js';
+
+export interface JoinOptions extends HostOptions {
+  readonly arbiter: boolean | undefined;
+  readonly replaceData: boolean | undefined;
+}
+
+export interface JoinPlan extends Preparation {
+  readonly file: HostFile;
+}
+
+/** `other` is the inviting host, as the operator gave it. Changes nothing. */
+export async function planJoin(host: Host, options: JoinOptions, inviter: Inviter, other: string): Promise<JoinPlan> {
+  const address = host.own?.config.address ?? (await requireOwn(options.address ?? (await guessAddress(other))));
+  const { content, members, isRunning } = await inviter.offer(address);
+  if (isRunning && host.own === null) {
+    throw new AppError('E_SETUP', `the cluster has a running host at ${address} already`, {
+      hint: 'Nothing was changed. Run the command on the new host, or add --address with another address of it.',
+    });
+  }
+  const text = await planFiles(host, options, content, address);
+  const { config } = host.load(text.toString());
+  const servers =
+    options.arbiter === true ? new Map<string, LocalServer>() : matchServers(config, await host.findServers());
+  const ids = new Map([...servers].map(([name, { port }]) => [name, joinAddress(address, port)]));
+  const admitted = members.admissions.flatMap((each) => admittedBy(content.authority, each));
+  text.setMembers(config, withServers(trustedMembers(config, members, admitted), ids, address));
+  for (const [index, { name }] of config.groups.entries())
+    text.setAll(['groups', index], servers.get(name)?.keys ?? {});
+  const [wanted, before] = [[config.monitor, ...ids.values()], host.admission()];
+  const isAdmitted = admittedBy(content.authority, before).join() === wanted.join();
+  text.set(['monitor', 'admission'], isAdmitted ? before : admit(content.authority, wanted));
+  const file = host.load(text.toString());
+  const hasPassword = /^\s*(?:- )?(?:password|url):/m.test(text.toString());
+  host.plan(host.file, text.toString(), hasPassword ? 'monitor' : 'all');
+  await requirePorts({ config: file.config, inviter, other, isNew: host.own === null });
+  const request = {
+    address,
+    directory: host.directory,
+    currentPassword: host.currentPassword(),
+    replacesData: options.replaceData === true,
+  };
+  const preparations: Preparation[] = [];
+  for (const group of file.config.groups) {
+    const description = content.descriptions[group.name] ?? null;
+    const voting = {
+      steps: [],
+      later: group.isWatched ? [] : [`vote in ${group.name} as an arbiter, without a server`],
+    };
+    preparations.push((await servers.get(group.name)?.planReplica({ ...request, group, description })) ?? voting);
+  }
+  const steps = [...host.steps(), ...preparations.flatMap((each) => each.steps)];
+  return { file, steps, later: preparations.flatMap(({ later }) => later) };
+}
+
+/** A cluster that is addressed by name knows its hosts by name. */
+async function guessAddress(other: string): Promise<string> {
+  if (!isHostName(other)) return localAddressTowards(other);
+  if ((await resolveHost(other)) === null) return requireOwn(other);
+  const [, ...domain] = other.split('.');
+  return hostname().includes('.') ? hostname() : [hostname(), ...domain].join('.');
+}
+
+/** The inviting host's file with this host's identity. A file that an earlier run has written is used instead. */
+async function planFiles(host: Host, options: JoinOptions, content: Content, address: string): Promise<ConfigText> {
+  const text = new ConfigText(host.own === null ? content.config : (host.read(host.file) ?? ''));
+  text.setAll(['monitor', 'tls'], await host.planCertificates(content.authority, address));
+  for (const { keys, name, text: shared } of content.files) {
+    const path = host.plan(name, shared, 'monitor');
+    if (host.own === null) for (const key of keys) text.set(key, path);
+  }
+  if (host.own !== null) return text;
+  const dataDir = options.dataDir === undefined ? undefined : resolve(options.dataDir);
+  const ofInviter = { name: undefined, listen: undefined, http_names: undefined, watchdog_device: undefined };
+  return text.setAll(['monitor'], { ...ofInviter, address, data_dir: dataDir });
+}
+
+/** By group. A server belongs to the group whose servers have its port, or to the only one of its engine. */
+function matchServers({ groups }: MonitorConfig, found: readonly LocalServer[]): ReadonlyMap<string, LocalServer> {
+  const led = groups.filter(({ isWatched }) => !isWatched);
+  const matches = led.flatMap(({ name, engine, servers }) => {
+    const candidates = found.filter((server) => server.engine === engine);
+    const isUnique = candidates.length === 1 && led.filter((group) => group.engine === engine).length === 1;
+    const server = candidates.find(({ port }) => isUnique || servers.some((each) => splitAddress(each).port === port));
+    return server === undefined ? [] : [[name, server] as const];
+  });
+  if (matches.length > 0) return new Map(matches);
+  const wanted = led.map(({ name, engine }) => `${name} (${engine})`).join(', ');
+  throw new AppError('E_SETUP', `found no running server for ${wanted || 'any group'} on this host`, {
+    hint: 'Nothing was changed. Install and start it, or name its configuration file with --server-config. To vote without a server, add --arbiter.',
+  });
+}
+
+/** Replaces the servers at this host's address with `own`, which is by group. */
+function withServers({ hosts, servers }: Members, own: ReadonlyMap<string, string>, address: string): Members {
+  const lists = Object.entries(servers).map(([name, listed]) => {
+    const others = listed.filter((server) => splitAddress(server).host !== address);
+    return [name, [...others, own.get(name) ?? []].flat()] as const;
+  });
+  return { hosts, servers: Object.fromEntries(lists) };
+}
+
+interface PortTest {
+  readonly config: MonitorConfig;
+  readonly inviter: Inviter;
+  readonly other: string;
+  /** Otherwise the monitor of an earlier run may be listening. */
+  readonly isNew: boolean;
+}
+
+/** @throws AppError E_PORT_IN_USE, E_UNREACHABLE */
+async function requirePorts({ config, inviter, other, isNew }: PortTest): Promise<void> {
+  const { address, respPort, httpPort } = config;
+  const led = config.groups.filter(({ isWatched, engine }) => !isWatched && ['redis', 'postgres'].includes(engine));
+  const portsAt = (host: string) => [respPort, httpPort, ...led.flatMap((group) => localPortOf(group, host) ?? [])];
+  const local = await localAddressFor(address, other);
+  if (isNew) await requireFree(local, [respPort, httpPort]);
+  const outgoing = portsAt(other).map(async (port) => {
+    const reason = await whyUnreachable({ host: other, port });
+    return reason === null ? [] : `this host cannot reach ${joinAddress(other, port)}: ${reason}`;
+  });
+  const { closed } = await whileListening(local, portsAt(address), () => inviter.offer(address, portsAt(address)));
+  const incoming = closed.map(({ port, reason }) => `${other} cannot reach ${joinAddress(address, port)}: ${reason}`);
+  const problems = [...(await Promise.all(outgoing)).flat(), ...incoming];
+  if (problems.length === 0) return;
+  const ports = [...new Set([...portsAt(other), ...portsAt(address)])].join(', ');
+  throw new AppError('E_UNREACHABLE', problems.join('\n'), {
+    hint: `Nothing was changed. Open the TCP ports ${ports} between all hosts, and repeat the command.`,
+  });
+}

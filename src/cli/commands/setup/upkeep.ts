@@ -1,0 +1,89 @@
+// `ts config pull` and `ts rotate certificate`: root's upkeep of this host's files, which systemd runs by itself.
+
+import { hostname } from 'node:os';
+import { X509Certificate } from 'node:crypto';
+import { membersDocumentSchema } from '../../../api/join.js';
+import { loadHostFile, type HostFile } from '../../../config/load.js';
+import { dirname, resolve } from 'node:path';
+import { readHostFile, readWhole } from '../../../config/read.js';
+import { AppError, EXIT, errorMessage } from '../../../platform/errors.js';
+import { replaceKeepingOwner } from '../../../platform/files/replace-file.js';
+import { isoTime } from '../../../platform/values/times.js';
+import { withMonitor, type ChangeOptions } from '../../client/session.js';
+import type { Io } from '../../terminal/io.js';
+import { renderDone } from '../../terminal/json-output.js';
+import { localConfigFile } from '../host/local-config.js';
+import { admittedBy, isCurrent, isIssuedBy, issueCertificate } from './authority.js';
+import { ConfigText, trustedMembers } from './config-text.js';
+import { readAuthority, tlsFile } from './host.js';
+import { localMonitorOf } from './invite.js';
+import { isService, systemctl } from './progress.js';
+
+export async function pullMembers(io: Io, options: ChangeOptions): Promise<number> {
+  const file = readHostFile(resolve(localConfigFile(io, options)), { hostName: hostname() });
+  const { path, config } = file;
+  const authority = readAuthority(file);
+  const reported = await withMonitor(io, localMonitorOf(file), (client) =>
+    client.get('/api/v1/members', membersDocumentSchema),
+  );
+  const members = trustedMembers(
+    config,
+    reported,
+    reported.admissions.flatMap((each) => admittedBy(authority, each)),
+  );
+  const differ = (a: readonly string[], b: readonly string[]) => a.toSorted().join() !== b.toSorted().join();
+  const groups = config.groups.filter(({ name, servers }) => differ(servers, members.servers[name] ?? servers));
+  const lines = reported.hosts
+    .filter((monitor) => !members.hosts.includes(monitor))
+    .map((monitor) => `${monitor} has shown no admission. If you have added it by hand, list it in ${path}.`);
+  if (groups.length === 0 && !differ([config.monitor, ...config.peers], members.hosts))
+    return report(io, options, [`Nothing to change in ${path}.`, ...lines]);
+  const text = new ConfigText(readWhole(path).text).setMembers(config, members).toString();
+  loadHostFile(text, path, {
+    hostName: hostname(),
+    readReferencedFile: (named) => readWhole(resolve(dirname(path), named)),
+  });
+  if (options.dryRun === true)
+    return report(io, options, [`Would list ${members.hosts.join(', ')} in ${path}.`, ...lines]);
+  await replace(path, text);
+  // The agent reads the file before it gives up root.
+  const hasAgent = config.groups.some(({ engine, isWatched }) => engine === 'postgres' && !isWatched);
+  if (hasAgent && isService(path)) await systemctl('try-restart', 'quorate-postgres');
+  return report(io, options, [`${path} now lists ${members.hosts.join(', ')}.`, ...(await reload(file)), ...lines]);
+}
+
+export async function renewCertificate(io: Io, options: ChangeOptions & { readonly force: true | undefined }) {
+  const file = readHostFile(resolve(localConfigFile(io, options)), { hostName: hostname() });
+  const [path, keyFile] = [tlsFile(file, 'cert_file'), tlsFile(file, 'ca_key_file')];
+  const { tls, address } = file.config;
+  if (tls === null || path === null || keyFile === null)
+    return report(io, options, [`Nothing to renew: ${file.path} has no monitor.tls.ca_key_file.`]);
+  const [authority, subject] = [readAuthority(file), { host: address, key: tls.key }];
+  if (!isIssuedBy(tls.cert, authority)) return report(io, options, [`Nothing to renew: ${path} has another issuer.`]);
+  const until = (cert: string) => isoTime(Date.parse(new X509Certificate(cert).validTo));
+  if (options.force !== true && isCurrent(tls.cert, authority, subject, Date.now()))
+    return report(io, options, [`Nothing to renew yet: ${path} is valid until ${until(tls.cert)}.`]);
+  if (options.dryRun === true) return report(io, options, [`Would renew ${path}.`]);
+  const cert = await issueCertificate(authority, subject, Date.now());
+  await replace(path, cert);
+  return report(io, options, [`${path} is now valid until ${until(cert)}.`, ...(await reload(file))]);
+}
+
+function replace(path: string, text: string): Promise<void> {
+  return replaceKeepingOwner(path, text, 0o644).catch((cause: unknown) => {
+    const hint = 'Run the command as root. If the file is mounted read-only, update it at its source.';
+    throw new AppError('E_CONFIG_FILE', `cannot write ${path}: ${errorMessage(cause)}`, { cause, hint });
+  });
+}
+
+/** Returns what remains for the operator to do. */
+async function reload({ path }: HostFile): Promise<readonly string[]> {
+  if (!isService(path)) return ['To apply it, send SIGHUP to the monitor.'];
+  await systemctl('try-reload-or-restart', 'quorated');
+  return [];
+}
+
+function report(io: Io, options: ChangeOptions, lines: readonly string[]): number {
+  io.stdout.write(renderDone(lines.join('\n'), options));
+  return EXIT.ok;
+}

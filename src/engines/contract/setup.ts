@@ -1,0 +1,62 @@
+// What an engine provides for `ts setup` and `ts join`: it finds its servers on this host, and plans their preparation.
+// All of it runs as root, in the command and not in the monitor. Planning changes nothing.
+
+import type { Step } from '../../platform/steps.js';
+import type { EngineSettings } from './engine-kind.js';
+
+export interface EngineSetup {
+  /** The running servers, and those that `known` describes. */
+  find(search: ServerSearch): Promise<readonly FoundServer[]>;
+  /** What a new replica needs to know about the local server of this group, as JSON. */
+  describe?(group: EngineSettings): unknown;
+}
+
+export interface ServerSearch {
+  /** Only the servers with these configuration files. Empty: all. */
+  readonly configFiles: readonly string[];
+  /** The groups of this engine that an interrupted command has written to quorate.yaml, with their local ports. */
+  readonly known: readonly { readonly group: EngineSettings; readonly port: number }[];
+}
+
+/** The planning methods throw AppError E_SETUP if the server cannot be used. */
+export interface FoundServer {
+  /** For example `Redis on port 6379`. */
+  readonly title: string;
+  readonly port: number;
+  /** The values for this host's entry in quorate.yaml, by dotted key. Undefined removes a key. */
+  readonly keys: Readonly<Record<string, unknown>>;
+  /** Keeps the data. `password` is the one that the monitors must use; null if they need none. */
+  planMaster(request: MasterRequest): Promise<Preparation & { readonly password: string | null }>;
+  planReplica(request: ReplicaRequest): Promise<Preparation>;
+}
+
+export interface Preparation {
+  readonly steps: readonly Step[];
+  /** What the monitor will do to the server once it runs, in the imperative. */
+  readonly later: readonly string[];
+}
+
+interface HostRequest {
+  /** The name or IP address by which the other hosts know this one. */
+  readonly address: string;
+  /** The directory of quorate.yaml. It exists by the time that the steps are applied. */
+  readonly directory: string;
+  /** The operator's, for a server whose configuration file does not reveal it. */
+  readonly currentPassword: string | null;
+}
+
+export interface MasterRequest extends HostRequest {
+  /** For a server that has none. */
+  readonly newPassword: string;
+}
+
+export interface ReplicaRequest extends HostRequest {
+  readonly group: EngineSettings;
+  /** From `describe` on the inviting host; null if that has no server. */
+  readonly description: unknown;
+  /** Whether data that is not the group's may be replaced, after it has been copied. */
+  readonly replacesData: boolean;
+}
+
+export const REPLACE_DATA_HINT =
+  'Nothing was changed. If this data belongs in the cluster, set the cluster up on this host instead. Otherwise add --replace-data, which keeps a copy.';

@@ -1,0 +1,269 @@
+// Prepares the local Redis or Valkey server for a cluster. Every setting is changed at run time and saved by the server
+// itself, so it is not restarted, and keeps its data even without persistence.
+
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { isHostName, splitAddress } from '../../../platform/endpoint/host-port.js';
+import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
+import { AppError, errorMessage } from '../../../platform/errors.js';
+import { packageFile } from '../../../platform/files/package-file.js';
+import { replaceKeepingOwner } from '../../../platform/files/replace-file.js';
+import {
+  COPY_SUFFIX,
+  copyLargeFile,
+  copySteps,
+  remove,
+  restore,
+  unusedPath,
+  writeSteps,
+  type Step,
+} from '../../../platform/steps.js';
+import { countText } from '../../../platform/values/measure-text.js';
+import {
+  REPLACE_DATA_HINT,
+  type EngineSetup,
+  type FoundServer,
+  type MasterRequest,
+  type ReplicaRequest,
+} from '../../contract/setup.js';
+import type { RedisAuth } from '../connection/greeting.js';
+import { parseInfo, parsePairs, type InfoFields } from '../connection/info.js';
+import { settingOf, textOf } from '../connection/reply.js';
+import { DELAY, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
+import { administer, LoginRefused, type Call } from './admin.js';
+import { readRedisConf, USUAL_FILES, type RedisConf } from './redis-conf.js';
+
+export const redisSetup: EngineSetup = {
+  async find({ configFiles }) {
+    const files =
+      configFiles.length === 0 ? USUAL_FILES : configFiles.filter((file) => !/postgres/.test(basename(file)));
+    const found = files
+      .filter((file) => existsSync(file))
+      .map(readRedisConf)
+      .map(async (conf) => (conf.address.port === 0 || (await whyUnreachable(conf.address)) !== null ? [] : conf));
+    // Redis and Valkey may both be installed, but only one of them can have the port.
+    const running = (await Promise.all(found)).flat();
+    return (await Promise.all(running.map(async (conf) => ((await isForeign(conf)) ? [] : foundServer(conf))))).flat();
+  },
+};
+
+async function isForeign(conf: RedisConf): Promise<boolean> {
+  const read = async (call: Call) => parseInfo(textOf(await call('INFO', 'server'))).get('config_file');
+  const file = await administer(conf.address, loginsWith([conf.password]), read).catch(() => conf.file);
+  return file !== conf.file && USUAL_FILES.includes(file ?? '');
+}
+
+function foundServer(conf: RedisConf): FoundServer {
+  const title = `${conf.file.includes('valkey') ? 'Valkey' : 'Redis'} on port ${conf.address.port}`;
+  return {
+    title,
+    port: conf.address.port,
+    keys: {},
+    planMaster: (request) => planMaster({ conf, title }, request),
+    planReplica: (request) => planReplica({ conf, title }, request),
+  };
+}
+
+interface Local {
+  readonly conf: RedisConf;
+  readonly title: string;
+}
+
+interface Inspected extends Local {
+  readonly login: RedisAuth;
+  readonly info: InfoFields;
+  readonly settings: ReadonlyMap<string, string>;
+  /** Whether it listens on the address by which the other hosts know this one. */
+  readonly isListening: boolean;
+}
+
+async function planMaster(local: Local, request: MasterRequest): ReturnType<FoundServer['planMaster']> {
+  const logins = loginsWith([request.currentPassword, local.conf.password, request.newPassword]);
+  const server = await inspect(local, logins, request.address);
+  if (server.info.get('role') !== 'master') {
+    throw new AppError('E_SETUP', `${local.title} is a replica of ${server.info.get('master_host')}`, {
+      hint: 'Nothing was changed. Run this command on the host of the master, and then join this host.',
+    });
+  }
+  // Its remote clients would be locked out.
+  const staysOpen = server.isListening && server.settings.get('protected-mode') === 'no';
+  const password = server.login.password ?? (staysOpen ? null : request.newPassword);
+  return { password, steps: configureSteps(server, { user: null, password }, request), later: [] };
+}
+
+async function planReplica(local: Local, request: ReplicaRequest): ReturnType<FoundServer['planReplica']> {
+  const { auth, tls, servers = [] } = request.group;
+  if (tls !== null) {
+    throw new AppError('E_SETUP', `the group of ${local.title} uses TLS, which this command cannot set up`, {
+      hint: 'Nothing was changed. Add this host by hand: docs/guides/members.md#add-a-host',
+    });
+  }
+  const wanted = { user: auth?.user ?? null, password: auth?.password ?? null };
+  const logins = loginsWith([request.currentPassword, local.conf.password, wanted.password]);
+  // Users and their permissions are the operator's to define.
+  const server = await inspect(local, wanted.user === null ? logins : [wanted], request.address);
+  const keys = [...server.info].reduce((sum, [name, value]) => sum + (/^db\d+$/.test(name) ? keysIn(value) : 0), 0);
+  const isMember = servers.some((each) => isFollowing(server.info, each));
+  const hasOtherData = keys > 0 && !isMember;
+  if (hasOtherData && !request.replacesData) {
+    const message = `${local.title} has ${countText(keys, 'key')}, which the master's data would replace`;
+    throw new AppError('E_SETUP', message, { hint: REPLACE_DATA_HINT });
+  }
+  return {
+    steps: [...(hasOtherData ? [snapshotStep(server)] : []), ...configureSteps(server, wanted, request)],
+    later: isMember ? [] : [`make ${local.title} a replica, which copies the master's data`],
+  };
+}
+
+function keysIn(database: string): number {
+  return Number(parsePairs(database).get('keys'));
+}
+
+function isFollowing(info: InfoFields, server: string): boolean {
+  const { host, port } = splitAddress(server);
+  return info.get('master_host') === host && info.get('master_port') === String(port);
+}
+
+function loginsWith(passwords: readonly (string | null)[]): readonly RedisAuth[] {
+  return [...new Set([null, ...passwords])].map((password) => ({ user: null, password }));
+}
+
+const READ_SETTINGS = [
+  'aclfile',
+  'bind',
+  'dbfilename',
+  'dir',
+  'masterauth',
+  'protected-mode',
+  'repl-backlog-ttl',
+  'repl-diskless-sync',
+  DELAY,
+  'replica-announce-ip',
+];
+
+async function inspect(local: Local, logins: readonly RedisAuth[], address: string): Promise<Inspected> {
+  const isListening = (await whyUnreachable({ host: address, port: local.conf.address.port })) === null;
+  const read = async (call: Call, login: RedisAuth): Promise<Inspected> => {
+    const settingNamed = async (name: string) => [name, settingOf(await call('CONFIG', 'GET', name)) ?? ''] as const;
+    const settings = new Map(await Promise.all(READ_SETTINGS.map(settingNamed)));
+    return { ...local, login, settings, isListening, info: parseInfo(textOf(await call('INFO'))) };
+  };
+  const server = await administer(local.conf.address, logins, read).catch((cause: unknown) => {
+    const user = logins[0]?.user ?? null;
+    const ofLogin =
+      user === null ? 'Add --password-file with its password.' : `Create the user ${user} as on the master.`;
+    const remedy = cause instanceof LoginRefused ? ofLogin : 'See docs/start/install.md#redis for what Quorate needs.';
+    throw new AppError('E_SETUP', `cannot use ${local.title}: ${errorMessage(cause)}`, {
+      cause,
+      hint: `Nothing was changed. ${remedy}`,
+    });
+  });
+  if (server.info.get('redis_mode') === 'standalone' || server.info.get('server_mode') === 'standalone') return server;
+  throw new AppError('E_SETUP', `${local.title} is a Sentinel, or a node of a Redis Cluster`, {
+    hint: 'Nothing was changed. To replace Sentinel, see docs/start/migrate-from-sentinel.md',
+  });
+}
+
+function snapshotStep({ conf, title, login, settings }: Inspected): Step {
+  const snapshot = join(settings.get('dir') ?? '', settings.get('dbfilename') ?? '');
+  const copy = unusedPath(`${snapshot}${COPY_SUFFIX}`);
+  const apply = async (): Promise<void> => {
+    await administer(conf.address, [login], (call) => call('SAVE'));
+    await copyLargeFile(snapshot, copy);
+  };
+  return { text: `save the data of ${title} in ${copy}`, apply, undo: () => remove(copy) };
+}
+
+const MANAGED_NAME = 'redis-managed.conf';
+
+function configureSteps(server: Inspected, wanted: RedisAuth, request: MasterRequest | ReplicaRequest): Step[] {
+  const { file, includes } = server.conf;
+  const managed = join(request.directory, MANAGED_NAME);
+  const text = readFileSync(packageFile(`conf/${MANAGED_NAME}`), 'utf8');
+  const changes = changesFor(server, wanted, request.address);
+  const edits = [
+    ...(changes.length === 0 ? [] : [settingsStep(server, wanted, changes)]),
+    ...(includes.includes(managed) ? [] : [includeStep(file, managed)]),
+  ];
+  return [
+    ...(existsSync(managed) ? [] : writeSteps({ path: managed, text, mode: 0o644 })),
+    ...(edits.length === 0 ? [] : [...copySteps(file), ...edits]),
+  ];
+}
+
+interface Change {
+  readonly name: string;
+  readonly before: string;
+  readonly after: string;
+}
+
+/** The password comes first, so that the server is never open to the network without it. */
+function changesFor(
+  { login, settings, isListening }: Inspected,
+  wanted: RedisAuth,
+  address: string,
+): readonly Change[] {
+  const password = wanted.password ?? '';
+  const isUnset = (name: string): boolean => settings.get(name) === '';
+  const rules: readonly (readonly [name: string, isNeeded: boolean, after: string])[] = [
+    ['masterauth', wanted.user === null && (isUnset('masterauth') || login.password !== wanted.password), password],
+    ['protected-mode', wanted.password === null, 'no'],
+    ['bind', !isListening, '* -::*'],
+    // Otherwise the master would see whichever source address the kernel chooses.
+    ['replica-announce-ip', isUnset('replica-announce-ip') && !isHostName(address), address],
+    ['repl-diskless-sync', true, 'yes'],
+    ['repl-backlog-ttl', true, '0'],
+  ];
+  return [
+    { name: 'requirepass', before: login.password ?? '', after: password },
+    ...rules.flatMap(([name, isNeeded, after]) => (isNeeded ? { name, before: settings.get(name) ?? '', after } : [])),
+  ].filter(({ before, after }) => before !== after);
+}
+
+function settingsStep(
+  { conf, title, login, settings }: Inspected,
+  wanted: RedisAuth,
+  changes: readonly Change[],
+): Step {
+  const original = readFileSync(conf.file);
+  const hasAclFile = settings.get('aclfile') !== '' && changes[0]?.name === 'requirepass';
+  const run = (task: (call: Call) => Promise<unknown>) => administer(conf.address, [login, wanted], task);
+  const rewrite = (call: Call) =>
+    call('CONFIG', 'REWRITE').catch((cause: unknown) => {
+      const hint = `The server must be able to rewrite ${conf.file}, to keep its role across restarts. Check the owner and mode of the file and its directory, and the free disk space.`;
+      throw new AppError('E_SETUP', errorMessage(cause), { cause, hint });
+    });
+  const shown = changes.map(({ name, after }) => (/pass|auth/.test(name) ? name : `${name} ${after}`));
+  const ofClients = changes[0]?.name === 'requirepass' && wanted.password !== null;
+  return {
+    text: `set ${shown.join(', ')} in ${title}, without a restart${ofClients ? '; new connections will need the password' : ''}`,
+    apply: () =>
+      run(async (call) => {
+        await rewrite(call);
+        // Sent together, so that an interrupted command leaves no setting that is in force but not saved.
+        const sets = changes.map(({ name, after }) => call('CONFIG', 'SET', name, after));
+        const saves = [...(hasAclFile ? [call('ACL', 'SAVE')] : []), call(...WITHHOLD_FULL_SYNC), rewrite(call)];
+        // Only a server that has restarted must withhold full syncs.
+        await Promise.all([...sets, ...saves, call('CONFIG', 'SET', DELAY, settings.get(DELAY) ?? '')]);
+      }),
+    undo: () =>
+      run(async (call) => {
+        for (const { name, before } of changes.toReversed()) await call('CONFIG', 'SET', name, before);
+        if (hasAclFile) await call('ACL', 'SAVE');
+        await restore(conf.file, original);
+      }),
+  };
+}
+
+function includeStep(file: string, managed: string): Step {
+  let before: Buffer | null = null;
+  return {
+    text: `include ${managed} in ${file}, so that the server starts fenced`,
+    apply: () => {
+      before = readFileSync(file);
+      const line = `${before.at(-1) === 0x0a ? '' : '\n'}include ${managed}\n`;
+      return replaceKeepingOwner(file, Buffer.concat([before, Buffer.from(line)]), 0o640);
+    },
+    undo: async () => (before === null ? undefined : restore(file, before)),
+  };
+}

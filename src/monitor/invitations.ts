@@ -1,0 +1,122 @@
+// The invitations that root on this host has issued: stores them, and serves them to the hosts that know their token.
+
+import * as z from 'zod/mini';
+import { invitationId, joinProof, type Invitation, type JoinRequest } from '../api/join.js';
+import type { MembersDocument, Offer, OfferDocument } from '../api/join.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
+import { whyUnreachable } from '../platform/endpoint/reachability.js';
+import { AppError } from '../platform/errors.js';
+import { JsonFile } from '../platform/files/json-file.js';
+import type { Log } from '../platform/log.js';
+import { seal } from '../platform/seal.js';
+import { constantTimeEqual } from '../platform/secrets.js';
+import { isoTime } from '../platform/values/times.js';
+import type { Keyring } from '../store/keyring.js';
+
+export interface InvitationsOptions {
+  readonly file: string;
+  readonly members: () => MembersDocument;
+  /** Whether the monitor at this name or address is connected. */
+  readonly isLive: (host: string) => boolean;
+  readonly keyring: () => Keyring;
+  readonly nowUnixMs: () => number;
+  readonly log: Pick<Log, 'info' | 'warn'>;
+}
+
+const storedSchema = z.object({
+  key: z.string(),
+  /** Emptied once it cannot be used; the rest is kept in order to explain a refusal. */
+  content: z.string(),
+  hosts: z.int(),
+  expiresUnixMs: z.number(),
+  joined: z.array(z.string()),
+  /** The credentials in `content` are outdated once this has changed. */
+  rotations: z.int(),
+});
+
+type Stored = z.output<typeof storedSchema>;
+
+/** The oldest are forgotten. */
+const MAX_INVITATIONS = 50;
+
+export class Invitations {
+  readonly #options: InvitationsOptions;
+  readonly #file: JsonFile<Stored[]>;
+  #stored: readonly Stored[];
+
+  constructor(options: InvitationsOptions) {
+    this.#options = options;
+    const onError = (err: unknown) => options.log.warn({ err }, 'cannot save the invitations');
+    this.#file = new JsonFile({ file: options.file, schema: z.array(storedSchema), onError });
+    this.#stored = this.#file.read() ?? [];
+  }
+
+  /** Returns when it expires, in ISO 8601. */
+  add({ key, content, hosts, expiresMs }: Invitation): string {
+    const expiresUnixMs = this.#options.nowUnixMs() + expiresMs;
+    this.#save([...this.#stored, { key, content, hosts, expiresUnixMs, joined: [], rotations: this.#rotations() }]);
+    return isoTime(expiresUnixMs);
+  }
+
+  /** @throws AppError E_TOKEN, E_NOT_READY, or E_USAGE for a malformed public key */
+  async respond(request: JoinRequest): Promise<OfferDocument> {
+    const { members, isLive, log } = this.#options;
+    const { step, host, ports } = request;
+    const invitation = this.#stored.find(({ key }) => invitationId(key) === request.invitation);
+    if (invitation === undefined || !constantTimeEqual(request.proof, joinProof(invitation.key, request)))
+      throw refusal('does not know this token', 'Check the token, and the address of the host that issued it.');
+    const problem = step === 'offer' ? this.#problemOf(invitation) : null;
+    if (problem !== null) throw refusal(`no longer accepts this token: ${problem}`);
+    if (step === 'finish') this.#count(invitation, host);
+    log.info({ invitation: request.invitation, host, step }, 'invitation used');
+    const probes = ports.map(async (port) => {
+      const reason = await whyUnreachable({ host, port });
+      return reason === null ? [] : { port, reason };
+    });
+    const offer: Offer = {
+      content: step === 'offer' ? invitation.content : '',
+      members: members(),
+      isRunning: isLive(host),
+      closed: step === 'offer' ? (await Promise.all(probes)).flat() : [],
+    };
+    try {
+      return { sealed: seal(JSON.stringify(offer), request.public_key, [invitation.key]) };
+    } catch (cause) {
+      throw new AppError('E_USAGE', '"public_key" must be an X25519 key', { cause });
+    }
+  }
+
+  close(): Promise<void> {
+    return this.#file.close();
+  }
+
+  #problemOf({ hosts, joined, expiresUnixMs, rotations }: Stored): string | null {
+    if (joined.length >= hosts) return `it has been used by ${joined.join(', ')}`;
+    if (this.#options.nowUnixMs() >= expiresUnixMs) return `it expired at ${isoTime(expiresUnixMs)}`;
+    return rotations === this.#rotations() ? null : 'the secret or a password has been rotated since it was issued';
+  }
+
+  #count(invitation: Stored, host: string): void {
+    if (!this.#options.members().hosts.some((monitor) => splitAddress(monitor).host === host))
+      throw new AppError('E_NOT_READY', `${host} is not a host of the cluster yet`);
+    const joined = [...new Set([...invitation.joined, host])];
+    this.#save(this.#stored.map((each) => (each === invitation ? { ...each, joined } : each)));
+  }
+
+  #rotations(): number {
+    return this.#options.keyring().reduce((sum, { number }) => sum + number, 0);
+  }
+
+  #save(invitations: readonly Stored[]): void {
+    const stored = invitations
+      .slice(-MAX_INVITATIONS)
+      .map((each) => (this.#problemOf(each) === null ? each : { ...each, content: '' }));
+    this.#stored = stored;
+    this.#file.save(stored);
+  }
+}
+
+function refusal(problem: string, check = ''): AppError {
+  const hint = `Nothing was changed. ${check} For a new token, run on a host of the cluster: ts invite`;
+  return new AppError('E_TOKEN', `the monitor ${problem}`, { hint: hint.replace('  ', ' ') });
+}

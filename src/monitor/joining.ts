@@ -1,0 +1,79 @@
+// The monitor's part in a join. It serves the invitations, and tells root when this host's file lists other members than
+// the cluster has. It can only raise a flag: a systemd path unit then runs `ts config pull`, which verifies each member.
+
+import { writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from '../api/join.js';
+import type { JoinControl } from '../api/supervisor.js';
+import type { Members } from '../config/cluster/proposal.js';
+import { valueAt } from '../config/file/path.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
+import type { Log } from '../platform/log.js';
+import type { Cluster } from './cluster.js';
+import type { Credentials } from './credentials.js';
+import type { TrackedFile } from './host-file.js';
+import { listsMembers } from './host-findings.js';
+import type { HostReports } from './host-reports.js';
+import { Invitations } from './invitations.js';
+
+export interface JoiningOptions {
+  readonly file: TrackedFile;
+  readonly cluster: Pick<Cluster, 'snapshot'>;
+  readonly reports: Pick<HostReports, 'of' | 'listen'>;
+  readonly credentials: Pick<Credentials, 'keyring'>;
+  readonly members: () => Members;
+  readonly nowUnixMs: () => number;
+  readonly log: Pick<Log, 'info' | 'warn'>;
+}
+
+export class Joining implements JoinControl {
+  readonly #options: JoiningOptions;
+  readonly #directory: string;
+  readonly #invitations: Invitations;
+  #flagged: MembersDocument | null = null;
+
+  constructor(options: JoiningOptions) {
+    const { file, cluster, credentials, reports } = options;
+    this.#options = options;
+    this.#directory = dirname(file.started.config.stateFile);
+    this.#invitations = new Invitations({
+      ...options,
+      file: join(this.#directory, 'invitations.json'),
+      keyring: credentials.keyring,
+      members: () => this.members(),
+      isLive: (host) =>
+        cluster.snapshot().monitors.some((each) => each.isLive && splitAddress(each.monitor).host === host),
+    });
+    reports.listen(() => this.noteMembers());
+  }
+
+  members(): MembersDocument {
+    const { hosts, servers } = this.#options.members();
+    const admissions = hosts.flatMap((host) => this.#options.reports.of(host)?.admission ?? []);
+    return { hosts, servers: Object.fromEntries(servers), admissions };
+  }
+
+  invite(invitation: Invitation): string {
+    return this.#invitations.add(invitation);
+  }
+
+  respond(request: JoinRequest): Promise<OfferDocument> {
+    return this.#invitations.respond(request);
+  }
+
+  /** Raises the flag at most once for each state of the members, and only if root can verify them. */
+  noteMembers(): void {
+    const { file, members, log } = this.#options;
+    if (valueAt(file.loaded.data, ['monitor', 'tls', 'ca_key_file']) === undefined) return;
+    if (listsMembers(file.loaded, members()) || isDeepStrictEqual(this.members(), this.#flagged)) return;
+    this.#flagged = this.members();
+    writeFile(join(this.#directory, 'members-changed'), '').catch((err: unknown) =>
+      log.warn({ err }, 'cannot ask root to update the members'),
+    );
+  }
+
+  close(): Promise<void> {
+    return this.#invitations.close();
+  }
+}

@@ -1,0 +1,101 @@
+// Changes to this host that are shown before they are made, and undone together if one fails.
+
+import { constants, existsSync, readFileSync, statSync } from 'node:fs';
+import { chown, copyFile, rm } from 'node:fs/promises';
+import { AppError, errorCode, errorMessage } from './errors.js';
+import { replaceKeepingOwner } from './files/replace-file.js';
+
+/** Planned from what is found on the host, so that a repeated command plans only the steps that remain. */
+export interface Step {
+  /** For the operator, in the imperative. */
+  readonly text: string;
+  apply(): Promise<unknown>;
+  /** Also called if `apply` has failed halfway. */
+  undo(): Promise<unknown>;
+}
+
+/** @throws AppError E_SETUP, after it has undone the steps */
+export async function applySteps(steps: readonly Step[]): Promise<void> {
+  for (const [index, step] of steps.entries()) {
+    await step.apply().catch(async (cause: unknown) => {
+      const remaining = await undoSteps(steps.slice(0, index + 1));
+      const remedy = cause instanceof AppError ? cause.hint : (REMEDIES[errorCode(cause)] ?? 'Repeat the command.');
+      const state = remaining.length === 0 ? 'Nothing was changed.' : `Not undone: ${remaining.join('; ')}.`;
+      throw new AppError('E_SETUP', `cannot ${step.text}: ${errorMessage(cause)}`, {
+        cause,
+        hint: `${state} ${remedy}`,
+      });
+    });
+  }
+}
+
+const REMEDIES: Readonly<Record<string, string>> = {
+  ENOSPC: 'Free some disk space, and repeat the command.',
+  EROFS: 'Make that file system writable, and repeat the command.',
+  EBUSY: 'Mount the directory instead of the file, and repeat the command.',
+  EACCES: 'Run the command as root.',
+  EPERM: 'Run the command as root. If the file is immutable, see chattr -i.',
+};
+
+/** Returns the steps that could not be undone. */
+async function undoSteps(steps: readonly Step[]): Promise<readonly string[]> {
+  const remaining: string[] = [];
+  for (const step of steps.toReversed()) await step.undo().catch(() => remaining.push(step.text));
+  return remaining;
+}
+
+/** Appended to the name of a copy. */
+export const COPY_SUFFIX = '.before-quorate';
+
+/** Keeps a copy with the same owner and mode. None if the file is missing, or an earlier run has made the copy. */
+export function copySteps(file: string, copy = `${file}${COPY_SUFFIX}`): readonly Step[] {
+  if (!existsSync(file) || existsSync(copy)) return [];
+  const apply = async (): Promise<void> => {
+    const { uid, gid, mode } = statSync(file);
+    await replaceKeepingOwner(copy, readFileSync(file), mode & 0o777, { uid, gid });
+  };
+  return [{ text: `copy ${file} to ${copy}`, apply, undo: () => remove(copy) }];
+}
+
+/** Like `copySteps`, for a file that need not fit in memory. */
+export async function copyLargeFile(file: string, copy: string): Promise<void> {
+  const { uid, gid } = statSync(file);
+  await copyFile(file, copy, constants.COPYFILE_FICLONE);
+  await chown(copy, uid, gid);
+}
+
+/** The first of `path`, `path.2`, `path.3` and so on that does not exist. */
+export function unusedPath(path: string, number = 1): string {
+  const candidate = number === 1 ? path : `${path}.${number}`;
+  return existsSync(candidate) ? unusedPath(path, number + 1) : candidate;
+}
+
+export interface NewFile {
+  readonly path: string;
+  readonly text: string;
+  /** An existing file keeps its mode and owner. */
+  readonly mode: number;
+  readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
+}
+
+/** None if the file has this content. Keeps a copy of any other. */
+export function writeSteps({ path, text, mode, owner }: NewFile): readonly Step[] {
+  const before = existsSync(path) ? readFileSync(path) : null;
+  if (before?.toString() === text) return [];
+  const write = {
+    text: `${before === null ? 'create' : 'replace'} ${path}`,
+    apply: () => replaceKeepingOwner(path, text, mode, owner),
+    undo: () => (before === null ? remove(path) : restore(path, before)),
+  };
+  return [...copySteps(path), write];
+}
+
+/** Writes only if the content differs, because the disk may be the reason for undoing. */
+export async function restore(file: string, content: Buffer): Promise<void> {
+  if (!readFileSync(file).equals(content)) await replaceKeepingOwner(file, content, 0o600);
+}
+
+/** Succeeds for a missing file even on a read-only file system. */
+export async function remove(path: string): Promise<void> {
+  if (existsSync(path)) await rm(path);
+}

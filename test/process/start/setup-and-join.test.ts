@@ -1,0 +1,268 @@
+import { spawn } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { connect } from 'node:tls';
+import { expect } from 'chai';
+import { parse } from 'yaml';
+import { ROOT, ts } from '../../kit/process/programs.js';
+import { GROUP, Site } from '../../kit/process/site.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+interface Result {
+  readonly code: number | null;
+  readonly output: string;
+}
+
+describe('a cluster that is made with ts setup and ts join', function () {
+  this.timeout(90_000);
+  let site: Site;
+  let token = '';
+
+  const etc = (n: number, name = ''): string => join(site.dir, `etc-${n}`, name);
+  const config = (n: number) => ['--config', etc(n, 'quorate.yaml')];
+  const redisConf = (n: number): string => join(site.server(n).dir, 'redis.conf');
+  const password = (): string => readFileSync(etc(1, 'redis-password'), 'utf8').trim();
+  const redis = (n: number, ...words: string[]) => site.server(n).cli('--no-auth-warning', '-a', password(), ...words);
+  const fileOf = (n: number) =>
+    parse(readFileSync(etc(n, 'quorate.yaml'), 'utf8')) as {
+      monitor: { peers: string[] };
+      groups: { servers: string[] }[];
+    };
+
+  /** Runs the command for host n. There is no systemd here, so the monitor is started when the command asks for it. */
+  async function run(
+    n: number,
+    words: readonly string[],
+    atStart: 'start' | 'interrupt' | 'wait' = 'start',
+  ): Promise<Result> {
+    const host = ['--address', site.address(n), '--data-dir', site.dataDir(n), ...config(n)];
+    const server = words.includes('--arbiter') ? [] : ['--server-config', redisConf(n)];
+    const child = spawn(join(ROOT, 'bin/ts'), [...words, ...host, '--timeout', '60', ...server]);
+    let [output, isAsked] = ['', false];
+    const read = (bytes: Buffer): void => {
+      output += String(bytes);
+      if (isAsked || !output.includes('Start the monitor now')) return;
+      isAsked = true;
+      if (atStart === 'interrupt') child.kill('SIGINT');
+      if (atStart === 'start') void site.launch(n, 'quorated', config(n));
+    };
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', read);
+    const [code] = (await once(child, 'close')) as [number | null];
+    return { code, output };
+  }
+
+  const joining = (given = token) => ['join', site.address(1), given, '--yes'];
+
+  async function invite(...options: string[]): Promise<string> {
+    return (JSON.parse((await ts('invite', '--json', ...options, ...config(1))).stdout) as { token: string }).token;
+  }
+
+  /** The command must fail with this message, and leave host n as it was. */
+  async function expectRefusal(n: number, words: readonly string[], message: RegExp): Promise<void> {
+    const state = async () => [
+      readFileSync(redisConf(n), 'utf8'),
+      readdirSync(site.server(n).dir),
+      await site.server(n).cli('CONFIG', 'GET', '*auth*'),
+      existsSync(etc(n)),
+    ];
+    const before = await state();
+    const { code, output } = await run(n, words);
+    expect(output).to.match(message);
+    expect(code).to.be.above(0);
+    expect(await state()).to.deep.equal(before);
+  }
+
+  /** Does what the path unit would. */
+  async function pull(n: number): Promise<string> {
+    const { stdout } = await ts('config', 'pull', ...config(n));
+    site.monitor(n).kill('SIGHUP');
+    return stdout;
+  }
+
+  before(async () => {
+    site = new Site(180, 5);
+    // Like the packaged server, they have no password, and refuse remote clients.
+    await Promise.all([1, 2, 3, 5].map((n) => site.startServer(n, { args: ['protected-mode yes'] })));
+    await site.server(1).cli('SET', 'kept', 'yes');
+    await site.server(3).cli('SET', 'other', 'data');
+  });
+
+  after(() => site.close());
+
+  it('changes nothing in a dry run, or without a confirmation', async () => {
+    const { code, output } = await run(1, ['setup', '--dry-run']);
+    expect(output)
+      .to.include(`copy ${redisConf(1)} to`)
+      .and.include('set requirepass, masterauth');
+    expect([code, existsSync(etc(1))]).to.deep.equal([0, false]);
+    await expectRefusal(1, ['setup'], /not confirmed.*\n.*--yes/);
+  });
+
+  it('undoes everything if Redis cannot rewrite its configuration', async () => {
+    // Redis remembers the path of its file, and root could write any other.
+    const { dir } = site.server(5);
+    renameSync(dir, `${dir}.moved`);
+    const words = [
+      'setup',
+      '--yes',
+      '--server-config',
+      `${dir}.moved/redis.conf`,
+      ...config(5),
+      '--address',
+      site.address(5),
+    ];
+    const { code, stderr } = await ts(...words).finally(() => renameSync(`${dir}.moved`, dir));
+    expect(stderr).to.match(/CONFIG REWRITE.*\[E_SETUP]\nNothing was changed\. The server must be able to rewrite/);
+    expect([code, existsSync(etc(5)), await site.server(5).cli('PING')]).to.deep.equal([1, false, 'PONG']);
+    expect(readdirSync(dir).toSorted()).to.deep.equal(['redis.conf', 'redis.log']);
+  });
+
+  it('is set up around the running server, also after an interruption, and keeps its data', async () => {
+    const { pid } = site.server(1);
+    const original = readFileSync(redisConf(1), 'utf8');
+    const words = ['setup', '--group', GROUP, '--yes'];
+    expect((await run(1, words, 'interrupt')).output).to.include('To continue, repeat the command');
+    const secret = readFileSync(etc(1, 'secret'), 'utf8');
+    const { code, output } = await run(1, words);
+    token = /join 127\.0\.180\.1 (\S+)/.exec(output)?.[1] ?? output;
+    expect([code, token.length], output).to.deep.equal([0, 41]);
+    expect(readFileSync(etc(1, 'secret'), 'utf8')).to.equal(secret);
+    expect(readFileSync(`${redisConf(1)}.before-quorate`, 'utf8')).to.equal(original);
+    expect([await redis(1, 'GET', 'kept'), await redis(1, 'SET', 'a', 'b'), site.server(1).pid]).to.deep.equal([
+      'yes',
+      'OK',
+      pid,
+    ]);
+    expect(readFileSync(redisConf(1), 'utf8')).to.match(/^repl-diskless-sync-delay 2147483647$[^]*^include /m);
+    const modes = ['ca.key', 'monitor.key', 'secret', 'redis-password'].map(
+      (name) => statSync(etc(1, name)).mode & 0o777,
+    );
+    expect(modes).to.deep.equal([0o600, 0o640, 0o640, 0o640]);
+  });
+
+  it('does not let the monitor read an invitation', () => {
+    const stored = readFileSync(join(site.dataDir(1), 'invitations.json'), 'utf8');
+    const [{ content = '' } = {}] = JSON.parse(stored) as { content?: string }[];
+    expect(content.length).to.be.above(1000);
+    for (const hidden of [token.slice(9), password(), 'PRIVATE KEY'])
+      expect(stored + Buffer.from(content, 'base64url').toString('latin1')).not.to.include(hidden);
+  });
+
+  it('refuses a wrong, an incomplete and an expired token', async () => {
+    const shortLived = await invite('--expires', '1s');
+    await expectRefusal(
+      2,
+      joining(token.replace(/.$/, (last) => (last === '0' ? '1' : '0'))),
+      /does not know this token/,
+    );
+    await expectRefusal(2, joining(token.slice(0, -1)), /malformed or incomplete/);
+    await waitFor('the expiry', async () => (await run(2, [...joining(shortLived), '--dry-run'])).code !== 0);
+    await expectRefusal(2, joining(shortLived), /it expired at .*\n.*ts invite/);
+  });
+
+  it('refuses a closed port, a port in use, and a server with other data', async () => {
+    await expectRefusal(
+      2,
+      ['join', `${site.address(1)}:8380`, token],
+      /cannot reach .*:8380: connection refused.*\n.*firewall/,
+    );
+    const sentinel = createServer().listen(26_379, site.address(2));
+    await expectRefusal(2, joining(), /another program listens on .*:26379/).finally(() => sentinel.close());
+    await expectRefusal(3, joining(), /has 1 key, .*\n.*--replace-data/);
+  });
+
+  it('is joined by two hosts at once, of which one was interrupted, and one keeps a copy of its data', async () => {
+    await run(2, joining(), 'interrupt');
+    const results = await Promise.all([run(2, joining()), run(3, [...joining(), '--replace-data'])]);
+    for (const { code, output } of results) expect(code, output).to.equal(0);
+    await site.settle([1, 2, 3]);
+    for (const n of [2, 3]) expect(await redis(n, 'GET', 'kept')).to.equal('yes');
+    expect(readFileSync(join(site.server(3).dir, 'dump.rdb.before-quorate'), 'latin1')).to.include('other');
+  });
+
+  it('refuses the used token to a third host, but lets a member repeat its command', async () => {
+    await expectRefusal(5, joining(), /it has been used by 127\.0\.180\.[23], 127\.0\.180\.[23]/);
+    const { code, output } = await run(2, joining(), 'wait');
+    expect([code, output.split('\n').at(-2)]).to.deep.equal([
+      0,
+      '127.0.180.2 has joined. The cluster has 3 hosts. See: ts status',
+    ]);
+  });
+
+  it('refuses a token of another cluster, and a second setup', async () => {
+    expect((await run(2, joining(`00000000${token.slice(8)}`))).output).to.include('belongs to another cluster');
+    expect((await run(2, ['setup', '--yes'])).output).to.include('belongs to a cluster already');
+  });
+
+  it("copies the members to each host's file, and then has nothing to report", async () => {
+    expect(existsSync(join(site.dataDir(1), 'members-changed'))).to.equal(true);
+    const hosts = [1, 2, 3].map((n) => site.address(n));
+    for (const n of [1, 2, 3]) {
+      await pull(n);
+      expect([fileOf(n).monitor.peers, fileOf(n).groups[0]?.servers.toSorted()]).to.deep.equal([hosts, hosts]);
+    }
+    await waitFor(
+      'a status without a notice',
+      async () => !(await ts('status', ...config(2))).stdout.includes('quorate.yaml'),
+    );
+    expect((await ts('check', 'config', etc(2, 'quorate.yaml'))).stdout).to.match(/^\S+ is valid: [^\n]*\n$/);
+  });
+
+  it('is joined by an arbiter after a rotation, which ends the earlier tokens', async () => {
+    const earlier = await invite();
+    expect((await ts('rotate', 'secret', ...config(1))).code).to.equal(0);
+    expect((await run(4, [...joining(earlier), '--arbiter'])).output).to.include('has been rotated since');
+    const { code, output } = await run(4, [...joining(await invite()), '--arbiter']);
+    expect(code, output).to.equal(0);
+    const { monitors, servers } = await site.document(1);
+    expect([monitors.length, servers.length]).to.deep.equal([4, 3]);
+  });
+
+  it('lists a new host in a file only on the word of root, and drops a removed one', async () => {
+    const original = readFileSync(etc(4, 'quorate.yaml'), 'utf8');
+    const present = async (text: string, printed: string): Promise<void> => {
+      writeFileSync(etc(4, 'quorate.yaml'), text);
+      site.monitor(4).kill('SIGHUP');
+      await waitFor(printed, async () =>
+        (await ts('config', 'pull', '--dry-run', ...config(1))).stdout.includes(printed),
+      );
+    };
+    await present(original.replace(/(admission: \S+)/, `$1,${site.address(4)}:6379`), 'has shown no admission');
+    await pull(1);
+    expect(fileOf(1).monitor.peers).to.have.length(3);
+    await present(original, 'Would list');
+    await pull(1);
+    expect(fileOf(1).monitor.peers).to.have.length(4);
+    await ts('remove', 'host', site.address(4), ...config(1));
+    await pull(1);
+    expect(fileOf(1).monitor.peers).to.have.length(3);
+  });
+
+  it('serves a certificate of its authority, and renews it only when that is due or forced', async () => {
+    const served = async (): Promise<string | undefined> => {
+      const socket = connect({ host: site.address(2), port: 26_379, ca: readFileSync(etc(1, 'ca.pem')) });
+      await once(socket, 'secureConnect');
+      const { serialNumber } = socket.getPeerX509Certificate() ?? {};
+      socket.destroy();
+      return serialNumber;
+    };
+    const before = await served();
+    expect((await ts('rotate', 'certificate', ...config(2))).stdout).to.include('Nothing to renew yet');
+    expect((await ts('rotate', 'certificate', '--force', ...config(2))).stdout).to.include('is now valid until');
+    site.monitor(2).kill('SIGHUP');
+    await waitFor('the new certificate', async () => (await served()) !== before);
+    expect(await served()).to.equal(new X509Certificate(readFileSync(etc(2, 'monitor.pem'))).serialNumber);
+  });
+
+  it('fails over, and its former master restarts with the password, as a replica', async () => {
+    await site.settle([1, 2, 3]);
+    await site.server(1).kill('SIGKILL');
+    await site.waitFor('another master', 2, ({ master, phase }) => phase === 'stable' && master !== site.address(1));
+    await site.server(1).restart();
+    await site.settle([1, 2, 3]);
+    expect(await redis(1, 'ROLE')).to.match(/^slave/);
+  });
+});
