@@ -1,7 +1,9 @@
 // Bundles the programs into a few files. Node takes about 1 ms to load a module and a monitor has a thousand, but a
-// restarted monitor must be back before its lease expires.
+// restarted monitor must be back before its lease expires. The result needs no node_modules, and is what the packages
+// contain.
 
 import { readdirSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
 import { build } from 'esbuild';
 
@@ -22,12 +24,12 @@ const COMMON = {
 const ERRORS = './dist/src/platform/errors.js';
 
 // The everyday commands of ts form one file. Whatever they load with import() is left out, so that Node does not parse
-// it on every start. The simulator is not bundled at all, because its worker threads load it by file name.
+// it on every start.
 const largeCommands = new Set();
 const leaveOutLargeCommands = (bundler) =>
-  bundler.onResolve({ filter: /^\.\// }, ({ kind, path, resolveDir }) => {
+  bundler.onResolve({ filter: /^\./ }, ({ kind, path, resolveDir }) => {
     const module = relative('dist/src', join(resolveDir, path));
-    if (kind !== 'dynamic-import' || !/^cli\/(commands|watch)\/(?!simulate)/.test(module)) return undefined;
+    if (kind !== 'dynamic-import' || !/^(cli\/commands\/|cli\/watch\/|api\/signature)/.test(module)) return undefined;
     largeCommands.add(module);
     return { path: `../programs/${flat(module)}.js`, external: true };
   });
@@ -42,6 +44,15 @@ const deferStringWidth = (bundler) => {
   }));
 };
 
+// With `splitting`, import() of a CommonJS package yields only its default export. This adds the named ones.
+const nameExports = (bundler) => {
+  bundler.onResolve({ filter: /^(amqplib|mongodb)$/, namespace: 'file' }, ({ path }) => ({ path, namespace: 'named' }));
+  bundler.onLoad({ filter: /./, namespace: 'named' }, ({ path }) => ({
+    contents: `export const { ${Object.keys(createRequire(import.meta.url)(path)).join()} } = require('${path}');`,
+    resolveDir: '.',
+  }));
+};
+
 await build({
   ...COMMON,
   entryPoints: ['dist/src/cli/main.js'],
@@ -52,14 +63,16 @@ await build({
   minifyWhitespace: true,
   minifySyntax: true,
   lineLimit: 200,
-  external: [ERRORS, './dist/src/api/signature.js', './dist/src/cli/commands/simulate/*'],
+  external: [ERRORS],
   plugins: [
     { name: 'large commands', setup: leaveOutLargeCommands },
     { name: 'lazy string width', setup: deferStringWidth },
   ],
 });
 
-const programs = ['main/quorated.js', 'main/quorate-postgres.js', 'main/quorate-allow.js', ...largeCommands];
+const services = ['main/quorated.js', 'main/quorate-postgres.js', 'main/quorate-allow.js'];
+// The simulator's threads load seed-worker.js by its file name.
+const programs = [...services, 'simulator/seed-worker.js', ...largeCommands];
 const { metafile } = await build({
   ...COMMON,
   // The output is flat, because esbuild writes the paths of external files relative to the output directory.
@@ -67,13 +80,13 @@ const { metafile } = await build({
   outdir: 'dist/programs',
   splitting: true,
   metafile: true,
-  // These drivers load optional modules dynamically, and only some groups need them.
-  external: [ERRORS, 'amqplib', 'mongodb', 'nodemailer', 'pg'],
+  external: [ERRORS],
+  plugins: [{ name: 'named exports', setup: nameExports }],
 });
 for (const name of readdirSync('dist/programs')) {
   if (!(`dist/programs/${name}` in metafile.outputs)) rmSync(`dist/programs/${name}`);
 }
 
 function flat(module) {
-  return module.replace(/^main\/|\.js$/g, '').replaceAll('/', '-');
+  return module.replace(/^(main|simulator)\/|\.js$/g, '').replaceAll('/', '-');
 }
