@@ -21,7 +21,7 @@ import {
 } from '../members/members.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
 import { isServerOdown, viewsOf } from '../detection/verdict.js';
-import { heldMs, promiseLeft } from '../lease/lease.js';
+import { abstainsUntilMs, heldMs, promiseLeft } from '../lease/lease.js';
 import { lagBehind } from '../model/position.js';
 import type { State } from '../state/state.js';
 import { healthOf, viewOf } from '../state/server-health.js';
@@ -73,6 +73,8 @@ export interface LeaseSnapshot {
   readonly localMonitor: MonitorId | null;
   /** The remaining lease time, as last reported; null without a lease. */
   readonly heldMs: number | null;
+  /** How much longer this monitor refuses to vote, as after a restart. Absent in a watched group. */
+  readonly abstainsMs?: number;
   /** Active promises and their remaining time in ms, sorted by monitor. */
   readonly promises: readonly {
     readonly monitor: MonitorId;
@@ -193,6 +195,7 @@ function leaseSnapshot(state: State): LeaseSnapshot {
     isOn: state.config.lease !== null && localMonitor !== null,
     localMonitor,
     heldMs: all.find(({ monitor }) => monitor === localMonitor)?.held ?? null,
+    abstainsMs: Math.max(0, Math.ceil(abstainsUntilMs(state) - state.now)),
     promises: all.flatMap(({ monitor, promise }) => (promise === null ? [] : [{ monitor, ...promise }])),
   };
 }

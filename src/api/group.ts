@@ -189,6 +189,8 @@ const leaseDocumentSchema = documentSchema(() => ({
   remaining_ms: numberOrNull,
   /** How many promises the lease needs, including the local monitor's own. */
   needed: number,
+  /** How much longer the responding monitor refuses to vote, as after a restart; otherwise 0. */
+  abstains_ms: number,
   /** The promises that voters have made. */
   promises: z.array(
     z.object({
@@ -209,6 +211,7 @@ function leaseDocument({ lease, majority }: GroupSnapshot): LeaseDocument {
     local_monitor: lease.localMonitor,
     remaining_ms: lease.heldMs,
     needed: majority,
+    abstains_ms: lease.abstainsMs ?? 0,
     promises: lease.promises.map(({ monitor, localMonitor, leftMs }) => ({
       monitor,
       local_monitor: localMonitor,

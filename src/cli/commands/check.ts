@@ -16,8 +16,9 @@ export const CHECK: Family = {
       name: 'check quorum',
       summary: 'check that enough monitors can vote for a failover',
       example: 'check quorum',
-      options: { ...GROUP, ...JSON_OUTPUT },
+      options: { ...GROUP, '--local': "check only that this host's monitor votes", ...JSON_OUTPUT },
       async run(io, options) {
+        if (options.local === true) return (await import('./cluster/check-vote.js')).checkVote(io, options);
         const groups = await withMonitor(io, options, (client) => fetchGroups(client, options.group));
         const results = groups.map((each) => ({
           group: each.group,

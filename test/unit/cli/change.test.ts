@@ -277,4 +277,26 @@ describe('ts check quorum', () => {
       expect([exitCode, stdout]).to.deep.equal([expected, text]);
     });
   }
+
+  const LOCAL: readonly (readonly [boolean, number, number, string])[] = [
+    [true, 0, 0, 'votes'],
+    [true, 2100, 1, 'does not vote: it waits 3 s for a lease to expire'],
+    [false, 0, 1, 'does not vote: it reaches too few monitors for a quorum'],
+  ];
+
+  for (const [hasQuorum, abstainsMs, expected, text] of LOCAL) {
+    it(`--local exits with ${expected} when another host is down and this monitor ${text}`, async () => {
+      const monitors = ids.map((monitor, index) => sampleMonitor({ monitor, isSelf: index === 0, isLive: index < 2 }));
+      const lease = { ...sampleSnapshot().lease, abstainsMs };
+      bed.supervisor.snapshots = [sampleSnapshot({ monitors, hasQuorum, lease })];
+      const { exitCode, stdout } = await ts([
+        'check',
+        'quorum',
+        '--local',
+        '--monitor',
+        `127.0.0.1:${bed.server.port}`,
+      ]);
+      expect([exitCode, stdout]).to.deep.equal([expected, `telemetry: this monitor ${text}\n`]);
+    });
+  }
 });
