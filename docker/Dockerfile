@@ -1,18 +1,20 @@
 # The monitor image. To build it in a checkout: docker build --tag quorate --file docker/Dockerfile .
-ARG NODE_IMAGE=node:22-slim
+# `npm run package` uses this file too, but supplies the result of the first stage itself.
+ARG NODE_IMAGE=node:24-slim
+ARG BASE_IMAGE=debian:12-slim
 
 FROM $NODE_IMAGE AS build
 WORKDIR /checkout
 COPY . .
-RUN npm pack --silent && mkdir /quorate && tar -xzf quorate-*.tgz -C /quorate --strip-components=1
+RUN npm run package -- --format tree --output /packages && mv /packages/quorate_* /tree
 
-FROM $NODE_IMAGE
+FROM $BASE_IMAGE
+COPY --from=build /tree/ /
 # The official Redis image uses the same UID, which allows the monitor to kill a hung server.
 RUN groupadd --gid 999 quorate \
   && useradd --uid 999 --gid quorate --home-dir /var/lib/quorate --shell /usr/sbin/nologin quorate \
-  && install -d -o quorate -g quorate -m 750 /var/lib/quorate /etc/quorate/secrets
-COPY --from=build /quorate /opt/quorate
-ENV PATH=/opt/quorate/bin:$PATH
+  && install -d -o quorate -g quorate -m 750 /var/lib/quorate /etc/quorate/secrets \
+  && ln -s ../lib/quorate/bin/ts /usr/bin/ts
 USER quorate
 EXPOSE 26379 8379
 CMD ["quorated", "--config", "/etc/quorate/quorate.yaml"]

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Boots a host. $1 is its directory, $2 the read-only system below it, $3 the program node. Runs in the network of the
+# Boots a host. $1 is its directory, $2 the read-only system below it. Runs in the network of the
 # host and in a mount namespace of its own, so that nothing stays mounted when it ends.
 set -e
 cd "$1"
@@ -21,4 +21,4 @@ mount --rbind /sys/fs/cgroup cgroup
 mount -t sysfs sysfs /sys
 mount --move cgroup /sys/fs/cgroup
 exec systemd-nspawn --quiet --boot --register=no --keep-unit --resolv-conf=off --capability=CAP_NET_ADMIN,CAP_NET_RAW \
-  --bind-ro="$3:/usr/local/bin/node" --directory=root
+  --directory=root

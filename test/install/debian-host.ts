@@ -70,7 +70,7 @@ interface Running {
 
 async function boot({ name, directory, base, namespace }: DebianHostOptions): Promise<Running> {
   const console = openSync(join(directory, 'console'), 'a');
-  const words = [join(import.meta.dirname, 'boot-host.sh'), directory, base, process.execPath];
+  const words = [join(import.meta.dirname, 'boot-host.sh'), directory, base];
   const inside = [`--net=/run/netns/${namespace}`, 'unshare', '--mount', 'sh', ...words];
   const container = spawn('nsenter', inside, { stdio: ['ignore', console, console], detached: true });
   closeSync(console);

@@ -14,6 +14,7 @@ const PASSWORD = '--no-auth-warning -a $(cat /etc/quorate/redis-password)';
 describe('three stock Debian hosts, installed as the guides say', function () {
   this.timeout(180_000);
   let site: InstallSite;
+  let isInstalled = true;
 
   before(async function () {
     requireLab(this);
@@ -22,7 +23,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     await site.follow('docs/start/quick-start.md');
   });
   after(() => site?.close());
-  afterEach(() => site.settle());
+  afterEach(() => (isInstalled ? site.settle() : undefined));
 
   /** Runs a command on the host of the master. @returns the longest time without an acknowledged write, in ms */
   async function gapAfter(what: string): Promise<number> {
@@ -52,8 +53,27 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     expect(longestGap(writes())).to.be.below(1000);
   });
 
+  const onAll = (script: string) => Promise.all(site.hosts.map((host) => host.run(script)));
+  const MONITOR_PID = 'systemctl show --property=MainPID --value quorated';
+
+  it('run the monitor with the Node of the package, and have no other', async () => {
+    const output = await site.host('10.0.0.5').run(`readlink /proc/$(${MONITOR_PID})/exe; command -v node || true`);
+    expect(output).to.equal('/usr/lib/quorate/node\n');
+  });
+
+  it('restart each monitor once in an upgrade, wait for its vote, and keep their master', async () => {
+    const [master, before] = [await site.master(), await onAll(MONITOR_PID)];
+    const starts = () => onAll(`journalctl -u quorated -o cat | grep -c '"msg":"started"'`);
+    const startsBefore = await starts();
+    const output = await site.follow('docs/start/install.md');
+    expect(await site.host('10.0.0.7').run('ts check quorum --local')).to.equal('telemetry: this monitor votes\n');
+    expect(output.match(/^telemetry: this monitor votes/gm)).to.have.length(3);
+    for (const [place, pid] of (await onAll(MONITOR_PID)).entries()) expect(pid).to.not.equal(before[place]);
+    expect((await starts()).map(Number)).to.deep.equal(startsBefore.map((count) => Number(count) + 1));
+    expect(await site.master()).to.equal(master);
+  });
+
   it('pass `ts check config` without a warning', async () => {
-    await site.follow('docs/start/install.md');
     for (const host of site.hosts) {
       expect(await host.run('ts check config /etc/quorate/quorate.yaml')).to.match(/^\S+ is valid: [^\n]*\n$/);
     }
@@ -182,6 +202,13 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     }
   });
 
+  // Whether the monitor is back before the address expires depends on the speed of the machine.
+  it('do not let a monitor give up its virtual address in an upgrade', async () => {
+    const log = await (await site.master()).run(`journalctl --lines=1 --cursor-file=cursor > /dev/null
+      dpkg --install quorate_*.deb > /dev/null; journalctl --cursor-file=cursor -u quorated -o cat`);
+    expect(log).to.include('"event":"address-acquired"').and.not.include('"msg":"stopping"');
+  });
+
   it('lead an application of another user, and a volume by its unit, and drain the host of all of them', async () => {
     const groupsIn = (page: string): string =>
       /^groups:\n([^]*?)^```/m.exec(readText(`docs/guides/${page}.md`))?.[1] ?? '';
@@ -226,7 +253,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
       '/etc/quorate/quorate.yaml',
       '/run/quorate-rights/allowed',
       '/run/quorate-members',
-      '/opt/quorate/bin',
+      '/usr/lib/quorate/bin',
     ];
     const openTo = async (user: string, group: string): Promise<readonly string[]> => {
       const as = `setpriv --reuid=${user} --regid=${group} --clear-groups`;
@@ -244,7 +271,6 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   });
 
   it('change a setting, and add and remove a group as the guide says, without a failed write', async () => {
-    const onAll = (script: string) => Promise.all(site.hosts.map((host) => host.run(script)));
     const [first, second] = [site.host('10.0.0.5'), site.host('10.0.0.6')];
     const writes = await site.write();
     expect(await first.run('ts config set groups.telemetry.reboot_after 70s')).to.include('in force on all');
@@ -264,7 +290,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     expect(writes().filter(({ outcome }) => outcome !== 'acknowledged')).to.deep.equal([]);
   });
 
-  // This comes last, because the clients of the other tests keep the old password.
+  // This comes after all tests with clients, because those keep the old password.
   it('rotate the secret and the password as the guide says, without a failed write, and then fail over', async () => {
     const valuesOn = (address: string) => site.host(address).run('cat /etc/quorate/{secret,redis-password}');
     const [oldSecret = '', oldPassword = ''] = (await valuesOn('10.0.0.5')).split('\n');
@@ -281,6 +307,43 @@ describe('three stock Debian hosts, installed as the guides say', function () {
       expect((await host.attempt(`redis-cli AUTH '${oldPassword}'`)).output).to.include('WRONGPASS');
     }
     await gapAfter('kill -KILL $(pidof redis-server)');
+  });
+
+  it('fail an upgrade whose monitor does not start, and finish it as its message says', async () => {
+    const master = await site.master();
+    const host = site.host(master.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    const { code, output } = await host.attempt(`echo 'mistake: 1' >> /etc/quorate/quorate.yaml
+      dpkg --install quorate_*.deb`);
+    await host.run(`sed -i '/^mistake/d' /etc/quorate/quorate.yaml && systemctl restart quorated
+      dpkg --configure quorate`);
+    expect(code).to.equal(1);
+    expect(output).to.include('Do not upgrade the next host');
+  });
+
+  it('warn and switch over when the package is removed, and leave a Redis that starts after a purge', async () => {
+    isInstalled = false;
+    const host = await site.master();
+    const other = site.host(host.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    const lost = '/var/lib/quorate/lost-and-found/telemetry/saved';
+    await host.run(`mkdir -p ${lost}`);
+    const removal = await host.run('apt-get remove -y quorate');
+    expect(removal).to.include('quorate remove host').and.include('quorate release').and.not.include('nft delete');
+    expect(await other.run('ts show server --group telemetry || true')).to.match(
+      new RegExp(`^(?!${host.address})\\S+ +master `, 'm'),
+    );
+    expect(await host.run("systemctl list-units --no-legend --state=active,failed 'quorate*'")).to.equal('');
+    await host.run(
+      'test -e /etc/quorate/quorate.yaml; test -e /var/lib/quorate/state.json; nft list tables | grep quorate',
+    );
+    // An autoremove can take nft away before the purge.
+    expect(await host.run('mv /usr/sbin/nft . && apt-get purge -y quorate')).to.include(
+      'still includes /etc/quorate/redis-managed.conf',
+    );
+    expect(await host.run('./nft list tables')).to.equal('');
+    const gone = '/usr/lib/quorate /usr/bin/ts /etc/quorate/{quorate.yaml,secret} /var/lib/quorate/state.json';
+    await host.run(`for path in ${gone}; do test ! -e $path -a ! -L $path; done; test -d ${lost}`);
+    await host.run('systemctl restart redis-server');
+    await waitFor('Redis', async () => (await other.run(`redis-cli -h ${host.address} ${PASSWORD} PING`)) === 'PONG\n');
   });
 });
 

@@ -1,13 +1,12 @@
-import { copyFileSync, readFileSync, readdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { runCommand } from '../kit/run-command.js';
-import { ROOT } from '../kit/source/source-tree.js';
+import { copyFileSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { waitFor } from '../kit/wait-for.js';
 import type { ClientPlan } from '../kit/lab/clients/client-plan.js';
 import { beginLab, namespaceName, type LabLife } from '../kit/lab/hosts/lifecycle.js';
 import { startScript } from '../kit/lab/hosts/lab-host.js';
 import { createNetwork, type Network } from '../kit/lab/hosts/network.js';
 import { readHistory, type Write } from '../kit/lab/writes/write-history.js';
+import { builtPackage } from './built-package.js';
 import { stockDebian } from './stock-debian.js';
 import { bootHost, type DebianHost } from './debian-host.js';
 import { guideSteps } from './guide-steps.js';
@@ -17,7 +16,6 @@ const ADDRESSES = ['10.0.0.5', '10.0.0.6', '10.0.0.7'];
 /** The number of one more host, for the clients. */
 const CLIENT_HOST = ADDRESSES.length + 1;
 const HOME = 'root';
-const BUILD_TIMEOUT_MS = 120_000;
 
 /** Three stock hosts that are installed by the guides, and clients that write all the time. */
 export class InstallSite {
@@ -59,7 +57,7 @@ export class InstallSite {
   async follow(page: string): Promise<string> {
     const outputs: string[] = [];
     for (const { on, script, isInTurn } of guideSteps(page, ADDRESSES)) {
-      if (on === 'checkout') await this.#pack(script);
+      if (on === 'checkout') await this.#deliver(script);
       else if (isInTurn) for (const address of on) outputs.push(await this.host(address).run(script));
       else outputs.push(...(await Promise.all(on.map((address) => this.host(address).run(script)))));
       if (/\b(?:enable --now|restart|start) .*quorated/.test(script)) await this.settle();
@@ -115,12 +113,9 @@ export class InstallSite {
     this.#life.close();
   }
 
-  /** Builds the archive, and copies it to the first host. */
-  async #pack(script: string): Promise<void> {
-    await runCommand('sh', ['-c', `cd '${ROOT}' && ${script}`], BUILD_TIMEOUT_MS);
-    for (const name of readdirSync(ROOT).filter((each) => each.endsWith('.tgz'))) {
-      copyFileSync(join(ROOT, name), join(this.host('10.0.0.5').files(), HOME, name));
-      rmSync(join(ROOT, name));
-    }
+  /** Builds the package, and copies it to the first host. */
+  async #deliver(script: string): Promise<void> {
+    const file = await builtPackage(script);
+    copyFileSync(file, join(this.host('10.0.0.5').files(), HOME, basename(file)));
   }
 }

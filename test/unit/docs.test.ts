@@ -29,10 +29,10 @@ describe('the documents', () => {
     expect(strays(filesIn, (_path, file) => existsSync(join(ROOT, file)))).to.deep.equal([]);
   });
 
-  it('name the archive with the version of package.json', () => {
+  it('name the packages with the version of package.json', () => {
     const { version } = readJson('package.json');
-    const archives = PAGES.flatMap(({ text }) => [...text.matchAll(/quorate-[\d.]+\.tgz/g)].map(([name]) => name));
-    expect([...new Set(archives)]).to.deep.equal([`quorate-${version}.tgz`]);
+    const named = PAGES.flatMap(({ text }) => text.match(/(?<=\bquorate[-_:])\d+\.\d+\.\d+/g) ?? []);
+    expect([...new Set(named)]).to.deep.equal([version]);
   });
 
   it('show only configurations that load', () => {
@@ -78,7 +78,7 @@ describe('the documents', () => {
 
   it('come with a systemd unit that starts an existing program, and does not restart it after a wrong configuration', () => {
     const unit = readText('conf/systemd/quorated.service');
-    expect(unit).to.match(/^ExecStart=\/opt\/quorate\/bin\/quorated --config \/etc\/quorate\/quorate\.yaml$/m);
+    expect(unit).to.match(/^ExecStart=\/usr\/lib\/quorate\/bin\/quorated --config \/etc\/quorate\/quorate\.yaml$/m);
     expect(unit).to.match(/^RestartPreventExitStatus=64$/m);
     expect(existsSync(join(ROOT, 'bin/quorated'))).to.equal(true);
   });

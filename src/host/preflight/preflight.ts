@@ -131,9 +131,8 @@ function keepalivedFindings(host: HostView, { group, path }: LocalGroup): readon
   return [...perlFindings(host, { group, path }), ...ofKeepalived, ...ofDirectory];
 }
 
-/** Installs the units that provide the privileged programs. */
-const INSTALL_UNITS =
-  'cp /opt/quorate/conf/systemd/* /etc/systemd/system/ && systemctl daemon-reload && systemctl restart quorated';
+/** The package's units provide the privileged programs. */
+const USE_UNITS = 'install the package, and run the monitor as its service: systemctl restart quorated';
 
 const FOR_ADDRESSES: readonly Capability[] = ['CAP_NET_ADMIN', 'CAP_NET_RAW'];
 
@@ -145,7 +144,7 @@ async function privilegeFindings({ config, host }: Preflight, local: LocalGroup)
   const monitor = host.offers('quorate-wire') ? null : await host.runningMonitor(config.lockFile);
   const missing = missingIn(monitor?.capabilities ?? null, FOR_ADDRESSES).join(' and ');
   const problem = `the local monitor (process ${monitor?.pid}) is missing ${missing}`;
-  const ofMonitor = missing === '' ? [] : [{ path, problem, hint: INSTALL_UNITS, isBlocking: true }];
+  const ofMonitor = missing === '' ? [] : [{ path, problem, hint: USE_UNITS, isBlocking: true }];
   return [...ofMonitor, ...userFindings(path, missingIn(await host.capabilities(), FOR_ADDRESSES))];
 }
 
@@ -193,7 +192,7 @@ async function killFindings({ config, host }: Preflight, server: ServerId, path:
   // In a container both often run as the same user, who needs no capability for that.
   if (found !== null && mayKill(monitor, found)) return [];
   const problem = `could not be killed if it hung: the local monitor (process ${monitor.pid}) does not have permission`;
-  return [{ path, problem, hint: INSTALL_UNITS, isBlocking }];
+  return [{ path, problem, hint: USE_UNITS, isBlocking }];
 }
 
 /** The interfaces of this host, by name. */

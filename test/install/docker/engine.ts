@@ -3,6 +3,7 @@ import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } fr
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { readNode } from '../../../tools/package/node-binary.js';
 import { runCommand } from '../../kit/run-command.js';
 import { ROOT } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -48,7 +49,15 @@ async function makeImages(dir: string, engine: number): Promise<void> {
   const npm = join((await runCommand('npm', ['root', '--global'])).trim(), 'npm');
   const first = readFileSync(`/proc/${engine}/task/${engine}/children`, 'latin1').trim();
   const inside = ['--target', first, '--net', '--mount', '--pid'];
-  const make = ['sh', script('make-images.sh'), dir, ROOT, process.execPath, npm];
+  const make = [
+    'sh',
+    script('make-images.sh'),
+    dir,
+    ROOT,
+    process.execPath,
+    npm,
+    readNode(process.execPath).licenseFile,
+  ];
   await runCommand('nsenter', [...inside, ...make], MAKE_TIMEOUT_MS);
 }
 

@@ -66,7 +66,7 @@ export class Fleet {
     const text = readFileSync(join(ROOT, 'conf/profiles', `${name}.yaml`), 'utf8')
       .replaceAll('10.0.0.', this.address(1).replace(/5$/, ''))
       .replaceAll(/\/etc\/quorate\/[\w-]+/g, join(this.dir, 'secret'))
-      .replaceAll('/opt/quorate/', join(ROOT, '/'))
+      .replaceAll('/usr/lib/quorate/', join(ROOT, '/'))
       .replaceAll('/srv/volumes', join(this.dir, 'volumes'));
     return parse(text).groups;
   }

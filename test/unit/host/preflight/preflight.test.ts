@@ -172,7 +172,7 @@ describe('the preflight check of a host', () => {
     expect(findings[0]).to.include(
       'problem virtual_addresses[0].address: the local monitor (process 812) is missing CAP_NET_RAW;',
     );
-    expect(findings[0]).to.include('cp /opt/quorate/conf/systemd/* /etc/systemd/system/');
+    expect(findings[0]).to.include('run the monitor as its service: systemctl restart quorated');
     expect(
       await findingsOn({
         runningMonitor: () => Promise.resolve({ pid: 812, capabilities, owner: null }),

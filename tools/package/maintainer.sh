@@ -1,0 +1,166 @@
+# The functions of the maintainer scripts, for dpkg and rpm alike. Each can be repeated after an interruption.
+
+LIB=/usr/lib/quorate
+CONFIG=/etc/quorate/quorate.yaml
+STATE=/var/lib/quorate
+POLICY=/usr/sbin/policy-rc.d
+# Exists from a restart of the monitor until the wait for its vote ends.
+RESTARTED=/run/quorate-restarted
+VOTE_TIMEOUT_SECONDS=120
+# LINK:TARGET. moreutils also has a ts, so no package file may have these paths.
+TS_LINKS="/usr/bin/ts:$LIB/bin/ts
+/usr/share/man/man1/ts.1.gz:quorate.1.gz
+/usr/share/bash-completion/completions/ts:$LIB/completions/ts.bash
+/usr/share/zsh/vendor-completions/_ts:$LIB/completions/ts.zsh
+/usr/share/zsh/site-functions/_ts:$LIB/completions/ts.zsh"
+
+configure() {
+  systemd-sysusers quorate.conf
+  link_ts
+  [ -e $RESTARTED ] || restart_services
+  if [ -e $RESTARTED ]; then
+    await_vote
+  elif [ ! -e $CONFIG ]; then
+    echo 'Next: quorate setup on the first host, or quorate join on each further host.'
+  elif ! is_running quorated; then
+    echo 'The monitor is not running. To start it: systemctl enable --now quorated'
+  fi
+}
+
+has_systemd() { [ -d /run/systemd/system ]; }
+
+# A service that systemd is about to restart counts as running.
+is_running() {
+  has_systemd || return 1
+  case "$(systemctl is-active "$1")" in
+    active | activating | reloading) return 0 ;;
+    *) return 1 ;;
+  esac
+}
+
+reload_units() {
+  if has_systemd; then systemctl daemon-reload || true; fi
+}
+
+# The sockets keep listening, and the watchdogs stay armed: a helper ends with its connection, and the restarted
+# monitor gets new ones. quorate-shutdown is left alone, because stopping it would switch over.
+restart_services() {
+  reload_units
+  # A library that the new Node needs may not be unpacked yet. The restart then waits for `configure`.
+  $LIB/node --version > /dev/null 2>&1 || return 0
+  if [ -x $POLICY ] && ! $POLICY quorated restart; then
+    if is_running quorated; then echo 'policy-rc.d forbids the restart. Run: systemctl restart quorate-postgres quorated'; fi
+    return 0
+  fi
+  if is_running quorate-postgres; then systemctl restart quorate-postgres || true; fi
+  is_running quorated || return 0
+  touch $RESTARTED
+  # A monitor that exits cleanly gives up its virtual addresses. After a kill they stay until it is back.
+  if grep -qsaE "$LIB/bin/quorate-(wire|hold)" /proc/[0-9]*/cmdline; then
+    systemctl kill --kill-who=main --signal=KILL quorated || true
+  fi
+  systemctl restart quorated || true
+}
+
+# Fails if the monitor does not return, so that an automated rollout stops before it loses the majority.
+await_vote() {
+  [ -e $RESTARTED ] || return 0
+  echo 'Waiting until the restarted monitor votes again...'
+  deadline=$(($(date +%s) + VOTE_TIMEOUT_SECONDS))
+  until verdict=$($LIB/bin/quorate check quorum --local 2>&1); do
+    if ! is_running quorated || [ "$(date +%s)" -ge $deadline ]; then
+      rm -f $RESTARTED
+      cat >&2 << END
+$verdict
+The monitor on this host does not vote. Do not upgrade the next host yet.
+See journalctl -u quorated and quorate status. Fix the cause and run systemctl restart quorated, or install the
+previous package. On Debian, then finish with: dpkg --configure quorate
+END
+      return 1
+    fi
+    sleep 0.5
+  done
+  rm -f $RESTARTED
+  echo "$verdict"
+}
+
+# Stopping the monitor switches over the masters on this host.
+stop_services() {
+  has_systemd || return 0
+  if is_running quorated && $LIB/bin/quorate show group --json 2> /dev/null | grep -q '"group":'; then
+    cat >&2 << END
+warning: this host is a member of a running Quorate cluster, which now has one monitor less.
+  To take only this host out, run on another host:  quorate remove host ADDRESS
+  To stop using Quorate, run before you remove it from any further host:  quorate release
+  Otherwise the servers refuse writes once half of the monitors are gone.
+END
+  fi
+  systemctl --quiet disable quorated.service quorate-command@.service || true
+  # The switchover needs the agents and the helpers, so they stop last.
+  systemctl stop quorate-shutdown.service quorated.service || true
+  systemctl stop quorate-postgres.service 'quorate-command@*.service' 'quorate-*.socket' || true
+  systemctl reset-failed 'quorate*' || true
+}
+
+# A master that could not be switched over stays blocked, because another server may replace it.
+warn_of_blocked_ports() {
+  for ports in 'table inet quorate' 'set inet quorate_watchdog armed'; do
+    if nft "list $ports" 2> /dev/null | grep -q 'elements ='; then
+      cat >&2 << END
+warning: Quorate's nftables rules block a server on this host, or will when its lease expires.
+  If no other server has become master, open the port:  nft delete table inet $(echo "$ports" | cut -d' ' -f3)
+END
+    fi
+  done
+}
+
+# Sends NFT_MSG_DELTABLE over netlink, because by the time of a purge nft may have been removed as unused.
+delete_table() {
+  perl -e '
+    sub message { pack("LSSLL a*", 16 + length $_[1], $_[0], 1, 0, 0, $_[1]) }
+    my ($batch, $name) = (pack("CCn", 0, 0, 10), "$ARGV[0]\0");
+    my $delete = message(10 << 8 | 2, pack("CCn SS a* x!4", 1, 0, 0, 4 + length $name, 1, $name));
+    socket(my $kernel, 16, 3, 12) or exit;
+    send($kernel, message(16, $batch) . $delete . message(17, $batch), 0);' "$1" || true
+}
+
+# Removes what makes this host a member. Saved writes, passwords, backups and files that a server's configuration
+# may refer to, such as redis-managed.conf, all stay.
+purge() {
+  delete_table quorate
+  delete_table quorate_watchdog
+  rm -f $CONFIG /etc/quorate/secret $RESTARTED
+  for name in state.json state.json.journal keyring.json addresses.json peers.json notifications.json events.jsonl lock; do
+    rm -f "$STATE/$name"
+  done
+  rm -rf /run/quorate-rights /run/quorate-members
+  for directory in $STATE/lost-and-found $STATE /etc/quorate; do rmdir $directory 2> /dev/null || true; done
+  for directory in /etc/quorate $STATE; do
+    if [ -d $directory ]; then echo "Kept in $directory: $(cd $directory && echo *)"; fi
+  done
+  if grep -qsE '^ *include +"?/etc/quorate/redis-managed.conf' /etc/redis.conf /etc/redis/*.conf /etc/valkey/*.conf; then
+    cat >&2 << END
+warning: a server on this host still includes /etc/quorate/redis-managed.conf, so it starts fenced and refuses writes.
+  To use it without Quorate, delete that line from its configuration, and run in redis-cli:
+  CONFIG SET min-replicas-to-write 0, CONFIG SET repl-diskless-sync-delay 5 and CONFIG REWRITE
+END
+  fi
+}
+
+link_ts() {
+  if [ -e /usr/bin/ts ] && [ "$(readlink /usr/bin/ts)" != $LIB/bin/ts ]; then
+    unlink_ts
+    echo '/usr/bin/ts belongs to another program. Wherever Quorate suggests ts, run quorate instead.'
+    return 0
+  fi
+  for pair in $TS_LINKS; do
+    link=${pair%%:*}
+    if [ -d "${link%/*}" ] && [ ! -e "$link" ] && [ ! -L "$link" ]; then ln -s "${pair#*:}" "$link"; fi
+  done
+}
+
+unlink_ts() {
+  for pair in $TS_LINKS; do
+    if [ "$(readlink "${pair%%:*}")" = "${pair#*:}" ]; then rm -f "${pair%%:*}"; fi
+  done
+}
