@@ -20,7 +20,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     requireLab(this);
     this.timeout(HOOK_TIMEOUT_MS);
     site = await InstallSite.open();
-    await site.follow('docs/start/quick-start.md');
+    await site.follow('README.md#Quick start');
   });
   after(() => site?.close());
   afterEach(() => (isInstalled ? site.settle() : undefined));
@@ -56,6 +56,17 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   const onAll = (script: string) => Promise.all(site.hosts.map((host) => host.run(script)));
   const MONITOR_PID = 'systemctl show --property=MainPID --value quorated';
 
+  it('list all members in the file of each host, and renew their certificates from a timer', async () => {
+    const lists = async () => (await onAll('cat /etc/quorate/quorate.yaml')).join('').match(/\[(?:10\.0\.0\.\d(?:, )?){3}]/g);
+    await waitFor('three peers and three servers in each file', async () => (await lists())?.length === 6, 30_000);
+    const host = site.host('10.0.0.6');
+    const renewal = `systemctl is-active quorate-certificate.timer
+      sed -i 's/rotate certificate/& --force/' /usr/lib/systemd/system/quorate-certificate.service
+      cp /etc/quorate/monitor.pem . && systemctl daemon-reload && systemctl start quorate-certificate
+      cmp -s monitor.pem /etc/quorate/monitor.pem || journalctl -u quorate-certificate -o cat; ts show server`;
+    expect(await host.run(renewal)).to.include('is now valid until');
+  });
+
   it('run the monitor with the Node of the package, and have no other', async () => {
     const output = await site.host('10.0.0.5').run(`readlink /proc/$(${MONITOR_PID})/exe; command -v node || true`);
     expect(output).to.equal('/usr/lib/quorate/node\n');
@@ -81,7 +92,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
 
   it('give their services no more privileges than the guide says', async () => {
     const units = [...readText('docs/start/install.md').matchAll(/^\| `(quorate\S+\.service)` \|.*\| ([\d.]+) \|$/gm)];
-    expect(units).to.have.length(6);
+    expect(units).to.have.length(8);
     for (const [, unit = '', exposure] of units) {
       const output = await site.host('10.0.0.5').run(`systemd-analyze security --no-pager ${unit} | tail -1`);
       expect(output).to.include(`: ${exposure} OK`);
@@ -247,7 +258,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     const host = site.host('10.0.0.6');
     const rights = ['block', 'process', 'watchdog', 'wire'].map((name) => `/run/quorate-rights/quorate-${name}`);
     const [own, other] = ['/run/quorate-members/reports/socket', '/run/quorate-members/volume/socket'];
-    const secrets = ['/etc/quorate/secret', '/etc/quorate/redis-password'];
+    const secrets = ['/etc/quorate/secret', '/etc/quorate/redis-password', '/etc/quorate/monitor.key'];
     const state = '/var/lib/quorate/state.json';
     const roots = [
       '/etc/quorate/quorate.yaml',
@@ -260,7 +271,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
       const said = await host.run(`
         for each in ${[...rights, own, other].join(' ')}; do
           if ${as} perl -MIO::Socket::UNIX -e 'exit !IO::Socket::UNIX->new(shift)' $each; then echo $each; fi; done
-        for each in ${[...secrets, state].join(' ')}; do if ${as} test -r $each; then echo $each; fi; done
+        for each in ${[...secrets, state].join(' ')} /etc/quorate/ca.key; do if ${as} test -r $each; then echo $each; fi; done
         for each in ${roots.join(' ')}; do test -e $each; if ${as} test -w $each; then echo $each; fi; done`);
       return said.split('\n').slice(0, -1);
     };
@@ -340,7 +351,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
       'still includes /etc/quorate/redis-managed.conf',
     );
     expect(await host.run('./nft list tables')).to.equal('');
-    const gone = '/usr/lib/quorate /usr/bin/ts /etc/quorate/{quorate.yaml,secret} /var/lib/quorate/state.json';
+    const gone = '/usr/lib/quorate /usr/bin/ts /etc/quorate/{quorate.yaml,secret,ca.key} /var/lib/quorate/state.json';
     await host.run(`for path in ${gone}; do test ! -e $path -a ! -L $path; done; test -d ${lost}`);
     await host.run('systemctl restart redis-server');
     await waitFor('Redis', async () => (await other.run(`redis-cli -h ${host.address} ${PASSWORD} PING`)) === 'PONG\n');

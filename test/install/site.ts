@@ -54,13 +54,14 @@ export class InstallSite {
   }
 
   /** Runs the commands of a page, in order. @returns their output */
-  async follow(page: string): Promise<string> {
+  async follow(page: string, edit = (script: string) => script): Promise<string> {
     const outputs: string[] = [];
     for (const { on, script, isInTurn } of guideSteps(page, ADDRESSES)) {
+      const run = (address: string) => this.host(address).run(asTyped(edit(script), outputs));
       if (on === 'checkout') await this.#deliver(script);
-      else if (isInTurn) for (const address of on) outputs.push(await this.host(address).run(script));
-      else outputs.push(...(await Promise.all(on.map((address) => this.host(address).run(script)))));
-      if (/\b(?:enable --now|restart|start) .*quorated/.test(script)) await this.settle();
+      else if (isInTurn) for (const address of on) outputs.push(await run(address));
+      else outputs.push(...(await Promise.all(on.map(run))));
+      if (/\b(?:enable --now|restart|start) .*quorated|^ts join/.test(script)) await this.settle();
     }
     return outputs.join('');
   }
@@ -113,9 +114,15 @@ export class InstallSite {
     this.#life.close();
   }
 
-  /** Builds the package, and copies it to the first host. */
+  /** Builds the package, and copies it to each host. */
   async #deliver(script: string): Promise<void> {
     const file = await builtPackage(script);
-    copyFileSync(file, join(this.host('10.0.0.5').files(), HOME, basename(file)));
+    for (const host of this.hosts) copyFileSync(file, join(host.files(), HOME, basename(file)));
   }
+}
+
+/** Copies the token from the earlier output, and answers the question of `ts setup` and `ts join` on a terminal. */
+function asTyped(script: string, outputs: readonly string[]): string {
+  const token = /^ +ts join \S+ (\S+)/m.exec(outputs.join(''))?.[1] ?? '';
+  return script.replace('TOKEN', token).replace(/^ts (?:setup|join).*/gm, "echo y | script -qec '$&' /dev/null");
 }

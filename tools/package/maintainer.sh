@@ -98,7 +98,7 @@ END
   systemctl --quiet disable quorated.service quorate-command@.service || true
   # The switchover needs the agents and the helpers, so they stop last.
   systemctl stop quorate-shutdown.service quorated.service || true
-  systemctl stop quorate-postgres.service 'quorate-command@*.service' 'quorate-*.socket' || true
+  systemctl stop quorate-postgres.service 'quorate-command@*.service' 'quorate-*.socket' quorate-members.service || true
   systemctl reset-failed 'quorate*' || true
 }
 
@@ -129,8 +129,10 @@ delete_table() {
 purge() {
   delete_table quorate
   delete_table quorate_watchdog
-  rm -f $CONFIG /etc/quorate/secret $RESTARTED
-  for name in state.json state.json.journal keyring.json addresses.json peers.json notifications.json events.jsonl lock; do
+  rm -f $CONFIG $RESTARTED
+  for name in secret ca.key ca.pem monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
+  for name in state.json state.json.journal keyring.json addresses.json peers.json notifications.json events.jsonl lock \
+    invitations.json members-changed; do
     rm -f "$STATE/$name"
   done
   rm -rf /run/quorate-rights /run/quorate-members
