@@ -48,15 +48,24 @@ export class TlsAcceptor {
     const acceptsPlain = tls.settings()?.acceptsPlain === true;
     const isPeer = (): boolean => isPeerHost(plainAddress(socket.remoteAddress));
     const { connectionLimits, handshakes } = isPeer() ? this.#pools.peers : this.#pools.clients;
-    const release = this.#admit(socket, connectionLimits);
+    // A TLS client speaks at once, so one that is still silent is an idle plaintext client, as in a connection pool.
+    const release = this.#admit(socket, connectionLimits, () => {
+      if (!acceptsPlain || socket.bytesRead > 0) return false;
+      decide(Buffer.alloc(0));
+      return true;
+    });
     const pass = (decided: Socket): void => {
       release();
       next(decided);
     };
-    socket.once('data', (first: Buffer) => {
+    // A health check connects, and leaves without a word.
+    const close = (): void => void socket.destroy();
+    const decide = (first: Buffer): void => {
+      socket.off('data', decide).off('end', close);
       if (acceptsPlain && first[0] !== HANDSHAKE) passPlain(socket, first, pass);
       else startHandshake({ socket, secureContext, handshakes, scheduler, isPeer, pass }).receive(first);
-    });
+    };
+    socket.on('data', decide).on('end', close);
   }
 
   /** Destroys the pending connections. */
@@ -65,11 +74,15 @@ export class TlsAcceptor {
     for (const { handshakes } of Object.values(this.#pools)) handshakes.close();
   }
 
-  /** Subjects a pending connection to the limit and the timeout, until the returned function is called. */
-  #admit(socket: Socket, connectionLimits: ConnectionLimits): () => void {
+  /**
+   * Subjects a pending connection to the limit and the timeout, until the returned function is called. `rescue` may take
+   * the connection over at the timeout.
+   */
+  #admit(socket: Socket, connectionLimits: ConnectionLimits, rescue: () => boolean): () => void {
     const { timers, limits } = this.#options;
     const sinceMs = timers.nowMs();
     const cancel = timers.after(TIMEOUT_MS, () => {
+      if (rescue()) return;
       limits.reach('unfinished_request', connection.sender);
       socket.destroy();
     });

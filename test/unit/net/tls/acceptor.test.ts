@@ -151,7 +151,7 @@ describe('TlsAcceptor', () => {
     expect(await ask(port.connect())).to.equal('SOME WORDS');
   });
 
-  it('times out a handshake after ten seconds', async () => {
+  it('times out a handshake after ten seconds, and takes a silent client for an idle one without TLS', async () => {
     await open(true);
     const [silent, begun] = [port.connect(), port.connect()];
     begun.write(Buffer.from([22]));
@@ -159,7 +159,8 @@ describe('TlsAcceptor', () => {
     port.timers.advance(9999);
     expect(port.timers.waiting()).to.deep.equal([1, 1]);
     port.timers.advance(1);
-    await Promise.all([silent, begun].map((socket) => once(socket.resume(), 'close')));
+    await once(begun.resume(), 'close');
+    expect(await ask(silent)).to.equal('SOME WORDS');
   });
 
   it('destroys pending connections on close', async () => {
