@@ -2,10 +2,11 @@
 
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { hostsIn, type GroupConfig, type MonitorConfig } from '../config/config.js';
 import { readKeyring } from '../config/credential-files.js';
+import { stampOf, withListedMembers } from '../config/listed-members.js';
 import { readConfig } from '../config/read.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { agentSocket } from '../engines/postgres/agent-link/protocol.js';
@@ -42,7 +43,7 @@ export async function runAgents(args: readonly string[]): Promise<void> {
   try {
     const file = configFileIn(args);
     if (file === null) return void process.stdout.write(HELP);
-    await serve(readConfig(file, { hostName: hostname() }));
+    await serve(resolve(file), readConfig(file, { hostName: hostname() }));
   } catch (error) {
     const known = error instanceof AppError ? error : null;
     const hint = known === null || known.hint === '' ? '' : `quorate-postgres: ${known.hint}\n`;
@@ -75,9 +76,10 @@ interface ManagedServer {
   readonly owner: Owner;
 }
 
-async function serve(config: MonitorConfig): Promise<void> {
+async function serve(file: string, config: MonitorConfig): Promise<void> {
   const { log, close } = createLog({ level: config.logLevel, name: config.name, onFault: () => undefined });
-  const addresses = addressBookOf(config, log);
+  let current = config;
+  const addresses = addressBookOf(config, () => current, log);
   const managed = managedServersOf(config, addresses);
   const [first] = managed;
   if (first === undefined)
@@ -101,9 +103,11 @@ async function serve(config: MonitorConfig): Promise<void> {
   const prepared = managed.map(({ group, site }) => ({
     site: withPasswordReader(site, group, config),
     config: group,
+    listed: () => current.groups.find(({ name }) => name === group.name) ?? group,
     startCommand: prepareCommand(site.settings.start),
     stopCommand: prepareCommand(site.settings.stop, STOP_TIMEOUT_SECONDS),
   }));
+  void followFile(file, (text) => (current = withListedMembers(current, text)));
   become(first.owner);
   for (const { site } of prepared) mkdirSync(site.workDir, { recursive: true });
   process.on('exit', addresses.exitWithoutWaiting);
@@ -122,11 +126,31 @@ async function serve(config: MonitorConfig): Promise<void> {
   log.info({ user: first.owner.name, servers: managed.map(({ site }) => site.server) }, 'started');
 }
 
+const FILE_POLL_MS = 250;
+
+/** Call as root. Hosts join while the agent runs, and a restart would interrupt a clone. */
+async function followFile(file: string, onChange: (text: string) => void): Promise<void> {
+  const read = preparePasswordReader(file, '', timers);
+  for (let [stamp, text] = [null as string | null, '']; ; await pause(timers, FILE_POLL_MS)) {
+    const now = stampOf(file);
+    if (now !== null && now === stamp) continue;
+    const before = text;
+    text = await read();
+    // A slow read yields the previous text, so only a new one shows that this version has been read.
+    if (text === before) {
+      await pause(timers, 4 * FILE_POLL_MS);
+      continue;
+    }
+    stamp = now;
+    onChange(text);
+  }
+}
+
 /** The agent resolves the names in root's file by itself: the monitor must not choose where a server copies from. */
-function addressBookOf(config: MonitorConfig, log: Log): AddressBook {
+function addressBookOf(config: MonitorConfig, current: () => MonitorConfig, log: Log): AddressBook {
   const [local] = localServersOf(config);
   const file = local && join(workDirOf(local.postgres), 'addresses.json');
-  return new AddressBook({ self: config, hosts: () => hostsIn(config), file, timers, log });
+  return new AddressBook({ self: config, hosts: () => hostsIn(current()), file, timers, log });
 }
 
 function localServersOf({ address, groups }: MonitorConfig) {

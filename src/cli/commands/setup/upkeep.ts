@@ -46,9 +46,6 @@ export async function pullMembers(io: Io, options: ChangeOptions): Promise<numbe
   if (options.dryRun === true)
     return report(io, options, [`Would list ${members.hosts.join(', ')} in ${path}.`, ...lines]);
   await replace(path, text);
-  // The agent reads the file before it gives up root.
-  const hasAgent = config.groups.some(({ engine, isWatched }) => engine === 'postgres' && !isWatched);
-  if (hasAgent && isService(path)) await systemctl('try-restart', 'quorate-postgres');
   return report(io, options, [`${path} now lists ${members.hosts.join(', ')}.`, ...(await reload(file)), ...lines]);
 }
 

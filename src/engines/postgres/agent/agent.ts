@@ -27,6 +27,8 @@ import { Watchdog } from './maintenance/watchdog.js';
 
 export interface AgentOptions extends PostmasterOptions {
   readonly config: Pick<CoreConfig, 'servers' | 'voters' | 'minHealthyReplicas' | 'lease'>;
+  /** The members that root's file lists now. */
+  readonly listed: () => Listed;
 }
 
 const WATCHDOG_INTERVAL_MS = 500;
@@ -41,7 +43,7 @@ export class Agent {
   readonly #watchdog: Watchdog;
   readonly #reconciler: Reconciler;
   readonly #withLock = createMutex();
-  readonly #listed: Listed;
+  readonly #listed: () => Listed;
   /** The group as the monitor reported it. `#group` is the trusted subset. */
   #reported: GroupNote;
   #group: GroupNote;
@@ -59,7 +61,7 @@ export class Agent {
     const startedAtMs = site.timers.nowMs();
     this.#group = { servers: config.servers, voters: config.voters, master: null };
     this.#reported = this.#group;
-    this.#listed = config;
+    this.#listed = options.listed;
     const group = (): GroupNote => this.#group;
     const [postmaster, sessions] = [new Postmaster(options), new Sessions(site)];
     const hbaFence = new HbaFence({ site, sessions, members: () => [...group().servers, ...group().voters] });
@@ -145,7 +147,7 @@ export class Agent {
     if ('commits' in command) Object.assign(site.settings, command.commits);
     if (command.kind === 'status') return this.#onStatusRequest(command.group);
     if (command.kind === 'ended') return this.#confirmExit();
-    if ('master' in command) requireTrusted(command.master, site.server, this.#listed);
+    if ('master' in command) requireTrusted(command.master, site.server, this.#listed());
     if (rejoin.isDataUnavailable() && command.kind === 'follow') return rejoin.follow(command.master);
     // A server keeps running, and committing, after its files are deleted.
     if (contentOf(site) === 'nothing' && ['fence', 'stop'].includes(command.kind)) return postmaster.kill();
@@ -193,7 +195,7 @@ export class Agent {
   #onStatusRequest(group: GroupNote | null): AgentStatus {
     this.#lastContactAtMs = this.#context.site.timers.nowMs();
     this.#reported = group ?? this.#reported;
-    this.#group = trustedPart(this.#reported, this.#listed);
+    this.#group = trustedPart(this.#reported, this.#listed());
     void this.#detach();
     return this.#status('runs');
   }
@@ -226,7 +228,7 @@ export class Agent {
   }
 
   #status(process: AgentStatus['process']): AgentStatus {
-    const unlisted = unlistedConcern(this.#reported, this.#context.site.server, this.#listed);
+    const unlisted = unlistedConcern(this.#reported, this.#context.site.server, this.#listed());
     const concerns = [...this.#reconciler.concerns(), ...(unlisted === null ? [] : [unlisted])];
     return { kind: 'status', process, problem: this.#problem(), concerns };
   }

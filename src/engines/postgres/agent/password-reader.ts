@@ -1,4 +1,4 @@
-// Reads `password_file` and the keyring after the agent has dropped its privileges.
+// Reads `password_file`, the keyring and quorate.yaml after the agent has dropped its privileges.
 
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
