@@ -57,7 +57,8 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   const MONITOR_PID = 'systemctl show --property=MainPID --value quorated';
 
   it('list all members in the file of each host, and renew their certificates from a timer', async () => {
-    const lists = async () => (await onAll('cat /etc/quorate/quorate.yaml')).join('').match(/\[(?:10\.0\.0\.\d(?:, )?){3}]/g);
+    const lists = async () =>
+      (await onAll('cat /etc/quorate/quorate.yaml')).join('').match(/\[(?:10\.0\.0\.\d(?:, )?){3}]/g);
     await waitFor('three peers and three servers in each file', async () => (await lists())?.length === 6, 30_000);
     const host = site.host('10.0.0.6');
     const renewal = `systemctl is-active quorate-certificate.timer

@@ -80,8 +80,9 @@ export class Progress {
       const isWritable = state === 'ok' || state === 'degraded';
       if (server?.role === 'master' ? isWritable : server?.is_ok === true) return;
       const status = server?.status.text ?? 'not a member yet';
-      if (status !== printed) this.say(`${group}: ${printable(status)}`);
-      printed = status;
+      // These pass within a moment, while a server restarts or changes its role.
+      if (status !== printed && !/^(?:suspect|claims master)/.test(status))
+        this.say(`${group}: ${printable((printed = status))}`);
       if (timers.nowMs() < untilMs) continue;
       throw new AppError('E_TIMEOUT', `the server of ${group} on this host is not ready yet: ${status}`, {
         hint: [...notes.map(({ text }) => text), 'The monitor goes on. To keep waiting, repeat the command.'].join(

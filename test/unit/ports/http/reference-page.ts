@@ -12,6 +12,7 @@ import { groupDocumentSchema, groupsDocumentSchema, monitorDocumentSchema } from
 import { eventsDocumentSchema, historyDocumentSchema, timelineEntrySchema } from '../../../../src/api/history.js';
 import { hostDocumentSchema } from '../../../../src/api/host.js';
 import { lagDocumentSchema } from '../../../../src/api/live.js';
+import { membersDocumentSchema, offerDocumentSchema } from '../../../../src/api/join.js';
 import { keysDocumentSchema } from '../../../../src/api/keys.js';
 import { lostDocumentSchema } from '../../../../src/api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../../../src/api/notifications.js';
@@ -48,6 +49,8 @@ const DOCUMENTS: Readonly<Record<string, Schema>> = {
   'configuration change': configChangeDocumentSchema,
   keys: keysDocumentSchema,
   rotation: rotationDocumentSchema,
+  members: membersDocumentSchema,
+  offer: offerDocumentSchema,
   lost: lostDocumentSchema,
   manifest: manifestSchema,
   addresses: virtualAddressesDocumentSchema,
