@@ -17,6 +17,7 @@ export const HOST_FINDING_KINDS = [
   'reload-pending',
   'restart-pending',
   'rotation-unfinished',
+  'release-unfinished',
 ] as const;
 
 export const configDocumentSchema = documentSchema(() => ({
@@ -60,7 +61,7 @@ const hostFindingSchema = documentSchema(() => ({
   text: string,
   /**
    * `group-unusable`, `receiver-unusable`, `not-allowed`, `file-invalid`, `file-differs`, `file-outdated`,
-   * `reload-pending`, `restart-pending` or `rotation-unfinished`; see
+   * `reload-pending`, `restart-pending`, `rotation-unfinished` or `release-unfinished`; see
    * [the guide](../guides/configuration.md#the-file-on-each-host).
    */
   kind: z.enum(HOST_FINDING_KINDS),

@@ -24,6 +24,7 @@ import type { EventDocument } from './event.js';
 import type { HostDocument } from './host.js';
 import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from './join.js';
 import type { ChannelDocument, ChannelTest } from './notifications.js';
+import type { ReleaseDocument, ReleaseRequest } from './release.js';
 import type { RotationDocument, RotationRequest } from './rotation.js';
 
 /** Implemented by the daemon, and used by RESP, HTTP and the metrics. */
@@ -63,6 +64,11 @@ export interface Supervisor {
    * @throws AppError E_NOT_READY, E_NOT_ELIGIBLE, E_CONFLICT, E_USAGE, or E_BUSY if a later attempt may succeed
    */
   rotate(request: RotationRequest): Promise<RotationDocument>;
+  /**
+   * Removes groups from the cluster, and waits some seconds for the hosts to release their servers.
+   * @throws AppError E_UNKNOWN_GROUP, E_NOT_READY, or like `ClusterControl.apply`
+   */
+  release(request: ReleaseRequest): Promise<ReleaseDocument>;
   /** Subscribes to the events of all groups, in order. Returns the unsubscribe function. */
   listen(listener: (group: string, event: ReportedEvent) => void): () => void;
   /** Subscribes to the groups that this monitor adds, removes or reconfigures. Returns the unsubscribe function. */

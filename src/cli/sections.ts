@@ -2,7 +2,7 @@
 
 import { EXIT } from '../platform/errors.js';
 import { CHECK } from './commands/check.js';
-import { CONFIG } from './commands/config.js';
+import { CONFIG, RELEASE } from './commands/config.js';
 import { defineCommand, JSON_OUTPUT, type Definition, type Entry } from './commands/definition.js';
 import { HISTORY_COMMANDS } from './commands/history.js';
 import { KEY } from './commands/key.js';
@@ -37,7 +37,7 @@ export const SECTIONS: Readonly<Record<string, readonly Entry[]>> = {
   Look: [STATUS, SHOW, WATCH, ...HISTORY_COMMANDS, CHECK],
   'Move the master': MASTER_COMMANDS,
   Maintain: MAINTENANCE_COMMANDS,
-  'Set up': [...SETUP_COMMANDS, CONFIG, KEY, ROTATE, ...MEMBER_COMMANDS],
+  'Set up': [...SETUP_COMMANDS, CONFIG, KEY, ROTATE, ...MEMBER_COMMANDS, RELEASE],
   Tools: [...TOOL_COMMANDS, COMPLETION],
 };
 

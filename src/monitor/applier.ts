@@ -27,6 +27,7 @@ import type { TrackedFile } from './host-file.js';
 import type { Cluster } from './cluster.js';
 import { hostFindings, unallowedText } from './host-findings.js';
 import type { HostReports } from './host-reports.js';
+import type { Releases } from './releases.js';
 
 export interface ApplierOptions {
   readonly file: TrackedFile;
@@ -36,6 +37,7 @@ export interface ApplierOptions {
   readonly reports: Pick<HostReports, 'publish'>;
   /** The latest record of each group, by key. Those of removed groups are deleted. */
   readonly records: Map<string, DurableRecord>;
+  readonly releases: Pick<Releases, 'prepare' | 'start' | 'needs' | 'findings'>;
   /** Called before these groups are started. */
   readonly onGroups: (names: readonly string[]) => void;
   /** Called when the receivers, or their passwords, have changed. */
@@ -136,7 +138,7 @@ export class Applier {
       unallowed: unallowedIn(this.config()),
       unresolved: this.#options.addresses.failures(),
     });
-    const findings = [...this.#options.rotationFindings(), ...ofFile];
+    const findings = [...this.#options.rotationFindings(), ...this.#options.releases.findings(), ...ofFile];
     const admission = valueAt(file.loaded.data, ['monitor', 'admission']);
     const admitted = typeof admission === 'string' ? { admission } : {};
     const isNew = reports.publish({ revision: this.#revision.number, findings, ...admitted });
@@ -172,17 +174,21 @@ export class Applier {
   }
 
   async #apply(builder: GroupBuilder): Promise<void> {
-    const { cluster, groups, records, onGroups, onReceivers, log } = this.#options;
+    const { cluster, groups, records, releases, onGroups, onReceivers, log } = this.#options;
     const revision = cluster.revision();
     const effective = this.effectiveWith(revision.document);
     const names = revision.document.groups.map(({ name }) => name);
     onGroups(names);
     const { notifications } = effective.config;
     if (!isDeepStrictEqual(notifications, this.#effective.config.notifications)) onReceivers(notifications);
+    const running = this.#revision.document.groups.map(({ name }) => groupKey(this.#revision, name));
+    await releases.prepare(revision, this.#revision, [...running, ...records.keys()]);
     await groups.apply(effective, revision, builder);
     const keys = new Set([CLUSTER, ...names.map((name) => groupKey(revision, name))]);
     // Only the cluster removes a group. A file may just have omitted it.
-    if (revision.number > 0) for (const key of records.keys()) if (!keys.has(key)) records.delete(key);
+    for (const key of revision.number > 0 ? records.keys() : [])
+      if (!keys.has(key) && !releases.needs(key)) records.delete(key);
+    releases.start(revision.number);
     if (revision.number !== this.#revision.number)
       log.info({ revision: revision.number }, 'cluster configuration applied');
     [this.#revision, this.#effective, this.#hasApplied] = [revision, effective, true];

@@ -9,13 +9,19 @@ import { QuorateMover } from '../host/virtual-address/own/quorate-mover.js';
 import { createRunCommand } from '../platform/processes/run-command.js';
 import { unallowedIn } from '../config/allowlist.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
-import type { Engine, WatchedEngine } from '../engines/contract/engine.js';
+import type { Engine, ReleaseResult, WatchedEngine } from '../engines/contract/engine.js';
 import { engineOf } from '../engines/registry.js';
 import { createFencer, type Fencer } from '../host/fence/fencer.js';
 import { createPortBlock, type PortBlock } from '../host/fence/port-block.js';
 import { PowerFence } from '../host/fence/power-fence.js';
 import type { FenceAttempt } from '../host/fence/method.js';
-import { prepareWatchdogs, Watchdog, type WatchdogOptions } from '../host/fence/watchdog.js';
+import {
+  admitMonitor,
+  disarmWatchdog,
+  prepareWatchdogs,
+  Watchdog,
+  type WatchdogOptions,
+} from '../host/fence/watchdog.js';
 import type { Log } from '../platform/log.js';
 import { createLostStore, type LostStore } from '../host/lost-and-found/lost-store.js';
 import { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
@@ -24,6 +30,7 @@ import type { Timers } from '../platform/timers.js';
 import type { Caller, EngineSettings, Identity, Relay } from '../engines/contract/engine-kind.js';
 import { serverId, type ProbeResult, type ServerId } from '../../sentinel/index.js';
 import { withDependency } from './dependent-engine.js';
+import { releaseServer } from './release-server.js';
 
 export interface GroupDependencies {
   readonly engine: Engine<EngineSettings>;
@@ -118,7 +125,40 @@ export class GroupBuilder {
 
   /** Probes the servers of a led group once, without changing them. Empty unless any monitor can act on them. */
   async probe(config: MonitorConfig, group: GroupConfig): Promise<ReadonlyMap<ServerId, ProbeResult>> {
-    if (group.isWatched || group.actsFrom === 'own-host') return new Map();
+    return group.isWatched || group.actsFrom === 'own-host' ? new Map() : this.#probe(config, group);
+  }
+
+  /** Releases a server of a group that has stopped. `master` is its last one; null if that is unknown. */
+  async release(
+    config: MonitorConfig,
+    group: GroupConfig,
+    { server, master }: { readonly server: ServerId; readonly master: ServerId | null },
+  ): Promise<ReleaseResult> {
+    const { log, resolver, timers } = this.#options;
+    const kind = engineOf(group.engine);
+    if (kind.elects === 'servers') return { isDone: true, warning: null };
+    const home = { address: config.address, directory: dirname(config.stateFile), group: group.name, log };
+    const engine = kind.open(group, { ...this.#caller(config), home });
+    await engine.start?.();
+    const isFiltered = splitAddress(server).host === config.address;
+    const filter = () => ({ program: this.#programs('quorate-block'), self: resolver.self, timers, log });
+    const hasWatchdog = isFiltered && !isLoopback(resolver.localAddress() ?? '');
+    const result = await releaseServer({
+      server,
+      master,
+      engine,
+      probe: () => this.#probe(config, group),
+      admit: async () => hasWatchdog && (await admitMonitor(filter(), server)),
+      open: async () => [
+        ...(hasWatchdog ? [await disarmWatchdog(filter(), server)] : []),
+        ...(isFiltered ? [await this.#portBlock.clear(server, PROBE_TIMEOUT_MS)] : []),
+      ],
+    });
+    await engine.close?.();
+    return result;
+  }
+
+  async #probe(config: MonitorConfig, group: GroupConfig): Promise<ReadonlyMap<ServerId, ProbeResult>> {
     const engine = watchedEngineOf(config, { ...group, lease: null }, this.#caller(config));
     const probes = group.servers.map(async (server) => {
       const attached = engine.attach(server);

@@ -35,6 +35,7 @@ import { answerOf, evenText, type Answer } from '../texts/refusals.js';
 import type { Cluster } from './cluster.js';
 import { discoverGroup } from './discovery.js';
 import type { HostReports } from './host-reports.js';
+import { RELEASE_PERIOD_MS } from './releases.js';
 import { additionRisks, changeRisks } from './change-risks.js';
 import { isHostName, joinAddress, splitAddress } from '../platform/endpoint/host-port.js';
 import { addressesOf, type Resolver, type Resolving } from '../platform/endpoint/resolver.js';
@@ -69,9 +70,6 @@ export interface ClusterControllerOptions extends Resolving {
 
 /** How long the response waits for the hosts to apply a revision. */
 const APPLY_TIMEOUT_MS = 5000;
-
-/** The longest pause. It has to last until every host has learned of the removal. */
-const REMOVAL_PAUSE_MS = 7 * 86_400_000;
 
 export class ClusterController implements ClusterControl {
   readonly #options: ClusterControllerOptions;
@@ -266,8 +264,8 @@ export class ClusterController implements ClusterControl {
   async #store(next: Revision, removed: readonly string[], isForced: boolean): Promise<void> {
     const { cluster, local, nowUnixMs } = this.#options;
     const pause = {
-      forMs: REMOVAL_PAUSE_MS,
-      untilUnixMs: nowUnixMs() + REMOVAL_PAUSE_MS,
+      forMs: RELEASE_PERIOD_MS,
+      untilUnixMs: nowUnixMs() + RELEASE_PERIOD_MS,
       reason: 'the group is being removed',
     };
     const paused: string[] = [];
@@ -365,7 +363,7 @@ const BLOCKING: readonly HostFinding['kind'][] = [
 ];
 
 function leftoverText(group: string): string {
-  return `The servers of ${group} keep their roles, but no longer fail over. Before you restart one, see docs/guides/configuration.md#remove-a-group`;
+  return `The hosts release the servers of ${group}, which no longer fail over. To see the result, run: ts release --group ${group}`;
 }
 
 function groupChanges(changes: readonly Difference[]): readonly Difference[] {

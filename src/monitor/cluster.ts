@@ -90,6 +90,11 @@ export class Cluster {
     return this.#stored ?? revisionOfFile(this.#options.file().data);
   }
 
+  /** The latest revision that this host would start from after a power cut. */
+  durableRevision(): number {
+    return this.#core.state.durable.groupState?.configuration?.revision ?? 0;
+  }
+
   access(): AccessPolicy {
     return this.#stored?.access ?? DEFAULT_POLICY;
   }

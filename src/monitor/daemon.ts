@@ -42,6 +42,8 @@ import type { TrackedFile } from './host-file.js';
 import { Joining } from './joining.js';
 import { createRequests } from './pending-requests.js';
 import { createRelays, type Relays } from './relay.js';
+import { releaseGroups } from './release-control.js';
+import { Releases } from './releases.js';
 import { Rotation } from './rotation.js';
 import { AddressBook } from '../platform/endpoint/address-book.js';
 import { boundAddress } from '../platform/endpoint/resolver.js';
@@ -90,6 +92,7 @@ export class Daemon {
   readonly #relays: Relays;
   readonly #rotation: Rotation;
   readonly #joining: Joining;
+  readonly #releases: Releases;
   readonly #machines: Machines;
   readonly #wanted;
   #builder: GroupBuilder | null = null;
@@ -121,8 +124,10 @@ export class Daemon {
       Object.values(this.#applier.problemsWith(document)).flat();
     this.#reports = new HostReports({ self: this.#self, send, problemsWith, timers });
     this.addresses = this.#createAddressBook();
+    this.#releases = this.#createReleases();
     this.#applier = new Applier({
       ...options,
+      releases: this.#releases,
       addresses: this.addresses,
       cluster: this.#cluster,
       groups: this.#groups,
@@ -184,7 +189,7 @@ export class Daemon {
       ...this.#options,
       resolver: this.addresses,
       file: () => file.running().config,
-      members: () => this.#applier.members().servers,
+      members: () => new Map([...this.#releases.unreleased(), ...this.#applier.members().servers]),
       relayOf: (group) => this.#relays.of(group),
       onFenceAttempt: (group, report) => this.#fenceListeners.forEach((listener) => listener(group, report)),
       onVirtualAddress: (group, { kind, text }) => {
@@ -224,6 +229,7 @@ export class Daemon {
     this.#options.file.close();
     this.#rotation.close();
     await Promise.all([this.#cluster.close(), this.#applier.close().then(() => this.#groups.close())]);
+    await this.#releases.close();
     await this.#events.close();
     await Promise.all([this.links.close(), this.addresses.close()]);
     await Promise.all([this.#machines.close(), this.#joining.close()]);
@@ -265,6 +271,12 @@ export class Daemon {
     const running = this.#groups.get(group);
     const outcome = await this.#requests.ask((id) => running?.feed({ kind: 'requested', id, change }));
     return answerOf(outcome, running?.forecast()?.servers);
+  }
+
+  #release(request: Parameters<Supervisor['release']>[0]): ReturnType<Supervisor['release']> {
+    const settingsOf = (group: string) => this.#groups.settings(group);
+    const { timers } = this.#options;
+    return releaseGroups({ supervisor: this.supervisor, settingsOf, releases: this.#releases, timers }, request);
   }
 
   #votersOf(group: string): readonly MonitorId[] {
@@ -351,6 +363,31 @@ export class Daemon {
     });
   }
 
+  #createReleases(): Releases {
+    const { file, store } = this.#options;
+    return new Releases({
+      ...this.#options,
+      self: this.#self,
+      file: join(dirname(file.started.config.stateFile), 'releases.json'),
+      hosts: () => this.#cluster.hosts(),
+      durableRevision: () => this.#cluster.durableRevision(),
+      groupStateOf: (key) => this.#records.get(key)?.groupState ?? null,
+      onRecorded: (keys) => {
+        for (const key of keys) this.#records.delete(key);
+        // After a failure the next write drops them.
+        store.write(new Map(this.#records)).catch(() => undefined);
+      },
+      release: async (entry, server, master) => {
+        const { config, unusable } = this.#applier.effectiveWith({ groups: [entry] });
+        const [group] = config.groups;
+        const result = group && (await this.#builder?.release(config, group, { server, master }));
+        return result ?? { isDone: false, reason: `${server} cannot be reached: ${unusable.get(entry.name)}` };
+      },
+      send: (to, message) => this.links.sendOnTopic(to, message),
+      onFindings: () => this.#applier.report(),
+    });
+  }
+
   #createMachines(): Machines {
     return new Machines({
       ...this.#options,
@@ -375,7 +412,9 @@ export class Daemon {
       random,
       onMessage: (from, key, message) => this.#feed(key, { kind: 'received', from, message }),
       onTopicMessage: (from, message) =>
-        [this.#events, this.#relays, this.#reports, this.#rotation].forEach((part) => part.receive(from, message)),
+        [this.#events, this.#relays, this.#reports, this.#rotation, this.#releases].forEach((part) =>
+          part.receive(from, message),
+        ),
       onContacted: (peer) => this.#feedAll({ kind: 'contacted', peer }),
       onDuplicate: (peer, names) => this.#duplicates.found(peer, names),
       onLinked: (peer, info) => {
@@ -383,6 +422,7 @@ export class Daemon {
         this.#feedAll({ kind: 'linked', peer });
         this.#events.greet(peer);
         this.#reports.greet(peer);
+        this.#releases.greet(peer);
       },
       onUnlinked: (peer, reason, isClosed) => {
         log.info({ peer, reason }, 'link lost');
@@ -420,6 +460,7 @@ export class Daemon {
       cluster: this.#controller,
       joining: this.#joining,
       rotate: (request) => this.#rotation.rotate(request),
+      release: (request) => this.#release(request),
       listen: (listener) => this.#events.listen(listener),
       listenToSettings: (listener) => this.#groups.listen(listener),
       notifications: (group) => this.#events.notifier.states(group),

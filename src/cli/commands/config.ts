@@ -9,7 +9,10 @@ const CHANGE = {
   ...JSON_OUTPUT,
 };
 
+const RELEASE_OPTIONS = { ...CHANGE, '--force': 'accept a missing host, or that clients lose their master' };
+
 const changes = () => import('./config/change.js');
+const releases = () => import('./config/release.js');
 
 export const CONFIG: Entry = {
   name: 'config',
@@ -103,9 +106,18 @@ export const ADD_GROUP: Definition = defineCommand({
 export const REMOVE_GROUP: Definition = defineCommand({
   name: 'remove group',
   args: '<name>',
-  summary: 'stop supervising a group, and leave its servers running',
+  summary: 'release one group, without asking',
   example: 'remove group cache',
-  options: CHANGE,
+  options: RELEASE_OPTIONS,
   isChange: true,
-  run: async (io, options, name) => (await changes()).removeGroup(io, options, name),
+  run: async (io, options, group) => (await releases()).release(io, { ...options, group, yes: true }),
+});
+
+export const RELEASE: Definition = defineCommand({
+  name: 'release',
+  summary: 'turn groups back into plain replication',
+  example: 'release --group cache',
+  options: { ...GROUP, '--yes': 'do not ask for confirmation', ...RELEASE_OPTIONS },
+  isChange: true,
+  run: async (io, options) => (await releases()).release(io, options),
 });

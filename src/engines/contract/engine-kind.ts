@@ -64,6 +64,8 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   readonly localProbeFactor?: number;
   /** For `ts setup` and `ts join`. Absent if the operator prepares the servers. */
   setup?(this: void): Promise<EngineSetup>;
+  /** What `release` changes, as sentences for its preview. Present exactly if the engine's servers have `release`. */
+  releaseEffects?(values: ValuesOf<Keys>): readonly string[];
   /** Uses a marker to verify that writes reach each replica, and that replicas refuse direct writes. */
   verify?(this: void, settings: EngineSettings<Keys>, request: VerifyRequest): Promise<readonly VerifyStep[]>;
   /** Creates the engine for one group. Throws `E_CONFIG` if a certificate or key cannot be read. */

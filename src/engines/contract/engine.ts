@@ -149,6 +149,12 @@ export interface EngineServer extends WatchedServer {
   resume(options: ResumeOptions): Promise<ActionResult>;
   /** Takes one step of a rotation. Idempotent. `isForbidden` means that trying again would not help. */
   changePassword?(change: PasswordChange): Promise<ActionResult>;
+  /**
+   * Undoes Quorate's preparation for good, without a failed write: from now on the server restarts in its role, a master
+   * accepts writes, and a replica continues to replicate and would accept them if promoted. Idempotent. Only for engines
+   * with data, and only after the group has stopped.
+   */
+  release?(options: ReleaseOptions): Promise<ReleaseResult>;
   /** Reports the server's PID on each new connection. Only for engines without `stop`. */
   onProcess?(listener: (processId: number) => void): void;
   /** Kills all of the server's processes. Absent for single-process servers, where the PID suffices. */
@@ -177,6 +183,21 @@ export interface PasswordChange {
   readonly previous: readonly string[];
   readonly timeoutMs: number;
 }
+
+export interface ReleaseOptions {
+  /** Whether this is the group's last master. Any other master that is fenced stays so, and its release fails. */
+  readonly mayUnfence: boolean;
+  readonly timeoutMs: number;
+}
+
+/** `warning` is what the engine could not verify or persist, and what the operator should do about it. */
+export type ReleaseResult =
+  | { readonly isDone: true; readonly warning: string | null }
+  | { readonly isDone: false; readonly reason: string };
+
+/** The reason for a failed release without `mayUnfence`. */
+export const STAYS_FENCED =
+  'stays fenced, because it is not the last master of the group: see docs/guides/uninstall.md#a-server-stays-fenced';
 
 export interface FollowOptions {
   readonly keepsClients: boolean;

@@ -15,6 +15,8 @@ import type {
   GroupNote,
   PasswordChange,
   PromoteOptions,
+  ReleaseOptions,
+  ReleaseResult,
   ResumeOptions,
   UnfenceOptions,
 } from '../contract/engine.js';
@@ -143,6 +145,11 @@ export class LocalServer implements EngineServer {
   async changePassword(change: PasswordChange): Promise<ActionResult> {
     if (this.#fault?.kind !== 'faulty') return this.#options.changePassword(change);
     return { isDone: false, reason: `${this.server} is not ready: ${this.#fault.detail}` };
+  }
+
+  async release({ mayUnfence, timeoutMs }: ReleaseOptions): Promise<ReleaseResult> {
+    const result = await this.#act({ kind: 'release', mayUnfence }, timeoutMs);
+    return result.isDone ? { isDone: true, warning: null } : result;
   }
 
   close(): Promise<void> {

@@ -22,6 +22,14 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   localProbeFactor: 3,
   unfenceableMs: () => STANDBY_SILENCE_MS + FENCE_MARGIN_MS,
   acknowledgements: ({ postgres }) => postgres?.acknowledgements ?? 0,
+  releaseEffects: ({ postgres }) => [
+    "The master's standby.signal, the fence in pg_hba.conf and Quorate's replication slots are removed, and your own timeouts are restored.",
+    "The standbys keep what they need: Quorate's role, its pg_hba.conf rules, wal_keep_size, and the directory DATA_DIR.quorate.",
+    ...((postgres?.acknowledgements ?? 0) > 0 ? ['Replication becomes asynchronous.'] : []),
+    ...(postgres !== undefined && (postgres.start ?? []).length === 0
+      ? ['The agent no longer starts the servers. Have your service manager start them at boot.']
+      : []),
+  ],
   open: createPostgresEngine,
   setup: async () => (await import('./setup/setup.js')).postgresSetup,
   verify: async (settings, request) => (await import('./verify.js')).verify(settings, request),

@@ -28,6 +28,11 @@ export const redisKind: LedKind<'redis', typeof keys> = {
   sharedKeys: ['replica_timeout'],
   unfenceableMs: ({ replica_timeout }) => replica_timeout + COUNT_PERIOD_MS,
   setup: async () => (await import('./setup/setup.js')).redisSetup,
+  releaseEffects: () => [
+    'Your own min-replicas-to-write, min-replicas-max-lag, repl-diskless-sync, repl-diskless-sync-delay and repl-backlog-ttl are restored.',
+    'Each redis.conf is rewritten, without the include of redis-managed.conf.',
+    'The monitors no longer tell Sentinel clients where the master is.',
+  ],
   open: ({ auth, tls, engineKeys, servers, lease = null }, caller) =>
     createRedisEngine({
       auth: auth ?? { user: null, password: null },

@@ -1,9 +1,11 @@
 // Implements the engine contract for one Redis server, by running probes and actions on its session.
 
 import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
-import type { Advice, EngineServer, FenceResult } from '../contract/engine.js';
+import type { Advice, EngineServer, FenceResult, ReleaseOptions, ReleaseResult } from '../contract/engine.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
-import type { Resolving } from '../../platform/endpoint/resolver.js';
+import { isThisHost, listenerOf, type Resolving } from '../../platform/endpoint/resolver.js';
+import { openLineCoprocess } from '../../platform/processes/coprocess.js';
+import { launcherFor } from '../../platform/processes/launcher.js';
 import { adviceFor, adviseOn } from './advice.js';
 import { dismiss, killScript, fence, unfence } from './actions/fence.js';
 import { audit, createAuditor, type AuditOptions } from './audit/audit.js';
@@ -17,6 +19,7 @@ import { isFence, limitsIn, READ_LIMITS } from './limits/write-limits.js';
 import { probe, ping } from './session/probe.js';
 import { changePassword } from './actions/password.js';
 import { promote } from './actions/promote.js';
+import { release, type ReleaseRequest } from './actions/release.js';
 import { createSession, sightingOf, type RedisPeer, type Session, type SessionOptions } from './session/session.js';
 import type { IdentityCheck, Sighting } from '../contract/identity-check.js';
 
@@ -50,8 +53,8 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
   };
   return {
     server,
-    probe: (timeoutMs) => query(timeoutMs, probe),
-    ping: (timeoutMs) => query(timeoutMs, ping),
+    probe: (timeoutMs) => query(timeoutMs, noting(options, probe)),
+    ping: (timeoutMs) => query(timeoutMs, noting(options, ping)),
     promote: ({ timeoutMs, ...request }) => {
       const target = {
         ...request,
@@ -94,6 +97,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
       const request = { ...change, user: options.auth.user ?? 'default', isAlone: session.watchActions() };
       return act(change.timeoutMs, (peer) => changePassword(peer, request));
     },
+    release: (request) => releaseServer(session, options, request),
     onConnectionLost: (listener) => session.onLost(listener),
     onProcess: (listener) => session.onIdentified(({ processId }) => void (processId !== null && listener(processId))),
     close: () => {
@@ -114,6 +118,35 @@ function accessTo({ identities, localAddress, resolver, ...options }: RedisServe
     onClosed: () => identities.noteClosed(server),
     memberAt: (id) => identities.memberAt(id),
   };
+}
+
+/** Also records the server's original settings, in the same round trip. */
+function noting({ server, limits }: RedisServerOptions, task: (peer: RedisPeer) => Promise<ProbeResult>) {
+  return async (peer: RedisPeer) => (await Promise.all([task(peer), limits.found?.note(server, peer.link)]))[0];
+}
+
+async function releaseServer(
+  session: Session,
+  { server, limits, resolver, timers }: RedisServerOptions,
+  { mayUnfence, timeoutMs }: ReleaseOptions,
+): Promise<ReleaseResult> {
+  const askAboutFile: ReleaseRequest['askAboutFile'] = async (verb, file) => {
+    if (!isThisHost(splitAddress(server).host, resolver)) return 'skipped its host has no monitor';
+    const program = openLineCoprocess({ launcher: launcherFor('quorate-process'), timers });
+    const request = `${verb} ${listenerOf(server, resolver?.self)} ${Buffer.from(file).toString('hex')}`;
+    const answer = await program.ask(request, timeoutMs / 2).finally(() => program.close());
+    return answer.isAnswered ? answer.line : `failed ${answer.reason}`;
+  };
+  const request = { mayUnfence, found: limits.found?.of(server) ?? {}, ...limits.saved(server), askAboutFile };
+  const result = await session.run<ReleaseResult>({
+    kind: 'action',
+    timeoutMs,
+    task: (peer) => release(peer, request),
+    otherwise: ({ why }) => ({ isDone: false, reason: why }),
+  });
+  if (!result.isDone) return { isDone: false, reason: `${server} ${result.reason}` };
+  limits.found?.forget(server);
+  return { isDone: true, warning: result.warning && `${server} ${result.warning}` };
 }
 
 async function observe(access: SessionOptions, timeoutMs: number): Promise<Sighting | null> {

@@ -13,6 +13,8 @@ export interface PortBlock {
   renew(server: ServerId, timeoutMs: number): Promise<FenceOutcome>;
   /** Succeeds immediately if the server is not blocked. */
   unblock(server: ServerId, timeoutMs: number): Promise<FenceOutcome>;
+  /** Like `unblock`, but also finds a block that a previous run has left. */
+  clear(server: ServerId, timeoutMs: number): Promise<FenceOutcome>;
   isBlocked(server: ServerId): boolean;
   /** Also true if a request timed out and left the state unknown. */
   mayBeBlocked(server: ServerId): boolean;
@@ -28,6 +30,7 @@ export function createPortBlock(open: () => LineCoprocess, self?: ThisHost): Por
     block: (server, timeoutMs) => listeners.block(listener(server), timeoutMs),
     renew: (server, timeoutMs) => listeners.renew(listener(server), timeoutMs),
     unblock: (server, timeoutMs) => listeners.unblock(listener(server), timeoutMs),
+    clear: (server, timeoutMs) => listeners.clear(listener(server), timeoutMs),
     isBlocked: (server) => listeners.isBlocked(listener(server)),
     mayBeBlocked: (server) => listeners.mayBeBlocked(listener(server)),
     retain: (servers, timeoutMs) => listeners.retain(servers.map(listener), timeoutMs),
@@ -73,6 +76,11 @@ function createListenerBlock(open: () => LineCoprocess): PortBlock {
         return blocked.has(server) ? await ask(`block ${server}`, timeoutMs) : done('is not known to be blocked');
       }),
     unblock: (server, timeoutMs) => inOrder(() => unblock(server, timeoutMs)),
+    clear: (server, timeoutMs) =>
+      inOrder(async () => {
+        const listed = await list([server], timeoutMs);
+        return listed.result === 'done' ? unblock(server, timeoutMs) : listed;
+      }),
     isBlocked: (server) => blocked.has(server),
     mayBeBlocked: (server) => blocked.has(server) || uncertain.has(server),
     retain: (servers, timeoutMs) =>

@@ -43,6 +43,15 @@ export async function prepareWatchdogs(
   return result !== 'skipped';
 }
 
+/** For a server whose group has stopped, and has no `Watchdog` any more. */
+export async function admitMonitor({ program, self }: WatchdogOptions, server: ServerId): Promise<FenceOutcome> {
+  return outcomeOf(await program.ask(admissionOf(listenerOf(server, self)), REQUEST_MS));
+}
+
+export async function disarmWatchdog({ program, self }: WatchdogOptions, server: ServerId): Promise<FenceOutcome> {
+  return outcomeOf(await program.ask(`disarm ${listenerOf(server, self)}`, REQUEST_MS));
+}
+
 /** The watchdog of one group's local server. Sends one request at a time; the latest command wins. */
 export class Watchdog {
   readonly #options: WatchdogOptions;

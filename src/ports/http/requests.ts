@@ -288,6 +288,20 @@ export const anonymousBody = {
   hints: { anonymous: 'For example: deny' },
 };
 
+export const releaseBody = {
+  schema: z.strictObject({
+    /** Omit it to release all groups. */
+    group: z.optional(z.string('must be the name of a group')),
+    /** For the history. One line of at most 256 characters. */
+    reason: reasonField,
+    /** Proceeds although a host or server is unreachable, or although clients would lose an address or a master. */
+    force: flagField,
+    /** Describes the release, but changes nothing. */
+    dry_run: flagField,
+  }),
+  example: '{"group": "telemetry"}',
+};
+
 export const rotateBody = {
   schema: z.strictObject({
     /** The group whose password is rotated. Omit it for the cluster secret. */

@@ -16,6 +16,7 @@ import { keysDocument, keysDocumentSchema } from '../../api/keys.js';
 import { lostDocumentSchema } from '../../api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../api/notifications.js';
 import { healthDocument, healthDocumentSchema } from '../../api/probe.js';
+import { releaseDocumentSchema } from '../../api/release.js';
 import { rotationDocumentSchema } from '../../api/rotation.js';
 import { statusDocument, statusDocumentSchema } from '../../api/status.js';
 import { findSnapshot, snapshotOf, type Supervisor } from '../../api/supervisor.js';
@@ -50,6 +51,7 @@ import {
   removeChange,
   resolveServer,
   revokeKeyBody,
+  releaseBody,
   rotateBody,
   serverBody,
   STREAM_QUERY,
@@ -391,6 +393,22 @@ export const ROUTES: readonly Route[] = [
       supervisor.cluster.apply({
         baseRevision: base_revision,
         configuration,
+        by: authorOf({ access, request }),
+        reason,
+        isForced: force,
+        isDryRun: dry_run,
+      }),
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/release',
+    permission: 'admin',
+    summary: '[Releases](../guides/uninstall.md) one group or all. Repeat it until `done` is true.',
+    body: releaseBody,
+    response: releaseDocumentSchema,
+    handle: ({ supervisor, access, request }, { group: name = null, reason, force, dry_run }) =>
+      supervisor.release({
+        group: name,
         by: authorOf({ access, request }),
         reason,
         isForced: force,

@@ -1,9 +1,10 @@
-// Runs the engine contract and the fence contract for one engine.
+// Runs the contracts of the engine, the fence and the release for one engine.
 
 import type { Suite } from 'mocha';
 import type { LedKind } from '../../../src/engines/contract/engine-kind.js';
 import { describeEngine, type EngineFixture } from './engine-contract.js';
 import { describeFence } from './fence-contract.js';
+import { describeRelease } from './release-contract.js';
 
 /** The titles of the clauses that cannot apply to an engine, each with the reason. */
 export type Exceptions = Readonly<Record<string, string>>;
@@ -16,6 +17,7 @@ export function describeContracts(kind: LedKind, fixture: EngineFixture, excepti
   const suite = describe('the contracts', () => {
     describeEngine(kind, fixture);
     describeFence(kind, fixture);
+    if (kind.hasData) describeRelease(kind, fixture);
   });
   const removed = removeClauses(suite, exceptions);
   const unknown = Object.keys(exceptions).filter((title) => !removed.includes(title));

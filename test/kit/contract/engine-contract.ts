@@ -16,6 +16,13 @@ export interface ContractServer {
   /** Resolves with true if the server acknowledged the write. Waits as long as the server delays its answer. */
   write(key: string): Promise<boolean>;
   has(key: string): Promise<boolean>;
+  /** What an operator does without Quorate. Required if the engine has data. */
+  readonly byHand?: {
+    /** Stops whatever the fixture does in a monitor's place. */
+    stopMonitor(): Promise<void>;
+    restart(): Promise<void>;
+    promote(): Promise<void>;
+  };
 }
 
 export interface EngineFixture {

@@ -98,6 +98,7 @@ export function createFakeSupervisor(
       respond: async () => ({ sealed: '' }),
     },
     rotate: async ({ step, isDryRun }) => ({ done: !isDryRun, step, text: 'Done.', public_key: '' }),
+    release: async () => ({ done: true, groups: [], warnings: [] }),
     refusalOf: () => null,
     listenToSettings: () => () => undefined,
     listenToFenceAttempts: () => () => undefined,

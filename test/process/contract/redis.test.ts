@@ -4,6 +4,7 @@ import { freshHost } from '../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { describeEngine, type ContractServer, type EngineFixture } from '../../kit/contract/engine-contract.js';
 import { describeFence } from '../../kit/contract/fence-contract.js';
+import { describeRelease } from '../../kit/contract/release-contract.js';
 import { throughLocalMonitor } from '../../kit/contract/through-local-monitor.js';
 
 const fixture: EngineFixture = {
@@ -23,6 +24,7 @@ const fixture: EngineFixture = {
 describeEngine(redisKind, fixture);
 describeEngine({ ...redisKind, name: 'redis, asked through the monitor on its host' }, throughLocalMonitor(fixture));
 describeFence(redisKind, fixture);
+describeRelease(redisKind, fixture);
 
 function contractServer(server: RedisProcess): ContractServer {
   return {
@@ -31,5 +33,10 @@ function contractServer(server: RedisProcess): ContractServer {
     restart: () => server.restart(),
     write: async (key) => (await server.cli('SET', key, 'value')) === 'OK',
     has: async (key) => (await server.cli('EXISTS', key)) === '1',
+    byHand: {
+      stopMonitor: () => Promise.resolve(),
+      restart: () => server.restart(),
+      promote: async () => void (await server.cli('REPLICAOF', 'NO', 'ONE')),
+    },
   };
 }

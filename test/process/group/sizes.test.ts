@@ -66,6 +66,7 @@ describe('groups with more or fewer than three hosts', () => {
       'events.jsonl',
       'limits-telemetry.json',
       'lock',
+      'settings-telemetry.json',
       'state.json',
       'state.json.journal',
     ]);

@@ -2,7 +2,7 @@
 
 import type { ConfigChangeDocument, ConfigDocument } from '../../../api/config.js';
 import { isWatched } from '../../../config/checks/watched-checks.js';
-import { differences, differenceText, mentionsGroup, withValue } from '../../../config/cluster/changes.js';
+import { differences, differenceText, withValue } from '../../../config/cluster/changes.js';
 import {
   entriesIn,
   groupsIn,
@@ -104,14 +104,6 @@ export function addGroup(io: Io, options: AddOptions, name: string): Promise<num
     if (changes.length === 0) return configuration;
     const hint = [...changes.map(differenceText), 'To change it, use ts config set or ts config edit.'].join('\n');
     throw new AppError('E_USAGE', `the group ${name} exists already, with other settings`, { hint });
-  });
-}
-
-export function removeGroup(io: Io, options: Options, name: string): Promise<number> {
-  return change(io, options, ({ configuration, history }) => {
-    // A group that was removed before is no error, so that the command can be repeated.
-    if (!mentionsGroup(history, name)) requireGroup(name, configuration);
-    return withValue(configuration, ['groups', name], undefined);
   });
 }
 

@@ -47,6 +47,7 @@ const commandSchema = z.discriminatedUnion('kind', [
     mayDiscard: z.boolean(),
     isSuccessor: z.optional(z.boolean()),
   }),
+  z.object({ kind: z.literal('release'), mayUnfence: z.boolean() }),
   z.object({ kind: z.literal('unlogged') }),
   z.object({ kind: z.literal('hold'), forMs: z.number() }),
   z.object({ kind: z.literal('copy'), master: server }),

@@ -15,6 +15,7 @@ import { OtherCluster, copy, detach, follow, promote, type Call } from './comman
 import type { Upstream } from './passfile.js';
 import { isAdopted } from './rejoin/copy-data.js';
 import { Rejoin } from './rejoin/rejoin.js';
+import { release } from './release.js';
 import { HbaFence } from './server/hba-fence.js';
 import { Postmaster, type PostmasterOptions } from './server/postmaster.js';
 import { Sessions } from './server/sessions.js';
@@ -55,6 +56,9 @@ export class Agent {
   #foreignMaster: GroupNote['master'] = null;
   #isDetaching = false;
   #isClosed = false;
+  /** The loops rest from the start of a release until a monitor runs the group again. */
+  #isReleased = false;
+  #busyLoops = 0;
 
   constructor(options: AgentOptions) {
     const { site, log, config } = options;
@@ -147,6 +151,7 @@ export class Agent {
     if ('commits' in command) Object.assign(site.settings, command.commits);
     if (command.kind === 'status') return this.#onStatusRequest(command.group);
     if (command.kind === 'ended') return this.#confirmExit();
+    if (command.kind === 'release') return this.#release(command.mayUnfence, call);
     if ('master' in command) requireTrusted(command.master, site.server, this.#listed());
     if (rejoin.isDataUnavailable() && command.kind === 'follow') return rejoin.follow(command.master);
     // A server keeps running, and committing, after its files are deleted.
@@ -192,7 +197,24 @@ export class Agent {
     await this.#watchdog.publishFlags();
   }
 
+  async #release(mayUnfence: boolean, { leftMs }: Call): Promise<void> {
+    const { site, postmaster, rejoin } = this.#context;
+    if (isAdopted(site) && rejoin.isDataUnavailable()) throw new Error('is being rewound or cloned');
+    // The loops must go on until they have started it.
+    const isUp = postmaster.running()?.status === 'ready' && !postmaster.isRestarting;
+    if (isAdopted(site) && !isUp) throw new Error('is not running: start it');
+    // A first clone would be adopted when it is complete.
+    if (!isAdopted(site)) rejoin.close();
+    this.#isReleased = true;
+    while (this.#busyLoops > 0 || this.#watchdog.isPolling) {
+      if (leftMs() <= 0) throw new Error('is busy');
+      await pause(site.timers, 10);
+    }
+    await this.#change(async () => (isAdopted(site) ? release(this.#context, mayUnfence, leftMs) : undefined));
+  }
+
   #onStatusRequest(group: GroupNote | null): AgentStatus {
+    this.#isReleased &&= group === null;
     this.#lastContactAtMs = this.#context.site.timers.nowMs();
     this.#reported = group ?? this.#reported;
     this.#group = trustedPart(this.#reported, this.#listed());
@@ -261,13 +283,15 @@ export class Agent {
     const { site, log, postmaster, rejoin } = this.#context;
     let lastLogged = '';
     while (!this.#isClosed) {
-      const reason = await work().then(() => '', errorMessage);
+      this.#busyLoops += 1;
+      const reason = this.#isReleased ? '' : await work().then(() => '', errorMessage);
+      this.#busyLoops -= 1;
       if (reason !== lastLogged && reason !== '')
         log.warn({ server: site.server, reason }, 'server maintenance failed');
       lastLogged = reason;
       if (rejoin.isDataUnavailable()) this.#foreignMaster = null;
       await pause(site.timers, FAST_INTERVAL_MS);
-      const isEager = postmaster.isStarting || this.#reconciler.problem === PREPARING;
+      const isEager = !this.#isReleased && (postmaster.isStarting || this.#reconciler.problem === PREPARING);
       if (!isEager) await pause(site.timers, periodMs - FAST_INTERVAL_MS);
     }
   }

@@ -19,6 +19,7 @@ import { identifier } from '../sql/session.js';
 import type { Site } from './site.js';
 
 const BEGIN = '# BEGIN Quorate. It rewrites these lines; put your own below them.';
+const RELEASED = '# BEGIN Quorate. It no longer manages this server, but the standbys log in by these rules.';
 const END = '# END Quorate';
 const FENCE = ['local all all reject', 'host all all all reject'];
 /** A nonexistent role. The server requests its password only while the fence is in effect. */
@@ -64,6 +65,14 @@ export function writeHba(file: string, rules: readonly string[], isFenced: boole
     withFile(file, 'r+', (handle) => writeSync(handle, block, 0, 'latin1'));
   else replace(realpathSync(file), text, `${block}${text.replace(BLOCK, '')}`);
   return true;
+}
+
+/** Reduces the block to the rules that admit the standbys. */
+export function releaseHba(file: string): void {
+  const text = readFileSync(file, 'latin1');
+  const kept = (block: string) => block.split('\n').filter((rule) => /^host(?:ssl)? postgres,replication /.test(rule));
+  const released = text.replace(BLOCK, (block) => [RELEASED, ...kept(block), END, ''].join('\n'));
+  if (released !== text) replace(realpathSync(file), text, released);
 }
 
 function blockOf(rules: readonly string[], isFenced: boolean): string {

@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ServerId } from '../../../../sentinel/index.js';
 import { within, type Timers } from '../../../platform/timers.js';
+import { FoundSettings } from './found-settings.js';
 import { createLimitsFile, type LimitsFile, type LimitsFileOptions } from './limits-file.js';
 import { stricter, type WriteLimits } from './write-limits.js';
 
@@ -22,6 +23,8 @@ export class MasterLimits {
   /** How many healthy replicas the group currently requires. */
   minReplicas = 0;
   replicaTimeoutSeconds: number;
+  /** Undefined before `load`, and where the servers are only probed. */
+  found: FoundSettings | undefined;
   readonly #options: MasterLimitsOptions;
   #file: LimitsFile | undefined;
 
@@ -32,7 +35,14 @@ export class MasterLimits {
 
   async load(): Promise<void> {
     const { home } = this.#options;
-    if (home !== undefined) this.#file = await createLimitsFile(home);
+    if (home === undefined) return;
+    this.#file = await createLimitsFile(home);
+    this.found = new FoundSettings(home);
+  }
+
+  /** The operator's limits, and those that Quorate last set; null if unknown. */
+  saved(server: ServerId): Readonly<Record<'own' | 'given', WriteLimits | null>> {
+    return { own: this.#file?.own.of(server) ?? null, given: this.#file?.given.of(server) ?? null };
   }
 
   of(server: ServerId): WriteLimits {
@@ -63,6 +73,6 @@ export class MasterLimits {
   }
 
   async close(): Promise<void> {
-    await this.#file?.close();
+    await Promise.all([this.#file?.close(), this.found?.close()]);
   }
 }

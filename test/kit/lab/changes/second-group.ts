@@ -26,14 +26,15 @@ export interface SecondGroup {
 export async function startSecondGroup({ hosts, network }: Lab): Promise<SecondGroup> {
   const servers: ProcessHandle[] = [];
   const endpoints = hosts.map(({ address }) => ({ address, port: PORT }));
-  const lines = ['appendonly yes', ...quoratedProgram().redisLines];
+  const lines = ['appendonly yes'];
+  // Each removal of the group would delete the include from redis.conf, and nobody would add it again.
+  const options = quoratedProgram().redisLines.flatMap((line) => `--${line}`.split(' '));
   const logOf = (dir: string): string => join(dir, `${SECOND_GROUP}.writes`);
   for (const { number, address, dir } of hosts) {
     const server = { address, port: PORT };
     const master = number === 1 ? null : (endpoints[0] ?? null);
-    servers.push(
-      await startOn(network, number, prepareRedis({ ...server, dir: join(dir, SECOND_GROUP), master, lines })),
-    );
+    const launch = prepareRedis({ ...server, dir: join(dir, SECOND_GROUP), master, lines });
+    servers.push(await startOn(network, number, { ...launch, args: [...launch.args, ...options] }));
     const argument: ClientPlan = {
       key: `beside-${number}`,
       everyMs: WRITE_EVERY_MS,

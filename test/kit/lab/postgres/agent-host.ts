@@ -49,6 +49,17 @@ export interface HostLocation {
 export class AgentHost implements ContractServer {
   readonly id: ServerId;
   readonly files: PostgresHost;
+  readonly byHand = {
+    stopMonitor: async () => {
+      clearInterval(this.#pulse);
+      await this.send({ kind: 'status', group: null });
+    },
+    restart: async () => {
+      await this.files.run(['pg_ctl', 'stop', '-s', '-D', this.files.dataDir]);
+      await this.files.start();
+    },
+    promote: async () => void (await this.files.sql('select pg_promote()')),
+  };
   readonly #location: HostLocation;
   #note: GroupNote;
   #agent: ProcessHandle | null = null;

@@ -39,6 +39,7 @@ describe('the escalation', () => {
         block: () => outcome(block),
         renew: () => outcome(),
         unblock: () => outcome(),
+        clear: () => outcome(),
         retain: () => outcome(),
         isBlocked: () => false,
         mayBeBlocked: () => false,

@@ -18,6 +18,7 @@ import { lostDocumentSchema } from '../../../../src/api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../../../src/api/notifications.js';
 import { groupOverviewSchema } from '../../../../src/api/overview.js';
 import { healthDocumentSchema, probeDocumentSchema } from '../../../../src/api/probe.js';
+import { releaseDocumentSchema } from '../../../../src/api/release.js';
 import { rotationDocumentSchema } from '../../../../src/api/rotation.js';
 import { serverDocumentSchema } from '../../../../src/api/server.js';
 import { statusDocumentSchema } from '../../../../src/api/status.js';
@@ -48,6 +49,7 @@ const DOCUMENTS: Readonly<Record<string, Schema>> = {
   configuration: configDocumentSchema,
   'configuration change': configChangeDocumentSchema,
   keys: keysDocumentSchema,
+  release: releaseDocumentSchema,
   rotation: rotationDocumentSchema,
   members: membersDocumentSchema,
   offer: offerDocumentSchema,

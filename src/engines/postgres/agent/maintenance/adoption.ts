@@ -1,13 +1,14 @@
 // Decides whether an existing data directory may join the group.
 
 import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { errorMessage } from '../../../../platform/errors.js';
 import type { Problem } from '../../agent-link/protocol.js';
-import { contentOf, standbySignal, systemIdOf } from '../../host/data-directory.js';
+import { contentOf, readOrEmpty, standbySignal, systemIdOf } from '../../host/data-directory.js';
 import { systemIdsOf } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { adoptionFile, unusableMarker } from '../rejoin/copy-data.js';
-import { asFoundMarker, replaceFile } from '../server/files.js';
+import { asFoundMarker, originalSettingsFile, replaceFile } from '../server/files.js';
 import type { AgentContext } from './context.js';
 import type { ServerId } from '../../../../../sentinel/index.js';
 
@@ -28,6 +29,7 @@ export async function adopt(context: AgentContext): Promise<Problem | null> {
   rmSync(unusableMarker(site), { force: true });
   if (postmaster.running() === null || existsSync(standbySignal(site))) rmSync(asFoundMarker(site), { force: true });
   else await replaceFile(asFoundMarker(site), '');
+  await replaceFile(originalSettingsFile(site), readOrEmpty(join(site.dataDir, 'postgresql.auto.conf')));
   await replaceFile(adoptionFile(site), systemId);
   log.info({ server: site.server, systemId }, 'database adopted');
   return null;

@@ -39,6 +39,11 @@ export function syncNamesOf({ site, group }: Pick<AgentContext, 'site' | 'group'
     : `ANY ${acknowledgements} (${others.map((server) => `"${server}"`).join(', ')})`;
 }
 
+/** Whether the value has the form of `syncNamesOf`, rather than being the operator's. */
+export function isManagedSyncNames(names: string): boolean {
+  return /^ANY \d+ \(".+:\d+"\)$/.test(names);
+}
+
 /** Persists and returns whether synchronous replication has been active since it was configured. */
 export function noteWaiting(context: Pick<AgentContext, 'site' | 'group'>, facts: Facts): boolean {
   const marker = join(context.site.workDir, 'synchronous');
@@ -66,7 +71,7 @@ export function syncNamesNow(
   // A failover may rely on the higher number.
   if (!facts.is_standby && acknowledgements < waitsFor && context.group().policy?.mayBeStale === true)
     return facts.sync_names;
-  if (acknowledgements === 0) return /^ANY \d+ \(".+:\d+"\)$/.test(facts.sync_names) ? '' : facts.sync_names;
+  if (acknowledgements === 0) return isManagedSyncNames(facts.sync_names) ? '' : facts.sync_names;
   if (facts.is_standby || (hasWaited && whenAlone === 'wait')) return syncNamesOf(context);
   const members: readonly string[] = context.group().servers;
   const streaming = facts.standbys.filter(({ name, state }) => state === 'streaming' && members.includes(name));

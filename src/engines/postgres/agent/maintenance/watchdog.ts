@@ -97,6 +97,11 @@ export class Watchdog {
     return this.publishFlags();
   }
 
+  /** A slow poll outlasts the check that began it. */
+  get isPolling(): boolean {
+    return this.#isPolling;
+  }
+
   isMonitorSilent(): boolean {
     const { site, lastContactAtMs } = this.#options;
     return site.timers.nowMs() - lastContactAtMs() >= MONITOR_SILENCE_MS;

@@ -33,6 +33,11 @@ export function asFoundMarker({ workDir }: Site): string {
   return join(workDir, 'as-found');
 }
 
+/** A copy of postgresql.auto.conf from before the adoption. A clone has none. */
+export function originalSettingsFile({ workDir }: Site): string {
+  return join(workDir, 'original.auto.conf');
+}
+
 /** Makes every future start bring up a standby, which accepts no writes until it has a lease. */
 export async function startsAsStandby(site: Site): Promise<void> {
   const file = standbySignal(site);

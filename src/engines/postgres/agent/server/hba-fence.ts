@@ -2,7 +2,7 @@
 
 import * as z from 'zod/mini';
 import { readPidFile } from '../../host/data-directory.js';
-import { isHbaFenced, rulesOf, writeHba, FENCE_TEST_USER } from '../../host/hba.js';
+import { isHbaFenced, releaseHba, rulesOf, writeHba, FENCE_TEST_USER } from '../../host/hba.js';
 import type { Site } from '../../host/site.js';
 import { AGENT_NAME } from '../../sql/facts.js';
 import { firstValue, literal } from '../../sql/session.js';
@@ -12,7 +12,7 @@ import { SERVER_PROGRAMS, processesIn, signal, titleOf, worksIn } from './proces
 import { readSetting } from './run-program.js';
 import type { Sessions } from './sessions.js';
 import { connect } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 export interface HbaFenceOptions {
   readonly site: Site;
@@ -66,6 +66,14 @@ export class HbaFence {
     this.#write(true);
     await this.#throwIfInvalid('unfenced');
     throw new Error(`cannot be unfenced, because it failed to load ${this.#file}: see its log`);
+  }
+
+  /** Removes the fence and its test from the file. */
+  async remove(): Promise<void> {
+    releaseHba(this.#file ?? '');
+    this.#isEnabled = false;
+    await flush(dirname(this.#file ?? ''));
+    await this.#options.sessions.reload();
   }
 
   /** Takes effect at the next start; the running server is not reloaded. */

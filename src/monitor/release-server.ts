@@ -1,0 +1,55 @@
+// Releases one server of a removed group: first through its engine, and only then from the packet filter.
+
+import type { ProbeResult, ServerId } from '../../sentinel/index.js';
+import { STAYS_FENCED, type Engine, type ReleaseResult } from '../engines/contract/engine.js';
+import type { FenceOutcome } from '../host/fence/method.js';
+
+export interface ServerRelease {
+  readonly server: ServerId;
+  /** The group's last master; null if that is unknown. */
+  readonly master: ServerId | null;
+  readonly engine: Pick<Engine, 'attach'>;
+  /** Probes all servers of the group, without changing them. */
+  readonly probe: () => Promise<ReadonlyMap<ServerId, ProbeResult>>;
+  /** Lets this monitor through a watchdog that has expired. */
+  readonly admit: () => Promise<unknown>;
+  /** Disarms the watchdog, and removes the port block. */
+  readonly open: () => Promise<readonly FenceOutcome[]>;
+}
+
+const TIMEOUT_MS = 8000;
+
+export async function releaseServer(release: ServerRelease): Promise<ReleaseResult> {
+  const { server, master, engine, probe, admit, open } = release;
+  await admit();
+  const refusal = whyNotReleased(server, master, await probe());
+  if (refusal !== null) return { isDone: false, reason: `${server} ${refusal}` };
+  await admit();
+  const attached = engine.attach(server);
+  const result = await attached.release?.({ mayUnfence: server === master, timeoutMs: TIMEOUT_MS });
+  await attached.close();
+  // The last master may serve even if its files remain to be repaired.
+  const outcomes = result?.isDone === false && server !== master ? [] : await open();
+  const failure = outcomes.find((outcome) => outcome.result === 'failed');
+  if (failure !== undefined)
+    return { isDone: false, reason: `${server} may be blocked by nftables: ${failure.detail}` };
+  return result ?? { isDone: true, warning: null };
+}
+
+/** A former master may be fenced only by the packet filter. And the operator may have promoted a replica since. */
+export function whyNotReleased(
+  server: ServerId,
+  master: ServerId | null,
+  probes: ReadonlyMap<ServerId, ProbeResult>,
+): string | null {
+  const own = probes.get(server);
+  if (own?.kind === 'answered' && own.role === 'replica') return null;
+  const [rival] = [...probes].flatMap(([other, result]) =>
+    other !== server && result.kind === 'answered' && result.role === 'master' && result.isFenced !== true ? other : [],
+  );
+  if (own?.kind !== 'answered') {
+    return own?.kind === 'faulty' ? `cannot be checked: ${own.detail}` : 'does not respond: start it';
+  }
+  if (rival !== undefined) return `is left as it is, because ${rival} is a master too: make one a replica of the other`;
+  return master === null || master === server ? null : STAYS_FENCED;
+}
