@@ -1,13 +1,14 @@
 // One monitor's part of `ts check cluster`: peer links, server reachability and host findings.
 
 import * as z from 'zod/mini';
-import type { MonitorId, ServerSnapshot } from '../../sentinel/index.js';
-import { certificateWarnings, hasExpired } from '../config/checks/certificate-checks.js';
-import type { MonitorConfig } from '../config/config.js';
+import { hostOf, type MonitorId, type ServerSnapshot } from '../../sentinel/index.js';
+import { certificateWarnings, expiryOf, hasExpired, lastEndMs } from '../config/checks/certificate-checks.js';
+import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import { pathText } from '../config/file/path.js';
 import { warningsAbout } from '../config/warnings.js';
 import type { HostView } from '../host/preflight/host-view.js';
 import { findingsOf } from '../host/preflight/preflight.js';
+import type { Survey } from '../host/preflight/survey.js';
 import type { LinkState } from '../net/peers/peer.js';
 import { toSeconds } from '../platform/values/times.js';
 import type { HostFinding } from './config.js';
@@ -26,6 +27,10 @@ export const checkDocumentSchema = documentSchema(() => ({
   responded_at: string,
   /** Whether `secret_file` is set. */
   has_secret: boolean,
+  /** A hash that is equal on hosts that share a running kernel, such as containers. Null if it is unknown. */
+  machine: stringOrNull,
+  /** The median time to write and fsync a small file in `data_dir`. Null if that failed or timed out. */
+  fsync_ms: numberOrNull,
   /** The link to each other monitor of the group. */
   links: z.array(linkDocumentSchema),
   /** Whether each server of the group is reachable from this monitor. */
@@ -51,6 +56,8 @@ const linkDocumentSchema = documentSchema(() => ({
   is_initiator: boolean,
   /** The age of the connection; null while disconnected. */
   connected_seconds: numberOrNull,
+  /** The shortest round trip of the latest heartbeats, to about a millisecond. Null if none was measured. */
+  round_trip_ms: numberOrNull,
   /** Why there is no connection; null while connected. */
   problem: stringOrNull,
   /** How to fix the problem, or null. */
@@ -69,11 +76,16 @@ const reachDocumentSchema = documentSchema(() => ({
 }));
 export type ReachDocument = Infer<typeof reachDocumentSchema>;
 
-export function linkDocument(monitor: MonitorId, { isCaller, linkedForMs, failure }: LinkState): LinkDocument {
+export function linkDocument(
+  monitor: MonitorId,
+  { isCaller, linkedForMs, failure }: LinkState,
+  roundTripMs: number | null,
+): LinkDocument {
   return {
     monitor,
     is_initiator: isCaller,
     connected_seconds: toSeconds(linkedForMs),
+    round_trip_ms: linkedForMs === null || roundTripMs === null ? null : Math.round(roundTripMs),
     problem: failure?.problem ?? null,
     hint: failure?.hint ?? null,
   };
@@ -106,6 +118,7 @@ export type FindingDocument = Infer<typeof findingDocumentSchema>;
 export interface HostFindingsOptions {
   readonly config: MonitorConfig;
   readonly host: HostView;
+  readonly survey: Survey;
   /** How this host's file differs from what is in force. */
   readonly ofFile: readonly HostFinding[];
   /** The active certificate as PEM; null without TLS. */
@@ -116,7 +129,8 @@ export interface HostFindingsOptions {
 /** Runs the checks of `ts check config` against the running configuration. */
 export async function hostFindings(options: HostFindingsOptions): Promise<readonly FindingDocument[]> {
   const { config, host, ofFile, certificate, nowUnixMs } = options;
-  const placed = await findingsOf({ config, host });
+  const surveys = config.groups.map((group) => groupFindings(group, options));
+  const [placed, ...ofGroups] = await Promise.all([findingsOf({ config, host }), ...surveys]);
   return [
     ...ofFile.map(({ kind, text }) => ({
       text,
@@ -130,8 +144,41 @@ export async function hostFindings(options: HostFindingsOptions): Promise<readon
       hint,
       is_blocking: isBlocking,
     })),
+    ...ofGroups.flat(),
   ];
 }
+
+/** Covers the group's certificates, and the servers that are on this host or on none with a monitor. */
+async function groupFindings(
+  group: GroupConfig,
+  { config, survey, nowUnixMs }: HostFindingsOptions,
+): Promise<readonly FindingDocument[]> {
+  const expiring = (what: string, endMs: number | null, hint: string): readonly FindingDocument[] => {
+    const expiry = endMs === null ? null : expiryOf(endMs, nowUnixMs);
+    return expiry === null ? [] : [{ text: `${what} ${expiry}`, hint, is_blocking: (endMs ?? 0) < nowUnixMs }];
+  };
+  const ofFiles = (['ca', 'cert'] as const).flatMap((key) =>
+    expiring(`the certificate in tls.${key}_file of ${group.name}`, lastEndMs(group.tls?.[key] ?? ''), RENEW_FILE),
+  );
+  const ofServers = group.servers
+    .filter((server) => !config.peers.some((peer) => hostOf(peer) === hostOf(server)))
+    .map(async (server) => {
+      const [isPersistent, endMs] = await Promise.all([
+        survey.isPersistent(server, group),
+        survey.certificateEndMs(server, group),
+      ]);
+      const volatile = { text: `${server} has no persistence, ${VOLATILE}`, hint: PERSIST, is_blocking: false };
+      return [
+        ...(isPersistent === false ? [volatile] : []),
+        ...expiring(`the certificate of ${server}, or of its issuer,`, endMs, 'renew it on that server'),
+      ];
+    });
+  return [...ofFiles, ...(await Promise.all(ofServers)).flat()];
+}
+
+const RENEW_FILE = 'replace the file, and restart quorated on one host at a time';
+const VOLATILE = 'so a restart of all hosts loses the data';
+const PERSIST = 'set appendonly yes with CONFIG SET, and in its redis.conf';
 
 function certificateFindings(certificate: string, nowUnixMs: number): readonly FindingDocument[] {
   const is_blocking = hasExpired(certificate, nowUnixMs);

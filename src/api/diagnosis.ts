@@ -1,9 +1,11 @@
 // Self-diagnosis of a monitor, for `ts check cluster` and support bundles.
 
+import { dirname } from 'node:path';
 import * as z from 'zod/mini';
-import type { GroupSnapshot } from '../../sentinel/index.js';
+import type { GroupSnapshot, MonitorId } from '../../sentinel/index.js';
 import type { MonitorConfig } from '../config/config.js';
 import type { HostView } from '../host/preflight/host-view.js';
+import type { Survey } from '../host/preflight/survey.js';
 import { SingleFlightCache } from '../net/client-limits/single-flight-cache.js';
 import type { PeerLinks } from '../net/peers/links.js';
 import { within, type Timers } from '../platform/timers.js';
@@ -46,6 +48,9 @@ export interface DiagnosisOptions {
   readonly supervisor: Supervisor;
   readonly links: Pick<PeerLinks, 'stateOf'>;
   readonly host: HostView;
+  readonly survey: Survey;
+  /** Null if it has not been measured. */
+  readonly roundTripMs: (peer: MonitorId) => number | null;
   readonly secrets: () => readonly string[];
   /** The active certificate as PEM; null without TLS. */
   readonly certificate: () => string | null;
@@ -56,28 +61,37 @@ export interface DiagnosisOptions {
 
 /** Bounds the host checks, which a hung server can block. */
 const HOST_TIMEOUT_MS = 6000;
+/** Reading needs no credentials by default, and must not keep the disk from the votes. */
+const DISK_TTL_MS = 5000;
 
 /** The host is inspected only on request. */
 export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
-  const { config, supervisor, links, secrets, certificate, timers, nowUnixMs } = options;
+  const { config, supervisor, links, survey, roundTripMs, secrets, certificate, timers, nowUnixMs } = options;
   const inspect = () =>
     hostFindings({
       ...options,
       config: config(),
       ofFile: supervisor.cluster.hosts().find(({ monitor }) => monitor === supervisor.monitor)?.findings ?? [],
-      certificate: certificate(),
+      // Only a configured certificate is the operator's to renew.
+      certificate: config().tls === null ? null : certificate(),
       nowUnixMs: nowUnixMs(),
     });
   const findings = new SingleFlightCache({
     load: () => within({ timers, timeoutMs: HOST_TIMEOUT_MS, work: inspect(), onTimeout: () => null }),
     nowMs: () => timers.nowMs(),
   });
+  const measure = () => survey.fsyncMs(dirname(config().stateFile));
+  const disk = new SingleFlightCache({ load: measure, nowMs: () => timers.nowMs(), minTtlMs: DISK_TTL_MS });
   return {
     check: async (snapshot) => {
       const { group, self, monitors, servers } = snapshot;
       const received_at = isoTime(nowUnixMs());
       const settings = config().groups.find(({ name }) => name === group);
-      const found = await findings.get('');
+      const [found, fsyncMs, machine] = await Promise.all([
+        findings.get(''),
+        within({ timers, timeoutMs: HOST_TIMEOUT_MS, work: disk.get(''), onTimeout: () => null }),
+        survey.machine(),
+      ]);
       return {
         group,
         monitor: self,
@@ -85,8 +99,10 @@ export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
         received_at,
         responded_at: isoTime(nowUnixMs()),
         has_secret: secrets().length > 0,
+        machine,
+        fsync_ms: fsyncMs === null ? null : Math.round(10 * fsyncMs) / 10,
         links: monitors.flatMap(({ monitor, isSelf }) =>
-          isSelf ? [] : [linkDocument(monitor, links.stateOf(monitor))],
+          isSelf ? [] : [linkDocument(monitor, links.stateOf(monitor), roundTripMs(monitor))],
         ),
         servers: servers.map((each) => reachDocument(each, self)),
         settings: settings === undefined ? {} : sharedSettings(settings),

@@ -179,6 +179,10 @@ export class Daemon {
     return this.#applier.config();
   }
 
+  roundTripMs(host: MonitorId): number | null {
+    return this.#cluster.roundTripMs(host);
+  }
+
   /** Call once the ports are open. Rejects if a group of this host's file cannot start. */
   async start(): Promise<void> {
     const { file, log } = this.#options;

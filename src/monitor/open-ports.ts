@@ -144,6 +144,7 @@ async function openDiagnosis(options: MonitorPortsOptions, { supervisor }: Share
   const { createDiagnosis } = await import('../api/diagnosis.js');
   const { createSystemHost } = await import('../host/preflight/system-host.js');
   const { findKeepalived } = await import('../host/virtual-address/keepalived/keepalived-process.js');
+  const { createSurvey } = await import('../host/preflight/survey.js');
   const host = createSystemHost({ timers, findKeepalived, resolver: daemon.addresses });
   return createDiagnosis({
     ...options,
@@ -152,6 +153,8 @@ async function openDiagnosis(options: MonitorPortsOptions, { supervisor }: Share
     links: daemon.links,
     // The monitor needs no capabilities: a privileged helper accesses the network for it.
     host: { ...host, capabilities: async () => null },
+    survey: createSurvey({ timers, resolver: daemon.addresses }),
+    roundTripMs: (peer) => daemon.roundTripMs(peer),
     secrets: credentials.secrets,
     certificate: () => credentials.tls.settings()?.cert ?? null,
     nowUnixMs: Date.now,

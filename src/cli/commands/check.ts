@@ -48,7 +48,7 @@ export const CHECK: Family = {
       name: 'check cluster',
       summary: 'check every host and the links between them',
       example: 'check cluster',
-      options: { ...GROUP, ...JSON_OUTPUT },
+      options: { '--firewall <name>': 'only print rules for nftables, ufw or firewalld', ...GROUP, ...JSON_OUTPUT },
       run: async (io, options) => (await import('./cluster/check-cluster.js')).checkCluster(io, options),
     }),
     defineCommand({

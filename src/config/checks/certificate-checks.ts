@@ -65,9 +65,28 @@ export function certificateWarnings(cert: string, nowUnixMs: number): readonly s
   return expiryText(endUnixMs, nowUnixMs).map((text) => `monitor.tls.cert_file: ${text}`);
 }
 
+/** When the last certificate of a PEM file expires, since a bundle may keep superseded ones. Null if it has none. */
+export function lastEndMs(pem: string): number | null {
+  const ends = (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).flatMap((each) => {
+    try {
+      return Date.parse(new X509Certificate(each).validTo);
+    } catch {
+      // The group reports an unusable file when it starts.
+      return [];
+    }
+  });
+  return ends.length === 0 ? null : Math.max(...ends);
+}
+
+/** `has expired` or `expires in 5 days`; null if there is time enough. */
+export function expiryOf(endUnixMs: number, nowUnixMs: number): string | null {
+  const days = Math.floor((endUnixMs - nowUnixMs) / DAY_MS);
+  return days < 0 ? 'has expired' : days < WARNING_DAYS ? `expires in ${days} days` : null;
+}
+
 /** An expired certificate does not prevent startup: clients verify it, but peers do not. */
 function expiryText(endUnixMs: number, nowUnixMs: number): readonly string[] {
-  const days = Math.floor((endUnixMs - nowUnixMs) / DAY_MS);
-  if (days < 0) return ['the certificate has expired, so clients reject this monitor; renew it and reload'];
-  return days < WARNING_DAYS ? [`the certificate expires in ${days} days; renew it and reload`] : [];
+  const expiry = expiryOf(endUnixMs, nowUnixMs);
+  const effect = endUnixMs < nowUnixMs ? ', so clients reject this monitor' : '';
+  return expiry === null ? [] : [`the certificate ${expiry}${effect}; renew it and reload`];
 }

@@ -26,6 +26,8 @@ interface AnyKind<Name extends string, Keys extends EngineKeys> {
   readonly sharedKeys?: readonly string[];
   /** Non-secret string keys that must match on all hosts. Numbers and booleans are always compared. */
   readonly sharedTexts?: readonly string[];
+  /** What a client sends before the TLS handshake. The server replies with one byte. Absent: TLS begins at once. */
+  readonly tlsRequest?: readonly number[];
 }
 
 /** Servers that elect their own master, or have none. Quorate only watches them. */

@@ -38,6 +38,8 @@ export interface WatchedServer {
   onConnectionLost(listener: () => void): void;
   /** Finds problems in the server's configuration, for operators who are setting up a host. */
   advise?(timeoutMs: number): Promise<readonly Advice[]>;
+  /** Whether the data survives a restart; null if that is unknown. Only for servers where this is optional. */
+  isPersistent?(timeoutMs: number): Promise<boolean | null>;
   /** Closes all connections; calls in progress fail. */
   close(): Promise<void>;
 }

@@ -18,6 +18,8 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   sharedKeys: ['postgres.acknowledgements', 'postgres.when_alone'],
   sharedTexts: ['postgres.when_alone', 'postgres.allow_from'],
   neededKeys: ['postgres', 'auth'],
+  // SSLRequest.
+  tlsRequest: [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f],
   actionTimeoutMs: 5000,
   localProbeFactor: 3,
   unfenceableMs: () => STANDBY_SILENCE_MS + FENCE_MARGIN_MS,

@@ -12,6 +12,13 @@ export async function adviseOn({ link, identity }: RedisPeer): Promise<readonly 
   return [...(identity.password === null ? [OPEN] : []), ...adviceOnReplication((name) => settings.get(name) ?? null)];
 }
 
+/** Null if the settings cannot be read. */
+export async function isPersistent({ link }: RedisPeer): Promise<boolean | null> {
+  const read = async (name: string) => settingOf(await link.call('CONFIG', 'GET', name));
+  const [save, appendonly] = await Promise.all([read('save'), read('appendonly')]);
+  return save === null || appendonly === null ? null : save !== '' || appendonly === 'yes';
+}
+
 const SETTINGS = [
   'repl-diskless-sync',
   'repl-diskless-sync-max-replicas',

@@ -6,7 +6,7 @@ import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { isThisHost, listenerOf, type Resolving } from '../../platform/endpoint/resolver.js';
 import { openLineCoprocess } from '../../platform/processes/coprocess.js';
 import { launcherFor } from '../../platform/processes/launcher.js';
-import { adviceFor, adviseOn } from './advice.js';
+import { adviceFor, adviseOn, isPersistent } from './advice.js';
 import { dismiss, killScript, fence, unfence } from './actions/fence.js';
 import { audit, createAuditor, type AuditOptions } from './audit/audit.js';
 import type { Profiles } from './audit/fit.js';
@@ -91,6 +91,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
       act(timeoutMs, (peer) => follow(peer, { master, address: identities.addressOf(master), keepsClients, ...login })),
     copyDivergedWrites: (request) => copyDivergedWrites(copyContextOf({ session, request, options: access, server })),
     advise: (timeoutMs) => advise(session, access, timeoutMs),
+    isPersistent: (timeoutMs) => session.run({ kind: 'query', timeoutMs, task: isPersistent, otherwise: () => null }),
     hold: (forMs, timeoutMs) => act(timeoutMs, (peer) => hold(peer, forMs)),
     resume: ({ disconnectsClients, timeoutMs }) => act(timeoutMs, (peer) => resume(peer, disconnectsClients)),
     changePassword: (change) => {
@@ -134,7 +135,8 @@ async function releaseServer(
     if (!isThisHost(splitAddress(server).host, resolver)) return 'skipped its host has no monitor';
     const program = openLineCoprocess({ launcher: launcherFor('quorate-process'), timers });
     const request = `${verb} ${listenerOf(server, resolver?.self)} ${Buffer.from(file).toString('hex')}`;
-    const answer = await program.ask(request, timeoutMs / 2).finally(() => program.close());
+    const answer = await program.ask(request, timeoutMs / 2);
+    await program.close();
     return answer.isAnswered ? answer.line : `failed ${answer.reason}`;
   };
   const request = { mayUnfence, found: limits.found?.of(server) ?? {}, ...limits.saved(server), askAboutFile };

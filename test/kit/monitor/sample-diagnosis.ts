@@ -15,10 +15,13 @@ export function sampleCheck(host: string, hosts: readonly string[] = HOSTS): Che
     received_at: '2027-01-15T08:00:00.000Z',
     responded_at: '2027-01-15T08:00:00.000Z',
     has_secret: true,
+    machine: `the machine of ${host}`,
+    fsync_ms: 2.5,
     links: others.map((other) => ({
       monitor: `${other}:26379`,
       is_initiator: host < other,
       connected_seconds: 50,
+      round_trip_ms: 1,
       problem: null,
       hint: null,
     })),

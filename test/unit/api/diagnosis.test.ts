@@ -4,6 +4,7 @@ import { createDiagnosis } from '../../../src/api/diagnosis.js';
 import { loadConfig } from '../../../src/config/load.js';
 import type { LinkState } from '../../../src/net/peers/peer.js';
 import type { HostView } from '../../../src/host/preflight/host-view.js';
+import type { Survey } from '../../../src/host/preflight/survey.js';
 import { createFakeSupervisor } from '../../kit/monitor/fake-supervisor.js';
 import { NOW_UNIX_MS, sampleServer, sampleView, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
@@ -21,11 +22,18 @@ const REFUSED: LinkState = {
   failure: { problem: 'the secrets differ', hint: 'compare them' },
 };
 
+const SURVEY: Survey = {
+  fsyncMs: async () => 1.26,
+  machine: async () => 'a hash',
+  isPersistent: async () => true,
+  certificateEndMs: async () => null,
+};
+
 describe('the self-diagnosis', () => {
   const self = monitorId('10.0.0.5:26379');
   const diagnose = (
     host: Partial<HostView> = {},
-    { timers = createManualTimers(), supervisor = createFakeSupervisor() } = {},
+    { timers = createManualTimers(), supervisor = createFakeSupervisor(), survey = SURVEY } = {},
   ) =>
     createDiagnosis({
       config: () => CONFIG,
@@ -35,6 +43,8 @@ describe('the self-diagnosis', () => {
           peer.startsWith('10.0.0.6') ? REFUSED : { isCaller: true, linkedForMs: 50_000, failure: null },
       },
       host: fakeHost(host),
+      survey,
+      roundTripMs: () => 3.4,
       secrets: () => ['sixteen characters and more'],
       certificate: () => null,
       lastLines: () => ['{}'],
@@ -80,6 +90,26 @@ describe('the self-diagnosis', () => {
       'groups[0].servers[0]: is slow',
     ]);
   });
+
+  it('includes its fsync time, and the round trips of the links that are up', async () => {
+    const { links, fsync_ms } = await diagnose().check(sampleSnapshot());
+    expect([fsync_ms, ...links.map(({ round_trip_ms }) => round_trip_ms)]).to.deep.equal([1.3, null, 3]);
+  });
+
+  for (const [days, text, isBlocking] of [
+    [5.5, 'expires in 5 days', false],
+    [-1, 'has expired', true],
+  ] as const) {
+    it(`warns of its own server, if that has no persistence and a certificate that ${text}`, async () => {
+      const endMs = NOW_UNIX_MS + days * 86_400_000;
+      const survey = { ...SURVEY, isPersistent: async () => false, certificateEndMs: async () => endMs };
+      const { findings } = await diagnose({}, { survey }).check(sampleSnapshot());
+      expect(findings?.map((each) => [each.text, each.is_blocking])).to.deep.equal([
+        ['10.0.0.5:6379 has no persistence, so a restart of all hosts loses the data', false],
+        [`the certificate of 10.0.0.5:6379, or of its issuer, ${text}`, isBlocking],
+      ]);
+    });
+  }
 
   it('reports a timeout of the host checks', async () => {
     const timers = createManualTimers();

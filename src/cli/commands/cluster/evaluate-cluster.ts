@@ -10,6 +10,8 @@ import {
   type CheckResult,
 } from './check-result.js';
 import { clockResults } from './clock-check.js';
+import { latencyResults } from './latency-check.js';
+import { machineResults } from './machine-check.js';
 
 /** A monitor that did not respond never passes. */
 export function evaluateCluster(responses: CheckResponses): readonly CheckResult[] {
@@ -30,6 +32,8 @@ const TOPICS: readonly ((completed: readonly CompletedCheck[]) => readonly Check
   (completed) => versionResults(onePerHost(completed)),
   settingResults,
   (completed) => clockResults(onePerHost(completed)),
+  latencyResults,
+  machineResults,
 ];
 
 function silentMonitors(responses: CheckResponses): readonly CheckResult[] {

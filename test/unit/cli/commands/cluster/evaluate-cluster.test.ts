@@ -41,6 +41,7 @@ describe('the cluster check', () => {
       `pass ${A} ${B} ${C}: Quorate 0.1.0`,
       `pass ${A} ${B} ${C}: group settings match`,
       `pass ${A} ${B} ${C}: clocks are synchronized`,
+      `pass ${A} ${B} ${C}: network and disks are fast enough for the configured times`,
       `pass ${A} ${B} ${C}: configuration, privileges and server are valid`,
     ]);
   });
