@@ -27,12 +27,16 @@ monitor:
   # peers then refuses to start, unless this is anybody-may-command.
   without_secret: refuse
 
+  # Written by ts join, so that the other hosts add this one to their files.
+  #admission: "10.0.0.6:26379,10.0.0.6:6379 SIGNATURE"
+
   # TLS for clients of both ports and between monitors: docs/guides/tls.md
   #tls:
     #cert_file: /etc/quorate/monitor.pem
     #key_file: /etc/quorate/monitor.key
     #ca_file: /etc/quorate/ca.pem        # for ts; default: the system trust store
-    #plaintext: refuse                  # accept: only while rolling out TLS
+    #ca_key_file: /etc/quorate/ca.key    # for ts invite, and to renew cert_file; only root may read it
+    #plaintext: refuse                  # accept: also serve clients without TLS
 
   # Password for privileged RESP commands (such as SENTINEL FAILOVER and SET); master discovery requires none.
   # Set one of the two keys. If the password is in this file, the file must not be world-readable.

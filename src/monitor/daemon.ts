@@ -157,12 +157,7 @@ export class Daemon {
     });
     this.#controller = this.#createController();
     this.#rotation = this.#createRotation();
-    this.#joining = new Joining({
-      ...options,
-      cluster: this.#cluster,
-      reports: this.#reports,
-      members: () => this.#applier.members(),
-    });
+    this.#joining = this.#createJoining();
     this.#relays = createRelays({
       timers,
       send,
@@ -390,6 +385,11 @@ export class Daemon {
       send: (to, message) => this.links.sendOnTopic(to, message),
       onFindings: () => this.#applier.report(),
     });
+  }
+
+  #createJoining(): Joining {
+    const members = () => this.#applier.members();
+    return new Joining({ ...this.#options, cluster: this.#cluster, reports: this.#reports, members });
   }
 
   #createMachines(): Machines {

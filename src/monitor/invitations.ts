@@ -1,8 +1,15 @@
 // The invitations that root on this host has issued: stores them, and serves them to the hosts that know their token.
 
 import * as z from 'zod/mini';
-import { invitationId, joinProof, type Invitation, type JoinRequest } from '../api/join.js';
-import type { MembersDocument, Offer, OfferDocument } from '../api/join.js';
+import {
+  invitationId,
+  joinProof,
+  type Invitation,
+  type JoinRequest,
+  type MembersDocument,
+  type Offer,
+  type OfferDocument,
+} from '../api/join.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { whyUnreachable } from '../platform/endpoint/reachability.js';
 import { AppError } from '../platform/errors.js';

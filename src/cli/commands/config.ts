@@ -64,7 +64,7 @@ export const CONFIG: Entry = {
     }),
     defineCommand({
       name: 'config pull',
-      summary: "copy joined and removed members to this host's file",
+      summary: "update the members in this host's file",
       example: 'config pull',
       options: { ...DRY_RUN, ...JSON_OUTPUT },
       run: async (io, options) => (await import('./setup/upkeep.js')).pullMembers(io, options),

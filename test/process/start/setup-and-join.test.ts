@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
@@ -255,6 +255,15 @@ describe('a cluster that is made with ts setup and ts join', function () {
     site.monitor(2).kill('SIGHUP');
     await waitFor('the new certificate', async () => (await served()) !== before);
     expect(await served()).to.equal(new X509Certificate(readFileSync(etc(2, 'monitor.pem'))).serialNumber);
+  });
+
+  it('takes back a member that has lost its files, its state and its data', async () => {
+    await site.monitor(3).stop(3000);
+    await site.server(3).stop();
+    for (const directory of [etc(3), site.dataDir(3)]) rmSync(directory, { recursive: true });
+    await site.startServer(3, { args: ['protected-mode yes'] });
+    const { code, output } = await run(3, joining(await invite()));
+    expect([code, await redis(3, 'GET', 'kept')], output).to.deep.equal([0, 'yes']);
   });
 
   it('fails over, and its former master restarts with the password, as a replica', async () => {

@@ -33,7 +33,7 @@ export const postgresSetup: EngineSetup = {
         (configFiles.length === 0 || configFiles.includes(configFile)) &&
         !written.some((each) => each.dataDir === dataDir),
     );
-    return [...written, ...running].map(foundServer);
+    return [...written.map((each) => foundServer(each, true)), ...running.map((each) => foundServer(each, false))];
   },
 
   describe(group): Description | null {
@@ -71,14 +71,16 @@ function versionOf({ dataDir }: Installation): string {
 interface Local extends Installation {
   readonly title: string;
   readonly owner: Owner;
+  /** Whether quorate.yaml lists it already. */
+  readonly isListed: boolean;
 }
 
-function foundServer(installation: Installation): FoundServer {
+function foundServer(installation: Installation, isListed: boolean): FoundServer {
   const { dataDir, binDir, configFile, unit, port } = installation;
   const title = `PostgreSQL on port ${port}`;
   // An interrupted command may have moved the directory away.
   const { uid } = statSync(existsSync(dataDir) ? dataDir : `${dataDir}${COPY_SUFFIX}`);
-  const local = { ...installation, title, owner: userNamed(String(uid)) };
+  const local = { ...installation, title, isListed, owner: userNamed(String(uid)) };
   return {
     title,
     port,
@@ -108,7 +110,7 @@ async function planMaster(local: Local): ReturnType<FoundServer['planReplica']> 
     '|',
   );
   // Once the agent manages a server, it starts it as a standby.
-  if (isStandby === 't' && !existsSync(`${hbaFile}${COPY_SUFFIX}`)) {
+  if (isStandby === 't' && !local.isListed) {
     throw new AppError('E_SETUP', `${local.title} is a standby`, {
       hint: 'Nothing was changed. Run this command on the host of the primary, and then join this host.',
     });
