@@ -37,6 +37,7 @@ import { onLeased, onRelease } from './lease/lease.js';
 import { noteSpentGroupStates } from './lease/token.js';
 import { newLeaseState } from './state/lease-state.js';
 import { newPeer, onContacted, reconcileConnections, admit } from './members/connections.js';
+import { isUnsupported } from './members/feature-level.js';
 import { isMember, votersOf } from './members/members.js';
 import { measureSchedulingDelay } from './members/pace.js';
 import { newPace } from './state/pace-state.js';
@@ -277,6 +278,7 @@ function onInput(state: State, input: Input): void {
 }
 
 function onMessage(state: State, from: MonitorId, message: Message): void {
+  if (isUnsupported(state, message)) return;
   if (message.kind === 'voteRequest' && !isMember(state, from)) maybeAdoptLostChange(state, from, message.groupState);
   if (isMember(state, from)) onMembersMessage(state, from, message);
   else if (message.kind === 'heartbeat') onNonMemberHeartbeat(state, from, message);

@@ -76,6 +76,7 @@ function heartbeat(state: State): Heartbeat {
     virtualAddressNotes: virtualAddressNotes(state),
     ...(groupState === null || groupState.pause === null ? {} : { pausedMs: pausedMs(state) }),
     ...(state.isDrained ? { isDrained: true } : {}),
+    ...(state.config.levels && { levels: state.config.levels }),
   };
 }
 

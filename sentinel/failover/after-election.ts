@@ -13,7 +13,7 @@ import { nextGroupState, startWrite, type GroupStateChange } from '../consensus/
 import { acknowledgementsStep } from '../detection/acknowledgements.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
 import { leavingServer } from './data-quorum.js';
-import { endRequests, isNextRevision, revisionConflict } from './request-replies.js';
+import { endRequests, whyNotNext } from './request-replies.js';
 import { emitEvent, type State } from '../state/state.js';
 import {
   canServe,
@@ -236,7 +236,8 @@ function requestedTask(state: State, id: string): Task | null {
   const task = change === undefined ? null : taskFor(state, change, id);
   if (task === null && change?.kind === 'failover') endRequests(state, noReplica(state));
   if (task === null && change?.kind === 'force') endRequests(state, { kind: 'changeEnding' });
-  if (task === null && change?.kind === 'configure') endRequests(state, revisionConflict(state));
+  const refusal = change?.kind === 'configure' ? whyNotNext(state, change.configuration) : null;
+  if (refusal !== null) endRequests(state, refusal);
   return task;
 }
 
@@ -253,7 +254,7 @@ export function taskFor(state: State, change: Change, request: string): Task | n
       return null;
     case 'configure': {
       const { groupState } = state.record;
-      const isNext = groupState !== null && isNextRevision(state, change.configuration);
+      const isNext = groupState !== null && whyNotNext(state, change.configuration) === null;
       return isNext ? configureTask(groupState, change.configuration, request) : null;
     }
     case 'force': {

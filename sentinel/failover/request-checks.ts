@@ -25,12 +25,12 @@ import {
 import { isElectionOpen, mayVote } from '../consensus/candidacy.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
-import { answer, isNextRevision, isUnderway, requestTimeoutMs, revisionConflict } from './request-replies.js';
+import { answer, isUnderway, requestTimeoutMs, whyNotNext } from './request-replies.js';
 import { isRefusing } from '../detection/selection.js';
 import { send, sendAll, type PendingRequest, type State } from '../state/state.js';
 import { isReachable, isSeenSince, successors, whyUnfit } from '../detection/successor.js';
 import { masterDown, noReplica, whyNotForcible } from '../detection/force.js';
-import { isAtRest, isSameOrder, type Configuration, type Pause } from '../model/group-state.js';
+import { isAtRest, isSameOrder, type Pause } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 import { currentPause } from '../state/pause.js';
 import { probeNow } from '../detection/probe.js';
@@ -282,7 +282,8 @@ function impossible(state: State, change: Change): Outcome | null {
   if (change.kind === 'order') return impossibleOrder(state, change.order);
   if (change.kind === 'pause') return impossiblePause(state, change.pause);
   if (change.kind === 'reset') return null;
-  if (change.kind === 'configure') return impossibleRevision(state, change.configuration);
+  // This monitor may have missed a revision, so the leader checks again after its election.
+  if (change.kind === 'configure') return whyNotNext(state, change.configuration);
   if (change.kind === 'force') return impossibleForce(state, change.server);
   if (change.kind !== 'failover') return impossibleMemberChange(state, change);
   if (groupState === null) return { kind: 'noMaster' };
@@ -293,12 +294,6 @@ function impossible(state: State, change: Change): Outcome | null {
   if (fit.length > 0) return state.isOdown ? null : writeLoss(state, master, fit);
   if (groupState.order.length === 1) return { kind: 'onlyServer', server: master };
   return noReplica(state);
-}
-
-/** This monitor may have missed a revision, so the leader checks again after its election. */
-function impossibleRevision(state: State, configuration: Configuration): Outcome | null {
-  if (state.record.groupState === null) return { kind: 'noMaster' };
-  return isNextRevision(state, configuration) ? null : revisionConflict(state);
 }
 
 /** Force overrides the eligibility rules, but never those that stop the old master from accepting writes. */

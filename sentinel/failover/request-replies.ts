@@ -3,6 +3,7 @@
 import type { Task } from '../state/leadership.js';
 import type { Configuration } from '../model/group-state.js';
 import type { MonitorId } from '../model/ids.js';
+import { impossibleLevel } from '../members/feature-level.js';
 import { membershipOf } from '../members/membership.js';
 import { agreementMs } from '../members/pace.js';
 import type { Outcome } from '../model/outcome.js';
@@ -46,13 +47,11 @@ export function finishRequests(state: State, task: Task): void {
   endRequests(state, outcomeOf(state, task));
 }
 
-/** Whether no other change has been stored since the revision on which this one is based. */
-export function isNextRevision(state: State, { revision }: Configuration): boolean {
-  return revision === revisionOf(state) + 1;
-}
-
-export function revisionConflict(state: State): Outcome {
-  return { kind: 'revisionConflict', revision: revisionOf(state) };
+/** Why the revision cannot follow the one that this monitor has, or null. */
+export function whyNotNext(state: State, { revision, level }: Configuration): Outcome | null {
+  if (state.record.groupState === null) return { kind: 'noMaster' };
+  if (revision !== revisionOf(state) + 1) return { kind: 'revisionConflict', revision: revisionOf(state) };
+  return impossibleLevel(state, level);
 }
 
 function revisionOf({ record }: State): number {

@@ -10,9 +10,11 @@ export const CLUSTER = '@cluster';
 /** A group state needs a master. The core answers the probes of this one itself, so it never fails. */
 const PLACEHOLDER = serverId('0.0.0.0:1');
 
-export function clusterConfig(members: Pick<CoreConfig, 'self' | 'voters'>): Omit<CoreConfig, 'unixOffsetMs'> {
+export function clusterConfig(
+  given: Required<Pick<CoreConfig, 'self' | 'voters' | 'levels'>>,
+): Omit<CoreConfig, 'unixOffsetMs'> {
   return {
-    ...members,
+    ...given,
     group: CLUSTER,
     isCluster: true,
     servers: [PLACEHOLDER],

@@ -1,6 +1,7 @@
 // A group's settings, and the intervals and timeouts derived from them.
 
 import type { MonitorId, ServerId } from './ids.js';
+import type { Levels } from './levels.js';
 import type { Rule } from './switchable-rules.js';
 
 export interface CoreConfig {
@@ -8,6 +9,8 @@ export interface CoreConfig {
   readonly self: MonitorId;
   /** This instance stores the cluster configuration, and has no real server (`cluster.ts`). */
   readonly isCluster?: true;
+  /** For that instance: the feature levels that this build supports. */
+  readonly levels?: Levels;
   /** The initial order. Once there is a group state, its order applies instead. */
   readonly servers: readonly ServerId[];
   /** Every monitor that votes, this one included. */

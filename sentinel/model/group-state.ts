@@ -70,6 +70,8 @@ export interface Acknowledgements {
 export interface Configuration {
   /** Counts from 1. */
   readonly revision: number;
+  /** The feature level. It never falls, and rises only if every voter supports the new one. */
+  readonly level: number;
   /** Opaque to the core; at most `MAX_CONFIGURATION_LENGTH` characters. */
   readonly text: string;
 }

@@ -2,6 +2,7 @@
 
 import type { ActionResult, DelegatedAction } from './action.js';
 import type { Epoch, MonitorId, ServerId } from './ids.js';
+import type { Levels } from './levels.js';
 import type { ActionRefusal, MuteCause, Outcome, VoteRefusal } from './outcome.js';
 import type { Concern, Fault, Position, WriteRefusal } from './report.js';
 import type { Change } from './request.js';
@@ -106,6 +107,8 @@ export interface Heartbeat {
   readonly pausedMs?: number | undefined;
   /** The sender's host is drained. */
   readonly isDrained?: true | undefined;
+  /** The feature levels that the sender supports; absent in a group. */
+  readonly levels?: Levels | undefined;
 }
 
 /**

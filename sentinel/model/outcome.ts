@@ -75,6 +75,10 @@ export type Busy =
   | { readonly kind: 'otherLeader' }
   /** The request is not based on the cluster configuration in force, which has this revision. */
   | { readonly kind: 'revisionConflict'; readonly revision: number }
+  /** The revision would lower the feature level, which is `level`. */
+  | { readonly kind: 'levelTooLow'; readonly level: number }
+  /** The revision would raise the feature level to `level`, but these monitors cannot vote or do not support it. */
+  | { readonly kind: 'levelUnsupported'; readonly level: number; readonly monitors: readonly MonitorId[] }
   /** A reset takes effect when it is repeated at least `waitMs` after the first request. */
   | { readonly kind: 'resetWaits'; readonly waitMs: number }
   /** The master does not respond, and the quorum has not agreed on that. */

@@ -36,6 +36,11 @@ export type Rule =
   | 'drained-last'
   /** Fencing tokens are given only under a group state that is newer than the monitor's process. */
   | 'new-group-state-for-tokens'
+  /** The feature level rises only if every voter is present and supports the new one. */
+  | 'level-for-all'
+  | 'level-never-falls'
+  /** A monitor ignores a group state whose feature level it does not support. */
+  | 'supported-level'
   /** While the voters change, a majority of the old voters and one of the new voters are needed. */
   | 'both-majorities';
 

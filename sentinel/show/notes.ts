@@ -63,7 +63,8 @@ export type Note =
   | { readonly kind: 'syncLost'; readonly master: ServerId; readonly linked: number; readonly needed: number }
   /** Unmanaged replicas follow the master. */
   | { readonly kind: 'unmanagedReplicas'; readonly master: ServerId; readonly replicas: readonly ServerId[] }
-  | { readonly kind: 'monitorAbsent'; readonly monitor: MonitorId }
+  /** The shell adds `refusal` if the monitor is running, but its link is refused. */
+  | { readonly kind: 'monitorAbsent'; readonly monitor: MonitorId; readonly refusal?: string }
   /** The monitor claims an impossible epoch, so its messages are ignored. */
   | { readonly kind: 'monitorIgnored'; readonly monitor: MonitorId; readonly epoch: Epoch }
   | { readonly kind: 'monitorMuted'; readonly monitor: MonitorId; readonly cause: MuteCause }

@@ -7,6 +7,7 @@ import type { EventDocument } from './event.js';
 import { createGroupDocuments } from './group.js';
 import { groupOverview, type GroupOverview } from './overview.js';
 import type { Supervisor } from './supervisor.js';
+import type { UpgradeDocument } from './upgrade.js';
 
 export interface ClusterView {
   /** For findings that are not about a group. */
@@ -15,6 +16,7 @@ export interface ClusterView {
   readonly hosts: readonly HostView[];
   /** In configuration order. */
   readonly groups: readonly GroupView[];
+  readonly upgrade: UpgradeDocument;
 }
 
 export interface GroupView {
@@ -101,7 +103,7 @@ export function clusterView(supervisor: Supervisor, groups: readonly GroupView[]
     .map(([host, own]) => hostView(supervisor, host, own));
   const isAmbiguous = (name: string): boolean => named.filter((each) => each.name === name).length > 1;
   const hosts = named.map((each) => (isAmbiguous(each.name) ? { ...each, name: each.host } : each));
-  return { supervisor, hosts, groups };
+  return { supervisor, hosts, groups, upgrade: supervisor.cluster.describeUpgrade() };
 }
 
 function hostView(supervisor: Supervisor, host: string, groups: readonly GroupView[]): HostView {

@@ -95,7 +95,10 @@ export interface ConfigRequest {
   readonly isDryRun: boolean;
 }
 
-export interface AccessRequest extends Pick<ConfigRequest, 'by' | 'reason' | 'isDryRun'> {
+/** A request for a revision that leaves the document as it is. */
+export type RevisionRequest = Pick<ConfigRequest, 'by' | 'reason' | 'isDryRun'>;
+
+export interface AccessRequest extends RevisionRequest {
   readonly change: AccessChange;
 }
 

@@ -12,7 +12,7 @@ import { documentSchema, string, stringOrNull, type Infer } from './schema.js';
 import { bySeverity, SEVERITIES } from './severity.js';
 
 export const findingSchema = documentSchema(() => ({
-  /** For programs: `host-unreachable`, `monitor-down`, `group`, `starting`, or the kind of a [note](#notes) or of a [finding about a host's file](../guides/configuration.md#the-file-on-each-host). */
+  /** For programs: `host-unreachable`, `monitor-down`, `group`, `starting`, `upgrade-ready`, or the kind of a [note](#notes) or of a [finding about a host's file](../guides/configuration.md#the-file-on-each-host). */
   kind: string,
   /** `critical`, `warning`, or `notice` if it affects neither clients nor failover. */
   severity: z.enum(SEVERITIES),
@@ -35,6 +35,7 @@ const FINDERS: readonly ((cluster: ClusterView) => readonly Finding[])[] = [
   otherNotes,
   hostFiles,
   failingChannels,
+  unfinishedUpgrade,
 ];
 
 /** Most severe first. */
@@ -253,6 +254,10 @@ function failingChannels({ groups }: ClusterView): readonly Finding[] {
     advice: 'Clients and failover are not affected. To see the backlog: ts show notifications',
     groups: same.map(({ group }) => group),
   }));
+}
+
+function unfinishedUpgrade({ upgrade: { state, text } }: ClusterView): readonly Finding[] {
+  return state === 'ready' ? [{ kind: 'upgrade-ready', severity: 'notice', text, advice: null, groups: [] }] : [];
 }
 
 /** A finding that is critical if one of its groups is. */

@@ -4,7 +4,7 @@ import * as z from 'zod/mini';
 import { clusterView, HOST_STATES, type GroupView } from './cluster-view.js';
 import { findingSchema, findingsIn, type Finding } from './findings.js';
 import { groupOverviewSchema } from './overview.js';
-import { documentSchema, string, type Infer } from './schema.js';
+import { documentSchema, numberOrNull, string, stringOrNull, type Infer } from './schema.js';
 import { SEVERITIES } from './severity.js';
 import type { Supervisor } from './supervisor.js';
 
@@ -17,6 +17,8 @@ export const statusDocumentSchema = documentSchema(() => ({
   summary: string,
   /** One entry for each cause, most severe first. */
   findings: z.array(findingSchema),
+  /** The [feature level](../guides/upgrade.md) in force; null until the cluster has stored a configuration. */
+  feature_level: numberOrNull,
   /** Every host that has a monitor or a server, sorted by address. */
   hosts: z.array(statusHostSchema),
   /** The groups, in configuration order. */
@@ -31,6 +33,8 @@ const statusHostSchema = documentSchema(() => ({
   name: string,
   /** `monitor-down` if only its servers respond, and `unreachable` if nothing on it does. */
   state: z.enum(HOST_STATES),
+  /** The version of Quorate with which its monitor last connected; null if unknown. */
+  version: stringOrNull,
 }));
 export type StatusHost = Infer<typeof statusHostSchema>;
 
@@ -52,13 +56,15 @@ export function statusDocument(
 ): StatusDocument {
   const cluster = clusterView(supervisor, groups);
   const findings = findingsIn(cluster);
+  const versions = new Map(cluster.upgrade.hosts.map(({ host, version }) => [host, version]));
   const worst = findings.find(({ severity }) => severity !== 'notice');
   return {
     monitor: supervisor.monitor,
     severity: worst?.severity ?? 'ok',
     summary: worst?.text ?? healthyText(groups),
     findings: worst !== undefined && uptimeMs < STARTING_MS ? [...findings, STARTING] : findings,
-    hosts: cluster.hosts.map(({ host, name, state }) => ({ host, name, state })),
+    feature_level: cluster.upgrade.feature_level,
+    hosts: cluster.hosts.map(({ host, name, state }) => ({ host, name, state, version: versions.get(host) ?? null })),
     groups: groups.map(({ overview }) => overview),
   };
 }

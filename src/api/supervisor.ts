@@ -18,7 +18,14 @@ import { AppError } from '../platform/errors.js';
 import type { Answer } from '../texts/refusals.js';
 import type { Labels } from '../texts/status-text.js';
 import type { AccessPolicy } from '../config/cluster/access.js';
-import type { AccessRequest, ConfigChangeDocument, ConfigDocument, ConfigRequest, HostChange } from './config.js';
+import type {
+  AccessRequest,
+  ConfigChangeDocument,
+  ConfigDocument,
+  ConfigRequest,
+  HostChange,
+  RevisionRequest,
+} from './config.js';
 import type { ReportedEvent } from './event-id.js';
 import type { EventDocument } from './event.js';
 import type { HostDocument } from './host.js';
@@ -26,6 +33,7 @@ import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from './
 import type { ChannelDocument, ChannelTest } from './notifications.js';
 import type { ReleaseDocument, ReleaseRequest } from './release.js';
 import type { RotationDocument, RotationRequest } from './rotation.js';
+import type { UpgradeDocument } from './upgrade.js';
 
 /** Implemented by the daemon, and used by RESP, HTTP and the metrics. */
 export interface Supervisor {
@@ -119,6 +127,12 @@ export interface ClusterControl {
    * @throws AppError E_USAGE, E_CONFLICT, E_NO_QUORUM, or E_TIMEOUT if the outcome is unknown
    */
   changeAccess(request: AccessRequest): Promise<ConfigChangeDocument>;
+  describeUpgrade(): UpgradeDocument;
+  /**
+   * Raises the feature level to the highest that all hosts support, and waits like `apply`.
+   * @throws AppError E_NOT_READY, E_NO_QUORUM, or E_TIMEOUT if the outcome is unknown
+   */
+  finishUpgrade(request: RevisionRequest): Promise<ConfigChangeDocument>;
   /**
    * The entry for a new Redis group of this master and its replicas. Changes nothing.
    * @throws AppError if the servers cannot be supervised

@@ -81,7 +81,7 @@ function addCommand(program: CommandUnknownOpts, definition: Definition): Comman
   const { name, args, summary, example, options } = definition;
   const [first = name, second] = name.split(' ');
   const command = (second === undefined ? program : familyOf(program, first))
-    .command(second ?? first)
+    .command(second ?? first, { isDefault: definition.isDefault === true })
     .description(`${summary[0]?.toUpperCase()}${summary.slice(1)}.`)
     .configureHelp({ showGlobalOptions: true });
   if (args !== undefined) command.arguments(args);

@@ -14,6 +14,7 @@ import { SETUP_COMMANDS } from './commands/setup.js';
 import { SHOW } from './commands/show.js';
 import { STATUS } from './commands/status.js';
 import { TOOL_COMMANDS } from './commands/tools.js';
+import { UPGRADE } from './commands/upgrade.js';
 import { renderCompletion } from './completion.js';
 import { renderJson } from './terminal/json-output.js';
 import { WATCH } from './watch/command.js';
@@ -37,7 +38,7 @@ export const SECTIONS: Readonly<Record<string, readonly Entry[]>> = {
   Look: [STATUS, SHOW, WATCH, ...HISTORY_COMMANDS, CHECK],
   'Move the master': MASTER_COMMANDS,
   Maintain: MAINTENANCE_COMMANDS,
-  'Set up': [...SETUP_COMMANDS, CONFIG, KEY, ROTATE, ...MEMBER_COMMANDS, RELEASE],
+  'Set up': [...SETUP_COMMANDS, CONFIG, KEY, ROTATE, ...MEMBER_COMMANDS, UPGRADE, RELEASE],
   Tools: [...TOOL_COMMANDS, COMPLETION],
 };
 

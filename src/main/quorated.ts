@@ -21,6 +21,9 @@ import { createRunCommand } from '../platform/processes/run-command.js';
 import { openStore } from '../store/store.js';
 import { systemTimers } from '../platform/timers.js';
 
+/** The service manager does not restart the monitor after these. */
+const NEEDS_OPERATOR = ['E_CONFIG', 'E_CONFIG_FILE', 'E_USAGE', 'E_STATE_LEVEL'];
+
 export async function runQuorated(argv: readonly string[]): Promise<void> {
   try {
     const args = parseDaemonArguments(argv);
@@ -31,7 +34,7 @@ export async function runQuorated(argv: readonly string[]): Promise<void> {
     if (!(error instanceof AppError)) throw error;
     const hint = error.hint === '' ? '' : `quorated: ${error.hint}\n`;
     process.stderr.write(`quorated: ${error.message} [${error.code}]\n${hint}`);
-    process.exit(['E_CONFIG', 'E_CONFIG_FILE', 'E_USAGE'].includes(error.code) ? EXIT.usage : EXIT.failed);
+    process.exit(NEEDS_OPERATOR.includes(error.code) ? EXIT.usage : EXIT.failed);
   }
 }
 
@@ -59,16 +62,16 @@ async function serve(configFile: string, allowsSimulatedFailures: boolean): Prom
     lastLines,
     timers: systemTimers,
   });
-  const stop = async (): Promise<void> => {
+  const stop = async ({ isRestart } = { isRestart: false }): Promise<void> => {
     await ports.close();
-    await daemon.close();
+    await daemon.close({ isRestart });
   };
   try {
     requireKnownPort(config, records);
     await ports.listen();
     stopOnSignal(async (signal) => {
       log.info({ signal }, 'stopping');
-      await stop();
+      await stop({ isRestart: signal === RESTART_SIGNAL });
       await close();
     });
     exitOnBug(log, close);
@@ -131,10 +134,12 @@ async function openDaemon(
 const UNSAFE = '--allow-simulated-failures: an authenticated client can crash this monitor; use it only in tests';
 
 const STOP_TIMEOUT_MS = 5000;
+/** `RestartKillSignal` in conf/systemd/quorated.service. */
+const RESTART_SIGNAL = 'SIGUSR2';
 
 function stopOnSignal(stop: (signal: string) => Promise<void>): void {
   let isStopping = false;
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+  for (const signal of ['SIGTERM', 'SIGINT', RESTART_SIGNAL] as const) {
     process.on(signal, () => {
       if (isStopping) process.exit(EXIT.failed);
       isStopping = true;

@@ -18,7 +18,10 @@ import type {
   ConfigRequest,
   HostChange,
   HostFinding,
+  RevisionRequest,
 } from '../api/config.js';
+import { upgradeProgress, type UpgradeDocument, type UpgradeHost } from '../api/upgrade.js';
+import type { LinkFailure } from '../net/peers/peer.js';
 import type { ClusterControl } from '../api/supervisor.js';
 import type { AccessPolicy } from '../config/cluster/access.js';
 import { differences, differenceText, type Difference } from '../config/cluster/changes.js';
@@ -26,7 +29,7 @@ import { retryOnConflict } from '../config/cluster/conflicts.js';
 import type { ClusterDocument, Named } from '../config/cluster/document.js';
 import type { Effective } from '../config/cluster/effective.js';
 import { readProposal, refuse, withMembers, type Members } from '../config/cluster/proposal.js';
-import { nextAccessRevision, nextRevision, type Revision } from '../config/cluster/revision.js';
+import { nextAccessRevision, nextLevelRevision, nextRevision, type Revision } from '../config/cluster/revision.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import { AppError } from '../platform/errors.js';
 import { countText } from '../platform/values/measure-text.js';
@@ -37,6 +40,7 @@ import { discoverGroup } from './discovery.js';
 import type { HostReports } from './host-reports.js';
 import { RELEASE_PERIOD_MS } from './releases.js';
 import { additionRisks, changeRisks } from './change-risks.js';
+import { compareAddresses } from '../platform/endpoint/address-order.js';
 import { isHostName, joinAddress, splitAddress } from '../platform/endpoint/host-port.js';
 import { addressesOf, type Resolver, type Resolving } from '../platform/endpoint/resolver.js';
 import { serversIn } from '../config/cluster/effective.js';
@@ -59,6 +63,9 @@ export interface Local {
   /** Probes the servers of a group that is not running. Empty if only their local monitors could. */
   probe(config: MonitorConfig, group: GroupConfig): Promise<ReadonlyMap<ServerId, ProbeResult>>;
   nameOf(monitor: MonitorId): string | null;
+  buildOf(monitor: MonitorId): Pick<UpgradeHost, 'version' | 'oldest_level' | 'newest_level' | 'protocol'>;
+  /** Why a monitor that is running has no link. */
+  refusalOf(monitor: MonitorId): LinkFailure | null;
 }
 
 export interface ClusterControllerOptions extends Resolving {
@@ -148,6 +155,39 @@ export class ClusterController implements ClusterControl {
     if (isDryRun) return { ...unchanged, text: `This would become revision ${next.number}.` };
     await this.#store(next, [], false);
     return { ...unchanged, revision: next.number, text: await this.#awaitHosts(next.number) };
+  }
+
+  describeUpgrade(): UpgradeDocument {
+    const { cluster, local } = this.#options;
+    const { self, monitors } = cluster.snapshot();
+    const hosts = monitors
+      .toSorted((a, b) => compareAddresses(a.monitor, b.monitor))
+      .map(({ monitor, isLive, muted }) => ({
+        host: hostOf(monitor),
+        name: local.nameOf(monitor) ?? hostOf(monitor),
+        is_voting: isLive && muted === null,
+        ...local.buildOf(monitor),
+      }));
+    return { monitor: self, feature_level: cluster.level(), ...upgradeProgress(cluster.level(), hosts), hosts };
+  }
+
+  finishUpgrade(request: RevisionRequest): Promise<ConfigChangeDocument> {
+    return retryOnConflict(() => this.#finishUpgrade(request));
+  }
+
+  async #finishUpgrade({ by, reason, isDryRun }: RevisionRequest): Promise<ConfigChangeDocument> {
+    this.#requireQuorum();
+    const [current, { state, next_level: level, text }] = [this.#current(), this.describeUpgrade()];
+    const unchanged = { done: !isDryRun, revision: current.number, changes: [], warnings: [] };
+    if (state === 'complete') return { ...unchanged, text: `Nothing to change. ${text}` };
+    if (level === null)
+      throw new AppError('E_NOT_READY', 'the upgrade cannot be finished yet', { hint: `Nothing was changed. ${text}` });
+    const next = nextLevelRevision(current, level, { at: isoTime(this.#options.nowUnixMs()), by, reason });
+    const result = { ...unchanged, changes: next.history.at(-1)?.changes ?? [] };
+    const effect = `Versions without feature level ${level} ${isDryRun ? 'could' : 'can'} no longer run in this cluster.`;
+    if (isDryRun) return { ...result, text: `This would become revision ${next.number}. ${effect}` };
+    await this.#store(next, [], false);
+    return { ...result, revision: next.number, text: `${await this.#awaitHosts(next.number)} ${effect}` };
   }
 
   discover(name: string, master: string): Promise<Named> {
@@ -331,6 +371,11 @@ export class ClusterController implements ClusterControl {
   #answer(outcome: Outcome): Answer {
     if (outcome.kind === 'noMaster')
       return { isDone: false, code: 'E_NO_QUORUM', text: 'the cluster has not formed yet; start all its monitors' };
+    const refusal = outcome.kind === 'newMonitorSilent' ? this.#options.local.refusalOf(outcome.monitor) : null;
+    if (refusal !== null) {
+      const text = `the link to the new host is refused: ${refusal.problem}. To fix this, ${refusal.hint}`;
+      return { isDone: false, code: 'E_NOT_READY', text };
+    }
     if (outcome.kind === 'notMember') return answerOf({ ...outcome, group: 'the cluster' });
     if (outcome.kind !== 'membersSet' && outcome.kind !== 'memberSettled') return answerOf(outcome);
     const hosts = this.#options.cluster.hosts();

@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
   clusterConfig,
+  foundingLevel,
   votersOf,
   type Change,
   type GroupSnapshot,
@@ -24,6 +25,7 @@ import type { HostFile } from '../config/load.js';
 import type { Log } from '../platform/log.js';
 import { pause, type Cancel } from '../platform/timers.js';
 import { isoTime } from '../platform/values/times.js';
+import { LEVELS } from '../platform/version.js';
 import { CoreLoop, type CoreLoopOptions } from './core-loop.js';
 import type { Requests } from './pending-requests.js';
 
@@ -87,7 +89,12 @@ export class Cluster {
 
   /** The latest revision that this host knows to be in force. */
   revision(): Revision {
-    return this.#stored ?? revisionOfFile(this.#options.file().data);
+    return this.#stored ?? revisionOfFile(this.#options.file().data, foundingLevel(this.#core.state));
+  }
+
+  /** The feature level in force; null until this host has a revision. */
+  level(): number | null {
+    return this.#core.state.record.groupState?.configuration?.level ?? null;
   }
 
   /** The latest revision that this host would start from after a power cut. */
@@ -150,7 +157,7 @@ export class Cluster {
 
   #coreConfig(): CoreLoopOptions['config'] {
     const { monitor, peers } = this.#options.file().config;
-    return clusterConfig({ self: monitor, voters: [monitor, ...peers] });
+    return clusterConfig({ self: monitor, voters: [monitor, ...peers], levels: LEVELS });
   }
 
   /** Whether the revision or the hosts have changed since the last call. */

@@ -8,8 +8,10 @@ import {
   serverId,
   type Change,
   type DurableRecord,
+  type GroupSnapshot,
   type Input,
   type MonitorId,
+  type Note,
 } from '../../sentinel/index.js';
 import { requestEvent } from '../api/event.js';
 import type { Supervisor } from '../api/supervisor.js';
@@ -23,6 +25,7 @@ import { Machines } from '../net/peers/machines.js';
 import { createWantedPeers } from '../net/peers/wanted-peers.js';
 import type { Log } from '../platform/log.js';
 import type { Timers } from '../platform/timers.js';
+import { LEVELS } from '../platform/version.js';
 import type { Store } from '../store/store.js';
 import { remarkOn } from '../texts/events.js';
 import { answerOf, type Answer } from '../texts/refusals.js';
@@ -35,7 +38,7 @@ import type { CoreLoopOptions } from './core-loop.js';
 import type { Credentials } from './credentials.js';
 import { createDuplicateIdentities, type DuplicateIdentities } from './duplicate-identity.js';
 import { createEventFunnel, type EventFunnel } from './event-funnel.js';
-import type { Group } from './group.js';
+import type { Group, Stop } from './group.js';
 import { Groups } from './groups.js';
 import { HostController } from './host-control.js';
 import type { TrackedFile } from './host-file.js';
@@ -118,7 +121,10 @@ export class Daemon {
       ...this.#contextOf(CLUSTER),
       file: () => file.running(),
       requests: this.#requests,
-      onChange: () => this.#applier.schedule(),
+      onChange: () => {
+        this.#applier.schedule();
+        this.links.noteLevel();
+      },
     });
     const problemsWith: ConstructorParameters<typeof HostReports>[0]['problemsWith'] = (document) =>
       Object.values(this.#applier.problemsWith(document)).flat();
@@ -224,10 +230,10 @@ export class Daemon {
     return true;
   }
 
-  async close(): Promise<void> {
+  async close(stop?: Stop): Promise<void> {
     this.#options.file.close();
     this.#rotation.close();
-    await Promise.all([this.#cluster.close(), this.#applier.close().then(() => this.#groups.close())]);
+    await Promise.all([this.#cluster.close(), this.#applier.close().then(() => this.#groups.close(stop))]);
     await this.#releases.close();
     await this.#events.close();
     await Promise.all([this.links.close(), this.addresses.close()]);
@@ -341,6 +347,14 @@ export class Daemon {
         request: (group, change) => this.#host.request(group, change),
         probe: async (config, group) => (await this.#builder?.probe(config, group)) ?? new Map(),
         nameOf: (monitor) => this.supervisor.nameOf(monitor),
+        buildOf: (monitor) => {
+          const own = { version: this.#options.version, protocols: LEVELS };
+          const { version = null, protocols = null } =
+            monitor === this.#self ? own : (this.#peerInfo.get(monitor) ?? {});
+          const levels = { oldest_level: protocols?.oldest ?? null, newest_level: protocols?.newest ?? null };
+          return { version, ...levels, protocol: this.links.protocolOf(monitor) };
+        },
+        refusalOf: (monitor) => this.links.refusalOf(monitor),
       },
     });
   }
@@ -406,6 +420,7 @@ export class Daemon {
     const voters = [...this.#records.values()].flatMap(({ groupState }) => groupState?.voters ?? []);
     return new PeerLinks({
       self: { monitor, runId, instance: randomBytes(16).toString('hex'), name, version },
+      protocols: () => ({ ...LEVELS, level: this.#cluster.level() }),
       ...credentials,
       expected: [...peers, ...voters].filter((peer) => peer !== monitor),
       machines: this.#machines,
@@ -435,6 +450,19 @@ export class Daemon {
     });
   }
 
+  /** The core sees no difference between a monitor that has stopped and one whose link is refused. */
+  #withRefusals(snapshot: GroupSnapshot | undefined): readonly Note[] {
+    const refused = (snapshot?.monitors ?? []).flatMap(({ monitor }) => {
+      const why = this.links.refusalOf(monitor);
+      return why === null
+        ? []
+        : ({ kind: 'monitorAbsent', monitor, refusal: `${why.problem}. To fix this, ${why.hint}.` } as const);
+    });
+    const isReplaced = (note: Note) =>
+      note.kind === 'monitorAbsent' && refused.some(({ monitor }) => monitor === note.monitor);
+    return [...(snapshot?.notes ?? []).filter((note) => !isReplaced(note)), ...refused];
+  }
+
   #createSupervisor(): Supervisor {
     const { nowUnixMs, runId, version } = this.#options;
     const config = this.config();
@@ -447,7 +475,7 @@ export class Daemon {
       groupNames: () => this.config().groups.map((group) => group.name),
       snapshot: (group) => {
         const snapshot = this.#groups.get(group)?.snapshot();
-        const notes = [...(snapshot?.notes ?? []), ...this.#events.notifier.notes(group)];
+        const notes = [...this.#withRefusals(snapshot), ...this.#events.notifier.notes(group)];
         return snapshot && this.#duplicates.addTo({ ...snapshot, notes });
       },
       forecast: (group) => this.#groups.get(group)?.forecast() ?? null,

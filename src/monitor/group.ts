@@ -70,7 +70,12 @@ export interface Group {
   probeMs(): ReadonlyMap<ServerId, number | null>;
   /** The state of the virtual addresses on this host. */
   addresses(): Promise<readonly VirtualAddressReport[]>;
-  close(): Promise<void>;
+  close(stop?: Stop): Promise<void>;
+}
+
+export interface Stop {
+  /** The process is about to exit, and its successor will renew the lease. The virtual addresses stay until it ends. */
+  readonly isRestart: boolean;
 }
 
 /** Starts probing immediately; everything else is driven by input. */
@@ -147,12 +152,12 @@ export class LedGroup implements Group {
     return this.#mover?.report() ?? Promise.resolve([]);
   }
 
-  async close(): Promise<void> {
+  async close(stop?: Stop): Promise<void> {
     const written = this.#core.stop();
     const { watchdogs = [] } = this.#options;
     for (const watchdog of watchdogs) watchdog.end(finalWatchdogCommand(this.#state));
     this.#options.lostAndFound?.close();
-    await this.#mover?.close();
+    if (stop?.isRestart !== true || this.#mover?.hasWatchdog !== true) await this.#mover?.close();
     await written;
     await this.#options.fencer?.close();
     for (const watchdog of watchdogs) await watchdog.settled();

@@ -14,7 +14,7 @@ import { errorMessage } from '../platform/errors.js';
 import type { Log } from '../platform/log.js';
 import type { GroupBuilder, GroupDependencies, WatchedDependencies } from './build-group.js';
 import type { CoreLoopOptions } from './core-loop.js';
-import { LedGroup, type Group } from './group.js';
+import { LedGroup, type Group, type Stop } from './group.js';
 import { watchGroup } from './watched-group.js';
 
 export interface GroupsOptions {
@@ -132,8 +132,8 @@ export class Groups {
     }
   }
 
-  async close(): Promise<void> {
-    await Promise.all([...this.#byKey.values()].map((group) => group.close()));
+  async close(stop?: Stop): Promise<void> {
+    await Promise.all([...this.#byKey.values()].map((group) => group.close(stop)));
   }
 
   /** By key. */

@@ -1,6 +1,8 @@
 // Errors about the state file, with recovery hints.
 
 import { AppError } from '../platform/errors.js';
+import { LEVELS } from '../platform/version.js';
+import { levelsText } from '../texts/level-text.js';
 
 /** The state exists but cannot be trusted. Continuing without it could break promises, so the operator decides. */
 export function unreadableError(file: string, reason: string, cause?: unknown): AppError {
@@ -12,10 +14,13 @@ export function foreignError(file: string, reason: string): AppError {
   return new AppError('E_STATE_FOREIGN', `${file} is not a Quorate state file: ${reason}`, { hint: MOVE_AWAY });
 }
 
-export function versionError(file: string, version: number, knownVersion: number): AppError {
-  const text = `${file} has format version ${version}, but this build supports only version ${knownVersion}`;
-  const hint = `Nothing was changed. Run a build that supports format version ${version}, or move the file away to start this monitor without its state.`;
-  return new AppError('E_STATE_FOREIGN', text, { hint });
+export function levelError(file: string, level: number): AppError {
+  const text = `${file} needs feature level ${level}, but this version of Quorate supports only ${levelsText(LEVELS)}`;
+  const hint =
+    level > LEVELS.newest
+      ? 'Install the newer version again: there is no way back after ts upgrade finish.'
+      : 'Install the previous version again, and run ts upgrade finish before you upgrade further.';
+  return new AppError('E_STATE_LEVEL', text, { hint: `Nothing was changed. ${hint}` });
 }
 
 export function lockedError(lockFile: string, holder: string): AppError {

@@ -1,11 +1,13 @@
-// The state file format: versioned, human-readable JSON with a checksum.
+// The state file format: human-readable JSON with a checksum. The feature level in force determines its schema, and
+// that of its journal.
 
 import { createHash } from 'node:crypto';
 import * as z from 'zod/mini';
-import type { DurableRecord } from '../../sentinel/index.js';
+import { CLUSTER, levelsIn, supportsLevel, type DurableRecord } from '../../sentinel/index.js';
 import { parseJson } from '../platform/json.js';
+import { LEVELS } from '../platform/version.js';
 import { stateSchema } from './state-schema.js';
-import { foreignError, unreadableError, versionError } from './state-errors.js';
+import { foreignError, levelError, unreadableError } from './state-errors.js';
 
 /** Persistent state, by group name. */
 export type DurableRecords = ReadonlyMap<string, DurableRecord>;
@@ -18,17 +20,26 @@ export interface StoredState {
 }
 
 const FORMAT = 'quorate-state';
-const VERSION = 8;
+
+/** The level at which the records are written. It is the oldest until the cluster has a configuration. */
+export function levelOf(records: DurableRecords): number {
+  return records.get(CLUSTER)?.groupState?.configuration?.level ?? LEVELS.oldest;
+}
+
+/** The highest level that a build must support to use the records: a proposed one counts, too. */
+export function requiredLevelOf(records: DurableRecords): number {
+  return Math.max(levelOf(records), ...levelsIn(records.get(CLUSTER)?.groupState ?? null));
+}
 
 export function formatState({ runId, sequence, records }: StoredState): string {
   const groups = Object.fromEntries(records);
-  const content = { format: FORMAT, version: VERSION, run_id: runId, sequence, groups };
+  const content = { format: FORMAT, level: levelOf(records), run_id: runId, sequence, groups };
   return `${JSON.stringify({ ...content, checksum: checksumOf(content) }, null, 1)}\n`;
 }
 
 /**
- * @throws AppError E_STATE_UNREADABLE for a damaged file, E_STATE_FOREIGN for a file of another program or of another
- * version.
+ * @throws AppError E_STATE_UNREADABLE for a damaged file, E_STATE_FOREIGN for a file of another program, E_STATE_LEVEL
+ * for an unsupported feature level.
  */
 export function parseState(text: string, file: string): StoredState {
   const { checksum, ...content } = parseEnvelope(text, file);
@@ -49,14 +60,13 @@ function parseEnvelope(text: string, file: string): Readonly<Record<string, unkn
     );
   const envelope = envelopeSchema.safeParse(json);
   if (!envelope.success || envelope.data.format !== FORMAT) {
-    throw foreignError(file, `it does not contain "format": "${FORMAT}"`);
+    throw foreignError(file, `it does not contain "format": "${FORMAT}" and a "level"`);
   }
-  const { version } = envelope.data;
-  if (version === VERSION) return envelope.data;
-  throw versionError(file, version, VERSION);
+  if (supportsLevel(LEVELS, envelope.data.level)) return envelope.data;
+  throw levelError(file, envelope.data.level);
 }
 
-const envelopeSchema = z.looseObject({ format: z.string(), version: z.int() });
+const envelopeSchema = z.looseObject({ format: z.string(), level: z.int() });
 
 function checksumOf(content: unknown): string {
   return createHash('sha256')

@@ -58,7 +58,7 @@ export const groupsSchema = z.pipe(
 /** The state file without its checksum. */
 export const stateSchema = z.strictObject({
   format: z.literal('quorate-state'),
-  version: z.int(),
+  level: z.int(),
   run_id: z.string().check(z.regex(/^[0-9a-f]{40}$/)),
   sequence: COUNT,
   groups: groupsSchema,

@@ -1,10 +1,12 @@
-// Appends changed records to the journal, and replaces the state file when the journal is full.
+// Appends changed records to the journal, and replaces the state file when the journal is full or the feature level
+// has changed.
 
+import { dirname, join } from 'node:path';
 import type { DurableRecord } from '../../sentinel/index.js';
 import { DurableFile } from '../platform/files/durable-file.js';
 import type { FileSystem } from '../platform/files/file-system.js';
 import { createJournal, formatEntry } from './journal.js';
-import { formatState, type DurableRecords, type StoredState } from './state-format.js';
+import { formatState, levelOf, requiredLevelOf, type DurableRecords, type StoredState } from './state-format.js';
 import { journalOf } from './state-reader.js';
 
 export interface StateWriterOptions {
@@ -27,12 +29,13 @@ export interface StateWriter {
 export function createStateWriter({ fs, file, runId, read }: StateWriterOptions): StateWriter {
   const stateFile = new DurableFile({ fs, file });
   const journal = createJournal({ fs, file: journalOf(file) });
+  const publishLevel = createLevelFile(fs, join(dirname(file), 'feature-level'));
   let written: ReadonlyMap<string, DurableRecord> | null = null;
   let sequence = read?.sequence ?? 0;
 
   /** Writes to the journal, which is faster. False: the state file must be replaced instead. */
   const append = async (next: number, records: DurableRecords): Promise<boolean> => {
-    if (written === null) return false;
+    if (written === null || levelOf(written) !== levelOf(records)) return false;
     const before = written;
     const changed = new Map([...records].filter(([group, record]) => before.get(group) !== record));
     return journal.append(formatEntry(runId, { sequence: next, records: changed })).catch(() => false);
@@ -41,6 +44,8 @@ export function createStateWriter({ fs, file, runId, read }: StateWriterOptions)
     prepare: () => stateFile.prepare(),
     write: async (records) => {
       const next = sequence + 1;
+      // First, so that a crash cannot leave a state which needs a higher level than the package manager sees.
+      await publishLevel(requiredLevelOf(records));
       if (!(await append(next, records))) {
         await stateFile.prepare();
         // The journal of a state file that was moved away must not be read as the continuation of a new one.
@@ -54,3 +59,18 @@ export function createStateWriter({ fs, file, runId, read }: StateWriterOptions)
     close: () => journal.close(),
   };
 }
+
+/** Keeps the level in a file of its own, as a plain number. The package refuses to install a build that lacks it. */
+function createLevelFile(fs: FileSystem, file: string): (level: number) => Promise<void> {
+  const durable = new DurableFile({ fs, file });
+  let content: string | null = null;
+  return async (level) => {
+    content ??= await fs.readText(file, MAX_LEVEL_BYTES).catch(() => null);
+    if (content === `${level}\n`) return;
+    content = null;
+    await durable.prepare();
+    await durable.replace(`${level}\n`);
+  };
+}
+
+const MAX_LEVEL_BYTES = 32;

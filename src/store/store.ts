@@ -33,7 +33,7 @@ export interface StoreOptions {
 /**
  * Acquires the lock and reads the state. If the lock cannot be written yet (missing directory, full or read-only disk),
  * the first write retries and reports any failure.
- * @throws AppError E_STATE_LOCKED, E_STATE_UNREADABLE, E_STATE_FOREIGN
+ * @throws AppError E_STATE_LOCKED, E_STATE_UNREADABLE, E_STATE_FOREIGN, E_STATE_LEVEL
  */
 export async function openStore({ file, lockFile, newRunId, fs = nodeFileSystem }: StoreOptions): Promise<Store> {
   let lock = await acquireLock(fs, lockFile);

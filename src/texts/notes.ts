@@ -97,7 +97,9 @@ function monitorText(note: MonitorNote): string {
   const { monitor } = note;
   switch (note.kind) {
     case 'monitorAbsent':
-      return `Monitor ${monitor} is unreachable: start quorated on that host.`;
+      return note.refusal === undefined
+        ? `Monitor ${monitor} is unreachable: start quorated on that host.`
+        : `Monitor ${monitor} is unreachable, because its link is refused: ${note.refusal}`;
     case 'hostDrained': {
       const { host } = splitAddress(monitor);
       return `Host ${host} is drained for maintenance. When finished: ts undrain ${host}.`;

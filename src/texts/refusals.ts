@@ -99,6 +99,12 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   otherRequest: ['E_BUSY', ({ change }) => `another request is in progress: ${changeText(change)}`],
   otherChangeFinished: ['E_BUSY', () => 'an earlier change had to be completed first; try again'],
   otherLeader: ['E_BUSY', () => 'another monitor is now the leader; check ts show server and try again'],
+  levelTooLow: ['E_CONFLICT', ({ level }) => `the feature level is ${level}, and cannot be lowered`],
+  levelUnsupported: [
+    'E_NOT_READY',
+    ({ level, monitors }) =>
+      `feature level ${level} needs every host, but is not available on ${monitors.join(', ')}; see ts upgrade status`,
+  ],
   revisionConflict: [
     'E_CONFLICT',
     ({ revision }) => `the cluster configuration has changed in the meantime, and is at revision ${revision}`,

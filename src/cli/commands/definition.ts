@@ -19,6 +19,8 @@ export interface Definition<Args extends string = string, Table extends OptionTa
   readonly options: Table;
   /** The monitors may complete the command even if the program is interrupted. */
   readonly isChange?: true;
+  /** Runs if only the name of its family is given. */
+  readonly isDefault?: true;
   /** What the shell offers for the arguments. */
   readonly completes?: 'servers' | 'divergences' | 'files' | 'shells';
   /** Returns the exit code. Load heavy modules with `import()`, which keeps them out of the startup bundle. */

@@ -22,7 +22,7 @@ export function renderStatus(status: StatusDocument, style: Required<Style>, now
       ...status.findings.flatMap((finding) => findingLines(finding, style, nowUnixMs)),
     ],
     rows.length === 0 ? [] : [...head, ...rows.flat()],
-    hostLines(status, style),
+    [...hostLines(status, style), ...versionLines(status, style)],
   ];
   return parts.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join('\n')}\n`)).join('\n');
 }
@@ -79,4 +79,16 @@ export function hostLines({ hosts }: StatusDocument, { width }: Required<Style>)
     return remarks.length === 0 ? name : `${name} (${remarks.join(', ')})`;
   });
   return wrapText(printable(`Hosts: ${texts.join(', ')}`), width);
+}
+
+/** Names the hosts only if their versions differ. */
+function versionLines({ hosts, feature_level }: StatusDocument, { width }: Required<Style>): readonly string[] {
+  const versions = [...new Set(hosts.flatMap(({ version }) => version ?? []))];
+  const namesWith = (version: string) => hosts.flatMap((host) => (host.version === version ? host.name : []));
+  const text =
+    versions.length === 1
+      ? `Version: ${versions.join()}`
+      : `Versions: ${versions.map((version) => `${version} (${namesWith(version).join(', ')})`).join(', ')}`;
+  const level = feature_level === null ? '' : `; feature level ${feature_level}`;
+  return versions.length === 0 ? [] : wrapText(printable(text + level), width);
 }

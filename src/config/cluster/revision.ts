@@ -4,6 +4,7 @@ import * as z from 'zod/mini';
 import { MAX_CONFIGURATION_LENGTH, type Configuration } from '../../../sentinel/index.js';
 import { AppError } from '../../platform/errors.js';
 import { parseJson } from '../../platform/json.js';
+import { LEVELS } from '../../platform/version.js';
 import { accessPolicySchema, changePolicy, DEFAULT_POLICY, type AccessChange, type AccessPolicy } from './access.js';
 import { differences, undo, type Difference } from './changes.js';
 import { sharedPartOf, type ClusterDocument } from './document.js';
@@ -15,6 +16,8 @@ export interface Revision {
   readonly document: ClusterDocument;
   /** Not part of the document, so that no edit or rollback changes it. */
   readonly access: AccessPolicy;
+  /** The feature level. Not part of the document either. */
+  readonly level: number;
   /** The revision that added each group, except for those that the first one has from a file. */
   readonly added: ReadonlyMap<string, number>;
   /** Oldest first. Old entries are dropped. */
@@ -33,8 +36,8 @@ export interface HistoryEntry {
 
 const MAX_HISTORY = 100;
 
-export function revisionOfFile(data: unknown): Revision {
-  return { number: 0, document: sharedPartOf(data), access: DEFAULT_POLICY, added: new Map(), history: [] };
+export function revisionOfFile(data: unknown, level = LEVELS.oldest): Revision {
+  return { number: 0, document: sharedPartOf(data), access: DEFAULT_POLICY, level, added: new Map(), history: [] };
 }
 
 export function nextRevision(
@@ -62,6 +65,21 @@ export function nextAccessRevision(
   const { access, changes } = changePolicy(base.access, change);
   const history = [...base.history, { revision: number, ...author, changes }].slice(-MAX_HISTORY);
   return { ...base, number, access, history };
+}
+
+export function nextLevelRevision(
+  base: Revision,
+  level: number,
+  author: Pick<HistoryEntry, 'at' | 'by' | 'reason'>,
+): Revision {
+  const number = base.number + 1;
+  const changes = [{ path: ['feature_level'], before: base.level, after: level }];
+  return {
+    ...base,
+    number,
+    level,
+    history: [...base.history, { revision: number, ...author, changes }].slice(-MAX_HISTORY),
+  };
 }
 
 /**
@@ -95,11 +113,11 @@ export function earlierDocuments({
  * Drops as much old history as the size limit requires.
  * @throws AppError E_CONFIG if the document alone is too large
  */
-export function encodeRevision({ number, document, access, added, history }: Revision): Configuration {
+export function encodeRevision({ number, document, access, level, added, history }: Revision): Configuration {
   for (let dropped = 0; dropped <= history.length; dropped++) {
     const text = JSON.stringify({ document, access, added: [...added], history: history.slice(dropped) });
     // Messages and the state file quote the text once more.
-    if (Buffer.byteLength(JSON.stringify(text)) <= MAX_CONFIGURATION_LENGTH) return { revision: number, text };
+    if (Buffer.byteLength(JSON.stringify(text)) <= MAX_CONFIGURATION_LENGTH) return { revision: number, level, text };
   }
   throw new AppError('E_CONFIG', `the cluster configuration is larger than ${MAX_CONFIGURATION_LENGTH} bytes`, {
     hint: 'Omit the settings that have their default value, or move some groups to another cluster.',
@@ -114,8 +132,8 @@ const encodedSchema = z.object({
 });
 
 /** Null if the text is malformed. Keys that are not shared are dropped. */
-export function decodeRevision({ revision, text }: Configuration): Revision | null {
+export function decodeRevision({ revision, level, text }: Configuration): Revision | null {
   const { data } = encodedSchema.safeParse(parseJson(text));
   if (data === undefined) return null;
-  return { ...data, number: revision, document: sharedPartOf(data.document), added: new Map(data.added) };
+  return { ...data, number: revision, level, document: sharedPartOf(data.document), added: new Map(data.added) };
 }

@@ -4,6 +4,8 @@ import type { VirtualAddressResult } from '../../../sentinel/index.js';
 
 /** Claims and releases one group's virtual addresses on this host. The core decides when. */
 export interface VirtualAddressMover {
+  /** Another process removes the addresses when the claim expires, even if the monitor has exited without `close`. */
+  readonly hasWatchdog?: true;
   /** Checks for addresses left by a previous run or by the system. Await it before the first claim. */
   start(): Promise<void>;
   /** Signals that a claim is likely, so that steps which need no lease can start. */

@@ -19,6 +19,11 @@ const ATTEMPT_DELAY_MS = 1000;
 const MAX_ATTEMPTS = 10;
 const MIN_DELAY_MS = 50;
 const MAX_DELAY_MS = 1000;
+/**
+ * A restarted monitor fences its master unless it has a lease within half a second, and cannot dial a lower ID itself.
+ * So the delay does not grow for a while after its exit.
+ */
+const RESTART = { withinMs: 10_000, everyMs: 100 };
 const JITTER = 0.2;
 
 /** Idle between `onConnected` and `again`. */
@@ -28,6 +33,7 @@ export class Dialler {
   readonly #attempts = new Set<Socket>();
   #delayMs = MIN_DELAY_MS;
   #connectedAtMs = 0;
+  #restartUntilMs = Number.NEGATIVE_INFINITY;
   #cancelTimer: Cancel;
   #state: 'dialling' | 'waiting' | 'connected' | 'closed' = 'waiting';
 
@@ -36,9 +42,10 @@ export class Dialler {
     this.#cancelTimer = options.timers.after(0, () => this.#dial());
   }
 
-  /** Reconnects after a delay, because the connection was lost or must be replaced. */
-  again(): void {
+  /** Reconnects after a delay, because the connection was lost or must be replaced. `isRestarting`: the peer has exited. */
+  again({ isRestarting } = { isRestarting: false }): void {
     if (this.#state !== 'connected') return;
+    if (isRestarting) this.#restartUntilMs = this.#options.timers.nowMs() + RESTART.withinMs;
     if (this.#options.timers.nowMs() - this.#connectedAtMs > MAX_DELAY_MS) this.#delayMs = MIN_DELAY_MS;
     this.#retry();
   }
@@ -78,6 +85,7 @@ export class Dialler {
   #miss(reason: string): void {
     this.#cancelTimer();
     this.#options.onUnreachable(reason);
+    if (this.#options.timers.nowMs() < this.#restartUntilMs) this.#delayMs = RESTART.everyMs;
     this.#retry();
   }
 

@@ -1,18 +1,19 @@
 // Maintains the links to all other monitors. Each pair shares one connection, dialled by the monitor with the lower ID.
 
 import type { Socket } from 'node:net';
-import { monitorId, type Message, type MonitorId } from '../../../sentinel/index.js';
+import { hostOf, monitorId, type Message, type MonitorId } from '../../../sentinel/index.js';
 import { readAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import { addressesOf } from '../../platform/endpoint/resolver.js';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
+import { mismatchText } from '../../texts/level-text.js';
 import { plainAddress } from '../client-limits/sender.js';
 import { createConnections, type Established, type PeerConnections } from './handshake/connections.js';
 import { createConnector, type Connector, type ConnectorOptions } from './connector.js';
 import { Dialler } from './dialler.js';
 import { createAdmission, type Admission } from './handshake/admission.js';
 import { createFrameSeal } from './frame-seal.js';
-import type { Greeting, Identity } from './handshake/greeting.js';
+import { clusterLevel, commonProtocol, type Greeting, type Identity, type Protocols } from './handshake/greeting.js';
 import { PeerLink } from './link.js';
 import type { Machines } from './machines.js';
 import { encodeMessage, encodeTopicMessage, type TopicMessage } from './message-codec.js';
@@ -28,10 +29,12 @@ import {
 import { createRenewal, type Renewal } from './renewal.js';
 
 /** From the peer's greeting. */
-export type PeerInfo = Pick<Identity, 'runId' | 'name' | 'version'>;
+export type PeerInfo = Pick<Greeting, 'runId' | 'name' | 'version' | 'protocols'>;
 
 export interface PeerLinksOptions extends ConnectorOptions {
   readonly self: Identity;
+  /** Call `noteLevel` when the level has changed. */
+  readonly protocols: () => Protocols;
   readonly machines?: Pick<Machines, 'refusalOf' | 'noteLinked' | 'noteLost'>;
   /** Secrets that all monitors share, the preferred one first; empty when none is configured. */
   readonly secrets: () => readonly string[];
@@ -161,6 +164,18 @@ export class PeerLinks {
     this.#renewal.renew(this.#peers.values());
   }
 
+  /** Drops the links to the monitors that do not support the feature level in force. */
+  noteLevel(): void {
+    for (const { id, link } of this.#peers.values())
+      if (this.protocolOf(id) === null) link?.drop('the peer does not support the feature level');
+  }
+
+  /** The protocol in which the peer is addressed; null without a link. */
+  protocolOf(id: MonitorId): number | null {
+    const [greeting] = this.isLinked(id) ? (this.#peers.get(id)?.processes ?? []) : [];
+    return greeting === undefined ? null : commonProtocol(this.#options.protocols(), greeting.protocols);
+  }
+
   /** Drops the message if there is no link; the core retransmits whatever matters. */
   send(to: MonitorId, group: string, message: Message): void {
     this.#peers.get(to)?.link?.send(encodeMessage(group, message));
@@ -191,7 +206,8 @@ export class PeerLinks {
   }
 
   stateOf(peer: MonitorId): LinkState {
-    return linkStateOf(this.#peers.get(peer), this.#options.timers.nowMs());
+    const state = linkStateOf(this.#peers.get(peer), this.#options.timers.nowMs());
+    return state.isCaller ? state : { ...state, failure: this.refusalOf(peer) ?? state.failure };
   }
 
   /** Flushes and closes all connections; no callback follows. */
@@ -226,14 +242,15 @@ export class PeerLinks {
   }
 
   #establish({ wire, agreed, tookMs }: Established): void {
-    const { monitor: id, runId, name, version } = agreed.peer;
+    const { monitor: id, runId, name, version, protocols } = agreed.peer;
     this.#admission.leave(wire.socket);
     // The peer may have been removed during the handshake.
     const peer = this.#peers.get(id);
     if (peer === undefined) return wire.destroy();
-    // Or another machine may have completed its handshake first.
+    // Or another machine may have completed its handshake first, or the feature level may have risen.
     const machine = { ...agreed.peer, address: plainAddress(wire.remoteHost) };
-    if ((this.#options.machines?.refusalOf(machine) ?? null) !== null) {
+    const isOutdated = commonProtocol(this.#options.protocols(), protocols) === null;
+    if (isOutdated || (this.#options.machines?.refusalOf(machine) ?? null) !== null) {
       wire.destroy();
       return peer.dialler?.again();
     }
@@ -256,7 +273,7 @@ export class PeerLinks {
     Object.assign(peer, { secret: agreed.secret, isEncrypted: wire.binding() !== '', handshakeTimeoutMs, linkedAtMs });
     this.#replace(peer, agreed.peer, link);
     this.#options.machines?.noteLinked(machine);
-    this.#options.onLinked(id, { runId, name, version });
+    this.#options.onLinked(id, { runId, name, version, protocols });
   }
 
   /** A new connection to the same process replaces the old one silently: only the connection was lost. */
@@ -279,7 +296,7 @@ export class PeerLinks {
     peer.link = null;
     this.#options.machines?.noteLost(peer.id, isClosed);
     peer.failure = { problem: `the link was lost: ${reason}`, hint: UNREACHABLE_HINT };
-    peer.dialler?.again();
+    peer.dialler?.again({ isRestarting: isClosed });
     this.#options.onUnlinked(peer.id, reason, isClosed);
   }
 
@@ -290,19 +307,35 @@ export class PeerLinks {
     this.#limitedLog.warnOnceAMinute(`unreachable ${id}`, { peer: id, reason }, 'peer cannot be reached');
   }
 
+  #mismatchOf({ refusal: { build, claimed }, dialled, remote }: RefusedHandshake): LinkFailure | null {
+    if (build === undefined) return null;
+    const [{ monitor, version }, own] = [this.#options.self, this.#options.protocols()];
+    const peer = dialled ?? claimed;
+    const theirs = {
+      ...build.protocols,
+      version: build.version,
+      host: peer === null ? remote : splitAddress(peer).host,
+    };
+    return mismatchText({ ...own, version, host: hostOf(monitor) }, theirs, clusterLevel(own, build.protocols));
+  }
+
   #onRefused(refused: RefusedHandshake): void {
     const peer = refused.dialled === null ? undefined : this.#peers.get(refused.dialled);
     const { reason, claimed } = refused.refusal;
     const caller = refused.dialled === null && claimed !== null ? monitorId(claimed) : null;
     if (caller !== null && reason === 'unknown-here') this.#options.onContacted?.(caller);
-    const failure = { problem: REFUSAL_TEXTS[reason].replace('link refused: ', ''), hint: REFUSAL_HINTS[reason] };
+    const mismatch = this.#mismatchOf(refused);
+    const failure = mismatch ?? {
+      problem: REFUSAL_TEXTS[reason].replace('link refused: ', ''),
+      hint: REFUSAL_HINTS[reason],
+    };
     const other = peer ?? (caller === null ? undefined : this.#peers.get(caller));
     if (other !== undefined && LASTING.includes(reason))
       other.refusal = { ...failure, atMs: this.#options.timers.nowMs() };
     // An announcement is always refused.
     if (peer?.dialler === null || (caller !== null && reason === 'wrong-direction' && this.#peers.has(caller))) return;
-    if (peer === undefined) logRefusal(this.#unknownPeersLog, refused);
-    else if (!peer.isFormer) logRefusal(this.#limitedLog, refused);
+    if (peer === undefined) logRefusal(this.#unknownPeersLog, refused, mismatch);
+    else if (!peer.isFormer) logRefusal(this.#limitedLog, refused, mismatch);
     if (peer === undefined) return;
 
     peer.failure = failure;

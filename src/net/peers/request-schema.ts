@@ -118,6 +118,8 @@ const OUTCOMES: { readonly [K in Outcome['kind']]: z.ZodMiniType<Extract<Outcome
   memberSettled: of('memberSettled', { change: z.enum(['add', 'remove']), member: server }),
   configured: of('configured', { revision: count }),
   revisionConflict: of('revisionConflict', { revision: count }),
+  levelTooLow: of('levelTooLow', { level: count }),
+  levelUnsupported: of('levelUnsupported', { level: count, monitors: list(monitor) }),
   notMember: of('notMember', { monitor, group: name, voters: list(monitor) }),
   onlyWatched: of('onlyWatched', { group: name }),
   noHostNamed: of('noHostNamed', {}),

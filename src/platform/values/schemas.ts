@@ -37,8 +37,11 @@ export const ancestorsSchema = z
 const MAX_TEXT_LENGTH = 4096;
 export const textSchema = z.string().check(z.maxLength(MAX_TEXT_LENGTH));
 
+export const levelsSchema = z.object({ oldest: countSchema, newest: countSchema });
+
 export const configurationSchema = z.object({
   revision: countSchema,
+  level: countSchema,
   text: z.string().check(z.maxLength(MAX_CONFIGURATION_LENGTH)),
 });
 

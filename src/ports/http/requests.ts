@@ -302,6 +302,16 @@ export const releaseBody = {
   example: '{"group": "telemetry"}',
 };
 
+export const finishBody = {
+  schema: z.strictObject({
+    /** For the history. One line of at most 256 characters. */
+    reason: reasonField,
+    /** Checks all hosts, but changes nothing. */
+    dry_run: flagField,
+  }),
+  example: '{"dry_run": true}',
+};
+
 export const rotateBody = {
   schema: z.strictObject({
     /** The group whose password is rotated. Omit it for the cluster secret. */

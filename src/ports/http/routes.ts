@@ -20,6 +20,7 @@ import { releaseDocumentSchema } from '../../api/release.js';
 import { rotationDocumentSchema } from '../../api/rotation.js';
 import { statusDocument, statusDocumentSchema } from '../../api/status.js';
 import { findSnapshot, snapshotOf, type Supervisor } from '../../api/supervisor.js';
+import { upgradeDocumentSchema } from '../../api/upgrade.js';
 import { virtualAddressesDocument, virtualAddressesDocumentSchema } from '../../api/virtual-addresses.js';
 import { whyDocumentSchema } from '../../api/why.js';
 import type { AccessChange } from '../../config/cluster/access.js';
@@ -37,6 +38,7 @@ import {
   emptyBody,
   failoverBody,
   failoverChange,
+  finishBody,
   hostBody,
   hostChange,
   invitationBody,
@@ -525,6 +527,24 @@ export const ROUTES: readonly Route[] = [
     body: joinBody,
     response: offerDocumentSchema,
     handle: ({ supervisor }, request) => supervisor.joining.respond(request),
+  }),
+  route({
+    method: 'GET',
+    path: '/api/v1/upgrade',
+    permission: 'read',
+    summary: 'The version on each host, and the [feature level](../guides/upgrade.md).',
+    response: upgradeDocumentSchema,
+    handle: ({ supervisor }) => supervisor.cluster.describeUpgrade(),
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/upgrade/finish',
+    permission: 'admin',
+    summary: 'Raises the feature level to the highest that all hosts support.',
+    body: finishBody,
+    response: configChangeDocumentSchema,
+    handle: (call, { reason, dry_run: isDryRun }) =>
+      call.supervisor.cluster.finishUpgrade({ by: authorOf(call), reason, isDryRun }),
   }),
   route({
     method: 'GET',

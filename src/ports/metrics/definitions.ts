@@ -12,6 +12,7 @@ import { groupStatus } from '../../api/group-status.js';
 import type { ChannelDocument } from '../../api/notifications.js';
 import type { GroupStatistics } from '../../api/supervisor.js';
 import type { FenceAttempt, FenceMethod, FenceOutcome } from '../../host/fence/method.js';
+import { LEVELS } from '../../platform/version.js';
 import { eventName, eventNames } from '../../texts/events.js';
 
 export type Metric = ScrapedMetric | RecordedMetric;
@@ -50,6 +51,7 @@ export interface Sample {
 export interface Scrape {
   readonly monitor: string;
   readonly version: string;
+  readonly featureLevel: number | null;
   readonly startedUnixMs: number;
   /** How often each client limit was reached. */
   readonly clientLimits: ReadonlyMap<string, number>;
@@ -103,6 +105,20 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       help: 'Always 1. The labels identify the monitor and its version.',
       labels: ['version', 'monitor'],
       read: ({ version, monitor }) => [{ labels: { version, monitor }, value: 1 }],
+    },
+    {
+      name: 'quorate_feature_level',
+      kind: 'gauge',
+      help: 'The feature level in force. Absent until the cluster has stored a configuration.',
+      labels: [],
+      read: ({ featureLevel }) => (featureLevel === null ? [] : [{ labels: {}, value: featureLevel }]),
+    },
+    {
+      name: 'quorate_newest_feature_level',
+      kind: 'gauge',
+      help: 'The highest feature level that this version supports.',
+      labels: [],
+      read: () => [{ labels: {}, value: LEVELS.newest }],
     },
     {
       name: 'process_start_time_seconds',

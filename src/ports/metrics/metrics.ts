@@ -122,6 +122,7 @@ function takeScrape({ supervisor, limits }: MetricsOptions): Scrape {
   return {
     monitor: supervisor.monitor,
     version: supervisor.version,
+    featureLevel: supervisor.cluster.describeUpgrade().feature_level,
     startedUnixMs: supervisor.startedUnixMs,
     clientLimits: limits.counts(),
     groups: supervisor.groupNames().flatMap((name) => {

@@ -4,6 +4,7 @@ import { epoch, type Change, type GroupSnapshot, type EventData, type ServerId }
 import type { CrashPoint, Supervisor } from '../../../src/api/supervisor.js';
 import type { ConfigRequest, HostChange } from '../../../src/api/config.js';
 import { createEventIds } from '../../../src/api/event-id.js';
+import { upgradeProgress, type UpgradeHost } from '../../../src/api/upgrade.js';
 import { changePolicy, DEFAULT_POLICY, type AccessPolicy } from '../../../src/config/cluster/access.js';
 import type { Answer } from '../../../src/texts/refusals.js';
 import { NOW_UNIX_MS, sampleSnapshot } from './sample-snapshot.js';
@@ -16,6 +17,8 @@ export interface FakeSupervisor extends Supervisor {
   /** Every change of the cluster configuration or of its hosts that arrived. */
   readonly clusterRequests: (ConfigRequest | HostChange)[];
   policy: AccessPolicy;
+  /** What the hosts run. */
+  builds: readonly UpgradeHost[];
   /** How requests end. */
   answer: Answer | Promise<Answer>;
   crashPoints: readonly CrashPoint[];
@@ -35,6 +38,7 @@ export function createFakeSupervisor(
     requests: [],
     clusterRequests: [],
     policy: DEFAULT_POLICY,
+    builds: [],
     answer: { isDone: true, text: 'the order is set' },
     crashPoints: [],
     listeners,
@@ -86,6 +90,19 @@ export function createFakeSupervisor(
         fake.policy = access;
         return { done: true, revision: 2, changes, warnings: [], text: 'Revision 2 is in force.' };
       },
+      describeUpgrade: () => ({
+        monitor: fake.monitor,
+        feature_level: 1,
+        ...upgradeProgress(1, fake.builds),
+        hosts: fake.builds,
+      }),
+      finishUpgrade: async ({ isDryRun }) => ({
+        done: !isDryRun,
+        revision: 2,
+        changes: [],
+        warnings: [],
+        text: 'Done.',
+      }),
       discover: async (name, master) => ({ name, servers: [master] }),
       changeHosts: async (change) => {
         fake.clusterRequests.push(change);

@@ -18,6 +18,8 @@ const REFUSALS: ReadonlySet<Outcome['kind']> = new Set([
   'notElected',
   'noMaster',
   'revisionConflict',
+  'levelTooLow',
+  'levelUnsupported',
   'otherLeader',
   'otherRequest',
   'otherChangeFinished',
@@ -33,7 +35,11 @@ export class ClusterWorld {
   readonly texts = new Map<number, string>();
 
   constructor(options: WorldOptions = {}) {
-    const { self: _self, voters: _voters, ...settings } = clusterConfig({ self: monitorId('a:1'), voters: [] });
+    const {
+      self: _self,
+      voters: _voters,
+      ...settings
+    } = clusterConfig({ self: monitorId('a:1'), voters: [], levels: { oldest: 1, newest: 1 } });
     this.world = new World({
       ...options,
       servers: 0,
@@ -51,7 +57,10 @@ export class ClusterWorld {
 
   /** Requests the revision after the one that the host has, unless another is given. */
   propose(n: number, text: string, revision = (this.on(n)?.revision ?? 0) + 1): void {
-    this.world.request(n, text, { kind: 'configure', configuration: { revision, text } });
+    this.world.request(n, text, {
+      kind: 'configure',
+      configuration: { revision, level: this.on(n)?.level ?? 1, text },
+    });
   }
 
   configure(n: number, text: string, revision?: number): Outcome {

@@ -176,6 +176,10 @@ describe('a virtual address under a lease of several seconds', () => {
     await expectToOutliveMonitor(lab, watch, old);
   });
 
+  it('stays while the monitor is restarted with SIGUSR2, as systemd does', async () => {
+    await expectToOutliveMonitor(lab, watch, old, 'SIGUSR2');
+  });
+
   it('is removed immediately when the monitor gets SIGTERM', async () => {
     const stoppedMs = sharedNowMs();
     lab.host(old).monitor.kill('SIGTERM');

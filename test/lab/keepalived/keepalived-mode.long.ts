@@ -178,6 +178,10 @@ describe('a virtual address that keepalived moves under a lease of several secon
     await watch.waitFor(old);
     await expectToOutliveMonitor(lab, watch, old);
   });
+
+  it('stays while the monitor is restarted with SIGUSR2, as systemd does', async () => {
+    await expectToOutliveMonitor(lab, watch, (await lab.master()).number, 'SIGUSR2');
+  });
 });
 
 function lastOf(watch: AddressWatch, number: number): Holding | undefined {

@@ -56,6 +56,7 @@ describe('unauthenticated clients on the ports of monitors', () => {
       nonce: randomBytes(32).toString('hex'),
       name: 'm1',
       version: '0',
+      protocols: { oldest: 1, newest: 1, level: null },
       proofs: [randomBytes(32).toString('hex')],
     });
 

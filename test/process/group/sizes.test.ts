@@ -64,6 +64,7 @@ describe('groups with more or fewer than three hosts', () => {
     expect(performance.now() - began).to.be.below(SOON_MS);
     expect(readdirSync(site.dataDir(1)).toSorted()).to.deep.equal([
       'events.jsonl',
+      'feature-level',
       'limits-telemetry.json',
       'lock',
       'settings-telemetry.json',

@@ -66,7 +66,7 @@ describe('quorated that cannot start', () => {
     ['is empty', () => '', 'E_STATE_UNREADABLE'],
     ['was changed by hand', (text) => text.replace(/"promised": \d+/, '"promised": 99999'), 'E_STATE_UNREADABLE'],
     ['belongs to another program', () => '{"hello": "world"}\n', 'E_STATE_FOREIGN'],
-    ['is of a newer Quorate', (text) => text.replace(/"version": \d+,/, '"version": 99,'), 'E_STATE_FOREIGN'],
+    ['is of a newer Quorate', (text) => text.replace(/"level": \d+,/, '"level": 99,'), 'E_STATE_LEVEL'],
   ];
   for (const [what, spoil, codeName] of spoilt) {
     it(`refuses a state file that ${what}, gives a hint, and does not change the file`, async () => {
@@ -74,7 +74,7 @@ describe('quorated that cannot start', () => {
       writeFileSync(stateFile(), text);
       const files = readdirSync(site.dataDir(1));
       const { code, output } = await start();
-      expect(code).to.equal(1);
+      expect(code).to.equal(codeName === 'E_STATE_LEVEL' ? 64 : 1);
       expect(output).to.include(stateFile()).and.include(`[${codeName}]`).and.include('Nothing was changed.');
       expect(readFileSync(stateFile(), 'utf8')).to.equal(text);
       expect(readdirSync(site.dataDir(1))).to.deep.equal(files);

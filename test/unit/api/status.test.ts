@@ -32,7 +32,9 @@ describe('the status', () => {
   it('of a healthy cluster names its hosts, and has no findings', () => {
     const status = after({}, { servers: 2 });
     expect(status).to.deep.include({ severity: 'ok', summary: 'All 2 groups are healthy.', findings: [] });
-    expect(status.hosts).to.deep.equal([5, 6, 7].map((n) => ({ host: `10.0.0.${n}`, name: `db${n}`, state: 'ok' })));
+    expect(status.hosts).to.deep.equal(
+      [5, 6, 7].map((n) => ({ host: `10.0.0.${n}`, name: `db${n}`, state: 'ok', version: null })),
+    );
   });
 
   it('explains a lost host in one sentence', () => {

@@ -54,7 +54,7 @@ describe('the store on a real, failing disk', () => {
     expect(error).to.include({ code: 'E_STATE_WRITE' });
     expect(error.message).to.contain('ENOSPC');
     expect(error.hint).to.contain('disk is full');
-    expect(readdirSync(disk).sort()).to.deep.equal(['filler', 'lock', 'state.json']);
+    expect(readdirSync(disk).sort()).to.deep.equal(['feature-level', 'filler', 'lock', 'state.json']);
     expect(readFileSync(file(), 'utf8')).to.contain('"promised": 1');
     rmSync(filler);
     await store.write(recordsOf(3));

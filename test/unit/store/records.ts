@@ -1,4 +1,4 @@
-import { epoch, monitorId, serverId, type DurableRecord } from '../../../sentinel/index.js';
+import { CLUSTER, epoch, monitorId, serverId, type DurableRecord } from '../../../sentinel/index.js';
 
 export const RUN_ID = 'a'.repeat(40);
 
@@ -28,3 +28,13 @@ export function record(promised: number): DurableRecord {
 
 /** The records of a monitor that has only this group. */
 export const recordsOf = (promised: number) => new Map([['telemetry', record(promised)]]);
+
+/** The record of the cluster, with a feature level in force and perhaps a proposed one. */
+export function clusterAt(level: number, proposed?: number): ReadonlyMap<string, DurableRecord> {
+  const { groupState, ...rest } = record(1);
+  const configuration = { revision: 1, level, text: '' };
+  const proposal = proposed === undefined ? undefined : { revision: 2, level: proposed, text: '' };
+  return new Map([
+    [CLUSTER, { ...rest, groupState: groupState && { ...groupState, configuration, ...(proposal && { proposal }) } }],
+  ]);
+}

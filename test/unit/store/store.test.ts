@@ -17,7 +17,7 @@ import { nodeFileSystem, type FileSystem } from '../../../src/platform/files/fil
 import { formatState } from '../../../src/store/state-format.js';
 import { stateIn } from '../../../src/store/state-reader.js';
 import { openStore, type Store } from '../../../src/store/store.js';
-import { RUN_ID, record, recordsOf } from './records.js';
+import { RUN_ID, clusterAt, record, recordsOf } from './records.js';
 
 describe('openStore', () => {
   let directory = '';
@@ -72,10 +72,23 @@ describe('openStore', () => {
     expect(second.records.get('telemetry')).to.deep.equal(record(7));
   });
 
+  it('writes at the level in force, and publishes the level that a build needs', async () => {
+    const store = await open();
+    const after = async (level: number, proposed?: number) => {
+      await store.write(clusterAt(level, proposed));
+      return [JSON.parse(readFileSync(file(), 'utf8')).level, readFileSync(file('feature-level'), 'utf8')];
+    };
+    expect(await after(1)).to.deep.equal([1, '1\n']);
+    expect(await after(1, 9)).to.deep.equal([1, '9\n']);
+    expect((await refusal(open({ lockFile: file('reader') }))).code, 'in the journal').to.equal('E_STATE_LEVEL');
+    expect(await after(1), 'a proposal that was dropped').to.deep.equal([1, '1\n']);
+    expect(await after(9)).to.deep.equal([9, '9\n']);
+  });
+
   it('makes the file unreadable to other users', async () => {
     await (await open()).write(recordsOf(1));
     expect(statSync(file()).mode & 0o777).to.equal(0o600);
-    expect(readdirSync(directory).sort()).to.deep.equal(['lock', 'state.json']);
+    expect(readdirSync(directory).sort()).to.deep.equal(['feature-level', 'lock', 'state.json']);
   });
 
   it('creates a missing directory on the first write, accessible only to its own user', async () => {
@@ -84,7 +97,7 @@ describe('openStore', () => {
     expect(existsSync(path)).to.equal(false);
     await store.write(recordsOf(1));
     expect(statSync(path).mode & 0o777).to.equal(0o700);
-    expect(readdirSync(path).sort()).to.deep.equal(['lock', 'state.json']);
+    expect(readdirSync(path).sort()).to.deep.equal(['feature-level', 'lock', 'state.json']);
   });
 
   it('does not write if another process has created a state in the meantime', async () => {
@@ -129,13 +142,14 @@ describe('openStore', () => {
         /does not contain "format": "quorate-state"/,
       ],
       ['a list', '[]', 'E_STATE_FOREIGN', /does not contain "format"/],
+      ['a newer level', changed((state) => (state['level'] = 9)), 'E_STATE_LEVEL', /needs feature level 9, but this/],
+      ['an older level', changed((state) => (state['level'] = 0)), 'E_STATE_LEVEL', /needs feature level 0, but this/],
       [
-        'a newer version',
-        changed((state) => (state['version'] = 9)),
-        'E_STATE_FOREIGN',
-        /has format version 9, but this build supports only version 8/,
+        'a proposal of a newer level',
+        formatState({ runId: RUN_ID, sequence: 0, records: clusterAt(1, 9) }),
+        'E_STATE_LEVEL',
+        /needs feature level 9, but this/,
       ],
-      ['an older version', changed((state) => (state['version'] = 7)), 'E_STATE_FOREIGN', /has format version 7, but/],
     ];
     for (const [title, content, code, text] of cases) {
       it(`refuses ${title} and does not change it`, async () => {
@@ -144,7 +158,7 @@ describe('openStore', () => {
         expect(error).to.include({ code });
         expect(error.message).to.match(text).and.contain(file());
         expect(error.hint).to.match(
-          /^Nothing was changed\. (Move it away while the other monitors are running|Run a build that supports)/,
+          /^Nothing was changed\. (Move it away while the other monitors are running|Install the \w+ version again)/,
         );
         expect(readFileSync(file(), 'utf8')).to.equal(content);
         expect(readdirSync(directory)).to.deep.equal(['state.json']);
@@ -175,11 +189,11 @@ describe('openStore', () => {
     await before.write(recordsOf(1));
     await before.close();
     await openStoreAndCrash(crashing);
-    expect(readdirSync(directory).sort()).to.deep.equal(['state.json', 'state.json.tmp']);
+    expect(readdirSync(directory).sort()).to.deep.equal(['feature-level', 'state.json', 'state.json.tmp']);
     const after = await open();
     expect(after.records.get('telemetry')?.promised).to.equal(1);
     await after.write(recordsOf(3));
-    expect(readdirSync(directory).sort()).to.deep.equal(['lock', 'state.json']);
+    expect(readdirSync(directory).sort()).to.deep.equal(['feature-level', 'lock', 'state.json']);
   });
 
   async function openStoreAndCrash(fs: FileSystem): Promise<void> {
@@ -217,7 +231,7 @@ describe('openStore', () => {
       const error = await refusal(store.write(recordsOf(2)));
       expect(error).to.include({ code: 'E_STATE_WRITE' });
       expect(error.hint).to.match(hint);
-      expect(readdirSync(directory).sort()).to.deep.equal(['lock', 'state.json']);
+      expect(readdirSync(directory).sort()).to.deep.equal(['feature-level', 'lock', 'state.json']);
       expect(readFileSync(file(), 'utf8')).to.equal(formatState({ runId: RUN_ID, sequence: 1, records: recordsOf(1) }));
     }
     fault = null;

@@ -33,6 +33,7 @@ const WATCHDOG_LAG_MS = 40;
  * permission is revoked when the lease expires, by the watchdog if necessary.
  */
 export class KeepalivedMover implements VirtualAddressMover {
+  readonly hasWatchdog = true;
   readonly #options: KeepalivedMoverOptions;
   #heldSinceMs: number | null = null;
   #problem: string | null = null;

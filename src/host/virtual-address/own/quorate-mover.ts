@@ -35,6 +35,7 @@ const INSPECT_MS = 5000;
 const GRACE_MS = 40;
 
 export class QuorateMover implements VirtualAddressMover {
+  readonly hasWatchdog = true;
   readonly #options: QuorateMoverOptions;
   readonly #links: readonly NetworkLink[];
   readonly #assignments: readonly AddressAssignment[];

@@ -1,12 +1,13 @@
 // The acceptor's side of the handshake.
 
 import type { MonitorId } from '../../../../sentinel/index.js';
-import { encodeGreeting, readOpening, type Opening } from './greeting.js';
+import { commonProtocol, encodeGreeting, readOpening, type Opening } from './greeting.js';
 import {
   broken,
   ownGreeting,
   parseCommand,
   refuse,
+  refuseBuild,
   type Handshake,
   type HandshakeOptions,
   type HandshakeStep,
@@ -30,13 +31,12 @@ export function createAcceptingHandshake(options: AcceptingOptions): Handshake {
   let session: Session | null = null;
 
   const onLink = (text: string): HandshakeStep => {
-    const read = readOpening(text);
-    if (read.kind === 'otherProtocol') return refuse('other-protocol', { theirProtocol: read.protocol });
-    if (read.kind === 'malformed') return refuse('malformed');
-    const peer = read.greeting;
+    const peer = readOpening(text);
+    if (peer === null) return refuse('malformed');
     const common = findCommonSecret(options.secrets, peer);
     const reason = refusalReason(peer, common !== null);
     if (reason !== null) return refuse(reason, { claimed: peer.monitor });
+    if (commonProtocol(options.protocols, peer.protocols) === null) return refuseBuild(options, peer);
     options.onGreeted();
     const own = ownGreeting(options, peer.monitor);
     session = {

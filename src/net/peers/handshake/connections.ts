@@ -9,7 +9,7 @@ import type { Timers } from '../../../platform/timers.js';
 import { createAcceptingHandshake } from './accepting.js';
 import { createDiallingHandshake } from './dialling.js';
 import type { IncomingLink } from './admission.js';
-import { LINK_COMMAND, type Identity } from './greeting.js';
+import { LINK_COMMAND, type Identity, type Protocols } from './greeting.js';
 import type { Agreed, Handshake, HandshakeOptions, HandshakeStep } from './handshake.js';
 import type { RefusedHandshake, LinkRefusal, RefusalReason } from './refusal.js';
 import { createWire, type Wire } from './wire.js';
@@ -24,6 +24,7 @@ export interface Established {
 
 export interface ConnectionsOptions {
   readonly self: Identity;
+  readonly protocols: () => Protocols;
   /** The preferred secret first; read again for each handshake. */
   readonly secrets: () => readonly string[];
   readonly timers: Timers;
@@ -117,6 +118,7 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
 function handshakeOptions(options: ConnectionsOptions, wire: Wire): HandshakeOptions {
   return {
     self: options.self,
+    protocols: options.protocols(),
     secrets: options.secrets(),
     nonce: randomBytes(NONCE_BYTES).toString('hex'),
     binding: () => wire.binding(),
@@ -151,7 +153,7 @@ function negotiate(options: NegotiationOptions): { cancel(): void } {
   const startedAtMs = timers.nowMs();
   const failed = (reason: RefusalReason): void => {
     cancelTimeout();
-    options.onRefused({ reason, claimed: null, theirProtocol: null });
+    options.onRefused({ reason, claimed: null });
   };
   const abort = (): void => {
     wire.destroy();

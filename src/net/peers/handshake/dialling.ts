@@ -1,12 +1,13 @@
 // The dialler's side of the handshake.
 
 import type { MonitorId } from '../../../../sentinel/index.js';
-import { encodeGreeting, LINK_COMMAND, readChallenge, type Challenge } from './greeting.js';
+import { commonProtocol, encodeGreeting, LINK_COMMAND, readChallenge, type Challenge } from './greeting.js';
 import {
   broken,
   ownGreeting,
   parseCommand,
   refuse,
+  refuseBuild,
   type Handshake,
   type HandshakeOptions,
   type HandshakeStep,
@@ -28,12 +29,11 @@ export function createDiallingHandshake(
   let session: { readonly greetings: Greetings; readonly secret: string | null } | null = null;
 
   const onChallenge = (text: string): HandshakeStep => {
-    const read = readChallenge(text);
-    if (read.kind === 'otherProtocol') return refuse('other-protocol', { theirProtocol: read.protocol });
-    if (read.kind !== 'greeting') return refuse('malformed');
-    const peer = read.greeting;
+    const peer = readChallenge(text);
+    if (peer === null) return refuse('malformed');
     const reason = refusalReason(peer) ?? options.refusalOf?.(peer) ?? null;
     if (reason !== null) return refuse(reason, { claimed: peer.monitor });
+    if (commonProtocol(options.protocols, peer.protocols) === null) return refuseBuild(options, peer);
     const greetings = { dialler: own, acceptor: peer, binding: options.binding() };
     const secret = secrets[peer.chosen ?? 0] ?? null;
     session = { greetings, secret };
@@ -70,5 +70,5 @@ export function createDiallingHandshake(
 const NOT_QUORATE: HandshakeStep = {
   kind: 'refused',
   args: null,
-  refusal: { reason: 'not-quorate', claimed: null, theirProtocol: null },
+  refusal: { reason: 'not-quorate', claimed: null },
 };

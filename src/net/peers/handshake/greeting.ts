@@ -1,13 +1,11 @@
-// The greetings with which two monitors identify themselves, and their encoding.
+// The greetings with which two monitors identify themselves, and their encoding. It is the same in all protocols, so
+// that any two versions can tell each other why they do not match. Protocol N consists of the messages of feature level N.
 
 import * as z from 'zod/mini';
-import type { MonitorId } from '../../../../sentinel/index.js';
+import { supportsLevel, type Levels, type MonitorId } from '../../../../sentinel/index.js';
 import { parseJson } from '../../../platform/json.js';
-import { countSchema as count, monitorSchema as monitor } from '../../../platform/values/schemas.js';
+import { countSchema as count, levelsSchema, monitorSchema as monitor } from '../../../platform/values/schemas.js';
 import { MAX_SECRETS } from '../../../platform/secrets.js';
-
-/** Version of the protocol between monitors. Both ends must have the same. */
-export const LINK_PROTOCOL = 17;
 
 /** The command that starts a handshake. */
 export const LINK_COMMAND = ['QUORATE', 'LINK'] as const;
@@ -25,7 +23,14 @@ export interface Identity {
   readonly version: string;
 }
 
+/** The oldest and the newest protocol of a build, which are also its feature levels. */
+export interface Protocols extends Levels {
+  /** The feature level of the cluster; null until the monitor has a cluster configuration. */
+  readonly level: number | null;
+}
+
 export interface Greeting extends Identity {
+  readonly protocols: Protocols;
   /** 64 random hex digits, new for each connection. */
   readonly nonce: string;
   /** The monitor that the sender expects at the other end. */
@@ -44,11 +49,7 @@ export interface Challenge extends Greeting {
   readonly chosen: number | null;
 }
 
-/** The result of parsing a greeting. */
-export type Read<T extends Greeting> =
-  | { readonly kind: 'greeting'; readonly greeting: T }
-  | { readonly kind: 'otherProtocol'; readonly protocol: number }
-  | { readonly kind: 'malformed' };
+export const protocolsSchema: z.ZodMiniType<Protocols> = z.extend(levelsSchema, { level: z.nullable(count) });
 
 const word = z.string().check(z.maxLength(256));
 const hex = (digits: number) => z.string().check(z.regex(new RegExp(`^[0-9a-f]{${digits}}$`)));
@@ -58,6 +59,7 @@ const greeting = {
   instance: hex(32),
   name: word,
   version: word,
+  protocols: protocolsSchema,
   nonce: hex(64),
   peer: monitor,
 };
@@ -66,26 +68,28 @@ const openingSchema: z.ZodMiniType<Opening> = z.object({
   proofs: z.array(hex(64)).check(z.maxLength(MAX_SECRETS)),
 });
 const challengeSchema: z.ZodMiniType<Challenge> = z.object({ ...greeting, chosen: z.nullable(count) });
-const headSchema = z.object({ protocol: z.int() });
 
 export function encodeGreeting(fields: Opening | Challenge): string {
-  return JSON.stringify({ protocol: LINK_PROTOCOL, ...fields });
+  return JSON.stringify(fields);
 }
 
-export function readOpening(text: string): Read<Opening> {
-  return read(text, openingSchema);
+/** Null if the text is malformed. */
+export function readOpening(text: string): Opening | null {
+  return openingSchema.safeParse(parseJson(text)).data ?? null;
 }
 
-export function readChallenge(text: string): Read<Challenge> {
-  return read(text, challengeSchema);
+/** Null if the text is malformed. */
+export function readChallenge(text: string): Challenge | null {
+  return challengeSchema.safeParse(parseJson(text)).data ?? null;
 }
 
-/** The version is read first, to distinguish a greeting of another version from garbage. */
-function read<T extends Greeting>(text: string, schema: z.ZodMiniType<T>): Read<T> {
-  const json = parseJson(text);
-  const head = headSchema.safeParse(json);
-  if (!head.success) return { kind: 'malformed' };
-  if (head.data.protocol !== LINK_PROTOCOL) return { kind: 'otherProtocol', protocol: head.data.protocol };
-  const fields = schema.safeParse(json);
-  return fields.success ? { kind: 'greeting', greeting: fields.data } : { kind: 'malformed' };
+/** The highest protocol that both speak. Null if there is none, or if one does not support the cluster's level. */
+export function commonProtocol(a: Protocols, b: Protocols): number | null {
+  const common = { oldest: Math.max(a.oldest, b.oldest), newest: Math.min(a.newest, b.newest) };
+  return supportsLevel(common, clusterLevel(a, b) ?? common.newest) ? common.newest : null;
+}
+
+/** The level never falls, so the monitor with the lower one has missed a revision. */
+export function clusterLevel(a: Protocols, b: Protocols): number | null {
+  return a.level === null || b.level === null ? (a.level ?? b.level) : Math.max(a.level, b.level);
 }

@@ -9,7 +9,7 @@
 // its first command, so an unauthenticated client learns nothing from which to guess a weak secret.
 
 import type { MonitorId } from '../../../../sentinel/index.js';
-import type { Greeting, Identity } from './greeting.js';
+import type { Greeting, Identity, Protocols } from './greeting.js';
 import { decodeRefusal, encodeRefusal, type LinkRefusal, type RefusalReason } from './refusal.js';
 import type { LinkKeys } from './proof.js';
 
@@ -35,6 +35,7 @@ export interface Agreed {
 
 export interface HandshakeOptions {
   readonly self: Identity;
+  readonly protocols: Protocols;
   /** Preferred first; empty if monitors are not authenticated. */
   readonly secrets: readonly string[];
   /** 64 cryptographically random hex digits, never reused. */
@@ -46,13 +47,24 @@ export interface HandshakeOptions {
 }
 
 export function ownGreeting(options: HandshakeOptions, peer: MonitorId): Greeting {
-  return { ...options.self, nonce: options.nonce, peer };
+  return { ...options.self, protocols: options.protocols, nonce: options.nonce, peer };
 }
 
 /** Refuses the link and sends the reason to the peer. */
 export function refuse(reason: RefusalReason, about: Partial<LinkRefusal> = {}): HandshakeStep {
-  const refusal = { claimed: null, theirProtocol: null, ...about, reason };
+  const refusal = { claimed: null, ...about, reason };
   return { kind: 'refused', args: ['QUORATE', 'REFUSED', encodeRefusal(reason)], refusal };
+}
+
+/** Refuses a peer that has no protocol in common with this monitor, and tells it which ones this monitor has. */
+export function refuseBuild({ self, protocols }: HandshakeOptions, peer: Greeting): HandshakeStep {
+  const reason = 'other-protocol';
+  const text = encodeRefusal(reason, { version: self.version, protocols });
+  return {
+    kind: 'refused',
+    args: ['QUORATE', 'REFUSED', text],
+    refusal: { reason, claimed: peer.monitor, build: peer },
+  };
 }
 
 /** Splits `QUORATE <word> <text>`; null for anything else. */
@@ -65,11 +77,6 @@ export function parseCommand(args: readonly Buffer[]): { word: string; text: str
 /** Handles a refusal or an unexpected command from the peer. */
 export function broken(command: { word: string; text: string } | null, claimed: string | null): HandshakeStep {
   if (command?.word !== 'REFUSED') return refuse('malformed', { claimed });
-  const theirs = decodeRefusal(command.text);
-  const refusal: LinkRefusal = {
-    reason: theirs?.reason ?? 'malformed',
-    claimed,
-    theirProtocol: theirs?.protocol ?? null,
-  };
+  const refusal: LinkRefusal = { reason: 'malformed', claimed, ...decodeRefusal(command.text) };
   return { kind: 'refused', args: null, refusal };
 }

@@ -68,8 +68,9 @@ function fieldsOfBoth({ dialler, acceptor, binding }: Greetings): readonly strin
   return [...fieldsOf(dialler), ...fieldsOf(acceptor), binding];
 }
 
-function fieldsOf({ monitor, peer, runId, instance, nonce, name, version }: Greeting): readonly string[] {
-  return [monitor, peer, runId, instance, nonce, name, version];
+function fieldsOf({ monitor, peer, runId, instance, nonce, name, version, protocols }: Greeting): readonly string[] {
+  const { oldest, newest, level } = protocols;
+  return [monitor, peer, runId, instance, nonce, name, version, `${oldest} ${newest} ${level}`];
 }
 
 /** JSON makes the encoding of the fields unambiguous. */

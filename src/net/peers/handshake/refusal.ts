@@ -2,7 +2,9 @@
 
 import * as z from 'zod/mini';
 import { parseJson } from '../../../platform/json.js';
-import { LINK_PROTOCOL } from './greeting.js';
+import { printable } from '../../../platform/values/printable.js';
+import { UPGRADE_GUIDE } from '../../../texts/level-text.js';
+import { protocolsSchema, type Greeting } from './greeting.js';
 import type { MonitorId } from '../../../../sentinel/index.js';
 import type { RateLimitedLog } from '../../../platform/rate-limited-log.js';
 
@@ -30,12 +32,14 @@ export interface LinkRefusal {
   readonly reason: RefusalReason;
   /** The ID that the peer claimed, if any. */
   readonly claimed: string | null;
-  /** The protocol version of the other end; null when unknown. */
-  readonly theirProtocol: number | null;
+  /** With `other-protocol`: what the other end runs. */
+  readonly build?: Build | undefined;
 }
 
+export type Build = Pick<Greeting, 'version' | 'protocols'>;
+
 export const REFUSAL_TEXTS: Readonly<Record<RefusalReason, string>> = {
-  'other-protocol': 'link refused: protocol version mismatch',
+  'other-protocol': 'link refused: the versions are too far apart',
   'secret-missing-here': 'link refused: the peer has a secret_file, this monitor has none',
   'secret-missing-there': 'link refused: this monitor has a secret_file, the peer has none',
   'wrong-secret': 'link refused: the secrets do not match',
@@ -60,7 +64,7 @@ const REPLACED = 'shut the old machine down; if the new one is gone, empty the d
 const SAME_PEERS = 'use the same peers on all hosts, or add the host to the group with ts add host';
 
 export const REFUSAL_HINTS: Readonly<Record<RefusalReason, string>> = {
-  'other-protocol': 'upgrade the older monitor',
+  'other-protocol': `install the same version on both hosts (${UPGRADE_GUIDE})`,
   'secret-missing-here': COMPARE_SECRETS,
   'secret-missing-there': COMPARE_SECRETS,
   'wrong-secret':
@@ -81,15 +85,19 @@ export const REFUSAL_HINTS: Readonly<Record<RefusalReason, string>> = {
 };
 
 const REASONS = Object.keys(REFUSAL_TEXTS) as RefusalReason[];
-const schema = z.object({ protocol: z.int(), reason: z.enum(REASONS) });
+const version = z.pipe(z.string().check(z.maxLength(256)), z.transform(printable));
+const schema = z.object({
+  reason: z.enum(REASONS),
+  build: z.optional(z.object({ version, protocols: protocolsSchema })),
+});
 
 /** The reason for the other end, from that end's point of view. */
-export function encodeRefusal(reason: RefusalReason): string {
-  return JSON.stringify({ protocol: LINK_PROTOCOL, reason: mirrored(reason) });
+export function encodeRefusal(reason: RefusalReason, build?: Build): string {
+  return JSON.stringify({ reason: mirrored(reason), build });
 }
 
 /** Null if the text is malformed. */
-export function decodeRefusal(text: string): { reason: RefusalReason; protocol: number } | null {
+export function decodeRefusal(text: string): Omit<LinkRefusal, 'claimed'> | null {
   return schema.safeParse(parseJson(text)).data ?? null;
 }
 
@@ -123,12 +131,15 @@ export interface RefusedHandshake {
 }
 
 /** Logs at most once a minute per reason and address. */
-export function logRefusal(limitedLog: RateLimitedLog, { refusal, remote, dialled }: RefusedHandshake): void {
-  const { reason, theirProtocol, claimed } = refusal;
+export function logRefusal(
+  limitedLog: RateLimitedLog,
+  { refusal, remote, dialled }: RefusedHandshake,
+  details: object | null,
+): void {
+  const { reason, claimed } = refusal;
   if (reason === 'closed' && dialled === null) return;
   const peer = dialled ?? claimed;
-  const protocols = theirProtocol === null ? {} : { ourProtocol: LINK_PROTOCOL, theirProtocol };
-  const fields = { peer, claimed, remote, reason, ...protocols };
+  const fields = { peer, claimed, remote, reason, ...details };
   const key = `${reason} ${dialled ?? remote}`;
   if (reason === 'unknown-here') limitedLog.warnOnce(`${key} ${peer}`, fields, REFUSAL_TEXTS[reason]);
   else limitedLog.warnOnceAMinute(key, fields, REFUSAL_TEXTS[reason]);

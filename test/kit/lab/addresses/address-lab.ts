@@ -62,10 +62,15 @@ export const LONG_LEASE: GroupSettings = { down_after: `${LONG_LEASE_MS}ms`, lea
  * Kills and restarts the monitor on the host that holds the address. Fails if the address ever disappears, including
  * when the first process's claim expires.
  */
-export async function expectToOutliveMonitor(lab: Lab, watch: AddressWatch, host: number): Promise<void> {
+export async function expectToOutliveMonitor(
+  lab: Lab,
+  watch: AddressWatch,
+  host: number,
+  signal: NodeJS.Signals = 'SIGKILL',
+): Promise<void> {
   const before = watch.holdings().length;
   const { monitor } = lab.host(host);
-  monitor.kill('SIGKILL');
+  monitor.kill(signal);
   const untilMs = sharedNowMs() + LONG_LEASE_MS;
   await monitor.ended();
   await monitor.restart();

@@ -87,6 +87,21 @@ describe('peers/dialler', () => {
     expect(delays).to.deep.equal([50, 100, 50]);
   });
 
+  it('tries every 100 ms for 10 s after the peer has exited, and then backs off', () => {
+    const { timers, dialler, sockets } = setUpSilent();
+    timers.advance(0);
+    sockets[0]?.emit('connect');
+    dialler.again({ isRestarting: true });
+    const delays = Array.from({ length: 104 }, () => {
+      const [delayMs = 0] = timers.waiting();
+      timers.advance(delayMs);
+      sockets.at(-1)?.emit('error', new Error('ECONNREFUSED'));
+      return delayMs;
+    });
+    dialler.close();
+    expect(delays).to.deep.equal([50, ...Array.from({ length: 100 }, () => 100), 200, 400, 800]);
+  });
+
   it('starts a second attempt after 1 s without a response, and uses the first one that is answered', () => {
     const { timers, seen, dialler, sockets } = setUpSilent();
     timers.advance(0);

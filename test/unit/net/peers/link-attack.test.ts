@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { expect } from 'chai';
 import { monitorId, type MonitorId } from '../../../../sentinel/index.js';
-import { LINK_PROTOCOL } from '../../../../src/net/peers/handshake/greeting.js';
 import { readAddress, type Address } from '../../../../src/platform/endpoint/host-port.js';
 import { encodeBatch, encodeMessage } from '../../../../src/net/peers/message-codec.js';
 import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
@@ -113,7 +112,7 @@ describe('peers/links under attack', () => {
 });
 
 const GREETING = {
-  protocol: LINK_PROTOCOL,
+  protocols: { oldest: 1, newest: 1, level: null },
   runId: 'a'.repeat(40),
   instance: 'd'.repeat(32),
   name: 'attacker',

@@ -59,6 +59,7 @@ export async function startMonitor(host: string, options: BedOptions = {}): Prom
       name: `name of ${host}`,
       version: '1.2.3',
     },
+    protocols: () => ({ oldest: 1, newest: 1, level: null }),
     secrets: () => [options.secret ?? []].flat(),
     expected: [],
     localAddress: host,

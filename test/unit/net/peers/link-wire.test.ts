@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { monitorId, serverId, type Message } from '../../../../sentinel/index.js';
-import { LINK_PROTOCOL } from '../../../../src/net/peers/handshake/greeting.js';
+import { hostOf, monitorId, serverId, type Message } from '../../../../sentinel/index.js';
 import { systemTimers } from '../../../../src/platform/timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
@@ -143,15 +142,23 @@ describe('peers/links, tested by a program at the other end', () => {
     expect(acceptor.logged.map((line) => line.fields['reason'])).to.deep.equal(['timeout']);
   });
 
-  it('refuse another protocol version, and log both versions', async () => {
+  it('refuse a version that is too far away, and tell both ends what to do', async () => {
     const acceptor = await start(ACCEPTOR);
+    acceptor.links.add(RAW_PEER);
     const rawPeer = await connectRawPeer(acceptor.id);
-    rawPeer.send('QUORATE', 'LINK', JSON.stringify({ protocol: LINK_PROTOCOL + 1 }));
+    const protocols = { oldest: 2, newest: 3, level: 2 };
+    rawPeer.send('QUORATE', 'LINK', JSON.stringify({ ...JSON.parse(greeting(acceptor, RAW_PEER)), protocols }));
     const answer = await rawPeer.next();
     expect(answer?.slice(0, 2)).to.deep.equal(['QUORATE', 'REFUSED']);
-    expect(JSON.parse(answer?.[2] ?? '')).to.deep.equal({ protocol: LINK_PROTOCOL, reason: 'other-protocol' });
+    const build = { version: '1.2.3', protocols: { oldest: 1, newest: 1, level: null } };
+    expect(JSON.parse(answer?.[2] ?? '')).to.deep.equal({ reason: 'other-protocol', build });
     expect(await rawPeer.next()).to.equal(null);
-    expect(acceptor.logged[0]?.fields).to.include({ ourProtocol: LINK_PROTOCOL, theirProtocol: LINK_PROTOCOL + 1 });
+    const failure = {
+      problem: `${ACCEPTOR} runs Quorate 1.2.3 for feature level 1, ${hostOf(RAW_PEER)} runs Quorate 0 for feature levels 2 to 3, and the cluster is at level 2`,
+      hint: `install Quorate 0 on ${ACCEPTOR}`,
+    };
+    expect(acceptor.logged[0]?.fields).to.include(failure);
+    expect(acceptor.links.stateOf(RAW_PEER).failure).to.include(failure);
   });
 });
 
@@ -163,7 +170,7 @@ const accelerated = (factor: number) => ({
 
 const greeting = (acceptor: BedMonitor, monitor: string, instance = 'd'.repeat(32)): string =>
   JSON.stringify({
-    protocol: LINK_PROTOCOL,
+    protocols: { oldest: 1, newest: 1, level: null },
     monitor,
     runId: 'a'.repeat(40),
     instance,

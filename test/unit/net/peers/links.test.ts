@@ -81,7 +81,12 @@ describe('peers/links', () => {
         expect(dialler.accepted).to.have.length(0);
         expect(acceptor.accepted).to.have.length(1);
         expect(dialler.infos).to.deep.equal([
-          { runId: runIdOf(ACCEPTOR), name: `name of ${ACCEPTOR}`, version: '1.2.3' },
+          {
+            runId: runIdOf(ACCEPTOR),
+            name: `name of ${ACCEPTOR}`,
+            version: '1.2.3',
+            protocols: { oldest: 1, newest: 1, level: null },
+          },
         ]);
         expect(acceptor.infos[0]?.runId).to.equal(runIdOf(DIALLER));
       });
@@ -158,6 +163,21 @@ describe('peers/links', () => {
     expect(dialler.events).to.deep.equal([]);
     expect(acceptor.logged.map((line) => line.fields['reason'])).to.deep.equal(['wrong-secret']);
     expect(dialler.logged.map((line) => line.fields['reason'])).to.deep.equal(['wrong-secret']);
+  });
+
+  it('drop a peer that lacks the feature level once that has risen, and refuse it from then on', async () => {
+    const protocols = { oldest: 1, newest: 2, level: 1 };
+    const { dialler, acceptor } = await pair({ protocols: () => protocols }, {});
+    await waitFor('linked', () => dialler.links.isLinked(acceptor.id));
+    dialler.links.noteLevel();
+    expect(dialler.links.protocolOf(acceptor.id)).to.equal(1);
+    protocols.level = 2;
+    dialler.links.noteLevel();
+    expect(dialler.links.isLinked(acceptor.id)).to.equal(false);
+    await waitFor('a refusal', () => dialler.links.refusalOf(acceptor.id) !== null);
+    const { problem, hint } = dialler.links.refusalOf(acceptor.id) ?? {};
+    expect(hint).to.equal(`install Quorate 1.2.3 on ${ACCEPTOR}`);
+    expect(acceptor.links.refusalOf(dialler.id)).to.include({ problem, hint });
   });
 
   it('report how long a peer has been linked, or else why it is not and what to do', async () => {

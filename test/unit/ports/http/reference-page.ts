@@ -22,6 +22,7 @@ import { releaseDocumentSchema } from '../../../../src/api/release.js';
 import { rotationDocumentSchema } from '../../../../src/api/rotation.js';
 import { serverDocumentSchema } from '../../../../src/api/server.js';
 import { statusDocumentSchema } from '../../../../src/api/status.js';
+import { upgradeDocumentSchema } from '../../../../src/api/upgrade.js';
 import { virtualAddressesDocumentSchema } from '../../../../src/api/virtual-addresses.js';
 import { whyDocumentSchema } from '../../../../src/api/why.js';
 import { manifestSchema } from '../../../../src/host/lost-and-found/manifest.js';
@@ -53,6 +54,7 @@ const DOCUMENTS: Readonly<Record<string, Schema>> = {
   rotation: rotationDocumentSchema,
   members: membersDocumentSchema,
   offer: offerDocumentSchema,
+  upgrade: upgradeDocumentSchema,
   lost: lostDocumentSchema,
   manifest: manifestSchema,
   addresses: virtualAddressesDocumentSchema,

@@ -14,7 +14,7 @@ describe('the cluster configuration', () => {
       for (let revision = 1; revision <= 2 * monitors; revision++) {
         const [text, beganMs] = [`text ${revision}`, cluster.world.now];
         expect(cluster.configure(5 + (revision % monitors), text)).to.deep.equal({ kind: 'configured', revision });
-        expect(cluster.settle()).to.deep.equal({ revision, text });
+        expect(cluster.settle()).to.deep.equal({ revision, level: 1, text });
         expect(cluster.world.now - beganMs, 'virtual ms').to.be.below(200);
       }
     });
@@ -112,7 +112,7 @@ describe('the cluster configuration', () => {
     world.run(5000);
     expect(cluster.configure(7, 'forgetful').kind).to.equal('noQuorum');
     world.start(5);
-    expect(cluster.settle()).to.deep.equal({ revision: 2, text: 'second' });
+    expect(cluster.settle()).to.deep.equal({ revision: 2, level: 1, text: 'second' });
   });
 
   it('reaches an added host, and needs no removed one', () => {

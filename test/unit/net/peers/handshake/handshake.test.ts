@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { monitorId } from '../../../../../sentinel/index.js';
-import { LINK_PROTOCOL } from '../../../../../src/net/peers/handshake/greeting.js';
+import { commonProtocol, type Protocols } from '../../../../../src/net/peers/handshake/greeting.js';
 import { createAcceptingHandshake } from '../../../../../src/net/peers/handshake/accepting.js';
 import { createDiallingHandshake } from '../../../../../src/net/peers/handshake/dialling.js';
 import type { HandshakeStep } from '../../../../../src/net/peers/handshake/handshake.js';
@@ -21,14 +21,23 @@ const reasonOf = (step: HandshakeStep) => (step.kind === 'refused' ? step.refusa
 let drawn = 0;
 const nonce = () => (drawn += 1).toString(16).padStart(64, '0');
 
+const PROTOCOLS: Protocols = { oldest: 1, newest: 1, level: null };
 const plain = () => '';
 type Given = string | readonly string[] | null;
 const listOf = (given: Given): readonly string[] => [given ?? []].flat();
-const dialler = (given: Given, expected = B, self = A) =>
-  createDiallingHandshake({ self: identity(self), secrets: listOf(given), nonce: nonce(), binding: plain, expected });
+const dialler = (given: Given, expected = B, self = A, protocols = PROTOCOLS) =>
+  createDiallingHandshake({
+    self: identity(self),
+    protocols,
+    secrets: listOf(given),
+    nonce: nonce(),
+    binding: plain,
+    expected,
+  });
 const acceptor = (given: Given, isKnownPeer = () => true, self = B) =>
   createAcceptingHandshake({
     self: identity(self),
+    protocols: PROTOCOLS,
     secrets: listOf(given),
     nonce: nonce(),
     binding: plain,
@@ -66,7 +75,7 @@ describe('peers/handshake', () => {
     const from = dialler('s');
     const challenge = acceptor('s').receive(bytes(from.opening));
     expect(Object.keys(JSON.parse(challenge.args?.[2] ?? '')).toSorted()).to.deep.equal(
-      ['chosen', 'instance', 'monitor', 'name', 'nonce', 'peer', 'protocol', 'runId', 'version'].toSorted(),
+      ['chosen', 'instance', 'monitor', 'name', 'nonce', 'peer', 'protocols', 'runId', 'version'].toSorted(),
     );
   });
 
@@ -79,6 +88,40 @@ describe('peers/handshake', () => {
     for (const field of ['name', 'version', 'nonce', 'runId', 'instance']) {
       const changed = String(opening[field]).replace(/^./, (digit) => (digit === 'a' ? 'b' : 'a'));
       expect(reasonOf(say({ [field]: changed })), field).to.equal('wrong-secret');
+    }
+  });
+
+  it('covers the protocols and the level of both ends with the proofs', () => {
+    const altered = (text: string | undefined, change: object) =>
+      JSON.stringify({ ...JSON.parse(text ?? ''), protocols: { ...PROTOCOLS, ...change } });
+    for (const change of [{ oldest: 0 }, { newest: 2 }, { level: 1 }]) {
+      const [from, to] = [dialler('s'), acceptor('s')];
+      const opening = bytes(['QUORATE', 'LINK', altered(from.opening[2], change)]);
+      expect(reasonOf(acceptor('s').receive(opening))).to.equal('wrong-secret');
+      const challenge = altered(to.receive(bytes(from.opening)).args?.[2], change);
+      const proof = from.receive(bytes(['QUORATE', 'CHALLENGE', challenge]));
+      expect(reasonOf(to.receive(argsOf(proof)))).to.equal('wrong-secret');
+    }
+  });
+
+  it('tells its version to no dialler without the secret', () => {
+    const refusal = meet(dialler('other', B, A, { oldest: 2, newest: 2, level: 2 }), acceptor('s'));
+    expect(JSON.parse(refusal.args?.[2] ?? '')).to.deep.equal({ reason: 'wrong-secret' });
+  });
+
+  it('chooses the highest common protocol, if both ends support the level of the cluster', () => {
+    const of = (oldest: number, newest: number, level: number | null) => ({ oldest, newest, level });
+    for (const [a, b, protocol] of [
+      [of(1, 1, 1), of(1, 2, 1), 1],
+      [of(1, 2, 1), of(1, 3, 1), 2],
+      [of(1, 2, null), of(2, 3, null), 2],
+      [of(1, 2, 1), of(2, 3, 2), 2],
+      [of(1, 1, null), of(2, 3, null), null],
+      [of(1, 1, null), of(1, 2, 2), null],
+      [of(1, 1, 1), of(1, 2, 2), null],
+      [of(1, 2, 1), of(2, 3, null), null],
+    ] as const) {
+      expect([commonProtocol(a, b), commonProtocol(b, a)], JSON.stringify([a, b])).to.deep.equal([protocol, protocol]);
     }
   });
 
@@ -168,12 +211,12 @@ describe('peers/handshake', () => {
     ['a missing secret', () => acceptor('s').receive(bytes(dialler(null).opening)), 'secret-missing-there'],
     ['a proof before the greeting', () => acceptor('s').receive(bytes(['QUORATE', 'PROOF', ''])), 'malformed'],
     ['a greeting that is not JSON', () => acceptor(null).receive(bytes(['QUORATE', 'LINK', '{'])), 'malformed'],
+    ['a greeting without fields', () => acceptor(null).receive(bytes(['QUORATE', 'LINK', '{}'])), 'malformed'],
     [
-      'a greeting without fields',
-      () => acceptor(null).receive(bytes(['QUORATE', 'LINK', `{"protocol":${LINK_PROTOCOL}}`])),
-      'malformed',
+      'another version',
+      () => meet(dialler(null, B, A, { oldest: 2, newest: 3, level: null }), acceptor(null)),
+      'other-protocol',
     ],
-    ['another version', () => acceptor(null).receive(bytes(['QUORATE', 'LINK', '{"protocol":1}'])), 'other-protocol'],
     ['a refusal', () => acceptor(null).receive(bytes(['QUORATE', 'REFUSED', '{}'])), 'malformed'],
   ];
   for (const [what, attempt, reason] of REFUSED) {
