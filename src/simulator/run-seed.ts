@@ -3,6 +3,7 @@
 import { InvariantError } from '../../sentinel/index.js';
 import { Ledger, watchCommits } from './checkers/acknowledged-writes.js';
 import { watchElections } from './checkers/elections.js';
+import { watchFeatureLevel } from './checkers/feature-level.js';
 import { watchDurability } from './checkers/durability.js';
 import { baseTimeoutMs, recoveryTimeoutMs, recoveredMaster } from './checkers/recovery.js';
 import { watchLateActions } from './checkers/late-actions.js';
@@ -25,6 +26,7 @@ import { summaryOf } from './model/group-health.js';
 import type { Excused } from './model/excuses.js';
 import type { ModelServer } from './model/model-server.js';
 import type { Scenario } from './scenario/scenario.js';
+import { UNIVERSAL } from './scenario/upgrades.js';
 import type { BreakableRule, Observer, Cluster } from './model/cluster.js';
 import { Violation } from './model/violation.js';
 import { World } from './world/world.js';
@@ -56,6 +58,7 @@ export interface SeedOptions {
 const POLL_MS = 100;
 
 export function runSeed(scenario: Scenario, options: SeedOptions = {}): SeedResult {
+  if (scenario.settings.isCluster === true) return runUpgrade(scenario, options);
   const run = newRun(scenario, options);
   let violation: SeedResult['violation'] = null;
   let master: ModelServer | null = null;
@@ -86,6 +89,43 @@ export function runSeed(scenario: Scenario, options: SeedOptions = {}): SeedResu
     recoveryMs,
     log: world.log,
   };
+}
+
+/** Includes the campaigns that a slow disk or network has made back off. */
+const UPGRADE_TIMEOUT_MS = 60_000;
+
+/** After the faults, every host gets a build for all levels, and the cluster must reach the newest. */
+function runUpgrade(scenario: Scenario, options: SeedOptions): SeedResult {
+  const world = new World({
+    ...scenario,
+    ...options,
+    isLogged: options.isLogged ?? false,
+    clockOf: (n) => scenario.clocks[n - 5] ?? { rate: 1, offsetMs: 0 },
+    watch: [watchElections, watchStaleEpochs, watchDurability, watchFeatureLevel, ...(options.watch ?? [])],
+  });
+  const hosts = [...world.hosts.values()];
+  let violation: SeedResult['violation'] = null;
+  let [index, faultsEndMs] = [0, 0];
+  try {
+    world.run(world.random.between(200, 2500));
+    for (const { fault, thenMs } of scenario.faults) {
+      injectFault(world, fault, index++);
+      world.run(thenMs);
+    }
+    repair(world);
+    faultsEndMs = world.now;
+    for (const { n } of hosts) injectFault(world, { kind: 'install', n, ...UNIVERSAL }, index++);
+    while (hosts.some(({ disk }) => disk?.groupState?.configuration?.level !== UNIVERSAL.newest)) {
+      if (world.now - faultsEndMs > UPGRADE_TIMEOUT_MS) throw new Violation('recovery', 'the upgrade is not finished');
+      injectFault(world, { kind: 'requestLevel', n: world.random.pick(hosts).n, level: UNIVERSAL.newest }, index++);
+      world.run(10 * POLL_MS);
+    }
+  } catch (error) {
+    violation = violationOf(error);
+  }
+  const times = { virtualMs: world.now, outageMs: 0, recoveryMs: world.now - faultsEndMs };
+  const counts = { failovers: 0, acknowledged: 0, lost: 0, excused: world.excused.counts };
+  return { seed: scenario.seed, violation, ...counts, ...times, log: world.log };
 }
 
 interface Run {

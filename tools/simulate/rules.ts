@@ -30,6 +30,9 @@ export const RULES: Readonly<Record<BreakableRule, string>> = {
   'drained-last': 'a server on a drained host is chosen last',
   'new-group-state-for-tokens': 'a restarted local monitor issues fencing tokens only under a new group state',
   'both-majorities': 'a membership change requires a majority of both the old and the new voters',
+  'level-for-all': 'the feature level rises only if every host is present and supports the new one',
+  'level-never-falls': 'no revision lowers the feature level',
+  'supported-level': 'a monitor ignores a group state whose feature level its build lacks',
   'persist-before-send': 'a monitor persists a promise before sending it',
 };
 

@@ -56,6 +56,7 @@ function parseFlags(args: readonly string[], io: Io) {
     .option('--sync', 'use synchronous commits')
     .option('--policies', 'use confirm_delay, manual rejoin, pauses, drains and clock jumps')
     .option('--tokens', 'issue fencing tokens')
+    .option('--upgrades', 'install other builds and raise the feature level, without servers')
     .addOption(new Option('--leases <enabled>', 'use leases and fencing').choices(['yes', 'no']))
     .addOption(new Option('--clocks <drift>', 'drift relative to the lease margin').choices(['within', 'beyond']))
     .addOption(new Option('--actions <scope>', 'which monitors can act on a server').choices(['any', 'local']))
@@ -75,7 +76,10 @@ function parseFlags(args: readonly string[], io: Io) {
 function toSimulation(flags: Flags): Simulation {
   const { arbiters, members, settings, sync, policies, tokens, leases, actions, fence, clocks, without } = flags;
   const base = parseSimulation(flags);
-  const kind = toArgs({ arbiters, members, settings, sync, policies, tokens, leases, actions, fence });
+  const others = toArgs({ arbiters, members, settings, sync, policies, tokens, leases, actions, fence });
+  const kind = [...others, ...toArgs({ upgrades: flags.upgrades })];
+  if (flags.upgrades === true && others.length > 0)
+    throw new AppError('E_USAGE', `--upgrades and ${others[0]} cannot be used together`);
   if (flags.mixed === true) rejectWithMixed(kind);
   const conflict = findConflict(flags);
   if (conflict !== null) throw new AppError('E_USAGE', conflict);
@@ -89,6 +93,7 @@ function toSimulation(flags: Flags): Simulation {
       isSynchronous: sync === true,
       hasPolicies: policies === true,
       hasTokens: tokens === true,
+      hasUpgrades: flags.upgrades === true,
       hasLeases: leases !== 'no',
       hasLocalActions: actions === 'local',
       fence: fence ?? 'none',

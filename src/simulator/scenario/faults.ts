@@ -2,8 +2,11 @@
 
 import {
   epoch as epochOf,
+  levelsIn,
+  supportsLevel,
   type Change,
   type CoreConfig,
+  type Levels,
   type Message,
   type ServerId,
   type State,
@@ -89,6 +92,7 @@ const FAR_EPOCHS = 1_000_000;
 /** `index` makes request IDs unique. */
 export function injectFault(world: World, fault: Fault, index: number): void {
   world.note(null, () => describe(fault));
+  if (isOperatorAction(fault)) return operate(world, fault, `request ${index}`);
   switch (fault.kind) {
     case 'cutPair':
       return world.network.cut(fault.n, [fault.m]);
@@ -141,11 +145,6 @@ export function injectFault(world: World, fault: Fault, index: number): void {
     case 'killLeader':
       for (const { n, state } of world.hosts.values()) if (isChanging(state)) world.kill(n);
       return;
-    case 'pauseFailovers':
-    case 'setClock':
-    case 'drain':
-    case 'undrain':
-      return operate(world, fault, `request ${index}`);
     case 'reconfigure':
       return world.reconfigure(fault.n, fault.settings);
     case 'heal':
@@ -198,6 +197,9 @@ export type OperatorAction =
   | { readonly kind: 'pauseFailovers'; readonly n: number; readonly ms: number }
   /** Sets the time of day to `ms` ahead of the host's monotonic clock. */
   | { readonly kind: 'setClock'; readonly n: number; readonly ms: number }
+  /** Installs a package with these feature levels, which restarts the monitor. */
+  | ({ readonly kind: 'install'; readonly n: number } & Levels)
+  | { readonly kind: 'requestLevel'; readonly n: number; readonly level: number }
   | { readonly kind: 'drain' | 'undrain'; readonly n: number };
 
 /** The operator rejoins a failed master by moving it to the end of the order. */
@@ -335,9 +337,21 @@ function describe(fault: Fault): string {
   return [`* ${kind}`, ...values].join(' ');
 }
 
+function isOperatorAction(fault: Fault): fault is OperatorAction {
+  return ['pauseFailovers', 'setClock', 'install', 'requestLevel', 'drain', 'undrain'].includes(fault.kind);
+}
+
 /** `id` identifies the request, if the action makes one. */
 function operate(world: World, action: OperatorAction, id: string): void {
   const host = world.host(action.n);
+  if (action.kind === 'install') return install(world, action.n, { oldest: action.oldest, newest: action.newest });
+  if (action.kind === 'requestLevel') {
+    const revision = (host.state?.record.groupState?.configuration?.revision ?? 0) + 1;
+    return world.request(action.n, id, {
+      kind: 'configure',
+      configuration: { revision, level: action.level, text: id },
+    });
+  }
   if (action.kind === 'pauseFailovers') {
     const untilUnixMs = Math.round(localTime(host, world.now) + host.unixOffsetMs + action.ms);
     const pause = action.ms === 0 ? null : { forMs: action.ms, untilUnixMs, reason: id };
@@ -349,6 +363,15 @@ function operate(world: World, action: OperatorAction, id: string): void {
   }
   host.drainedSinceMs = action.kind === 'drain' ? (host.drainedSinceMs ?? world.now) : null;
   world.feed(action.n, { kind: 'drained', isDrained: action.kind === 'drain' });
+}
+
+/** A build that lacks a level on the disk refuses to start, and the operator returns to the previous one. */
+function install(world: World, n: number, levels: Levels): void {
+  world.kill(n);
+  const stored = levelsIn(world.host(n).disk?.groupState ?? null);
+  if ((stored.length === 0 ? [1] : stored).every((level) => supportsLevel(levels, level)))
+    world.reconfigure(n, { levels });
+  world.start(n);
 }
 
 /** Deletes a state file, unless another monitor has none: there is no guarantee if two lose their state (ADR 0002). */

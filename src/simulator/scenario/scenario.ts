@@ -16,6 +16,7 @@ import {
 } from './variants.js';
 import { withSettingsChanges } from './settings-changes.js';
 import { drawTargetedFaults } from './targeted-faults.js';
+import { withUpgrades } from './upgrades.js';
 import type { ReplicaRule } from '../model/model-server.js';
 import { drawPersistentFault, type PersistentFault } from './persistent-faults.js';
 
@@ -38,6 +39,8 @@ export interface ScenarioOptions {
   readonly hasPolicies?: boolean;
   /** Each unfence carries a fencing token. Implies `hasLocalActions`. */
   readonly hasTokens?: boolean;
+  /** The hosts run different builds, and the feature level rises. There are no servers, so no other kind applies. */
+  readonly hasUpgrades?: boolean;
   /** What stops a master whose monitor is dead; requires leases. Default: only its replica rule. */
   readonly fence?: Fence;
   /** Clock drift may exceed the lease margin. */
@@ -104,8 +107,12 @@ const KINDS: readonly Partial<ScenarioOptions>[] = [
 /** Each kind of world cycles through these. The watchdog is the default on real hosts. */
 const MIXED_FENCES: readonly Fence[] = ['watchdog', 'none', 'watchdog', 'power'];
 
+/** Once in each cycle, an upgrade takes the place of a plain world with a watchdog. */
+const UPGRADE_TURN = 3;
+
 export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
   const options = given.isMixed === true ? { ...given, ...mixedOptions(seed) } : given;
+  if (options.hasUpgrades === true) return withUpgrades(drawWorld(seed, options));
   const { isSynchronous = false, hasPolicies = false, hasTokens = false, hasLocalActions = false } = options;
   let scenario = drawPlain(seed, { ...options, hasLocalActions: hasLocalActions || isSynchronous || hasTokens });
   if (isSynchronous) scenario = withSynchronousCommits(scenario);
@@ -115,6 +122,7 @@ export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
 }
 
 function mixedOptions(seed: number): Partial<ScenarioOptions> {
+  if (seed % (KINDS.length * MIXED_FENCES.length) === UPGRADE_TURN) return { hasUpgrades: true };
   const fence = MIXED_FENCES[Math.floor(seed / KINDS.length) % MIXED_FENCES.length] ?? 'none';
   return { ...KINDS[seed % KINDS.length], fence };
 }

@@ -17,6 +17,7 @@ describe('a simulated world', () => {
     ['fencing tokens', { monitors: 3, hasTokens: true }, 2],
     ['the watchdog', { monitors: 3, fence: 'watchdog' }, 3],
     ['power fencing', { monitors: 3, fence: 'power' }, 3],
+    ['upgrades and downgrades', { hasUpgrades: true }, 8],
     ['seven monitors', { monitors: 7 }, 3],
   ] as const) {
     it(`violates no rule in ${seeds} seeds with ${name}, and recovers`, () => {

@@ -68,6 +68,9 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
     within: 60,
     worlds: { monitors: 4, servers: 4, hasMemberChanges: true },
   },
+  'level-for-all': { shows: 'level-rise', within: 30, worlds: { hasUpgrades: true } },
+  'level-never-falls': { shows: 'level-fall', within: 60, worlds: { hasUpgrades: true } },
+  'supported-level': { shows: 'level-in-force', within: 150, from: 12, worlds: { hasUpgrades: true } },
   'persist-before-send': { shows: 'persist-before-send', within: 5 },
 };
 
