@@ -2,7 +2,7 @@
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { writeQuorateConfig, type QuorateSettings } from '../../../tools/local-hosts/monitor-process.js';
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { replicationObstacle } from '../../../tools/local-hosts/redis-process.js';
@@ -66,9 +66,12 @@ export class Site {
     for (let n = 1; n <= this.addresses.length; n++) await this.startMonitor(n, settings, options);
   }
 
-  /** Runs a program in bin/ as the monitor of host n. It is executed directly, because its shebang has Node options. */
+  /**
+   * Runs a program in bin/, or one with an absolute path, as the monitor of host n. It is executed directly, because its
+   * shebang has Node options.
+   */
   async launch(n: number, program: string, args: readonly string[]): Promise<ProcessHandle> {
-    const command = join(ROOT, 'bin', program);
+    const command = resolve(ROOT, 'bin', program);
     const logFile = this.logFile(n);
     const launch = { name: `${program} ${n}`, command, args, cwd: this.dir, logFile };
     const handle = await startProcess({ launch, timers });
