@@ -26,6 +26,8 @@ export const offerSchema = z.object({
   /** As the inviting root has encrypted it. */
   content: string,
   members: membersDocumentSchema,
+  /** The feature level in force; null if the cluster has none yet. */
+  level: z.nullable(z.int()),
   /** Whether the monitor of the joining host is connected already. */
   isRunning: z.boolean(),
   /** The requested ports that the monitor cannot reach. */

@@ -25,6 +25,7 @@ export interface InvitationsOptions {
   readonly members: () => MembersDocument;
   /** Whether the monitor at this name or address is connected. */
   readonly isLive: (host: string) => boolean;
+  readonly level: () => number | null;
   readonly keyring: () => Keyring;
   readonly nowUnixMs: () => number;
   readonly log: Pick<Log, 'info' | 'warn'>;
@@ -83,6 +84,7 @@ export class Invitations {
     const offer: Offer = {
       content: step === 'offer' ? invitation.content : '',
       members: members(),
+      level: this.#options.level(),
       isRunning: isLive(host),
       closed: step === 'offer' ? (await Promise.all(probes)).flat() : [],
     };

@@ -19,7 +19,7 @@ import { Invitations } from './invitations.js';
 
 export interface JoiningOptions {
   readonly file: TrackedFile;
-  readonly cluster: Pick<Cluster, 'snapshot'>;
+  readonly cluster: Pick<Cluster, 'snapshot' | 'level'>;
   readonly reports: Pick<HostReports, 'of' | 'listen'>;
   readonly credentials: Pick<Credentials, 'keyring'>;
   readonly members: () => Members;
@@ -40,6 +40,7 @@ export class Joining implements JoinControl {
     this.#invitations = new Invitations({
       ...options,
       file: join(this.#directory, 'invitations.json'),
+      level: () => cluster.level(),
       keyring: credentials.keyring,
       members: () => this.members(),
       isLive: (host) =>

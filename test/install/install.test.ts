@@ -218,7 +218,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   it('do not let a monitor give up its virtual address in an upgrade', async () => {
     const log = await (await site.master()).run(`journalctl --lines=1 --cursor-file=cursor > /dev/null
       dpkg --install quorate_*.deb > /dev/null; journalctl --cursor-file=cursor -u quorated -o cat`);
-    expect(log).to.include('"event":"address-acquired"').and.not.include('"msg":"stopping"');
+    expect(log).to.include('"event":"address-acquired"').and.include('"signal":"SIGUSR2"');
   });
 
   it('lead an application of another user, and a volume by its unit, and drain the host of all of them', async () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { DebianHost } from './debian-host.js';
-import { InstallSite } from './site.js';
+import { InstallSite, POSTGRES_PACKAGES } from './site.js';
 import { waitFor } from '../kit/wait-for.js';
 import { requireLab } from '../kit/lab/hosts/permission.js';
 
@@ -43,7 +43,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   before(async function () {
     requireLab(this);
     this.timeout(HOOK_TIMEOUT_MS);
-    site = await InstallSite.open(['postgresql', 'pgbouncer', 'nftables']);
+    site = await InstallSite.open(POSTGRES_PACKAGES);
     await site.follow(`${GUIDE}#Install`);
   });
   after(() => site?.close());

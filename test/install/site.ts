@@ -1,4 +1,5 @@
-import { copyFileSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { copyFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { waitFor } from '../kit/wait-for.js';
 import type { ClientPlan } from '../kit/lab/clients/client-plan.js';
@@ -16,6 +17,8 @@ const ADDRESSES = ['10.0.0.5', '10.0.0.6', '10.0.0.7'];
 /** The number of one more host, for the clients. */
 const CLIENT_HOST = ADDRESSES.length + 1;
 const HOME = 'root';
+/** For `InstallSite.open`. */
+export const POSTGRES_PACKAGES = ['postgresql', 'pgbouncer', 'nftables'];
 
 /** Three stock hosts that are installed by the guides, and clients that write all the time. */
 export class InstallSite {
@@ -58,7 +61,7 @@ export class InstallSite {
     const outputs: string[] = [];
     for (const { on, script, isInTurn } of guideSteps(page, ADDRESSES)) {
       const run = (address: string) => this.host(address).run(asTyped(edit(script), outputs));
-      if (on === 'checkout') await this.#deliver(script);
+      if (on === 'checkout') await this.deliver(await builtPackage(script));
       else if (isInTurn) for (const address of on) outputs.push(await run(address));
       else outputs.push(...(await Promise.all(on.map(run))));
       if (/\b(?:enable --now|restart|start) .*quorated|^ts join/.test(script)) await this.settle();
@@ -114,10 +117,9 @@ export class InstallSite {
     this.#life.close();
   }
 
-  /** Builds the package, and copies it to each host. */
-  async #deliver(script: string): Promise<void> {
-    const file = await builtPackage(script);
-    for (const host of this.hosts) copyFileSync(file, join(host.files(), HOME, basename(file)));
+  /** Copies a file to root's home directory on each host. */
+  async deliver(file: string, name = basename(file)): Promise<void> {
+    for (const host of this.hosts) await copyFile(file, join(host.files(), HOME, name));
   }
 }
 

@@ -8,6 +8,9 @@ import { DOCS, compress, maintainerScript, writeFile, writeTree, type Build } fr
 
 /** The order of the calls is in the Debian Policy Manual, chapter 6. */
 const SCRIPTS = {
+  preinst: `case "$1" in
+  install | upgrade) require_level ;;
+esac`,
   postinst: `case "$1" in
   configure) configure ;;
   abort-upgrade) restart_services; await_vote ;;

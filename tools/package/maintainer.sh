@@ -14,6 +14,23 @@ TS_LINKS="/usr/bin/ts:$LIB/bin/ts
 /usr/share/zsh/vendor-completions/_ts:$LIB/completions/ts.zsh
 /usr/share/zsh/site-functions/_ts:$LIB/completions/ts.zsh"
 
+# Runs before the files are replaced, so the installed version keeps running.
+require_level() {
+  level=$(cat $STATE/feature-level 2> /dev/null) || return 0
+  if [ "$level" -gt $NEWEST_LEVEL ]; then
+    advice='The upgrade has been finished, which cannot be undone. Keep the installed version.'
+  elif [ "$level" -lt $OLDEST_LEVEL ]; then
+    advice='Upgrade all hosts to the release in between, and run quorate upgrade finish first.'
+  else
+    return 0
+  fi
+  cat >&2 << END
+error: this host is at feature level $level, but this package supports levels $OLDEST_LEVEL to $NEWEST_LEVEL. Nothing was changed.
+  $advice
+END
+  return 1
+}
+
 configure() {
   systemd-sysusers quorate.conf
   link_ts
@@ -55,10 +72,6 @@ restart_services() {
   if is_running quorate-postgres; then systemctl restart quorate-postgres || true; fi
   is_running quorated || return 0
   touch $RESTARTED
-  # A monitor that exits cleanly gives up its virtual addresses. After a kill they stay until it is back.
-  if grep -qsaE "$LIB/bin/quorate-(wire|hold)" /proc/[0-9]*/cmdline; then
-    systemctl kill --kill-who=main --signal=KILL quorated || true
-  fi
   systemctl restart quorated || true
 }
 
@@ -131,10 +144,7 @@ purge() {
   delete_table quorate_watchdog
   rm -f $CONFIG $RESTARTED
   for name in secret ca.key ca.pem monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
-  for name in state.json state.json.journal keyring.json addresses.json peers.json notifications.json events.jsonl lock \
-    invitations.json members-changed; do
-    rm -f "$STATE/$name"
-  done
+  for file in $STATE/*; do if [ ! -d "$file" ]; then rm -f "$file"; fi; done
   rm -rf /run/quorate-rights /run/quorate-members
   for directory in $STATE/lost-and-found $STATE /etc/quorate; do rmdir $directory 2> /dev/null || true; done
   for directory in /etc/quorate $STATE; do

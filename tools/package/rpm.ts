@@ -7,6 +7,7 @@ import { DOCS, HOME, maintainerScript, programNames, writeFile, writeTree, type 
 
 /** `$1` is the number of versions that remain installed. In an upgrade, `%post` runs before the old files are deleted. */
 const SCRIPTS = {
+  '%pre': 'require_level',
   '%post': 'configure',
   '%preun': 'if [ "$1" = 0 ]; then stop_services; unlink_ts; fi',
   '%postun': 'if [ "$1" = 0 ]; then reload_units; purge; fi',
@@ -43,7 +44,7 @@ Summary: ${SUMMARY.charAt(0).toUpperCase()}${SUMMARY.slice(1)}
 License: ${readManifest().license}
 AutoReqProv: no
 Requires: ${requirements(build).join(', ')}
-Requires(post,preun,postun): /usr/bin/perl, coreutils, grep, systemd
+Requires(pre,post,preun,postun): /usr/bin/perl, coreutils, grep, systemd
 
 %description
 ${DESCRIPTION.join('\n')}

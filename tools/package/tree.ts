@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { renderCompletion } from '../../src/cli/completion.js';
 import { COMMANDS } from '../../src/cli/sections.js';
+import { LEVELS } from '../../src/platform/version.js';
 import { CHECKOUT, libraryLicenses, readSource } from './checkout.js';
 import { commandManual, monitorManual } from './manual.js';
 import type { NodeBinary } from './node-binary.js';
@@ -77,7 +78,8 @@ export function programNames(): readonly string[] {
 
 /** A script for the package manager: the shared functions, and `body`, which calls them. */
 export function maintainerScript(body: string): string {
-  return `${readSource('tools/package/maintainer.sh')}\n${body}\n`;
+  const levels = `OLDEST_LEVEL=${LEVELS.oldest}\nNEWEST_LEVEL=${LEVELS.newest}\n`;
+  return `${levels}\n${readSource('tools/package/maintainer.sh')}\n${body}\n`;
 }
 
 export function writeFile(path: string, content: string | Buffer, mode = 0o644): void {

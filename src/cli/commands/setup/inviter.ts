@@ -7,6 +7,8 @@ import { AppError } from '../../../platform/errors.js';
 import { parseJson } from '../../../platform/json.js';
 import { createSealKey, unseal } from '../../../platform/seal.js';
 import { systemTimers } from '../../../platform/timers.js';
+import { LEVELS } from '../../../platform/version.js';
+import { levelsText } from '../../../texts/level-text.js';
 import { createMonitorClient } from '../../client/monitor-client.js';
 import { operatorName } from '../../client/operator.js';
 import type { Io } from '../../terminal/io.js';
@@ -26,6 +28,13 @@ export class Inviter {
   /** `ports` are those that the monitor should try on `host`. Throws AppError E_TOKEN, E_UNREACHABLE or E_BAD_ANSWER. */
   async offer(host: string, ports: readonly number[] = []): Promise<Omit<Offer, 'content'> & { content: Content }> {
     const offer = await this.#request({ step: 'offer', host, ports });
+    const { level } = offer;
+    if (level !== null && (level < LEVELS.oldest || level > LEVELS.newest)) {
+      const message = `the cluster is at feature level ${level}, but this version of Quorate supports only ${levelsText(LEVELS)}`;
+      const hint =
+        'Nothing was changed. Install the version that the cluster runs; see ts upgrade on one of its hosts.';
+      throw new AppError('E_SETUP', message, { hint });
+    }
     const content = unlockContent(this.#token, offer.content);
     if (content === null) throw this.#impostor();
     return { ...offer, content };
