@@ -19,10 +19,9 @@ export function renderHelp(program: string): string {
   return `Usage: ${program} <command> [options]
 
 Inspect and manage the server groups that Quorate supervises.
+Run "${program} help <command>" for subcommands, options and an example.
 
 ${sections.join('\n\n')}
-
-Run "${program} help <command>" for subcommands, options and an example.
 
 ${renderList('Global options', Object.entries(options))}
 

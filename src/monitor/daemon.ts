@@ -144,18 +144,7 @@ export class Daemon {
       onGroups: (names) => this.#events.setGroups(names),
       onReceivers: (receivers) => this.#events.notifier.update({ channels: options.channels(receivers) }),
     });
-    this.#events = createEventFunnel({
-      ...options,
-      monitor: this.#self,
-      groups: this.#cluster.revision().document.groups.map(({ name }) => name),
-      channels: options.channels(this.config().notifications),
-      send,
-      isLive: (group, monitor) =>
-        this.#groups
-          .get(group)
-          ?.snapshot()
-          .monitors.some((each) => each.monitor === monitor && each.isLive) === true,
-    });
+    this.#events = this.#createEventFunnel();
     this.#host = new HostController({
       config: () => this.config(),
       groups: this.#groups,
@@ -398,6 +387,21 @@ export class Daemon {
       },
       send: (to, message) => this.links.sendOnTopic(to, message),
       onFindings: () => this.#applier.report(),
+    });
+  }
+
+  #createEventFunnel(): EventFunnel {
+    return createEventFunnel({
+      ...this.#options,
+      monitor: this.#self,
+      groups: this.#cluster.revision().document.groups.map(({ name }) => name),
+      channels: this.#options.channels(this.config().notifications),
+      send: (to, message) => this.links.sendOnTopic(to, message),
+      isLive: (group, monitor) =>
+        this.#groups
+          .get(group)
+          ?.snapshot()
+          .monitors.some((each) => each.monitor === monitor && each.isLive) === true,
     });
   }
 

@@ -12,7 +12,7 @@ import type { MonitorClient } from '../client/monitor-client.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, type Entry } from './definition.js';
 import { editConfig, fetchConfig, requestHosts } from '../client/cluster-config.js';
 import { ADD_GROUP, REMOVE_GROUP } from './config.js';
-import { readTimeoutMs } from './timeout.js';
+import { readTimeoutMs } from '../terminal/timeout.js';
 import { changeCluster, requireQuorum, type GroupChange } from './group-change.js';
 
 export const MEMBER_COMMANDS: readonly Entry[] = [

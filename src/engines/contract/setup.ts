@@ -1,21 +1,28 @@
 // What an engine provides for `ts setup` and `ts join`: it finds its servers on this host, and plans their preparation.
 // All of it runs as root, in the command and not in the monitor. Planning changes nothing.
 
-import type { Step } from '../../platform/steps.js';
-import type { EngineSettings } from './engine-kind.js';
+import type { Step } from '../../platform/files/steps.js';
+
+/** What the preparation needs of a group's settings. */
+export interface GroupEntry {
+  readonly engineKeys: Readonly<Record<string, unknown>>;
+  readonly servers: readonly string[];
+  readonly auth: { readonly user: string | null; readonly password: string | null } | null;
+  readonly tls: object | null;
+}
 
 export interface EngineSetup {
   /** The running servers, and those that `known` describes. */
   find(search: ServerSearch): Promise<readonly FoundServer[]>;
   /** What a new replica needs to know about the local server of this group, as JSON. */
-  describe?(group: EngineSettings): unknown;
+  describe?(group: GroupEntry): unknown;
 }
 
 export interface ServerSearch {
   /** Only the servers with these configuration files. Empty: all. */
   readonly configFiles: readonly string[];
   /** The groups of this engine that an interrupted command has written to quorate.yaml, with their local ports. */
-  readonly known: readonly { readonly group: EngineSettings; readonly port: number }[];
+  readonly known: readonly { readonly group: GroupEntry; readonly port: number }[];
 }
 
 /** The planning methods throw AppError E_SETUP if the server cannot be used. */
@@ -51,7 +58,7 @@ export interface MasterRequest extends HostRequest {
 }
 
 export interface ReplicaRequest extends HostRequest {
-  readonly group: EngineSettings;
+  readonly group: GroupEntry;
   /** From `describe` on the inviting host; null if that has no server. */
   readonly description: unknown;
   /** Whether data that is not the group's may be replaced, after it has been copied. */

@@ -13,7 +13,7 @@ import type { FoundServer } from '../../../engines/contract/setup.js';
 import { ENGINE_NAMES, engineOf, type EngineName } from '../../../engines/registry.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
-import { writeSteps, type NewFile, type Step } from '../../../platform/steps.js';
+import { writeSteps, type NewFile, type Step } from '../../../platform/files/steps.js';
 import { DEFAULT_DATA_DIR } from '../../client/host-config.js';
 import type { ChangeOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';

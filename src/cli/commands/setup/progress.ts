@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import type { Preparation } from '../../../engines/contract/setup.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { runToEnd } from '../../../platform/processes/run-command.js';
-import { applySteps } from '../../../platform/steps.js';
+import { applySteps } from '../../../platform/files/steps.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import { printable } from '../../../platform/values/printable.js';
 import { DEFAULT_CONFIG_FILE } from '../../client/host-config.js';
@@ -14,7 +14,7 @@ import { withMonitor, type CommonOptions } from '../../client/session.js';
 import { confirm } from '../../terminal/confirm.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
-import { readTimeoutMs } from '../timeout.js';
+import { readTimeoutMs } from '../../terminal/timeout.js';
 import type { HostOptions } from './host.js';
 
 const POLL_MS = 200;

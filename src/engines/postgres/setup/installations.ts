@@ -46,7 +46,7 @@ const TIMEOUT_MS = 120_000;
 
 /** Returns the output. Rejects with the first line of the error output. Without `owner` it runs as this user. */
 export async function runProgram([program = '', ...args]: readonly string[], owner?: Owner): Promise<string> {
-  const options = { cwd: '/', timeout: TIMEOUT_MS, env: { PATH: process.env['PATH'] }, ...owner };
+  const options = { cwd: '/', timeout: TIMEOUT_MS, ...owner };
   const { stdout } = await promisify(execFile)(program, args, options).catch((cause: unknown) => {
     throw new Error(errorMessage(cause).split('\n')[1] || errorMessage(cause), { cause });
   });

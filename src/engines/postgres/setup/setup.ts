@@ -6,9 +6,14 @@ import { chown, mkdir, rename, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod/mini';
 import { AppError, errorMessage } from '../../../platform/errors.js';
-import { COPY_SUFFIX, copySteps, unusedPath, writeSteps, type Step } from '../../../platform/steps.js';
-import type { EngineSettings } from '../../contract/engine-kind.js';
-import { REPLACE_DATA_HINT, type EngineSetup, type FoundServer, type ReplicaRequest } from '../../contract/setup.js';
+import { COPY_SUFFIX, copySteps, unusedPath, writeSteps, type Step } from '../../../platform/files/steps.js';
+import {
+  REPLACE_DATA_HINT,
+  type EngineSetup,
+  type FoundServer,
+  type GroupEntry,
+  type ReplicaRequest,
+} from '../../contract/setup.js';
 import { contentOf, readOrEmpty, readPidFile, standbySignal, systemIdOf } from '../host/data-directory.js';
 import type { PostgresGroup } from '../host/keys.js';
 import { userNamed, type Owner } from '../host/owner.js';
@@ -55,8 +60,8 @@ export const postgresSetup: EngineSetup = {
   },
 };
 
-function installationIn(group: EngineSettings, port: number): Installation | null {
-  const { postgres } = (group as PostgresGroup).engineKeys;
+function installationIn(group: GroupEntry, port: number): Installation | null {
+  const { postgres } = group.engineKeys as PostgresGroup['engineKeys'];
   if (postgres === undefined) return null;
   const { data_dir: dataDir, bin_dir: binDir, config_file: configFile, start } = postgres;
   const unit = start[0] === 'systemctl' ? (start.at(-1) ?? null) : null;

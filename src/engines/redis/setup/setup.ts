@@ -17,7 +17,7 @@ import {
   unusedPath,
   writeSteps,
   type Step,
-} from '../../../platform/steps.js';
+} from '../../../platform/files/steps.js';
 import { countText } from '../../../platform/values/measure-text.js';
 import {
   REPLACE_DATA_HINT,
@@ -92,7 +92,7 @@ async function planMaster(local: Local, request: MasterRequest): ReturnType<Foun
 }
 
 async function planReplica(local: Local, request: ReplicaRequest): ReturnType<FoundServer['planReplica']> {
-  const { auth, tls, servers = [] } = request.group;
+  const { auth, tls, servers } = request.group;
   if (tls !== null) {
     throw new AppError('E_SETUP', `the group of ${local.title} uses TLS, which this command cannot set up`, {
       hint: 'Nothing was changed. Add this host by hand: docs/guides/members.md#add-a-host',

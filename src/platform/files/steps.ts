@@ -2,8 +2,8 @@
 
 import { constants, existsSync, readFileSync, statSync } from 'node:fs';
 import { chown, copyFile, rm } from 'node:fs/promises';
-import { AppError, errorCode, errorMessage } from './errors.js';
-import { replaceKeepingOwner } from './files/replace-file.js';
+import { AppError, errorCode, errorMessage } from '../errors.js';
+import { replaceKeepingOwner } from './replace-file.js';
 
 /** Planned from what is found on the host, so that a repeated command plans only the steps that remain. */
 export interface Step {
