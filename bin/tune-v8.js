@@ -7,6 +7,8 @@ import v8 from 'node:v8';
 const REQUEST = 'http.server.request.start';
 /** Per second. */
 const MANY_REQUESTS = 50;
+/** The share of a core above which the process is busy. Loading the program does not count. */
+const [BUSY, STARTUP_MS] = [0.2, 5000];
 
 export function tuneV8() {
   // By default V8 lets garbage grow to three times the live heap, which would dominate memory after a connection flood.
@@ -15,7 +17,9 @@ export function tuneV8() {
   v8.setFlagsFromString('--no-parallel-scavenge');
   // Failover code runs rarely, and must not wait to be recompiled.
   v8.setFlagsFromString('--no-flush-bytecode');
-  optimizeLate();
+  const major = Number.parseInt(process.versions.node, 10);
+  if (major <= 20) optimizeLate();
+  else compileWhenBusy(['sparkplug', 'turbofan', ...(major >= 24 ? ['maglev'] : [])]);
   shareSocketShapes();
 }
 
@@ -29,10 +33,9 @@ function shareSocketShapes() {
 
 /**
  * An idle monitor runs so little code that optimizing it costs more than it saves. Normal optimization resumes under
- * frequent requests, as from load balancers. Newer V8 versions already optimize later, and do not have this flag.
+ * frequent requests, as from load balancers. Only Node 20 has this flag.
  */
 function optimizeLate() {
-  if (Number.parseInt(process.versions.node, 10) >= 24) return;
   v8.setFlagsFromString('--interrupt-budget=3000000');
   let [requests, sinceMs] = [0, 0];
   const count = () => {
@@ -43,4 +46,18 @@ function optimizeLate() {
     v8.setFlagsFromString('--interrupt-budget=67584');
   };
   subscribe(REQUEST, count);
+}
+
+/** V8's compilers and their output take about 13 MB, and save an idle monitor no time. They are off until it is busy. */
+function compileWhenBusy(compilers) {
+  for (const compiler of compilers) v8.setFlagsFromString(`--no-${compiler}`);
+  const watch = () => {
+    const [before, sinceMs] = [process.cpuUsage(), performance.now()];
+    setTimeout(() => {
+      const { user, system } = process.cpuUsage(before);
+      if ((user + system) / 1000 < BUSY * (performance.now() - sinceMs)) return watch();
+      for (const compiler of compilers) v8.setFlagsFromString(`--${compiler}`);
+    }, 1000).unref();
+  };
+  setTimeout(watch, STARTUP_MS).unref();
 }
