@@ -3,6 +3,7 @@
 LIB=/usr/lib/quorate
 CONFIG=/etc/quorate/quorate.yaml
 STATE=/var/lib/quorate
+CACHE=/var/cache/quorate
 POLICY=/usr/sbin/policy-rc.d
 # Exists from a restart of the monitor until the wait for its vote ends.
 RESTARTED=/run/quorate-restarted
@@ -33,6 +34,8 @@ END
 
 configure() {
   systemd-sysusers quorate.conf
+  rm -rf $CACHE
+  install -d -m 700 $CACHE
   link_ts
   [ -e $RESTARTED ] || restart_services
   if [ -e $RESTARTED ]; then
@@ -145,7 +148,7 @@ purge() {
   rm -f $CONFIG $RESTARTED
   for name in secret ca.key ca.pem monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
   for file in $STATE/*; do if [ ! -d "$file" ]; then rm -f "$file"; fi; done
-  rm -rf /run/quorate-rights /run/quorate-members
+  rm -rf $CACHE /run/quorate-rights /run/quorate-members
   for directory in $STATE/lost-and-found $STATE /etc/quorate; do rmdir $directory 2> /dev/null || true; done
   for directory in /etc/quorate $STATE; do
     if [ -d $directory ]; then echo "Kept in $directory: $(cd $directory && echo *)"; fi
