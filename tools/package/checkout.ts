@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import * as z from 'zod';
 
 export const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -14,14 +15,14 @@ export const DESCRIPTION = [
   'writes wherever the majority is lost. No separate consensus store is needed.',
 ];
 
-interface Manifest {
-  readonly version: string;
-  readonly license: string;
-  readonly engines: { readonly node: string };
-}
+const MANIFEST = z.object({ version: z.string(), license: z.string(), engines: z.object({ node: z.string() }) });
+const LIBRARY = z.object({ name: z.string(), version: z.string(), license: z.string().catch('see below') });
+const LOCK = z.object({
+  packages: z.record(z.string(), z.object({ dev: z.boolean().optional(), link: z.boolean().optional() })),
+});
 
-export function readManifest(): Manifest {
-  return JSON.parse(readSource('package.json'));
+export function readManifest(): z.infer<typeof MANIFEST> {
+  return MANIFEST.parse(JSON.parse(readSource('package.json')));
 }
 
 export function readSource(path: string): string {
@@ -30,14 +31,12 @@ export function readSource(path: string): string {
 
 /** The name, version and license text of every runtime dependency. The programs are bundled from these. */
 export function libraryLicenses(): string {
-  const packages: Record<string, { readonly dev?: true; readonly link?: true }> = JSON.parse(
-    readSource('package-lock.json'),
-  ).packages;
+  const { packages } = LOCK.parse(JSON.parse(readSource('package-lock.json')));
   return Object.entries(packages)
     .filter(([path, { dev, link }]) => path.startsWith('node_modules/') && !dev && !link)
     .filter(([path]) => existsSync(join(CHECKOUT, path, 'package.json')))
     .map(([path]) => {
-      const { name, version, license = 'see below' } = JSON.parse(readSource(`${path}/package.json`));
+      const { name, version, license } = LIBRARY.parse(JSON.parse(readSource(`${path}/package.json`)));
       return `${name} ${version} (${license})\n\n${licenseTextOf(path).trim()}\n`;
     })
     .join(`\n${'-'.repeat(72)}\n\n`);
