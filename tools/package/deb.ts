@@ -13,7 +13,8 @@ const SCRIPTS = {
 esac`,
   postinst: `case "$1" in
   configure) configure ;;
-  abort-upgrade) restart_services; await_vote ;;
+  # The services have to return to the old files only if they have left them.
+  abort-upgrade) if [ -e $RESTARTED ]; then restart_services; await_vote; fi ;;
   triggered) link_ts ;;
 esac`,
   prerm: `case "$1" in
