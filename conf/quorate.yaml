@@ -131,6 +131,9 @@ groups:
     # A replica counts as healthy if it has responded to the master within this time; whole seconds.
     replica_timeout: 10s
 
+    # Commands that rename-command has renamed on all servers.
+    #renamed_commands: [CONFIG=b840fc02]
+
     # How long a server may spend loading data before it is considered down.
     #reboot_after: 50s                 # default: 10 times down_after
 

@@ -6,6 +6,7 @@ import type { Engine } from '../contract/engine.js';
 import type { EngineSettings } from '../contract/engine-kind.js';
 import type { Profiles } from './audit/fit.js';
 import type { RedisAuth } from './connection/greeting.js';
+import type { RenamedCommands } from './connection/renamed.js';
 import { createRedisServer } from './server.js';
 import { MasterLimits, type MasterLimitsOptions } from './limits/master-limits.js';
 import { prepareTls, type RedisTls } from './connection/socket.js';
@@ -14,6 +15,7 @@ import { IdentityCheck } from '../contract/identity-check.js';
 export interface RedisEngineOptions extends MasterLimitsOptions, Resolving {
   readonly auth: RedisAuth;
   readonly tls: RedisTls | null;
+  readonly renamed?: RenamedCommands;
   /** How the connections show up in `CLIENT LIST`. */
   readonly clientName: string;
   readonly localAddress?: string | undefined;
@@ -40,6 +42,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
         identities,
         auth: options.auth,
         tls,
+        renamed: options.renamed,
         clientName: options.clientName,
         localAddress: options.localAddress,
         resolver: options.resolver,

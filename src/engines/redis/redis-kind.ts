@@ -1,8 +1,9 @@
 // The engine for Redis 6.2.7 and later.
 
-import { withDefault } from '../../platform/values/key.js';
+import { optionalList, withDefault } from '../../platform/values/key.js';
 import { wholeSeconds } from '../../platform/values/quantity.js';
 import type { LedKind } from '../contract/engine-kind.js';
+import { renamedCommand } from './connection/renamed.js';
 import { createRedisEngine } from './engine.js';
 import { IdentityCheck } from '../contract/identity-check.js';
 
@@ -11,6 +12,10 @@ const keys = {
     wholeSeconds('1s', '10m'),
     '10s',
     'A replica counts as healthy if it has responded to the master within this time.',
+  ),
+  renamed_commands: optionalList(
+    renamedCommand,
+    'Commands that `rename-command` has renamed on all servers of the group, such as `CONFIG=b840fc02`.',
   ),
 };
 
@@ -37,6 +42,7 @@ export const redisKind: LedKind<'redis', typeof keys> = {
     createRedisEngine({
       auth: auth ?? { user: null, password: null },
       tls: tls === null ? null : { ...tls, rejectUnauthorized: tls.isVerified },
+      renamed: engineKeys.renamed_commands,
       replicaTimeoutSeconds: engineKeys.replica_timeout / 1000,
       identities: new IdentityCheck(caller, servers),
       hasLeases: lease !== null,

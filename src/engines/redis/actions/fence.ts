@@ -130,8 +130,8 @@ export async function dismiss({ link }: RedisPeer): Promise<ActionResult> {
  * separate connection, because a busy server rejects a session's handshake.
  */
 export async function killScript(options: SessionOptions, timeoutMs: number): Promise<boolean> {
-  const { address, tls, timers } = options;
-  const link = openRedisLink({ address, tls, onEnd: () => undefined });
+  const { address, tls, renamed, timers } = options;
+  const link = openRedisLink({ address, tls, renamed, onEnd: () => undefined });
   const work = kill(link, options).catch(ignoreLoss);
   const isEnded = await within({ timers, timeoutMs, work, onTimeout: () => false });
   link.drop();

@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net';
 import { Redis, AbstractConnector } from 'ioredis';
 import { failureOfConnect, isResetByPeer, type Failure } from './failure.js';
+import { nameOnServer, type RenamedCommands } from './renamed.js';
 import { errorReplyOf, type RedisReply } from './reply.js';
 import { openSocket, type PreparedTls } from './socket.js';
 import type { Endpoint } from '../../../platform/endpoint/resolver.js';
@@ -45,6 +46,7 @@ export interface RedisLink {
 export interface RedisLinkOptions {
   readonly address: Endpoint;
   readonly tls: PreparedTls | null;
+  readonly renamed?: RenamedCommands | undefined;
   /** Called once, synchronously from the event that closed the connection. `isOrderly`: the server sent FIN. */
   readonly onEnd: (end: LinkEnd, isOrderly: boolean) => void;
 }
@@ -54,7 +56,7 @@ const MAX_REPLY_BYTES = 256 * 1024;
 const KEEP_ALIVE_MS = 5000;
 
 /** Starts connecting; `connected` reports the outcome. */
-export function openRedisLink({ address, tls, onEnd }: RedisLinkOptions): RedisLink {
+export function openRedisLink({ address, tls, renamed, onEnd }: RedisLinkOptions): RedisLink {
   const { socket, connected } = openSocket(address, tls);
   let end: LinkEnd | null = null;
   let client: Redis | null = null;
@@ -98,7 +100,7 @@ export function openRedisLink({ address, tls, onEnd }: RedisLinkOptions): RedisL
   const send = async (command: string, ...args: readonly string[]): Promise<RedisReply> => {
     if (end !== null || client === null) throw new LinkLost(end ?? 'dropped');
     try {
-      return { kind: 'value', value: await client.call(command, ...args) };
+      return { kind: 'value', value: await client.call(nameOnServer(command, renamed), ...args) };
     } catch (error) {
       const reply = errorReplyOf(error);
       if (reply === null) throw new LinkLost(end ?? 'closed', socketError ?? error);

@@ -164,7 +164,7 @@ export function copyContextOf({
   session,
   request,
   server,
-  options: { address, auth, tls, timers },
+  options: { address, auth, tls, renamed, timers },
 }: CopyOptions): CopyContext {
   const send = <T>(task: (peer: RedisPeer) => Promise<T | null>): Promise<T | null> =>
     session.run({ kind: 'query', timeoutMs: QUERY_TIMEOUT_MS, task, otherwise: () => null });
@@ -173,6 +173,7 @@ export function copyContextOf({
     address,
     auth,
     tls,
+    renamed,
     timers,
     detach: () =>
       session.run({

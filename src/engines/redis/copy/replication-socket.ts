@@ -5,6 +5,7 @@ import type { Endpoint } from '../../../platform/endpoint/resolver.js';
 import { within, type Timers } from '../../../platform/timers.js';
 import { authArguments, type RedisAuth } from '../connection/greeting.js';
 import { failureOfConnect } from '../connection/failure.js';
+import { nameOnServer, type RenamedCommands } from '../connection/renamed.js';
 import { openSocket, type PreparedTls } from '../connection/socket.js';
 import type { CopySink } from '../../contract/diverged-writes.js';
 
@@ -32,6 +33,7 @@ export interface ReplicationSocket {
 export interface ReplicationSocketOptions {
   readonly address: Endpoint;
   readonly tls: PreparedTls | null;
+  readonly renamed?: RenamedCommands | undefined;
   readonly auth: RedisAuth;
   readonly timers: Timers;
 }
@@ -44,7 +46,7 @@ const MAX_TEXT_BYTES = 1024 * 1024;
 
 /** Connects and logs in. */
 export async function openReplicationSocket(options: ReplicationSocketOptions): Promise<ReplicationSocket> {
-  const { address, tls, timers } = options;
+  const { address, tls, renamed, timers } = options;
   const { socket, connected } = openSocket(address, tls);
   socket.on('error', () => socket.destroy());
   const late = new Error(`did not accept a connection within ${CONNECT_MS} ms`);
@@ -54,7 +56,9 @@ export async function openReplicationSocket(options: ReplicationSocketOptions): 
     throw new CopyFailure(error === late ? late.message : failureOfConnect(error).why, { cause: error });
   }
   const chunks: AsyncIterator<Buffer> = socket[Symbol.asyncIterator]();
-  const opened = overChunks({ chunks, timers, write: (bytes) => socket.write(bytes), end: () => socket.destroy() });
+  const write: Ends['write'] = ([command = '', ...args]) =>
+    socket.write(encodeCommand([nameOnServer(command, renamed), ...args]));
+  const opened = overChunks({ chunks, timers, write, end: () => socket.destroy() });
   await logIn(opened, options);
   return opened;
 }
@@ -62,7 +66,7 @@ export async function openReplicationSocket(options: ReplicationSocketOptions): 
 interface Ends {
   readonly chunks: AsyncIterator<Buffer>;
   readonly timers: Timers;
-  readonly write: (bytes: Buffer) => void;
+  readonly write: (args: readonly string[]) => void;
   readonly end: () => void;
 }
 
@@ -106,7 +110,7 @@ function overChunks({ chunks, timers, write, end }: Ends): ReplicationSocket {
     }
   };
   const send = async (...args: readonly string[]): Promise<string> => {
-    write(encodeCommand(args));
+    write(args);
     return readLine();
   };
   const sendForText = async (...args: readonly string[]): Promise<string> => {

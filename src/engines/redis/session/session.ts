@@ -7,6 +7,7 @@ import { isTlsError } from '../../../net/tls/tls-error.js';
 import { failureOfConnect, faultyFailure, silence, type Failure } from '../connection/failure.js';
 import { FullSyncGuard } from './full-sync.js';
 import { createLineage, type Lineage } from './lineage.js';
+import type { RenamedCommands } from '../connection/renamed.js';
 import { LinkLost, openRedisLink, type RedisLink } from '../connection/link.js';
 import { LimitsReader } from '../limits/write-limits.js';
 import { createPriorityReader } from './priority.js';
@@ -65,6 +66,7 @@ export interface SessionOptions {
   readonly address: Endpoint;
   readonly auth: RedisAuth;
   readonly tls: PreparedTls | null;
+  readonly renamed?: RenamedCommands | undefined;
   readonly clientName: string;
   readonly timers: Timers;
   /** False (the default) in a watched group. */
@@ -204,6 +206,7 @@ function connect(state: State, options: SessionOptions): Connection {
   const link = openRedisLink({
     address: options.address,
     tls: options.tls,
+    renamed: options.renamed,
     onEnd: (end, isOrderly) => {
       if (isUp && isOrderly) options.onClosed?.();
       if (state.current === connection) state.current = null;

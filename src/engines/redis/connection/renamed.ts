@@ -1,0 +1,20 @@
+// The commands that the servers know under another name, because of `rename-command` in their redis.conf.
+
+import type { Kind } from '../../../platform/values/reading.js';
+
+/** Entries of the form `COMMAND=NAME`, with the command in upper case. */
+export type RenamedCommands = readonly string[];
+
+export const renamedCommand: Kind<string> = {
+  form: 'COMMAND=NAME',
+  read: (input) => {
+    const [, command, name] = /^([a-z]+)=(.+)$/i.exec(typeof input === 'string' ? input : '') ?? [];
+    if (command !== undefined) return { value: `${command.toUpperCase()}=${name}` };
+    return { problem: 'is not a command and its new name', hint: 'for example CONFIG=b840fc02' };
+  },
+};
+
+/** `command` is in upper case. */
+export function nameOnServer(command: string, renamed: RenamedCommands = []): string {
+  return renamed.find((entry) => entry.startsWith(`${command}=`))?.slice(command.length + 1) ?? command;
+}
