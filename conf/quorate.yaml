@@ -37,11 +37,16 @@ monitor:
     #ca_file: /etc/quorate/ca.pem        # for ts; default: the system trust store
     #ca_key_file: /etc/quorate/ca.key    # for ts invite, and to renew cert_file; only root may read it
     #plaintext: refuse                  # accept: also serve clients without TLS
+    #resp_cert_file: /etc/redis/monitor.pem   # for Sentinel clients; default: cert_file
+    #resp_key_file: /etc/redis/monitor.key
+    #plaintext: refuse                  # accept: only while rolling out TLS
 
   # Password for privileged RESP commands (such as SENTINEL FAILOVER and SET); master discovery requires none.
   # Set one of the two keys. If the password is in this file, the file must not be world-readable.
   #password: "change me"
   #password_file: /etc/quorate/password
+  # Users that Sentinel clients log in as. Any password is accepted, and grants nothing.
+  #read_only_users: [app]
 
   # Resets this host if the monitor of a master is dead or hangs for a whole lease: docs/concepts/watchdog.md
   #watchdog_device: /dev/watchdog

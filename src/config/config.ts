@@ -35,6 +35,8 @@ export interface MonitorConfig {
   readonly tls: TlsSettings | null;
   /** Authorizes privileged RESP commands. */
   readonly password: string | null;
+  /** May log in on the RESP port, and gain nothing by it. Absent if there are none. */
+  readonly readOnlyUsers?: readonly string[];
   readonly logLevel: LogLevel;
   readonly groups: readonly GroupConfig[];
   /** Non-fatal problems, one sentence each. */

@@ -54,6 +54,7 @@ export function resolveConfig(tree: ConfigTree, external: ExternalValues): Monit
     secrets: parseSecrets(external.texts.get('monitor.secret_file') ?? ''),
     tls: resolveMonitorTls(tree, external.texts),
     password: monitor.password ?? external.texts.get('monitor.password_file') ?? null,
+    ...(monitor.read_only_users.length === 0 ? {} : { readOnlyUsers: monitor.read_only_users }),
     logLevel: monitor.log_level,
     groups: tree.groups.map((group, index) =>
       resolveGroup(group, { voters: [self, ...peers], texts: textsUnder(external.texts, `groups[${index}]`), monitor }),
@@ -63,9 +64,11 @@ export function resolveConfig(tree: ConfigTree, external: ExternalValues): Monit
 }
 
 function resolveMonitorTls({ monitor }: ConfigTree, texts: ExternalValues['texts']): MonitorConfig['tls'] {
-  const [cert, key] = ['cert_file', 'key_file'].map((name) => texts.get(`monitor.tls.${name}`));
+  const names = ['cert_file', 'key_file', 'resp_cert_file', 'resp_key_file'];
+  const [cert, key, respCert, respKey] = names.map((name) => texts.get(`monitor.tls.${name}`));
   if (monitor.tls === undefined || cert === undefined || key === undefined) return null;
-  return { cert, key, acceptsPlain: monitor.tls.plaintext === 'accept' };
+  const resp = respCert === undefined ? {} : { resp: { cert: respCert, key: respKey ?? key } };
+  return { cert, key, ...resp, acceptsPlain: monitor.tls.plaintext === 'accept' };
 }
 
 type GroupTree = ConfigTree['groups'][number];

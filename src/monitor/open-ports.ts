@@ -73,6 +73,7 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
     host: listenAddressOf(config),
     port: config.respPort,
     password: credentials.password,
+    readOnlyUsers: config.readOnlyUsers,
     acceptPeer: (socket, args, rest) => daemon.links.accept(socket, args, rest),
   });
   let http: HttpPorts = { servers: [], sources: [] };

@@ -21,27 +21,41 @@ export function certificateFindings(
   texts: ReferencedFiles['texts'],
   nowUnixMs: number,
 ): CertificateFindings {
-  const path = ['monitor', 'tls', 'cert_file'];
-  const [cert, key] = [texts.get(pathText(path)), texts.get('monitor.tls.key_file')];
-  if (cert === undefined || key === undefined) return { issues: [], warnings: [] };
   const address = valueOf(hostAddress, valueAt(data, ['monitor', 'address']));
+  // Only its clients know under which name they verify the second one.
+  const [own, resp] = [findingsOf('', address, texts, nowUnixMs), findingsOf('resp_', null, texts, nowUnixMs)];
+  return { issues: [...own.issues, ...resp.issues], warnings: [...own.warnings, ...resp.warnings] };
+}
+
+function findingsOf(
+  prefix: '' | 'resp_',
+  address: string | null,
+  texts: ReferencedFiles['texts'],
+  nowUnixMs: number,
+): CertificateFindings {
+  const path = ['monitor', 'tls', `${prefix}cert_file`];
+  const cert = texts.get(pathText(path));
+  const key = texts.get(`monitor.tls.${prefix}key_file`) ?? texts.get('monitor.tls.key_file');
+  if (cert === undefined || key === undefined) return { issues: [], warnings: [] };
+  const mismatch = {
+    problem: `does not match ${prefix}key_file`,
+    hint: 'use the key that the certificate was issued for',
+  };
   try {
     const certificate = new X509Certificate(cert);
     const issues = [
-      ...(certificate.checkPrivateKey(createPrivateKey(key)) ? [] : [KEY_MISMATCH]),
+      ...(certificate.checkPrivateKey(createPrivateKey(key)) ? [] : [mismatch]),
       ...(address === null || isValidFor(certificate, address) ? [] : [addressMismatch(address)]),
     ];
     return {
       issues: issues.map((issue): Issue => ({ path, ...issue })),
-      warnings: certificateWarnings(cert, nowUnixMs),
+      warnings: certificateWarnings(cert, nowUnixMs, pathText(path)),
     };
   } catch (error) {
     const problem = `or its key cannot be read: ${errorMessage(error)}`;
     return { issues: [{ path, problem, hint: 'use PEM files and a key without a passphrase' }], warnings: [] };
   }
 }
-
-const KEY_MISMATCH = { problem: 'does not match key_file', hint: 'use the key that the certificate was issued for' };
 
 function isValidFor(certificate: X509Certificate, host: string): boolean {
   return (isHostName(host) ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
@@ -60,9 +74,9 @@ export function hasExpired(cert: string, nowUnixMs: number): boolean {
 }
 
 /** Warns if `cert`, which must be valid PEM, has expired or expires soon. */
-export function certificateWarnings(cert: string, nowUnixMs: number): readonly string[] {
+export function certificateWarnings(cert: string, nowUnixMs: number, key = 'monitor.tls.cert_file'): readonly string[] {
   const endUnixMs = Date.parse(new X509Certificate(cert).validTo);
-  return expiryText(endUnixMs, nowUnixMs).map((text) => `monitor.tls.cert_file: ${text}`);
+  return expiryText(endUnixMs, nowUnixMs).map((text) => `${key}: ${text}`);
 }
 
 /** When the last certificate of a PEM file expires, since a bundle may keep superseded ones. Null if it has none. */

@@ -71,6 +71,8 @@ function wantedFiles(data: unknown): WantedFile[] {
     wanted(data, ['monitor', 'password_file'], checkPassword, { isSecret: true, isPem: false }),
     wanted(data, ['monitor', 'tls', 'cert_file'], checkPem, { isSecret: false, isPem: true }),
     wanted(data, ['monitor', 'tls', 'key_file'], checkPem, { isSecret: true, isPem: true }),
+    wanted(data, ['monitor', 'tls', 'resp_cert_file'], checkPem, { isSecret: false, isPem: true }),
+    wanted(data, ['monitor', 'tls', 'resp_key_file'], checkPem, { isSecret: true, isPem: true }),
     wanted(data, ['monitor', 'tls', 'ca_file'], checkPem, { isSecret: false, isPem: true }),
     ...indexesOf('notifications').flatMap((index) =>
       ['password_file', 'secret_file'].map((key) =>

@@ -54,6 +54,12 @@ const monitorTls = z.strictObject({
     'none',
     'Private key (PEM, P-256) for `ca_file`, which only root may read. With it, hosts can join and `cert_file` renews itself.',
   ),
+  resp_cert_file: optional(
+    path,
+    'as `cert_file`',
+    'Certificate (PEM) to present on `resp_port` instead, such as the one that Sentinel clients already trust.',
+  ),
+  resp_key_file: optional(path, 'as `key_file`', 'Private key (PEM) for `resp_cert_file`.'),
   plaintext: withDefault(
     oneOf('refuse', 'accept'),
     'refuse',
@@ -201,6 +207,10 @@ const monitor = z.strictObject({
     'Password for privileged RESP commands (`SENTINEL FAILOVER`, `SET`, `MONITOR`, `REMOVE`, `CLIENT KILL`). Master discovery requires none.',
   ),
   password_file: optional(path, 'none', 'File containing the password; an alternative to `password`.'),
+  read_only_users: optionalList(
+    text('a user name'),
+    'Users for which `AUTH` on `resp_port` succeeds with any password, and grants nothing. For clients that log in to Sentinel as an ACL user. `default` counts only without `password`.',
+  ),
   tls: z.optional(monitorTls),
   watchdog_device: optional(
     path,

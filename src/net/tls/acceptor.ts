@@ -41,9 +41,9 @@ export class TlsAcceptor {
   }
 
   /** Calls `next` once the handshake is complete, or once the connection is known to be permitted plaintext. */
-  accept(socket: Socket, next: (socket: Socket) => void): void {
+  accept(socket: Socket, next: (socket: Socket) => void, port?: 'resp'): void {
     const { tls, scheduler, isPeerHost } = this.#options;
-    const secureContext = tls.context();
+    const secureContext = tls.context(port);
     if (secureContext === null) return next(socket);
     const acceptsPlain = tls.settings()?.acceptsPlain === true;
     const isPeer = (): boolean => isPeerHost(plainAddress(socket.remoteAddress));

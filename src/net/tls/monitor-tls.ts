@@ -8,6 +8,8 @@ import { connect, createSecureContext, type SecureContext } from 'node:tls';
 export interface TlsSettings {
   readonly cert: string;
   readonly key: string;
+  /** Presented on the RESP port instead. */
+  readonly resp?: Pick<TlsSettings, 'cert' | 'key'>;
   /** Also accept plaintext connections, for a rolling migration to TLS. */
   readonly acceptsPlain: boolean;
 }
@@ -15,6 +17,7 @@ export interface TlsSettings {
 export class MonitorTls {
   #settings: TlsSettings | null = null;
   #context: SecureContext | null = null;
+  #respContext: SecureContext | null = null;
 
   /** Null settings disable TLS. */
   constructor(settings: TlsSettings | null) {
@@ -22,11 +25,11 @@ export class MonitorTls {
   }
 
   readonly settings = (): TlsSettings | null => this.#settings;
-  readonly context = (): SecureContext | null => this.#context;
+  readonly context = (port?: 'resp'): SecureContext | null => (port && this.#respContext) ?? this.#context;
 
   /** Affects new connections only. Throws on invalid PEM, leaving the previous settings in force. */
   replace(settings: TlsSettings | null): void {
-    this.#context = contextOf(settings);
+    [this.#context, this.#respContext] = [contextOf(settings), contextOf(settings?.resp ?? null)];
     this.#settings = settings;
   }
 
@@ -37,7 +40,7 @@ export class MonitorTls {
 }
 
 /** Renegotiation is disabled because it would bypass the handshake limits. */
-function contextOf(settings: TlsSettings | null): SecureContext | null {
+function contextOf(settings: Pick<TlsSettings, 'cert' | 'key'> | null): SecureContext | null {
   if (settings === null) return null;
   const { cert, key } = settings;
   return createSecureContext({ cert, key, secureOptions: constants.SSL_OP_NO_RENEGOTIATION });

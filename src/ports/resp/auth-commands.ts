@@ -1,4 +1,4 @@
-// AUTH, HELLO and ACL. The port has a single user, `default`, with or without a password.
+// AUTH, HELLO and ACL. Only the user `default` can have a password, and with it more rights than any client.
 
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { array, bulk, error, integer, map, OK, SYNTAX_ERROR, type Reply } from '../../net/resp-codec/reply.js';
@@ -23,7 +23,8 @@ export const AUTH_COMMANDS: readonly Command[] = [
 function auth(call: Call): Reply {
   const [, first = '', second] = call.args;
   if (call.args.length > 3) return SYNTAX_ERROR;
-  if (second === undefined && call.context.password() === null) return error(NO_PASSWORD);
+  if (second === undefined && call.context.password() === null && !isReadOnly(call, DEFAULT_USER))
+    return error(NO_PASSWORD);
   return (second === undefined ? authenticate(call, DEFAULT_USER, first) : authenticate(call, first, second)) ?? OK;
 }
 
@@ -31,6 +32,7 @@ function auth(call: Call): Reply {
 function authenticate(call: Call, user: string, given: string): Reply | null {
   const { client, context } = call;
   const password = context.password();
+  if (isReadOnly(call, user)) return null;
   if (password === null) return user === DEFAULT_USER ? null : error(WRONG_PASSWORD);
   if (!context.authFailures.hasRoom(client.sender)) {
     context.limits.reach('passwords', client.address);
@@ -43,6 +45,11 @@ function authenticate(call: Call, user: string, given: string): Reply | null {
   context.authFailures.spend(client.sender, 1);
   auditWrongPassword(call);
   return error(WRONG_PASSWORD);
+}
+
+/** A wrong guess at the password must always be refused and counted. */
+function isReadOnly({ context }: Call, user: string): boolean {
+  return context.readOnlyUsers?.includes(user) === true && (user !== DEFAULT_USER || context.password() === null);
 }
 
 /** Never logs the password itself. */

@@ -14,6 +14,8 @@ export interface Context {
   readonly supervisor: Supervisor;
   /** Null disables authentication, and with it the admin commands. */
   readonly password: () => string | null;
+  /** Their logins succeed, and grant nothing. */
+  readonly readOnlyUsers?: readonly string[] | undefined;
   /** Failed authentication attempts per sender. */
   readonly authFailures: Budgets;
   readonly limits: ClientLimits;

@@ -37,6 +37,7 @@ export interface RespServerOptions {
   readonly port: number;
   /** Null disables authentication, and with it the admin commands. */
   readonly password: () => string | null;
+  readonly readOnlyUsers?: readonly string[] | undefined;
   readonly allowsSimulatedFailures: boolean;
   /** Takes over a connection from another monitor (`QUORATE LINK ...`). Must attach its listeners synchronously. */
   readonly acceptPeer: AcceptPeer;
@@ -86,7 +87,7 @@ export class RespServer {
     });
     this.#server = createServer(
       { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS },
-      (socket) => (tls === undefined ? this.#accept(socket) : tls.accept(socket, this.#accept)),
+      (socket) => (tls === undefined ? this.#accept(socket) : tls.accept(socket, this.#accept, 'resp')),
     );
   }
 

@@ -89,6 +89,7 @@ async function planFiles(host: Host, options: JoinOptions, content: Content, add
   if (host.own !== null) return text;
   const dataDir = options.dataDir === undefined ? undefined : resolve(options.dataDir);
   const ofInviter = { name: undefined, listen: undefined, http_names: undefined, watchdog_device: undefined };
+  text.setAll(['monitor', 'tls'], { resp_cert_file: undefined, resp_key_file: undefined });
   return text.setAll(['monitor'], { ...ofInviter, address, data_dir: dataDir });
 }
 
