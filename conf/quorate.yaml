@@ -96,6 +96,8 @@ monitor:
   #- name: on-event
     #type: program
     #command: [/etc/quorate/on-event]
+    #groups: [telemetry]               # default: all
+    #sentinel_script: notification-script   # with the arguments of Redis Sentinel
   #- name: archive
     #type: syslog
     #url: udp://10.0.0.26

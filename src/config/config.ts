@@ -142,7 +142,14 @@ export type ReceiverConfig = {
   | { readonly type: 'webhook' | 'syslog'; readonly url: string }
   | { readonly type: 'amqp'; readonly url: string; readonly exchange: string }
   | { readonly type: 'mail'; readonly url: string; readonly from: string; readonly to: readonly string[] }
-  | { readonly type: 'program'; readonly command: readonly string[] }
+  | {
+      readonly type: 'program';
+      readonly command: readonly string[];
+      /** The kind of Sentinel script whose arguments it gets. */
+      readonly script?: 'notification-script' | 'client-reconfig-script';
+      /** Absent: all. */
+      readonly groups?: readonly string[];
+    }
 );
 
 export interface VirtualAddress {

@@ -117,6 +117,7 @@ async function openDaemon(
     channels: (receivers) =>
       createChannels(receivers, {
         hostName: config.name,
+        self: config.monitor,
         run: createRunCommand({ timers: systemTimers }),
         timers: systemTimers,
         nowUnixMs: Date.now,

@@ -30,7 +30,7 @@ const RULES: Readonly<Record<(typeof RECEIVER_TYPES)[number], Rules>> = {
     own: ['url', 'password_file'],
   },
   syslog: { schemes: ['udp'], required: ['url'], shared: ['events'], own: ['url'] },
-  program: { schemes: [], required: ['command'], shared: [], own: ['command', 'events'] },
+  program: { schemes: [], required: ['command'], shared: [], own: ['command', 'events', 'groups', 'sentinel_script'] },
 };
 
 export const receiverUrl = url(...Object.values(RULES).flatMap(({ schemes }) => schemes));

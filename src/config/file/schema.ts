@@ -160,6 +160,12 @@ const receiver = z.strictObject({
     text('an argument'),
     'Program and arguments; required for `program`. Every monitor runs it for each event, and adds arguments that describe the event.',
   ),
+  groups: optionalList(plainName, 'For `program`: the groups whose events it gets. By default, all.'),
+  sentinel_script: optional(
+    oneOf('notification-script', 'client-reconfig-script'),
+    'none',
+    'For `program`: run it for the events and with the arguments of this kind of Redis Sentinel script.',
+  ),
 });
 
 const monitor = z.strictObject({
