@@ -23,6 +23,8 @@ monitor:
   # File containing the shared secret, at least 16 characters. To create one:
   # (umask 077; head -c 32 /dev/urandom | base64 > /etc/quorate/secret)
   secret_file: /etc/quorate/secret
+  # Written by ts setup --from, and removed once all Sentinels are replaced.
+  #takeover_from: /etc/redis/sentinel.conf
   # Without secret_file, anyone who can reach resp_port can replace all data on the servers. A monitor with remote
   # peers then refuses to start, unless this is anybody-may-command.
   without_secret: refuse

@@ -117,9 +117,14 @@ function isWritingVote(state: State, voter: MonitorId): boolean {
   return beat?.muted === null && beat.promised > beat.durableEpoch;
 }
 
+/** Even a single Redis Sentinel repoints servers, and could undo a failover. */
+function hasPredecessor(state: State): boolean {
+  return state.config.isTakingOver === true && !state.config.voters.every((voter) => isPresent(state, voter));
+}
+
 function causeToCampaign(state: State): Cause | null {
   const { groupState } = state.record;
-  if (groupState === null) return soleMaster(state) === null ? null : 'bootstrap';
+  if (groupState === null) return soleMaster(state) === null || hasPredecessor(state) ? null : 'bootstrap';
   if (groupState.phase === 'switchover' && isReachable(state, groupState.master)) return 'resume';
   if (isMemberChangeOrphaned(state, groupState) || groupState.proposal !== undefined) return 'resume';
   if (isEpochSuperseded(state, groupState)) return 'confirm';

@@ -94,7 +94,8 @@ export function watchdogCommand(state: State): WatchdogCommand | null {
   if (state.guard.state === 'fenced') return { kind: 'disarm', server };
   if (holdsLease(state)) return { kind: 'renew', server, untilMs: state.lease.heldUntilMs };
   const { report } = healthOf(state, server);
-  const needsNoLease = report !== null && (report.role === 'replica' || awaitsFirstGroupState(state, server));
+  const needsNoLease =
+    awaitsTakeover(state) || (report !== null && (report.role === 'replica' || awaitsFirstGroupState(state, server)));
   return { kind: needsNoLease ? 'disarm' : 'expire', server };
 }
 
@@ -250,6 +251,7 @@ function fenceTimeouts(state: State, mayBeSlow: boolean): { askMs: number; timeo
  */
 function isLeftAlone(state: State, server: ServerId): boolean {
   if (state.now - state.guard.sinceMs < GUARD_RETRY_MS && state.now - state.startedAtMs >= GUARD_RETRY_MS) return true;
+  if (awaitsTakeover(state)) return true;
   const health = healthOf(state, server);
   // A server that has been hung since this monitor started may wake up as an unfenced master, even after being
   // replaced.
@@ -264,6 +266,11 @@ function isLeftAlone(state: State, server: ServerId): boolean {
 function awaitsFirstGroupState(state: State, server: ServerId): boolean {
   if (state.record.groupState !== null || isFounded(state)) return false;
   return healthOf(state, server).report?.isNeverUnfenced === true || mayBeSoleMaster(state, server);
+}
+
+/** Whether the previous supervisor is still in charge. It could promote a fenced server, but not unfence it. */
+function awaitsTakeover(state: State): boolean {
+  return state.config.isTakingOver === true && state.record.groupState === null && !isFounded(state);
 }
 
 /** Whether peers have a group state. This monitor has then lost its own, and its server may have been replaced. */

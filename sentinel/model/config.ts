@@ -50,6 +50,11 @@ export interface CoreConfig {
   readonly neverPromoted?: readonly ServerId[];
   /** The servers hold no data, so the first one that responds may become the first master. */
   readonly picksFirstMaster?: boolean;
+  /**
+   * Another supervisor runs in place of each absent voter. Until the first group state, which then needs all voters,
+   * the servers are left to it.
+   */
+  readonly isTakingOver?: boolean;
   /** Whether each unfence of the master carries a fencing token. */
   readonly hasTokens?: boolean;
   /** For a watched group: how many of its servers must work. Absent: only the master. */

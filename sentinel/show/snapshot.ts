@@ -20,6 +20,7 @@ import {
   votersOf,
 } from '../members/members.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
+import { soleMaster } from '../detection/successor.js';
 import { isServerOdown, viewsOf } from '../detection/verdict.js';
 import { abstainsUntilMs, heldMs, promiseLeft } from '../lease/lease.js';
 import { lagBehind } from '../model/position.js';
@@ -133,7 +134,7 @@ export function snapshot(state: State): GroupSnapshot {
     version: groupState?.version ?? 0,
     phase: groupState?.phase ?? 'unsettled',
     master: groupState?.master ?? null,
-    clientMaster: state.unreportedSwitch?.from ?? groupState?.master ?? null,
+    clientMaster: state.unreportedSwitch?.from ?? groupState?.master ?? interimMaster(state),
     target: groupState?.target ?? null,
     order: serversOf(state),
     sinceUnixMs: groupState?.sinceUnixMs ?? null,
@@ -153,6 +154,11 @@ export function snapshot(state: State): GroupSnapshot {
     writeStop: writeStop(state),
     notes: notesOf(state),
   };
+}
+
+/** During a takeover, clients keep finding the master that the previous supervisor has chosen. */
+function interimMaster(state: State): ServerId | null {
+  return state.config.isTakingOver === true ? soleMaster(state) : null;
 }
 
 function serverSnapshot(state: State, server: ServerId): ServerSnapshot {

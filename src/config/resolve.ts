@@ -112,6 +112,7 @@ function resolveGroup(
     // A stateless application stops itself when its lease expires.
     ...(!isWatched && led?.hasData === true && group.watchdog ? { hasWatchdog: true } : {}),
     ...(!isWatched && group.watchdog && watchdogDevice !== undefined ? { watchdogDevice } : {}),
+    ...(context.monitor.takeover_from === undefined ? {} : { isTakingOver: true }),
     hasVirtualAddress: group.virtual_addresses.length > 0,
     virtualAddresses: group.virtual_addresses.map(({ address, interface: interfaceName }) => ({
       ...address,

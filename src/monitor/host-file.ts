@@ -25,6 +25,7 @@ export const RELOADED_KEYS = [
   'log_level',
   'peers',
   'admission',
+  'takeover_from',
 ];
 
 export class TrackedFile {

@@ -8,6 +8,7 @@ import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from '..
 import type { JoinControl } from '../api/supervisor.js';
 import type { Members } from '../config/cluster/proposal.js';
 import { valueAt } from '../config/file/path.js';
+import { isTakeoverOver } from '../config/takeover.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { Log } from '../platform/log.js';
 import type { Cluster } from './cluster.js';
@@ -67,7 +68,9 @@ export class Joining implements JoinControl {
   noteMembers(): void {
     const { file, members, log } = this.#options;
     if (valueAt(file.loaded.data, ['monitor', 'tls', 'ca_key_file']) === undefined) return;
-    if (listsMembers(file.loaded, members()) || isDeepStrictEqual(this.members(), this.#flagged)) return;
+    const isCurrent =
+      listsMembers(file.loaded, members()) && !isTakeoverOver(file.loaded, [...members().servers.keys()]);
+    if (isCurrent || isDeepStrictEqual(this.members(), this.#flagged)) return;
     this.#flagged = this.members();
     writeFile(join(this.#directory, 'members-changed'), '').catch((err: unknown) =>
       log.warn({ err }, 'cannot ask root to update the members'),

@@ -202,6 +202,11 @@ const monitor = z.strictObject({
     'none',
     'Written by `ts join`: proof that root has admitted this host and its servers. The other hosts then add them to their files.',
   ),
+  takeover_from: optional(
+    path,
+    'none',
+    'Written by `ts setup --from`: the sentinel.conf of the Sentinel that this monitor replaces. Until all monitors run, it names the master to clients, but changes no server. Root removes the key afterwards.',
+  ),
   without_secret: withDefault(
     oneOf('refuse', 'anybody-may-command'),
     'refuse',

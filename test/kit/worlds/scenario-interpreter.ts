@@ -66,6 +66,7 @@ function prepareLine(setup: Setup, line: string): boolean {
   else if (word === 'never') setup.settings = { ...setup.settings, neverPromoted: numbers.map(S) };
   else if (word === 'rejoin') setup.settings = { ...setup.settings, rejoin: 'manual' };
   else if (word === 'stateless') setup.settings = { ...setup.settings, picksFirstMaster: true };
+  else if (word === 'takeover') setup.settings = { ...setup.settings, isTakingOver: true };
   else if (word === 'own') setup.settings = { ...setup.settings, actsFrom: 'own-host' };
   else if (word === 'leases') setup.settings = { ...setup.settings, lease: LEASE };
   else if (word === 'first' && first === 'masters') setup.prepare.push((world) => beMasters(world, numbers));

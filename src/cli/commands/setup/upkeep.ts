@@ -6,6 +6,7 @@ import { membersDocumentSchema } from '../../../api/join.js';
 import { loadHostFile, type HostFile } from '../../../config/load.js';
 import { dirname, resolve } from 'node:path';
 import { readHostFile, readWhole } from '../../../config/read.js';
+import { isTakeoverOver, TAKEOVER_KEY } from '../../../config/takeover.js';
 import { AppError, EXIT, errorMessage } from '../../../platform/errors.js';
 import { replaceKeepingOwner } from '../../../platform/files/replace-file.js';
 import { isoTime } from '../../../platform/values/times.js';
@@ -36,9 +37,11 @@ export async function pullMembers(io: Io, options: ChangeOptions): Promise<numbe
   const lines = reported.hosts
     .filter((monitor) => !members.hosts.includes(monitor))
     .map((monitor) => `${monitor} has shown no admission. If you have added it by hand, list it in ${path}.`);
-  if (groups.length === 0 && !differ([config.monitor, ...config.peers], members.hosts))
+  const isOver = isTakeoverOver(file, Object.keys(reported.servers));
+  if (!isOver && groups.length === 0 && !differ([config.monitor, ...config.peers], members.hosts))
     return report(io, options, [`Nothing to change in ${path}.`, ...lines]);
-  const text = new ConfigText(readWhole(path).text).setMembers(config, members).toString();
+  const edited = new ConfigText(readWhole(path).text).setMembers(config, members);
+  const text = (isOver ? edited.set(TAKEOVER_KEY, undefined) : edited).toString();
   loadHostFile(text, path, {
     hostName: hostname(),
     readReferencedFile: (named) => readWhole(resolve(dirname(path), named)),
