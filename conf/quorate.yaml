@@ -41,7 +41,6 @@ monitor:
     #plaintext: refuse                  # accept: also serve clients without TLS
     #resp_cert_file: /etc/redis/monitor.pem   # for Sentinel clients; default: cert_file
     #resp_key_file: /etc/redis/monitor.key
-    #plaintext: refuse                  # accept: only while rolling out TLS
 
   # Password for privileged RESP commands (such as SENTINEL FAILOVER and SET); master discovery requires none.
   # Set one of the two keys. If the password is in this file, the file must not be world-readable.

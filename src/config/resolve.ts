@@ -211,7 +211,7 @@ function usesKeepalived({ address_mode, virtual_addresses }: GroupTree): boolean
 function resolveReceiver(receiver: ConfigTree['notifications'][number], textOf: TextOf): ReceiverConfig {
   const { name, type, events, url = '', from = '', to, exchange, command, sentinel_script: script, groups } = receiver;
   const common = { name, events, secret: textOf('password_file') ?? textOf('secret_file') };
-  if (type === 'program') 
+  if (type === 'program')
     return { ...common, type, command, ...(script && { script }), ...(groups.length === 0 ? {} : { groups }) };
   if (type === 'mail') return { ...common, type, url, from, to };
   return type === 'amqp' ? { ...common, type, url, exchange } : { ...common, type, url };

@@ -3,7 +3,8 @@ import { requireLab } from '../kit/lab/hosts/permission.js';
 import { readText } from '../kit/source/source-tree.js';
 import { waitFor } from '../kit/wait-for.js';
 import type { DebianHost } from './debian-host.js';
-import { InstallSite } from './site.js';
+import { guideSteps } from './guide-steps.js';
+import { asTyped, InstallSite } from './site.js';
 
 const GUIDE = 'docs/start/migrate-from-sentinel.md';
 const HOOK_TIMEOUT_MS = 900_000;
@@ -58,8 +59,20 @@ describe('three stock Debian hosts with Redis Sentinel', function () {
     const processes = () => Promise.all(site.hosts.map((host) => host.run('pidof redis-server')));
     const before = await processes();
     const steps = [...readText(GUIDE).matchAll(/^## (\d\. .*)$/gm)].map(([, heading]) => `${GUIDE}#${heading}`);
-    expect(steps).to.have.length(4);
-    for (const step of steps) await site.follow(step);
+    expect(steps).to.have.length(3);
+    await site.follow(steps[0] ?? '');
+    const first = await site.host('10.0.0.5').run(asTyped(guideSteps(steps[1] ?? '', [])[0]?.script ?? '', []));
+    expect(first).to.include('stop and disable redis-sentinel.service');
+    await site.host('10.0.0.5').run('redis-cli -e SET during migration');
+    const ask = 'redis-cli -p 26379 SENTINEL GET-MASTER-ADDR-BY-NAME telemetry | grep -x 10.0.0.5';
+    await waitFor('an answer at 127.0.0.1', () => holds(site.host('10.0.0.5'), ask));
+    const token = /^ +ts join \S+ (\S+)/m.exec(first)?.[1] ?? first;
+    await site.follow(steps[2] ?? '', (script) => script.replace('TOKEN', token));
+    for (const host of site.hosts) {
+      await host.run(`${ask} && ts check config /etc/quorate/quorate.yaml`);
+      expect(await holds(host, 'systemctl is-enabled redis-sentinel')).to.equal(false);
+      await waitFor('the end of the takeover', () => holds(host, '! grep takeover_from /etc/quorate/quorate.yaml'));
+    }
     expect((await site.master()).address).to.equal('10.0.0.5');
     expect(await processes()).to.deep.equal(before);
   });

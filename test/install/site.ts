@@ -124,7 +124,7 @@ export class InstallSite {
 }
 
 /** Copies the token from the earlier output, and answers the question of `ts setup` and `ts join` on a terminal. */
-function asTyped(script: string, outputs: readonly string[]): string {
+export function asTyped(script: string, outputs: readonly string[]): string {
   const token = /^ +ts join \S+ (\S+)/m.exec(outputs.join(''))?.[1] ?? '';
   return script.replace('TOKEN', token).replace(/^ts (?:setup|join).*/gm, "echo y | script -qec '$&' /dev/null");
 }

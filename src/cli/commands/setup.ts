@@ -18,16 +18,20 @@ export const SETUP_COMMANDS: readonly Entry[] = [
     summary: 'create a cluster around the server on this host',
     example: 'setup --group telemetry',
     options: {
+      '--from <file>': 'take over from the running Sentinel that has this sentinel.conf',
       '--group <name>': 'the name of the group, by which clients find its master (default: main)',
       '--engine <name>': 'use only the servers of this engine: redis or postgres',
-      '--hosts <count>': 'how many further hosts may join with the token (default: 2)',
+      '--hosts <count>': 'how many further hosts may join with the token (default: 2, or the other Sentinels)',
       ...EXPIRES,
       ...HOST,
       ...TIMEOUT,
       ...DRY_RUN,
       ...JSON_OUTPUT,
     },
-    run: async (io, options) => (await import('./setup/setup.js')).setUp(io, options),
+    run: async (io, options) =>
+      options.from === undefined
+        ? (await import('./setup/setup.js')).setUp(io, options)
+        : (await import('./setup/takeover.js')).takeOver(io, options),
   }),
   defineCommand({
     name: 'invite',
@@ -47,6 +51,7 @@ export const SETUP_COMMANDS: readonly Entry[] = [
     summary: 'add this host to a cluster',
     example: 'join 10.0.0.5 5f1c09ab-7d3e6b2a90c84f15a6e0d9b8c7f21e43',
     options: {
+      '--from <file>': "while the cluster replaces Sentinel: this host's sentinel.conf (default: as on the first host)",
       '--arbiter': 'only vote, without a server',
       '--replace-data': "replace a server's data that is not the cluster's, after making a copy",
       ...HOST,

@@ -1,37 +1,63 @@
 // Reads the settings of a sentinel.conf that have a counterpart in quorate.yaml, and reports those that have none.
 
 import { isUtf8 } from 'node:buffer';
+import { resolve } from 'node:path';
 import { monitorId, serverId, type MonitorId, type ServerId } from '../../../sentinel/index.js';
 import { splitWords } from '../../net/resp-codec/words.js';
-import { RESP_PORT, canonicalHost, joinAddress } from '../../platform/endpoint/host-port.js';
+import { RESP_PORT, canonicalHost, joinAddress, readHost } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import type { LogLevel } from '../config.js';
 
 export interface SentinelConf {
+  /** 0: only TLS. */
   port: number;
-  /** Numeric addresses only. */
+  /** Numeric addresses, with `0.0.0.0` and `::` for the wildcards. Empty: all. */
   bind: readonly string[];
   announceIp: string | null;
+  announcePort: number | null;
+  /** The base of relative paths. */
+  dir: string;
   /** `requirepass`. */
   password: string | null;
+  /** The enabled ACL users that clients may log in as, except for a default user that has just `requirepass`. */
+  readonly users: Set<string>;
+  /** With which it logs in to the other Sentinels. */
+  readonly peerAuth: { user?: string; password?: string };
+  readonly tls: SentinelTls;
   logLevel: LogLevel;
   readonly groups: Map<string, SentinelGroup>;
-  /** The other Sentinels of all groups. */
-  readonly peers: Set<MonitorId>;
   /** Each directive that was left out, and why. Arguments are not quoted, because they may be passwords. */
   readonly omitted: string[];
 }
+
+interface SentinelTls {
+  /** 0: clients cannot use TLS. */
+  port: number;
+  /** `tls-replication`: whether it connects to the servers and to the other Sentinels with TLS. */
+  isOutgoing: boolean;
+  verifiesClients: boolean;
+  /** By directive, without `tls-` and `-file`. */
+  readonly files: Partial<Record<(typeof TLS_FILES)[number], string>>;
+}
+
+const TLS_FILES = ['cert', 'key', 'ca-cert', 'client-cert', 'client-key'] as const;
 
 export interface SentinelGroup {
   readonly name: string;
   readonly master: ServerId;
   readonly replicas: Set<ServerId>;
+  /** The other Sentinels. */
+  readonly peers: Set<MonitorId>;
   readonly quorum: number;
   downAfterMs: number;
   parallelSyncs: number;
   /** 0: not set. */
   rebootAfterMs: number;
   readonly auth: { user?: string; password?: string };
+  /** Paths, by directive. */
+  readonly scripts: Map<string, string>;
+  /** New names, by command in upper case. */
+  readonly renamed: Map<string, string>;
 }
 
 export interface SentinelConfHost {
@@ -40,20 +66,24 @@ export interface SentinelConfHost {
   readonly resolveHost: (name: string) => Promise<string | null>;
 }
 
-/** Follows `include` lines and resolves host names. An invalid line is reported in `omitted`, not thrown. */
+/** Follows `include` lines. An invalid line is reported in `omitted`, not thrown. */
 export async function readSentinelConf(file: string, host: SentinelConfHost): Promise<SentinelConf> {
   const conf: SentinelConf = {
     port: RESP_PORT,
     bind: [],
     announceIp: null,
+    announcePort: null,
+    dir: '/',
     password: null,
+    users: new Set(),
+    peerAuth: {},
+    tls: { port: 0, isOutgoing: false, verifiesClients: true, files: {} },
     logLevel: 'info',
     groups: new Map(),
-    peers: new Set(),
     omitted: [],
   };
-  // Sentinel accepts the settings of a group before the line that defines it.
-  const rank = ({ name }: Directive) => (name === 'sentinel monitor' ? 0 : 1);
+  // Other directives depend on these, wherever they are in the file.
+  const rank = ({ name }: Directive) => (['sentinel monitor', 'dir', 'requirepass'].includes(name) ? 0 : 1);
   for (const { location, name, args } of readDirectives(file, host).toSorted((a, b) => rank(a) - rank(b))) {
     try {
       await apply(conf, { name, args: args ?? omit('unbalanced quotes, or text that is not UTF-8') }, host);
@@ -98,29 +128,56 @@ function readWords(text: string): readonly string[] | null {
   return words?.every((word) => isUtf8(word)) === true ? words.map(String) : null;
 }
 
+type Converters = Readonly<Record<string, () => unknown>>;
+
 async function apply(conf: SentinelConf, { name, args }: Setting, host: SentinelConfHost): Promise<void> {
+  const converters = { ...ownConverters(conf, args, host), ...groupConverters(conf, args) };
+  if (Object.hasOwn(converters, name)) await converters[name]?.();
+  else if (!isIrrelevant({ name, args })) {
+    omit(REPLACEMENTS.find(([pattern]) => pattern.test(name))?.[1] ?? 'Quorate has no equivalent');
+  }
+}
+
+function ownConverters(conf: SentinelConf, args: readonly string[], host: SentinelConfHost): Converters {
+  const [first = ''] = args;
+  const { tls } = conf;
+  const path = () => resolve(conf.dir, first);
+  const tlsFiles = TLS_FILES.map((file) => [`tls-${file}-file`, () => first && (tls.files[file] = path())] as const);
+  return {
+    port: () => (conf.port = integer(first, 0, MAX_PORT)),
+    bind: async () => (conf.bind = (await Promise.all(args.map((each) => listenAddress(each, host)))).flat()),
+    dir: () => (conf.dir = path()),
+    requirepass: () => (conf.password = first || null),
+    user: () => addUser(conf, args),
+    aclfile: () => {
+      for (const { args: rules } of first === '' ? [] : readDirectives(path(), host)) addUser(conf, rules ?? []);
+    },
+    loglevel: () => (conf.logLevel = LOG_LEVELS.get(first.toLowerCase()) ?? omit('use monitor.log_level')),
+    'tls-port': () => (tls.port = integer(first, 0, MAX_PORT)),
+    'tls-replication': () => (tls.isOutgoing = /^yes$/i.test(first)),
+    'tls-auth-clients': () => (tls.verifiesClients = /^yes$/i.test(first)),
+    ...Object.fromEntries(tlsFiles),
+    'sentinel announce-ip': () => (conf.announceIp = ['', '0.0.0.0', '::'].includes(first) ? null : hostIn(first)),
+    'sentinel announce-port': () => (conf.announcePort = integer(first, 0, MAX_PORT) || null),
+    'sentinel sentinel-user': () => (conf.peerAuth.user = first),
+    'sentinel sentinel-pass': () => (conf.peerAuth.password = first),
+  };
+}
+
+function groupConverters(conf: SentinelConf, args: readonly string[]): Converters {
   const [first = '', second = '', third = '', fourth = ''] = args;
   const group = () => conf.groups.get(first) ?? omit('no `sentinel monitor` line defines this group');
-  const numeric = async (text: string) =>
-    canonicalHost(text) ?? (await host.resolveHost(text)) ?? omit(`cannot resolve ${text}`);
-  const endpoint = async () => {
-    const port = integer(third, 1, MAX_PORT);
-    return joinAddress(await numeric(second), port);
-  };
-  const addReplica = async () => group().replicas.add(serverId(await endpoint()));
+  const endpoint = () => joinAddress(hostIn(second), integer(third, 1, MAX_PORT));
+  const addReplica = () => group().replicas.add(serverId(endpoint()));
   const setRebootAfter = () => (group().rebootAfterMs = integer(second, 0));
-  const converters: Readonly<Record<string, () => unknown>> = {
-    port: () => (conf.port = integer(first, 1, MAX_PORT)),
-    // A leading "-" marks an address as optional.
-    bind: () => (conf.bind = args.flatMap((address) => canonicalHost(address.replace(/^-/, '')) ?? [])),
-    requirepass: () => (conf.password = first || null),
-    loglevel: () => (conf.logLevel = LOG_LEVELS.get(first.toLowerCase()) ?? omit('use monitor.log_level')),
-    'sentinel announce-ip': async () => (conf.announceIp = first === '' ? null : await numeric(first)),
-    'sentinel monitor': async () => {
+  const setScript = (directive: string) => () => group().scripts.set(directive, resolve(conf.dir, second));
+  return {
+    'sentinel monitor': () => {
       if (conf.groups.has(first)) omit('the group is already defined');
       const defaults = { downAfterMs: 30_000, parallelSyncs: 1, rebootAfterMs: 0, auth: {} };
-      const [master, quorum] = [serverId(await endpoint()), integer(fourth, 1)];
-      conf.groups.set(first, { name: first, master, replicas: new Set(), quorum, ...defaults });
+      const empty = { replicas: new Set<never>(), peers: new Set<never>(), scripts: new Map(), renamed: new Map() };
+      const [master, quorum] = [serverId(endpoint()), integer(fourth, 1)];
+      conf.groups.set(first, { name: first, master, quorum, ...defaults, ...empty });
     },
     'sentinel down-after-milliseconds': () => (group().downAfterMs = integer(second, 1)),
     'sentinel master-reboot-down-after-period': setRebootAfter,
@@ -130,12 +187,27 @@ async function apply(conf: SentinelConf, { name, args }: Setting, host: Sentinel
     'sentinel auth-pass': () => (group().auth.password = second),
     'sentinel known-replica': addReplica,
     'sentinel known-slave': addReplica,
-    'sentinel known-sentinel': async () => conf.peers.add(monitorId(await endpoint())),
+    'sentinel known-sentinel': () => group().peers.add(monitorId(endpoint())),
+    'sentinel notification-script': setScript('notification-script'),
+    'sentinel client-reconfig-script': setScript('client-reconfig-script'),
+    'sentinel rename-command': () => group().renamed.set(second.toUpperCase(), third),
   };
-  if (Object.hasOwn(converters, name)) await converters[name]?.();
-  else if (!isIrrelevant(conf, { name, args })) {
-    omit(REPLACEMENTS.find(([pattern]) => pattern.test(name))?.[1] ?? 'Quorate has no equivalent');
-  }
+}
+
+function hostIn(text: string): string {
+  return readHost(text) ?? omit('it has no valid host name or IP address');
+}
+
+/** A leading "-" marks an address as optional. */
+async function listenAddress(text: string, { resolveHost }: SentinelConfHost): Promise<string | []> {
+  const address = text.replace(/^-/, '').replace(/^\*$/, '0.0.0.0').replace('::*', '::');
+  return canonicalHost(address) ?? (await resolveHost(address)) ?? [];
+}
+
+/** Sentinel itself writes a line for the default user, which repeats `requirepass`. */
+function addUser({ users, password }: SentinelConf, [name = '', ...rules]: readonly string[]): void {
+  const isPlain = name === 'default' && (password !== null || rules.includes('nopass'));
+  if (rules.includes('on') && !isPlain) users.add(name);
 }
 
 const MAX_PORT = 65_535;
@@ -148,42 +220,20 @@ const LOG_LEVELS = new Map<string, LogLevel>([
 ]);
 
 /** Sentinel's own state, the management of its process, and features that are switched off. */
-function isIrrelevant({ password }: SentinelConf, { name, args }: Setting): boolean {
-  // Sentinel itself writes a line for the default user, which repeats `requirepass`.
-  if (name === 'user') {
-    return (
-      args[0] === 'default' &&
-      args.includes('on') &&
-      args.includes('+@all') &&
-      (password !== null || args.includes('nopass'))
-    );
-  }
+function isIrrelevant({ name, args }: Setting): boolean {
   return (
-    /^sentinel (myid|(current|config|leader)-epoch|deny-scripts-reconfig)$/.test(name) ||
-    /^(dir|daemonize|pidfile|supervised|acllog-max-len|latency-tracking-info-percentiles)$/.test(name) ||
+    /^sentinel (myid|(current|config|leader)-epoch|deny-scripts-reconfig|(resolve|announce)-hostnames)$/.test(name) ||
+    /^(daemonize|pidfile|supervised|acllog-max-len|latency-tracking-info-percentiles)$/.test(name) ||
     /^(no|0|)$/i.test(args.join(' '))
   );
 }
 
 const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
-  [
-    /^sentinel notification-script$/,
-    'use a notification receiver of the type program, which passes different arguments',
-  ],
-  [
-    /^sentinel client-reconfig-script$/,
-    'use a notification receiver of the type program with the event master-changed, or groups[].virtual_addresses',
-  ],
   [/^sentinel failover-timeout$/, 'not needed; another monitor resumes an interrupted failover immediately'],
-  [/^sentinel sentinel-(user|pass)$/, 'monitors authenticate each other with monitor.secret_file'],
-  [
-    /^sentinel (resolve|announce)-hostnames$/,
-    'names were resolved for this file; you may replace each address with its name',
-  ],
-  [/^sentinel announce-port$/, 'a monitor must be reachable at its monitor.resp_port'],
-  [/^sentinel rename-command$/, 'restore the command, and restrict it to the ACL user in groups[].auth'],
-  [/^tls-/, 'use monitor.tls for clients and peers, and groups[].tls for the servers'],
-  [/^(user|aclfile|protected-mode|rename-command)$/, 'any client may read; changes require monitor.password'],
+  [/^tls-ca-cert-dir$/, 'name one file with the certificates in groups[].tls.ca_file'],
+  [/^tls-(client-)?key-file-pass$/, 'use a key without a passphrase'],
+  [/^tls-/, "Quorate uses Node's defaults, with TLS 1.2 and later"],
+  [/^(protected-mode|rename-command)$/, 'any client may read; changes require monitor.password'],
   [/^(logfile$|syslog-)/, 'quorated logs to standard output; a notification receiver can send events to syslog'],
   [/^include$/, 'patterns are not expanded; name each file'],
 ];

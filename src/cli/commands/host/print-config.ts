@@ -12,22 +12,15 @@ export async function printConfig(
   file: string,
   { host, json }: { readonly host: string | undefined; readonly json: boolean | undefined },
 ): Promise<number> {
-  const { readConfigFile } = await import('../../../config/read.js');
-  const { readSentinelConf } = await import('../../../config/sentinel-conf/read.js');
-  const { ownerOf, toQuorateYaml } = await import('../../../config/sentinel-conf/to-quorate-yaml.js');
-  const { resolveHost } = await import('../../../platform/endpoint/resolve-host.js');
-  const { localAddressTowards } = await import('../../../platform/endpoint/own-address.js');
-  const hint = 'Specify a Redis Sentinel configuration file.';
-  const conf = await readSentinelConf(file, { readText: (path) => readConfigFile(path, hint).text, resolveHost });
-  const [first] = conf.groups.values();
-  if (first === undefined) {
-    const reasons = conf.omitted.filter((text) => text.startsWith('sentinel monitor'));
-    throw new AppError('E_CONFIG', [`${file} has no valid \`sentinel monitor\` line`, ...reasons].join('\n'), { hint });
-  }
-  const owner = ownerOf(conf, await localAddressTowards(splitAddress(first.master).host));
-  const monitors = [...new Set([owner, ...conf.peers])];
+  const { isWildcard, readDeployment } = await import('../../../config/sentinel-conf/deployment.js');
+  const { toQuorateYaml } = await import('../../../config/sentinel-conf/to-quorate-yaml.js');
+  const deployment = await readDeployment(file);
+  const { conf, monitors, self: owner } = deployment;
   const self = host === undefined ? owner : findHost(monitors, host);
-  const text = printableLines(toQuorateYaml(conf, self, monitors));
+  // The addresses of the owner mean nothing on another host.
+  const [only = '::', second] = conf.bind;
+  const bind = self === owner || second !== undefined || isWildcard(only) ? conf.bind : [splitAddress(self).host];
+  const text = printableLines(toQuorateYaml({ ...deployment, self, conf: { ...conf, bind } }));
   io.stdout.write(json === true ? renderJson({ text }) : text);
   return EXIT.ok;
 }

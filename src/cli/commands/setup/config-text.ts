@@ -7,6 +7,13 @@ import type { Path } from '../../../config/file/path.js';
 import { engineOf, type EngineName } from '../../../engines/registry.js';
 import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 
+export const TEMPLATE = `# The settings of this host. Change those that all hosts share with: ts config edit
+# Quorate keeps peers and servers up to date. See docs/reference/configuration.md for all keys.
+monitor:
+  address:
+groups:
+`;
+
 export class ConfigText {
   readonly #document: Document;
 

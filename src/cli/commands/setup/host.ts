@@ -1,6 +1,7 @@
 // This host as the setup commands see it: its files in the configuration directory, its address and its servers.
 
 import { spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { chmod, mkdir, rmdir } from 'node:fs/promises';
 import { hostname } from 'node:os';
@@ -18,7 +19,7 @@ import { DEFAULT_DATA_DIR } from '../../client/host-config.js';
 import type { ChangeOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { localConfigFile } from '../host/local-config.js';
-import { createKey, isCurrent, issueCertificate, isUsable, type Authority } from './authority.js';
+import { createAuthority, createKey, isCurrent, issueCertificate, isUsable, type Authority } from './authority.js';
 
 export interface HostOptions extends ChangeOptions {
   readonly address: string | undefined;
@@ -67,11 +68,12 @@ export class Host {
     return existsSync(this.path(name)) ? readFileSync(this.path(name), 'utf8') : null;
   }
 
-  /** `readers`: `root`, the `monitor` too, or `all`. Returns the path. */
-  plan(name: string, text: string, readers: 'root' | 'monitor' | 'all'): string {
+  /** `readers`: `root`, the `monitor` too, or `all`. The monitor may also run a `program`. Returns the path. */
+  plan(name: string, text: string, readers: 'root' | 'monitor' | 'program' | 'all'): string {
     const path = this.path(name);
-    const mode = { root: 0o600, monitor: 0o640, all: 0o644 }[readers];
-    this.#planned.set(path, { path, text, mode, owner: readers === 'monitor' ? monitorGroup() : undefined });
+    const mode = { root: 0o600, monitor: 0o640, program: 0o750, all: 0o644 }[readers];
+    const owner = readers === 'monitor' || readers === 'program' ? monitorGroup() : undefined;
+    this.#planned.set(path, { path, text, mode, owner });
     return path;
   }
 
@@ -143,6 +145,17 @@ export class Host {
       throw new AppError('E_CONFIG_FILE', `cannot read ${passwordFile}: ${errorMessage(cause)}`, { cause, hint });
     }
   }
+}
+
+/** Keeps the one that an interrupted command has written. */
+export async function newAuthority(host: Host): Promise<Authority> {
+  const found = { cert: host.read('ca.pem') ?? '', key: host.read('ca.key') ?? '' };
+  return isUsable(found) ? found : createAuthority(Date.now());
+}
+
+/** Needs no quoting in a URL, a shell or a configuration file. */
+export function generatePassword(): string {
+  return randomBytes(24).toString('hex');
 }
 
 export function setupOf(engine: EngineName) {

@@ -18,6 +18,7 @@ import { localAddressFor, requireFree, requireOwn, whileListening } from './netw
 import type { Content } from './token.js';
 
 export interface JoinOptions extends HostOptions {
+  readonly from: string | undefined;
   readonly arbiter: boolean | undefined;
   readonly replaceData: boolean | undefined;
 }
@@ -48,7 +49,7 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Invite
   const isAdmitted = admittedBy(content.authority, before).join() === wanted.join();
   text.set(['monitor', 'admission'], isAdmitted ? before : admit(content.authority, wanted));
   const file = host.load(text.toString());
-  const hasPassword = /^\s*(?:- )?(?:password|url):/m.test(text.toString());
+  const hasPassword = /^\s*(?:- )?(?:password|url|renamed_commands):/m.test(text.toString());
   host.plan(host.file, text.toString(), hasPassword ? 'monitor' : 'all');
   await requirePorts({ config: file.config, inviter, other, isNew: host.own === null });
   const request = {
@@ -89,7 +90,11 @@ async function planFiles(host: Host, options: JoinOptions, content: Content, add
   if (host.own !== null) return text;
   const dataDir = options.dataDir === undefined ? undefined : resolve(options.dataDir);
   const ofInviter = { name: undefined, listen: undefined, http_names: undefined, watchdog_device: undefined };
-  text.setAll(['monitor', 'tls'], { resp_cert_file: undefined, resp_key_file: undefined });
+  text.setAll(['monitor'], {
+    takeover_from: undefined,
+    'tls.resp_cert_file': undefined,
+    'tls.resp_key_file': undefined,
+  });
   return text.setAll(['monitor'], { ...ofInviter, address, data_dir: dataDir });
 }
 

@@ -20,6 +20,7 @@ import { localMonitorOf } from './invite.js';
 import { Inviter } from './inviter.js';
 import { planJoin, type JoinOptions } from './join-plan.js';
 import { Progress } from './progress.js';
+import { joinTakeover } from './takeover.js';
 import { readToken } from './token.js';
 
 /** Another host may be joining at the same time, and the monitors need a moment to connect. */
@@ -39,6 +40,8 @@ export async function join(io: Io, options: JoinOptions, address: string, given?
   }
   if (host.own?.config.peers.length === 0)
     throw new AppError('E_USAGE', 'this host has created the cluster', { hint: 'Run the command on another host.' });
+  const replaced = await joinTakeover(io, options, { host, progress, inviter });
+  if (replaced !== null) return replaced;
   const isPrepared = host.own !== null && (await isHost(io, host.own));
   const plan =
     isPrepared && host.own !== null

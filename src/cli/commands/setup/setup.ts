@@ -1,7 +1,6 @@
 // `ts setup`: creates a cluster of one host around its servers, and invites the others. A repeated command keeps what
 // the interrupted one has created.
 
-import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 import type { HostFile } from '../../../config/load.js';
 import type { Preparation } from '../../../engines/contract/setup.js';
@@ -10,21 +9,22 @@ import { AppError } from '../../../platform/errors.js';
 import { valueOf } from '../../../platform/values/reading.js';
 import { plainName } from '../../../platform/values/word.js';
 import type { Io } from '../../terminal/io.js';
-import { createAuthority, isUsable, type Authority } from './authority.js';
-import { ConfigText, serverText } from './config-text.js';
-import { Host, localPortOf, readAuthority, type HostOptions, type LocalServer } from './host.js';
+import type { Authority } from './authority.js';
+import { ConfigText, serverText, TEMPLATE } from './config-text.js';
+import {
+  generatePassword,
+  Host,
+  localPortOf,
+  newAuthority,
+  readAuthority,
+  type HostOptions,
+  type LocalServer,
+} from './host.js';
 import { issue, localMonitorOf, readTerms, type InviteOptions } from './invite.js';
 import { chooseAddress, requireFree } from './network.js';
 import { Progress } from './progress.js';
 
 type SetupOptions = HostOptions & InviteOptions & { readonly engine: string | undefined };
-
-const TEMPLATE = `# The settings of this host. Change those that all hosts share with: ts config edit
-# Quorate keeps peers and servers up to date. See docs/reference/configuration.md for all keys.
-monitor:
-  address:
-groups:
-`;
 
 export async function setUp(io: Io, options: SetupOptions): Promise<number> {
   const terms = readTerms(options, 2);
@@ -81,10 +81,7 @@ async function planFile(host: Host, { authority, address, groups, dataDir }: New
 
 /** Throws AppError E_SETUP if this host has joined a cluster, or has been configured by hand. */
 async function authorityOf(host: Host): Promise<Authority> {
-  if (host.own === null) {
-    const found = { cert: host.read('ca.pem') ?? '', key: host.read('ca.key') ?? '' };
-    return isUsable(found) ? found : createAuthority(Date.now());
-  }
+  if (host.own === null) return newAuthority(host);
   if (host.own.config.peers.length === 0) return readAuthority(host.own);
   throw new AppError('E_SETUP', `this host belongs to a cluster already: see ${host.file}`, {
     hint: 'Nothing was changed. To add a host, run: ts invite',
@@ -137,9 +134,4 @@ function requireServers(servers: readonly LocalServer[], group: string | undefin
       hint: 'Select one server with --engine or --server-config, or omit --group.',
     },
   );
-}
-
-/** Needs no quoting in a URL, a shell or a configuration file. */
-function generatePassword(): string {
-  return randomBytes(24).toString('hex');
 }

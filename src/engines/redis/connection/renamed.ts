@@ -14,6 +14,11 @@ export const renamedCommand: Kind<string> = {
   },
 };
 
+/** From the `engineKeys` of a group. */
+export function renamedIn({ renamed_commands: listed }: Readonly<Record<string, unknown>>): RenamedCommands {
+  return Array.isArray(listed) ? listed.map(String) : [];
+}
+
 /** `command` is in upper case. */
 export function nameOnServer(command: string, renamed: RenamedCommands = []): string {
   return renamed.find((entry) => entry.startsWith(`${command}=`))?.slice(command.length + 1) ?? command;

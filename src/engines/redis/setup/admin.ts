@@ -3,8 +3,16 @@
 import type { Address } from '../../../platform/endpoint/host-port.js';
 import { systemTimers, within } from '../../../platform/timers.js';
 import { authArguments, type RedisAuth } from '../connection/greeting.js';
-import { openRedisLink } from '../connection/link.js';
+import { openRedisLink, type RedisLink } from '../connection/link.js';
+import type { RenamedCommands } from '../connection/renamed.js';
 import type { RedisReply } from '../connection/reply.js';
+import type { PreparedTls } from '../connection/socket.js';
+
+/** A server, and how to speak to it. */
+export interface Target extends Address {
+  readonly tls?: PreparedTls | null;
+  readonly renamed?: RenamedCommands;
+}
 
 /** Throws if the server replies with an error. */
 export type Call = (command: string, ...args: readonly string[]) => Promise<RedisReply>;
@@ -15,11 +23,11 @@ const LOGIN_TIMEOUT_MS = 10_000;
 
 /** Runs the task with the first login that works. Rejects if none does, or if the connection fails. */
 export async function administer<T>(
-  address: Address,
+  { tls = null, renamed, ...address }: Target,
   logins: readonly RedisAuth[],
-  task: (call: Call, login: RedisAuth) => Promise<T>,
+  task: (call: Call, login: RedisAuth, link: RedisLink) => Promise<T>,
 ): Promise<T> {
-  const link = openRedisLink({ address, tls: null, onEnd: () => undefined });
+  const link = openRedisLink({ address, tls, renamed, onEnd: () => undefined });
   const call: Call = async (command, ...args) => {
     const reply = await link.call(command, ...args);
     if (reply.kind === 'value') return reply;
@@ -37,7 +45,7 @@ export async function administer<T>(
     throw new LoginRefused();
   };
   try {
-    return await limited(task(call, await limited(logIn(), LOGIN_TIMEOUT_MS)), TASK_TIMEOUT_MS);
+    return await limited(task(call, await limited(logIn(), LOGIN_TIMEOUT_MS), link), TASK_TIMEOUT_MS);
   } finally {
     link.drop();
   }

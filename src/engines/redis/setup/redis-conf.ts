@@ -2,12 +2,13 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { splitWords } from '../../../net/resp-codec/words.js';
-import { canonicalHost, type Address } from '../../../platform/endpoint/host-port.js';
+import { canonicalHost } from '../../../platform/endpoint/host-port.js';
+import type { Target } from './admin.js';
 
 export interface RedisConf {
   readonly file: string;
   /** The port is 0 if the server accepts only TLS. */
-  readonly address: Address;
+  readonly address: Target;
   readonly password: string | null;
   readonly includes: readonly string[];
 }

@@ -28,6 +28,7 @@ import {
 } from '../../contract/setup.js';
 import type { RedisAuth } from '../connection/greeting.js';
 import { parseInfo, parsePairs, type InfoFields } from '../connection/info.js';
+import { renamedIn } from '../connection/renamed.js';
 import { settingOf, textOf } from '../connection/reply.js';
 import { DELAY, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
 import { administer, LoginRefused, type Call } from './admin.js';
@@ -101,7 +102,8 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
   const wanted = { user: auth?.user ?? null, password: auth?.password ?? null };
   const logins = loginsWith([request.currentPassword, local.conf.password, wanted.password]);
   // Users and their permissions are the operator's to define.
-  const server = await inspect(local, wanted.user === null ? logins : [wanted], request.address);
+  const conf = { ...local.conf, address: { ...local.conf.address, renamed: renamedIn(request.group.engineKeys) } };
+  const server = await inspect({ ...local, conf }, wanted.user === null ? logins : [wanted], request.address);
   const keys = [...server.info].reduce((sum, [name, value]) => sum + (/^db\d+$/.test(name) ? keysIn(value) : 0), 0);
   const isMember = servers.some((each) => isFollowing(server.info, each));
   const hasOtherData = keys > 0 && !isMember;
@@ -113,6 +115,13 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
     steps: [...(hasOtherData ? [snapshotStep(server)] : []), ...configureSteps(server, wanted, request)],
     later: isMember ? [] : [`make ${local.title} a replica, which copies the master's data`],
   };
+}
+
+/** For a server that its clients and replicas already use: changes only what a fenced start needs. */
+export async function planAdoption(conf: RedisConf, login: RedisAuth, directory: string): Promise<readonly Step[]> {
+  const { host: address } = conf.address;
+  const server = await inspect({ conf, title: foundServer(conf).title }, [login], address);
+  return configureSteps(server, login, { address, directory }, ({ name }) => name.startsWith('repl-'));
 }
 
 function keysIn(database: string): number {
@@ -176,11 +185,16 @@ function snapshotStep({ conf, title, login, settings }: Inspected): Step {
 
 const MANAGED_NAME = 'redis-managed.conf';
 
-function configureSteps(server: Inspected, wanted: RedisAuth, request: MasterRequest | ReplicaRequest): Step[] {
+function configureSteps(
+  server: Inspected,
+  wanted: RedisAuth,
+  request: Pick<MasterRequest, 'address' | 'directory'>,
+  isWanted: (change: Change) => boolean = () => true,
+): Step[] {
   const { file, includes } = server.conf;
   const managed = join(request.directory, MANAGED_NAME);
   const text = readFileSync(packageFile(`conf/${MANAGED_NAME}`), 'utf8');
-  const changes = changesFor(server, wanted, request.address);
+  const changes = changesFor(server, wanted, request.address).filter(isWanted);
   const edits = [
     ...(changes.length === 0 ? [] : [settingsStep(server, wanted, changes)]),
     ...(includes.includes(managed) ? [] : [includeStep(file, managed)]),

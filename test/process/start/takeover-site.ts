@@ -1,0 +1,90 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { startProcess } from '../../../tools/local-hosts/process-handle.js';
+import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { ROOT } from '../../kit/process/programs.js';
+import { GROUP, Site } from '../../kit/process/site.js';
+import { runCommand } from '../../kit/run-command.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+export const HOSTS = [1, 2, 3];
+
+/** Three hosts with redis-sentinel, on which an operator runs `ts setup --from` and `ts join`. */
+export class TakeoverSite extends Site {
+  /** The options with which redis-cli reaches a Sentinel. */
+  cliArgs: readonly string[] = [];
+  #token = '';
+  readonly #moved = new Set<number>();
+
+  conf(n: number): string {
+    return join(this.dir, `sentinel-${n}.conf`);
+  }
+
+  etc(n: number, name = ''): string {
+    return join(this.dir, `etc-${n}`, name);
+  }
+
+  /** The Sentinels know each other from the start, and have rewritten their files when this resolves. */
+  async startSentinels(lines: readonly string[], master = 1): Promise<void> {
+    const id = (n: number) => String(n).repeat(40);
+    const starts = HOSTS.map(async (n) => {
+      const own = [`bind ${this.address(n)}`, `sentinel announce-ip ${this.address(n)}`, `sentinel myid ${id(n)}`];
+      const group = [
+        `sentinel monitor ${GROUP} ${this.address(master)} 6379 2`,
+        `sentinel down-after-milliseconds ${GROUP} 2000`,
+        `sentinel failover-timeout ${GROUP} 5000`,
+        ...HOSTS.filter((other) => other !== master).map(
+          (other) => `sentinel known-replica ${GROUP} ${this.address(other)} 6379`,
+        ),
+        ...HOSTS.filter((other) => other !== n).map(
+          (other) => `sentinel known-sentinel ${GROUP} ${this.address(other)} 26379 ${id(other)}`,
+        ),
+      ];
+      writeFileSync(this.conf(n), [...own, ...group, ...lines, ''].join('\n'));
+      const launch = { name: `redis-sentinel ${n}`, command: 'redis-sentinel', args: [this.conf(n)], cwd: this.dir };
+      this.adopt(n, await startProcess({ launch: { ...launch, logFile: `${this.conf(n)}.log` }, timers }));
+      writeFileSync(this.logFile(n), '');
+      await waitFor('a Sentinel', async () => (await this.ask(n, 'SENTINEL', 'FLUSHCONFIG')) === 'OK');
+    });
+    await Promise.all(starts);
+  }
+
+  async ask(n: number, ...words: readonly string[]): Promise<string> {
+    return (await runCommand('redis-cli', ['-h', this.address(n), '-p', '26379', ...this.cliArgs, ...words])).trimEnd();
+  }
+
+  /** The host that the Sentinel or monitor of host n names as the master. */
+  async master(n: number): Promise<string> {
+    return (await this.ask(n, 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', GROUP)).split('\n')[0] ?? '';
+  }
+
+  /** Sets host 1 up, or joins another. There is no systemd here, so this stops and starts what the command asks for. */
+  async replace(n: number, ...options: readonly string[]): Promise<{ code: number | null; output: string }> {
+    const config = ['--config', this.etc(n, 'quorate.yaml')];
+    const command = n === 1 ? ['setup'] : ['join', this.address(1), this.#token];
+    const own = ['--from', this.conf(n), '--data-dir', this.dataDir(n), '--timeout', '60', '--yes', ...config];
+    const child = spawn(join(ROOT, 'bin/ts'), [...command, ...own, ...options]);
+    const requests = new Map<string, () => unknown>([
+      ['Stop the Sentinel of', () => this.monitor(n).stop(3000)],
+      ['Start the monitor now', () => this.#startOnce(n, config)],
+    ]);
+    let output = '';
+    const read = (bytes: Buffer): void => {
+      output += String(bytes);
+      for (const [text, act] of requests) if (output.includes(text) && requests.delete(text)) act();
+    };
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', read);
+    const [code] = (await once(child, 'close')) as [number | null];
+    this.#token = / join \S+ (\S{41})$/m.exec(output)?.[1] ?? this.#token;
+    return { code, output };
+  }
+
+  /** A repeated command asks again. */
+  async #startOnce(n: number, config: readonly string[]): Promise<void> {
+    if (this.#moved.has(n)) return;
+    this.#moved.add(n);
+    await this.launch(n, 'quorated', config);
+  }
+}
