@@ -6,7 +6,7 @@ import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { hostsIn, type GroupConfig, type MonitorConfig } from '../config/config.js';
 import { readKeyring } from '../config/credential-files.js';
-import { stampOf, withListedMembers } from '../config/listed-members.js';
+import { stampOf, withListedMembers } from '../config/cluster/listed-members.js';
 import { readConfig } from '../config/read.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { agentSocket } from '../engines/postgres/agent-link/protocol.js';

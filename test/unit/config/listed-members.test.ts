@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { withListedMembers } from '../../../src/config/listed-members.js';
+import { withListedMembers } from '../../../src/config/cluster/listed-members.js';
 import { loadConfig } from '../../../src/config/load.js';
 
 const textOf = (peers: string, servers: string): string =>

@@ -1,15 +1,15 @@
 // Follows the members in quorate.yaml for a program that has given up root, and can no longer load the whole file.
 
 import { statSync } from 'node:fs';
-import { monitorId, serverId } from '../../sentinel/index.js';
-import { joinAddress } from '../platform/endpoint/host-port.js';
-import { endpoint } from '../platform/values/address.js';
-import { valueOf } from '../platform/values/reading.js';
-import { sharedPartOf } from './cluster/document.js';
-import { serversIn } from './cluster/effective.js';
-import type { MonitorConfig } from './config.js';
-import { valueAt } from './file/path.js';
-import { parseSource } from './file/source.js';
+import { monitorId, serverId } from '../../../sentinel/index.js';
+import { joinAddress } from '../../platform/endpoint/host-port.js';
+import { endpoint } from '../../platform/values/address.js';
+import { valueOf } from '../../platform/values/reading.js';
+import { sharedPartOf } from './document.js';
+import { serversIn } from './effective.js';
+import type { MonitorConfig } from '../config.js';
+import { valueAt } from '../file/path.js';
+import { parseSource } from '../file/source.js';
 
 /** `config` with the peers and servers that the text lists. A malformed text, or a missing group, changes nothing. */
 export function withListedMembers(config: MonitorConfig, text: string): MonitorConfig {
