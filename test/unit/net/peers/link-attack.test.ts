@@ -71,10 +71,11 @@ describe('peers/links under attack', () => {
     expect(dialler.events).to.deep.equal([]);
   });
 
+  const IN_CIPHERTEXT = 30;
   const TAMPERING: readonly [string, (bytes: Buffer) => Buffer][] = [
-    ['changed', (bytes) => Buffer.from(bytes.toString('latin1').replace('10.0.0.5', '10.0.0.6'), 'latin1')],
+    ['changed', (bytes) => Buffer.from(bytes.map((byte, place) => (place === IN_CIPHERTEXT ? byte ^ 1 : byte)))],
     ['repeated', (bytes) => Buffer.concat([bytes, bytes])],
-    ['sent without its mac', () => encodeCommand(['FRAME', encodeBatch([encodeMessage('g', PROBE_REQUEST)])])],
+    ['sent without its tag', () => encodeCommand(['FRAME', encodeBatch([encodeMessage('g', PROBE_REQUEST)])])],
   ];
   for (const [what, meddle] of TAMPERING) {
     it(`are closed when a frame is ${what} in transit`, async () => {
