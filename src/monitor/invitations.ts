@@ -28,7 +28,7 @@ export interface InvitationsOptions {
   readonly level: () => number | null;
   readonly keyring: () => Keyring;
   readonly nowUnixMs: () => number;
-  readonly log: Pick<Log, 'info' | 'warn'>;
+  readonly log: Pick<Log, 'warn'>;
 }
 
 const storedSchema = z.object({
@@ -68,7 +68,7 @@ export class Invitations {
 
   /** @throws AppError E_TOKEN, E_NOT_READY, or E_USAGE for a malformed public key */
   async respond(request: JoinRequest): Promise<OfferDocument> {
-    const { members, isLive, log } = this.#options;
+    const { members, isLive } = this.#options;
     const { step, host, ports } = request;
     const invitation = this.#stored.find(({ key }) => invitationId(key) === request.invitation);
     if (invitation === undefined || !constantTimeEqual(request.proof, joinProof(invitation.key, request)))
@@ -76,7 +76,6 @@ export class Invitations {
     const problem = step === 'offer' ? this.#problemOf(invitation) : null;
     if (problem !== null) throw refusal(`no longer accepts this token: ${problem}`);
     if (step === 'finish') this.#count(invitation, host);
-    log.info({ invitation: request.invitation, host, step }, 'invitation used');
     const probes = ports.map(async (port) => {
       const reason = await whyUnreachable({ host, port });
       return reason === null ? [] : { port, reason };

@@ -25,7 +25,7 @@ export interface JoiningOptions {
   readonly credentials: Pick<Credentials, 'keyring'>;
   readonly members: () => Members;
   readonly nowUnixMs: () => number;
-  readonly log: Pick<Log, 'info' | 'warn'>;
+  readonly log: Pick<Log, 'warn'>;
 }
 
 export class Joining implements JoinControl {

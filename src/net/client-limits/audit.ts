@@ -8,7 +8,7 @@ import { senderOf } from './sender.js';
 export interface AuditEntry {
   readonly port: 'RESP' | 'HTTP';
   /** How the client was authorized; null if the request was denied. */
-  readonly by: 'password' | 'secret' | 'key' | 'local' | null;
+  readonly by: 'password' | 'secret' | 'key' | 'token' | 'local' | null;
   /** The name of the access key. Unlike `user`, it is verified. */
   readonly key?: string;
   /** The user name that an HTTP client claims. */

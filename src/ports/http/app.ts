@@ -134,13 +134,13 @@ function addRoutes(app: Express, options: AppOptions, requireHost: RequestHandle
   for (const { method, path, permission, query = {}, body, handle } of ROUTES) {
     const route = app.route(path);
     const use = (...handlers: RequestHandler[]) => route[METHODS[method]](handlers);
-    const isAudited = permission === 'operate' || permission === 'admin';
+    const isPrivileged = permission === 'operate' || permission === 'admin';
     // Auditing comes first, so that it records every refusal.
-    if (isAudited) use(begin);
+    if (isPrivileged || method !== 'GET') use(begin({ permission, ...(body && { body }) }));
     if (permission !== 'public') route.all(requireHost);
     if (path.startsWith('/api/')) route.all(allowQueryKeys(Object.keys(query)));
     if (permission !== 'public' && permission !== 'login') use(authorize(permission));
-    if (isAudited) use(markAuthorized);
+    if (isPrivileged) use(markAuthorized);
     if (body !== undefined) use(express.json({ limit: body.maxBytes ?? '64kb', inflate: false, verify }));
     use(async (request, response, next) => {
       const result = handle({ ...context, request, response, next });

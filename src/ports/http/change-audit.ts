@@ -1,4 +1,4 @@
-// Writes an audit line for each operate or admin request when it completes, even if the client has disconnected.
+// Writes an audit line for each change and each privileged read when it completes, even if the client has disconnected.
 
 import type { Request, RequestHandler } from 'express';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
@@ -7,11 +7,12 @@ import type { ErrorDocument } from '../../api/error.js';
 import type { ChannelTest, NotificationTestDocument } from '../../api/notifications.js';
 import type { Access } from './access.js';
 import { HttpConnection } from './connection.js';
+import type { Route } from './route.js';
 import { plainAddress } from '../../net/client-limits/sender.js';
 
 interface ChangeAudit {
   /** Must precede every handler that can reject the request. */
-  readonly begin: RequestHandler;
+  readonly begin: (route: Pick<Route, 'permission' | 'body'>) => RequestHandler;
   /** Runs after authorization. */
   readonly markAuthorized: RequestHandler;
 }
@@ -28,7 +29,7 @@ interface ChangeAuditOptions {
 export function createChangeAudit({ audit, access, nowMs }: ChangeAuditOptions): ChangeAudit {
   const authorized = new WeakSet<Request>();
   return {
-    begin: (request, response, next) => {
+    begin: (route) => (request, response, next) => {
       const startedAtMs = nowMs();
       const { remoteAddress = '?', remotePort = 0 } = request.socket;
       const { name } = request.params;
@@ -36,15 +37,19 @@ export function createChangeAudit({ audit, access, nowMs }: ChangeAuditOptions):
       response.json = (document: Partial<ErrorDocument & NotificationTestDocument>) => {
         const error = document.error ?? failureOf(document.tests);
         const { user, key, isSigned } = access.operatorOf(request);
+        const signer = key !== null ? 'key' : isSigned ? 'secret' : 'local';
+        // The handler of a public route has verified the token, unless it has failed.
+        const byToken = route.permission === 'public' && error === undefined ? 'token' : null;
+        const redact = (field: string, value: unknown) => (route.body?.secrets?.includes(field) ? undefined : value);
         audit.write({
           port: 'HTTP',
-          by: !authorized.has(request) ? null : key !== null ? 'key' : isSigned ? 'secret' : 'local',
+          by: authorized.has(request) ? signer : byToken,
           ...(key === null ? {} : { key }),
           ...(user === null ? {} : { user }),
           from: joinAddress(plainAddress(remoteAddress), remotePort),
           request: `${request.method} ${request.path}`,
           group: name === undefined ? null : String(name),
-          args: JSON.stringify(request.body)?.slice(0, MAX_LOGGED_CHARACTERS) ?? '',
+          args: JSON.stringify(request.body, redact)?.slice(0, MAX_LOGGED_CHARACTERS) ?? '',
           outcome: error?.code ?? 'done',
           ...(error === undefined ? {} : { text: error.message }),
           durationMs: Math.round(nowMs() - startedAtMs),

@@ -32,6 +32,8 @@ export interface BodySchema<Body> {
   readonly example: string;
   /** Default: 64 KiB. */
   readonly maxBytes?: number;
+  /** The fields that the audit log omits. */
+  readonly secrets?: readonly string[];
   /** More specific hints, by field. */
   readonly hints?: Readonly<Record<string, string>>;
 }
@@ -347,6 +349,7 @@ export const invitationBody = {
   }),
   example: `{"key": "${'5e'.repeat(32)}", "content": "3q2-7w", "hosts": 2, "expires": "1h"}`,
   maxBytes: 4 * 1024 * 1024,
+  secrets: ['key', 'content'],
 };
 
 export const joinBody = {
@@ -367,6 +370,7 @@ export const joinBody = {
     proof: hexField(64),
   }),
   example: `{"step": "offer", "invitation": "${'5e'.repeat(8)}", "host": "10.0.0.6", "ports": [], "public_key": "3q2-7w", "proof": "${'5e'.repeat(32)}"}`,
+  secrets: ['proof', 'public_key'],
 };
 
 function usualPort({ order }: GroupSnapshot): number {

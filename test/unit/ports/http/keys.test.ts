@@ -39,19 +39,21 @@ describe('a monitor with access keys that denies anonymous reads', () => {
   const refusalOf = ({ status, json }: Reply) => (status === 403 ? (json as ErrorDocument).error.message : 'allowed');
   const concrete = (path: string) => path.replace(':name', 'telemetry').replace(':id', 'x');
 
-  it('serves only the page, nonces, its health and the probes without credentials', async () => {
+  it('serves only the page, nonces, its health, the probes and joins without credentials', async () => {
     const open: string[] = [];
     for (const { method, path } of ROUTES)
       if ((await ask(bed, concrete(path), { method })).status !== 403) open.push(path);
-    expect(open).to.deep.equal(['/', '/page/:version/*name', '/api/v1/nonce', '/healthz']);
+    expect(open).to.deep.equal(['/', '/page/:version/*name', '/api/v1/join', '/api/v1/nonce', '/healthz']);
     expect((await ask(bed, '/liveness')).status).to.equal(200);
     expect((await ask(bed, '/metrics', { method: 'HEAD' })).status).to.equal(403);
   });
 
   it('allows each role its changes and no others', async () => {
+    // A join needs a token, and no role.
+    const changes = ROUTES.filter(({ method, path }) => method !== 'GET' && path !== '/api/v1/join');
     const allowedTo = async (key: PrivateKey) => {
       const allowed: string[] = [];
-      for (const { method, path } of ROUTES.filter((route) => route.method !== 'GET'))
+      for (const { method, path } of changes)
         if ((await send(key, concrete(path), {}, method)).status !== 403) allowed.push(concrete(path));
       return allowed;
     };
@@ -62,7 +64,7 @@ describe('a monitor with access keys that denies anonymous reads', () => {
       '/api/v1/host/drain',
       '/api/v1/host/undrain',
     ]);
-    expect(await allowedTo(ADMIN)).to.have.length(ROUTES.filter(({ method }) => method !== 'GET').length);
+    expect(await allowedTo(ADMIN)).to.have.length(changes.length);
   });
 
   it('lets only an administrator accept data loss', async () => {

@@ -1,6 +1,8 @@
 import { createConnection, type Socket } from 'node:net';
 import { expect } from 'chai';
 import { localHostNames } from '../../../../src/ports/http/host-names.js';
+import { AppError } from '../../../../src/platform/errors.js';
+import { invitationBody, joinBody } from '../../../../src/ports/http/requests.js';
 import { ROUTES } from '../../../../src/ports/http/routes.js';
 import { entry } from '../../events/history/entries.js';
 import { waitFor } from '../../../kit/wait-for.js';
@@ -88,7 +90,23 @@ describe('an unauthenticated client on the HTTP port', () => {
     expect(open.reception.entries[0]).to.include({ user: 'Jürgen' });
   });
 
-  for (const { method, path } of ROUTES.filter((route) => route.method !== 'GET')) {
+  it('is audited for a join, whose token authorizes it, and no key of an invitation is logged', async () => {
+    const open = await startHttpBed();
+    for (const [path, { example }] of Object.entries({ join: joinBody, invitations: invitationBody }))
+      await ask(open, `/api/v1/${path}`, { method: 'POST', body: JSON.parse(example) as object });
+    open.supervisor.joining.respond = () => Promise.reject(new AppError('E_TOKEN', 'unknown'));
+    await ask(open, '/api/v1/join', { method: 'POST', body: JSON.parse(joinBody.example) as object });
+    await open.server.close();
+    const { entries } = open.reception;
+    expect(entries.map(({ by, outcome }) => `${by} ${outcome}`)).to.deep.equal([
+      'token done',
+      'local done',
+      'null E_TOKEN',
+    ]);
+    expect(JSON.stringify(entries)).not.to.include('5e'.repeat(32));
+  });
+
+  for (const { method, path } of ROUTES.filter((route) => route.method !== 'GET' && route.path !== '/api/v1/join')) {
     const asked = path.replace(':name', 'telemetry').replace(':id', 'x');
     it(`is audited for ${method} ${path}, whatever the reason for refusal`, async () => {
       const foreign = { Host: 'rebound.example:8379' };
