@@ -51,5 +51,13 @@ export function whyNotReleased(
     return own?.kind === 'faulty' ? `cannot be checked: ${own.detail}` : 'does not respond: start it';
   }
   if (rival !== undefined) return `is left as it is, because ${rival} is a master too: make one a replica of the other`;
-  return master === null || master === server ? null : STAYS_FENCED;
+  if (master !== null && master !== server) return STAYS_FENCED;
+  // A master that has been serving all along loses nothing by the absence of another server.
+  const followed = [...probes.values()].map((result) => (result.kind === 'answered' ? result.upstream?.master : null));
+  const [unseen] = [...probes].flatMap(([other, { kind }]) =>
+    kind !== 'answered' && (own.isFenced === true || master === null || followed.includes(other)) ? other : [],
+  );
+  return unseen === undefined
+    ? null
+    : `is left as it is while ${unseen} does not respond, which may have been promoted`;
 }

@@ -14,7 +14,10 @@ const [WRITABLE, FENCED, REPLICA, SILENT] = [
 describe('a server of a removed group', () => {
   for (const [title, last, own, other, refusal] of [
     ['is released as a replica', B, REPLICA, WRITABLE, null],
-    ['is released as the last master', A, FENCED, SILENT, null],
+    ['is released as the last master', A, FENCED, healthyReport('1', A), null],
+    ['is released as a master that has been serving, although another server is away', A, WRITABLE, SILENT, null],
+    ['is kept as the last master while another may have been promoted', A, FENCED, SILENT, /b:6379 does not respond/],
+    ['is kept without a last master while another server is away', null, WRITABLE, SILENT, /b:6379 does not respond/],
     ['is released as the last master, beside a fenced former one', A, WRITABLE, FENCED, null],
     ['is kept as a former master that only the packet filter stops', B, WRITABLE, SILENT, /stays fenced/],
     ['is kept as the last master, if another was promoted since', A, FENCED, WRITABLE, /b:6379 is a master too/],
