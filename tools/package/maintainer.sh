@@ -118,10 +118,12 @@ END
   systemctl reset-failed 'quorate*' || true
 }
 
+is_blocking() { nft "list $1" 2> /dev/null | grep -q 'elements ='; }
+
 # A master that could not be switched over stays blocked, because another server may replace it.
 warn_of_blocked_ports() {
   for ports in 'table inet quorate' 'set inet quorate_watchdog armed'; do
-    if nft "list $ports" 2> /dev/null | grep -q 'elements ='; then
+    if is_blocking "$ports"; then
       cat >&2 << END
 warning: Quorate's nftables rules block a server on this host, or will when its lease expires.
   If no other server has become master, open the port:  nft delete table inet $(echo "$ports" | cut -d' ' -f3)
@@ -143,8 +145,9 @@ delete_table() {
 # Removes what makes this host a member. Saved writes, passwords, backups and files that a server's configuration
 # may refer to, such as redis-managed.conf, all stay.
 purge() {
-  delete_table quorate
-  delete_table quorate_watchdog
+  is_blocking 'table inet quorate' || delete_table quorate
+  is_blocking 'set inet quorate_watchdog armed' || delete_table quorate_watchdog
+  warn_of_blocked_ports
   rm -f $CONFIG $RESTARTED
   for name in secret ca.key ca.pem monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
   for file in $STATE/*; do if [ ! -d "$file" ]; then rm -f "$file"; fi; done
