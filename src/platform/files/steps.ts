@@ -1,7 +1,7 @@
 // Changes to this host that are shown before they are made, and undone together if one fails.
 
 import { constants, existsSync, readFileSync, statSync } from 'node:fs';
-import { chown, copyFile, rm } from 'node:fs/promises';
+import { copyFile, lchown, rm } from 'node:fs/promises';
 import { AppError, errorCode, errorMessage } from '../errors.js';
 import { replaceKeepingOwner } from './replace-file.js';
 
@@ -33,15 +33,58 @@ const REMEDIES: Readonly<Record<string, string>> = {
   ENOSPC: 'Free some disk space, and repeat the command.',
   EROFS: 'Make that file system writable, and repeat the command.',
   EBUSY: 'Mount the directory instead of the file, and repeat the command.',
-  EACCES: 'Run the command as root.',
+  EACCES: 'Run the command as root. The files of a server, and their directory, must belong to its user.',
   EPERM: 'Run the command as root. If the file is immutable, see chattr -i.',
 };
 
 /** Returns the steps that could not be undone. */
-async function undoSteps(steps: readonly Step[]): Promise<readonly string[]> {
+export async function undoSteps(steps: readonly Step[]): Promise<readonly string[]> {
   const remaining: string[] = [];
   for (const step of steps.toReversed()) await step.undo().catch(() => remaining.push(step.text));
   return remaining;
+}
+
+export interface User {
+  readonly uid: number;
+  readonly gid: number;
+}
+
+/**
+ * Plans, applies and undoes steps as the user whose directory they change. That user could plant symbolic links there,
+ * which root would follow to any file.
+ */
+export function stepsAs(user: User, plan: () => readonly Step[]): readonly Step[] {
+  const as = (run: () => Promise<unknown>) => async () => {
+    const leave = become(user);
+    await Promise.resolve().then(run).finally(leave);
+  };
+  return readAs(user, plan).map((step) => ({
+    text: step.text,
+    apply: as(() => step.apply()),
+    undo: as(() => step.undo()),
+  }));
+}
+
+/** Like `stepsAs`, for a synchronous function. */
+export function readAs<T>(user: User, read: () => T): T {
+  const leave = become(user);
+  try {
+    return read();
+  } finally {
+    leave();
+  }
+}
+
+/** Affects the whole process, until the returned function is called. Does nothing unless this is root. */
+function become({ uid, gid }: User): () => void {
+  if (process.geteuid?.() !== 0) return () => undefined;
+  const groups = process.getgroups?.() ?? [];
+  process.setgroups?.([...groups, gid]);
+  process.seteuid?.(uid);
+  return () => {
+    process.seteuid?.(0);
+    process.setgroups?.(groups);
+  };
 }
 
 /** Appended to the name of a copy. */
@@ -52,7 +95,7 @@ export function copySteps(file: string, copy = `${file}${COPY_SUFFIX}`): readonl
   if (!existsSync(file) || existsSync(copy)) return [];
   const apply = async (): Promise<void> => {
     const { uid, gid, mode } = statSync(file);
-    await replaceKeepingOwner(copy, readFileSync(file), mode & 0o777, { uid, gid });
+    await replaceKeepingOwner(copy, readFileSync(file), mode & 0o777, { uid: process.geteuid?.() || uid, gid });
   };
   return [{ text: `copy ${file} to ${copy}`, apply, undo: () => remove(copy) }];
 }
@@ -60,8 +103,8 @@ export function copySteps(file: string, copy = `${file}${COPY_SUFFIX}`): readonl
 /** Like `copySteps`, for a file that need not fit in memory. */
 export async function copyLargeFile(file: string, copy: string): Promise<void> {
   const { uid, gid } = statSync(file);
-  await copyFile(file, copy, constants.COPYFILE_FICLONE);
-  await chown(copy, uid, gid);
+  await copyFile(file, copy, constants.COPYFILE_FICLONE | constants.COPYFILE_EXCL);
+  await lchown(copy, process.geteuid?.() || uid, gid);
 }
 
 /** The first of `path`, `path.2`, `path.3` and so on that does not exist. */
@@ -75,7 +118,7 @@ export interface NewFile {
   readonly text: string;
   /** An existing file keeps its mode and owner. */
   readonly mode: number;
-  readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
+  readonly owner?: User | undefined;
 }
 
 /** None if the file has this content. Keeps a copy of any other. */

@@ -262,7 +262,13 @@ describe('a cluster that is made with ts setup and ts join', function () {
     await site.server(3).stop();
     for (const directory of [etc(3), site.dataDir(3)]) rmSync(directory, { recursive: true });
     await site.startServer(3, { args: ['protected-mode yes'] });
-    const { code, output } = await run(3, joining(await invite()));
+    const words = joining(await invite());
+    await run(3, words, 'interrupt');
+    // As if it had been interrupted earlier, before it changed the server.
+    await site.server(3).stop();
+    await site.startServer(3, { args: ['protected-mode yes'] });
+    const { code, output } = await run(3, words);
+    expect(readFileSync(redisConf(3), 'utf8'), output).to.include('redis-managed.conf');
     expect([code, await redis(3, 'GET', 'kept')], output).to.deep.equal([0, 'yes']);
   });
 

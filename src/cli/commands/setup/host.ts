@@ -15,11 +15,21 @@ import { ENGINE_NAMES, engineOf, type EngineName } from '../../../engines/regist
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
 import { writeSteps, type NewFile, type Step } from '../../../platform/files/steps.js';
-import { DEFAULT_DATA_DIR } from '../../client/host-config.js';
+import { DEFAULT_CONFIG_FILE, DEFAULT_DATA_DIR } from '../../client/host-config.js';
 import type { ChangeOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { localConfigFile } from '../host/local-config.js';
-import { createAuthority, createKey, isCurrent, issueCertificate, isUsable, type Authority } from './authority.js';
+import {
+  admit,
+  admittedBy,
+  createAuthority,
+  createKey,
+  isCurrent,
+  issueCertificate,
+  isUsable,
+  type Authority,
+} from './authority.js';
+import type { ConfigText } from './config-text.js';
 
 export interface HostOptions extends ChangeOptions {
   readonly address: string | undefined;
@@ -53,6 +63,10 @@ export class Host {
       throw new AppError('E_SETUP', 'this command needs root', { hint: 'Run it with sudo.' });
     this.own = existsSync(this.file) ? readHostFile(this.file, { hostName: hostname() }) : null;
     const dataDir = options.dataDir ?? DEFAULT_DATA_DIR;
+    if (isService(this.file) && resolve(dataDir) !== DEFAULT_DATA_DIR) {
+      const hint = `Omit --data-dir. To use another disk, mount it at ${DEFAULT_DATA_DIR}.`;
+      throw new AppError('E_USAGE', `the service can write only to ${DEFAULT_DATA_DIR}`, { hint });
+    }
     if (this.own !== null || !existsSync(join(dataDir, 'state.json'))) return;
     throw new AppError('E_SETUP', `${dataDir} has the state of an earlier cluster, but ${this.file} is missing`, {
       hint: `Nothing was changed. Restore that file, or start afresh with: mv ${dataDir} ${dataDir}.old`,
@@ -77,10 +91,16 @@ export class Host {
     return path;
   }
 
-  /** Empty if the file has none. */
-  admission(): string {
-    const admission = valueAt(this.own?.data, ['monitor', 'admission']);
-    return typeof admission === 'string' ? admission : '';
+  /** Plans quorate.yaml, with root's admission of the monitor and the servers that it lists for this host. */
+  planConfig(text: ConfigText, authority: Authority): HostFile {
+    const { config, data } = this.load(text.toString());
+    const led = config.groups.flatMap(({ servers, isWatched }) => (isWatched ? [] : servers));
+    const members = [config.monitor, ...led.filter((server) => splitAddress(server).host === config.address)];
+    const before = valueAt(this.own?.data, ['monitor', 'admission']);
+    const isKept = typeof before === 'string' && admittedBy(authority, before).join() === members.join();
+    text.set(['monitor', 'admission'], isKept ? before : admit(authority, members));
+    this.plan(this.file, text.toString(), hasSecrets(data) ? 'monitor' : 'all');
+    return this.load(text.toString());
   }
 
   /** Plans the files of `monitor.tls`, and returns those keys. A certificate from an interrupted run is kept. */
@@ -156,6 +176,17 @@ export async function newAuthority(host: Host): Promise<Authority> {
 /** Needs no quoting in a URL, a shell or a configuration file. */
 export function generatePassword(): string {
   return randomBytes(24).toString('hex');
+}
+
+/** Whether systemd runs the monitor that reads this file. */
+export function isService(file: string): boolean {
+  return file === DEFAULT_CONFIG_FILE && existsSync('/run/systemd/system');
+}
+
+/** A URL may contain a password, and the new name of a command serves as one. */
+function hasSecrets(value: unknown): boolean {
+  const entries = typeof value === 'object' && value !== null ? Object.entries(value) : [];
+  return entries.some(([key, inner]) => ['password', 'url', 'renamed_commands'].includes(key) || hasSecrets(inner));
 }
 
 export function setupOf(engine: EngineName) {

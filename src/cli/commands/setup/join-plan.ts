@@ -10,7 +10,7 @@ import { localAddressTowards } from '../../../platform/endpoint/own-address.js';
 import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
 import { resolveHost } from '../../../platform/endpoint/resolve-host.js';
 import { AppError } from '../../../platform/errors.js';
-import { admit, admittedBy } from './authority.js';
+import { admittedBy } from './authority.js';
 import { ConfigText, trustedMembers, type Members } from './config-text.js';
 import { localPortOf, type Host, type HostOptions, type LocalServer } from './host.js';
 import type { Inviter } from './inviter.js';
@@ -38,19 +38,16 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Invite
   }
   const text = await planFiles(host, options, content, address);
   const { config } = host.load(text.toString());
+  // The file still lists a group that has been released.
+  const led = config.groups.filter(({ name, isWatched }) => !isWatched && name in members.servers);
   const servers =
-    options.arbiter === true ? new Map<string, LocalServer>() : matchServers(config, await host.findServers());
+    options.arbiter === true ? new Map<string, LocalServer>() : matchServers(led, await host.findServers());
   const ids = new Map([...servers].map(([name, { port }]) => [name, joinAddress(address, port)]));
   const admitted = members.admissions.flatMap((each) => admittedBy(content.authority, each));
   text.setMembers(config, withServers(trustedMembers(config, members, admitted), ids, address));
   for (const [index, { name }] of config.groups.entries())
     text.setAll(['groups', index], servers.get(name)?.keys ?? {});
-  const [wanted, before] = [[config.monitor, ...ids.values()], host.admission()];
-  const isAdmitted = admittedBy(content.authority, before).join() === wanted.join();
-  text.set(['monitor', 'admission'], isAdmitted ? before : admit(content.authority, wanted));
-  const file = host.load(text.toString());
-  const hasPassword = /^\s*(?:- )?(?:password|url|renamed_commands):/m.test(text.toString());
-  host.plan(host.file, text.toString(), hasPassword ? 'monitor' : 'all');
+  const file = host.planConfig(text, content.authority);
   await requirePorts({ config: file.config, inviter, other, isNew: host.own === null });
   const request = {
     address,
@@ -63,7 +60,9 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Invite
     const description = content.descriptions[group.name] ?? null;
     const voting = {
       steps: [],
-      later: group.isWatched ? [] : [`vote in ${group.name} as an arbiter, without a server`],
+      later: !led.some(({ name }) => name === group.name)
+        ? []
+        : [`vote in ${group.name} as an arbiter, without a server`],
     };
     preparations.push((await servers.get(group.name)?.planReplica({ ...request, group, description })) ?? voting);
   }
@@ -99,8 +98,7 @@ async function planFiles(host: Host, options: JoinOptions, content: Content, add
 }
 
 /** By group. A server belongs to the group whose servers have its port, or to the only one of its engine. */
-function matchServers({ groups }: MonitorConfig, found: readonly LocalServer[]): ReadonlyMap<string, LocalServer> {
-  const led = groups.filter(({ isWatched }) => !isWatched);
+function matchServers(led: MonitorConfig['groups'], found: readonly LocalServer[]): ReadonlyMap<string, LocalServer> {
   const matches = led.flatMap(({ name, engine, servers }) => {
     const candidates = found.filter((server) => server.engine === engine);
     const isUnique = candidates.length === 1 && led.filter((group) => group.engine === engine).length === 1;

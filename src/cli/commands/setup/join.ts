@@ -1,6 +1,7 @@
 // `ts join`: prepares this host, starts its monitor, and adds it to the cluster and to each group. Every part can be
 // repeated, and the token counts as used only after the last.
 
+import { existsSync } from 'node:fs';
 import { MAX_MEMBERS } from '../../../../sentinel/index.js';
 import { isWatched } from '../../../api/group.js';
 import { membersDocumentSchema } from '../../../api/join.js';
@@ -42,7 +43,8 @@ export async function join(io: Io, options: JoinOptions, address: string, given?
     throw new AppError('E_USAGE', 'this host has created the cluster', { hint: 'Run the command on another host.' });
   const replaced = await joinTakeover(io, options, { host, progress, inviter });
   if (replaced !== null) return replaced;
-  const isPrepared = host.own !== null && (await isHost(io, host.own));
+  // The monitor starts only after the last step.
+  const isPrepared = host.own !== null && existsSync(host.own.config.stateFile) && (await isHost(io, host.own));
   const plan =
     isPrepared && host.own !== null
       ? { file: host.own, steps: [], later: [] }

@@ -1,13 +1,11 @@
 // The course of `ts setup` and `ts join`: show the plan, ask, apply it, start the monitor, and wait for the servers.
 
-import { existsSync } from 'node:fs';
 import type { Preparation } from '../../../engines/contract/setup.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { runToEnd } from '../../../platform/processes/run-command.js';
 import { applySteps } from '../../../platform/files/steps.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import { printable } from '../../../platform/values/printable.js';
-import { DEFAULT_CONFIG_FILE } from '../../client/host-config.js';
 import { fetchGroup } from '../../client/requests.js';
 import { retry } from '../../client/retry.js';
 import { withMonitor, type CommonOptions } from '../../client/session.js';
@@ -15,7 +13,7 @@ import { confirm } from '../../terminal/confirm.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { readTimeoutMs } from '../../terminal/timeout.js';
-import type { HostOptions } from './host.js';
+import { isService, type HostOptions } from './host.js';
 
 const POLL_MS = 200;
 const SERVICE_TIMEOUT_MS = 120_000;
@@ -104,11 +102,6 @@ export class Progress {
     const policy = { codes: ['E_UNREACHABLE', 'E_STARTING'], timeoutMs, everyMs: POLL_MS } as const;
     return retry({ ...this.#io, stderr: { write: () => true } }, policy, request);
   }
-}
-
-/** Whether systemd runs the monitor that reads this file. */
-export function isService(file: string): boolean {
-  return file === DEFAULT_CONFIG_FILE && existsSync('/run/systemd/system');
 }
 
 /** @throws AppError E_SETUP */

@@ -57,7 +57,9 @@ export async function planFirstFiles(
     replicas: new Set([...group.replicas].filter((each) => alive.has(each))),
   }));
   const dropped = [...new Set(members.filter((each) => !alive.has(each)))].map(
-    (each) => `Dropped: ${each} does not respond. If it is only down for now, start it first.`,
+    (each) =>
+      `Dropped: ${each} does not respond. If it is only down for now, start it first.` +
+      (known.monitors.some((monitor) => monitor === each) ? ' Otherwise that Sentinel must never start again.' : ''),
   );
   const secret = host.read('secret') ?? `${generatePassword()}\n`;
   const adapt = (own: Conversion) => ({ ...own, differences: [...dropped, ...own.differences] });
@@ -82,10 +84,10 @@ function requireSentinels({ groups, monitors: known, self }: Deployment, alive: 
       `All hosts must supervise the same groups. If you do not need this one, run on each Sentinel: SENTINEL REMOVE ${name}`,
     );
   }
-  // The others could otherwise fail over beside Quorate.
-  if (2 * alive.length <= known.length) {
+  // The others could otherwise fail over beside Quorate. And two monitors tolerate no failure.
+  if (2 * alive.length <= known.length || alive.length < Math.min(3, known.length)) {
     throw refusal(
-      `no majority of the Sentinels responds: cannot reach ${known.filter((each) => !alive.includes(each)).join(', ')}`,
+      `too few of the Sentinels respond: cannot reach ${known.filter((each) => !alive.includes(each)).join(', ')}`,
       "Start them. If they are gone for good, run SENTINEL RESET '*' on each Sentinel, 30 seconds apart.",
     );
   }
@@ -207,8 +209,7 @@ async function planFiles(host: Host, { dataDir }: HostOptions, source: Source): 
     const verified = await Promise.all((await running(servers)).map((server) => isVerifiable(server, ofServers)));
     if (verified.includes(false)) text.set(['groups', index, 'tls', 'verify'], false);
   }
-  host.plan(host.file, text.toString(), groups.some((group) => 'renamed_commands' in group) ? 'monitor' : 'all');
-  const file = host.load(text.toString());
+  const file = host.planConfig(text, source.authority);
   const copied = [...copies].map(
     ([path, copy]) => `the monitor cannot use ${path}; from now on, update its copy ${copy}`,
   );

@@ -75,8 +75,7 @@ async function planFile(host: Host, { authority, address, groups, dataDir }: New
       .set(['groups', index], { name, engine: server.engine, servers, ...auth })
       .setAll(['groups', index], server.keys);
   }
-  host.plan(host.file, text.toString(), 'all');
-  return host.load(text.toString());
+  return host.planConfig(text, authority);
 }
 
 /** Throws AppError E_SETUP if this host has joined a cluster, or has been configured by hand. */

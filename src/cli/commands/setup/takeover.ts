@@ -10,14 +10,14 @@ import { examineGroup, isFailingOver, planLocalServer, refusal } from '../../../
 import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { boundAddress } from '../../../platform/endpoint/resolver.js';
 import { AppError } from '../../../platform/errors.js';
-import type { Step } from '../../../platform/files/steps.js';
+import { undoSteps, type Step } from '../../../platform/files/steps.js';
 import { printable } from '../../../platform/values/printable.js';
 import type { Io } from '../../terminal/io.js';
-import { Host, newAuthority } from './host.js';
+import { Host, isService, newAuthority } from './host.js';
 import { issue, localMonitorOf, readTerms, type InviteOptions } from './invite.js';
 import type { Inviter } from './inviter.js';
 import { requireFree, whileListening } from './network.js';
-import { isService, Progress, systemctl } from './progress.js';
+import { Progress, systemctl } from './progress.js';
 import {
   planFirstFiles,
   planFurtherFiles,
@@ -131,7 +131,7 @@ async function replaceSentinel(
   const groups = config.groups.map(({ name, servers }) => `${name} (${servers.join(', ')})`).join(' and ');
   const heading = `To replace the Sentinel at ${config.monitor}, with ${groups}, this will:`;
   if (!(await progress.apply(heading, { steps, later: preparations.flatMap(({ later }) => later) }))) return null;
-  await startMonitor(progress, file, stop);
+  await startMonitor(progress, file, stop === null ? [] : steps);
   const hosts = config.peers.map((peer) => joinAddress(splitAddress(peer).host, config.httpPort));
   const moved = await running(hosts);
   const remaining = hosts.filter((each) => !moved.includes(each)).map((each) => splitAddress(each).host);
@@ -156,13 +156,15 @@ async function examineAtRest(group: GroupConfig, config: MonitorConfig, conf: De
       `Sentinel is replacing the master of ${group.name}`,
       'Repeat the command once it has a working master.',
     );
-  return { group, servers: await examineGroup(group, await running(group.servers)) };
+  const monitors = await running(config.peers.map((peer) => joinAddress(splitAddress(peer).host, config.httpPort)));
+  return { group, servers: await examineGroup(group, await running(group.servers), monitors.length > 0) };
 }
 
-/** Brings Sentinel back if the monitor does not start. */
-async function startMonitor(progress: Progress, file: HostFile, stop: Step | null): Promise<void> {
+/** Undoes the steps if the monitor does not start, so that no server starts fenced under Sentinel. */
+async function startMonitor(progress: Progress, file: HostFile, steps: readonly Step[]): Promise<void> {
   await progress.startMonitor(localMonitorOf(file), file.config.groups[0]?.name ?? '').catch(async (cause: unknown) => {
-    if (stop !== null && isService(file.path)) await systemctl('disable', '--now', 'quorated').then(() => stop.undo());
+    if (steps.length > 0 && isService(file.path))
+      await systemctl('disable', '--now', 'quorated').then(() => undoSteps(steps));
     throw cause;
   });
 }

@@ -16,9 +16,9 @@ import { renderDone } from '../../terminal/json-output.js';
 import { localConfigFile } from '../host/local-config.js';
 import { admittedBy, isCurrent, isIssuedBy, issueCertificate } from './authority.js';
 import { ConfigText, trustedMembers } from './config-text.js';
-import { readAuthority, tlsFile } from './host.js';
+import { isService, readAuthority, tlsFile } from './host.js';
 import { localMonitorOf } from './invite.js';
-import { isService, systemctl } from './progress.js';
+import { systemctl } from './progress.js';
 
 export async function pullMembers(io: Io, options: ChangeOptions): Promise<number> {
   const file = readHostFile(resolve(localConfigFile(io, options)), { hostName: hostname() });

@@ -1,7 +1,7 @@
 // Finds the PostgreSQL servers that run on this host, and runs their client programs.
 
 import { execFile } from 'node:child_process';
-import { readdirSync, readlinkSync } from 'node:fs';
+import { readdirSync, readlinkSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage } from '../../../platform/errors.js';
@@ -23,23 +23,33 @@ export function runningInstallations(): readonly Installation[] {
     .flatMap((pid) => installationOf(pid) ?? []);
 }
 
+/** Root starts the unit, so a user's own unit of the same name must not count. */
+const SYSTEM_UNIT = /^(?!.*\/user\.slice\/).*\/(postgres[^/\n]*)\.service$/m;
+
 /** Null unless the process is a postmaster that this user may inspect. */
 function installationOf(pid: string): Installation | null {
   try {
     const dataDir = readlinkSync(`/proc/${pid}/cwd`);
     const pidFile = readPidFile({ dataDir });
     if (pidFile?.pid !== Number(pid)) return null;
+    // Its programs are run as the owner of the directory, which any process can enter.
+    const { uid } = statSync(dataDir);
+    if (uid === 0 || uid !== userOf(pid)) return null;
     const configFile = /config[_-]file=([^\0]+)/.exec(readOrEmpty(`/proc/${pid}/cmdline`))?.[1];
     return {
       dataDir,
       binDir: dirname(readlinkSync(`/proc/${pid}/exe`)),
       configFile: configFile ?? join(dataDir, 'postgresql.conf'),
-      unit: /\/(postgres[^/\n]*)\.service$/m.exec(readOrEmpty(`/proc/${pid}/cgroup`))?.[1] ?? null,
+      unit: SYSTEM_UNIT.exec(readOrEmpty(`/proc/${pid}/cgroup`))?.[1] ?? null,
       port: pidFile.port,
     };
   } catch {
     return null;
   }
+}
+
+function userOf(pid: string): number {
+  return Number(/^Uid:\s+(\d+)/m.exec(readOrEmpty(`/proc/${pid}/status`))?.[1]);
 }
 
 const TIMEOUT_MS = 120_000;

@@ -6,7 +6,15 @@ import { chown, mkdir, rename, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod/mini';
 import { AppError, errorMessage } from '../../../platform/errors.js';
-import { COPY_SUFFIX, copySteps, unusedPath, writeSteps, type Step } from '../../../platform/files/steps.js';
+import {
+  COPY_SUFFIX,
+  copySteps,
+  readAs,
+  stepsAs,
+  unusedPath,
+  writeSteps,
+  type Step,
+} from '../../../platform/files/steps.js';
 import {
   REPLACE_DATA_HINT,
   type EngineSetup,
@@ -46,10 +54,11 @@ export const postgresSetup: EngineSetup = {
     if (local === null || contentOf(local) !== 'database') return null;
     const { dataDir, configFile } = local;
     const directory = dirname(configFile);
-    const names = directory === dataDir ? [] : readdirSync(directory, { recursive: true, encoding: 'utf8' });
-    const files = names
-      .filter((name) => name.endsWith('.conf') && statSync(join(directory, name)).isFile())
-      .map((name) => [name, readFileSync(join(directory, name), 'utf8')] as const);
+    const files = readAs(ownerOf(local), () =>
+      (directory === dataDir ? [] : readdirSync(directory, { recursive: true, encoding: 'utf8' }))
+        .filter((name) => name.endsWith('.conf') && isReadable(join(directory, name)))
+        .map((name) => [name, readFileSync(join(directory, name), 'utf8')] as const),
+    );
     return {
       version: versionOf(local),
       systemId: systemIdOf(local),
@@ -68,6 +77,17 @@ function installationIn(group: GroupEntry, port: number): Installation | null {
   return { dataDir, binDir, configFile: configFile ?? join(dataDir, 'postgresql.conf'), unit, port };
 }
 
+function isReadable(file: string): boolean {
+  return statSync(file, { throwIfNoEntry: false })?.isFile() === true && readOrEmpty(file) !== '';
+}
+
+/** An interrupted command may have moved the directory away. Throws AppError E_SETUP if it belongs to root. */
+function ownerOf({ dataDir }: Installation): Owner {
+  const { uid } = statSync(existsSync(dataDir) ? dataDir : `${dataDir}${COPY_SUFFIX}`);
+  if (uid !== 0) return userNamed(String(uid));
+  throw new AppError('E_SETUP', `${dataDir} belongs to root`, { hint: 'Give it to the user that runs PostgreSQL.' });
+}
+
 /** Empty without a database. */
 function versionOf({ dataDir }: Installation): string {
   return readOrEmpty(join(dataDir, 'PG_VERSION')).trim();
@@ -83,9 +103,7 @@ interface Local extends Installation {
 function foundServer(installation: Installation, isListed: boolean): FoundServer {
   const { dataDir, binDir, configFile, unit, port } = installation;
   const title = `PostgreSQL on port ${port}`;
-  // An interrupted command may have moved the directory away.
-  const { uid } = statSync(existsSync(dataDir) ? dataDir : `${dataDir}${COPY_SUFFIX}`);
-  const local = { ...installation, title, isListed, owner: userNamed(String(uid)) };
+  const local = { ...installation, title, isListed, owner: ownerOf(installation) };
   return {
     title,
     port,
@@ -121,7 +139,9 @@ async function planMaster(local: Local): ReturnType<FoundServer['planReplica']> 
     });
   }
   return {
-    steps: [hbaFile, join(local.dataDir, 'postgresql.auto.conf')].flatMap((file) => copySteps(file)),
+    steps: stepsAs(local.owner, () =>
+      [hbaFile, join(local.dataDir, 'postgresql.auto.conf')].flatMap((file) => copySteps(file)),
+    ),
     later: [
       `create the role quorate in ${local.title}, admit it in ${hbaFile}, and enable replication (docs/reference/postgres.md#settings)`,
       `restart ${local.title} once, if those settings need it`,
@@ -136,7 +156,7 @@ const OWN_OBJECTS = `select (select count(*) from pg_database where oid >= 16384
 async function planReplica(local: Local, request: ReplicaRequest): ReturnType<FoundServer['planReplica']> {
   const master = descriptionSchema.safeParse(request.description).data;
   const later = [`clone the master's database into ${local.dataDir}`];
-  if (!existsSync(local.dataDir)) return { steps: [emptyDirectoryStep(local)], later };
+  if (!existsSync(local.dataDir)) return { steps: stepsAs(local.owner, () => [emptyDirectoryStep(local)]), later };
   if (contentOf(local) !== 'database') return { steps: [], later };
   if (master !== undefined && master.version !== versionOf(local)) {
     throw new AppError(
@@ -147,7 +167,8 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
       },
     );
   }
-  const isCopy = master === undefined ? existsSync(standbySignal(local)) : master.systemId === systemIdOf(local);
+  // Hosts made from one image share a system identifier, but not their data.
+  const isCopy = existsSync(standbySignal(local)) && (master === undefined || master.systemId === systemIdOf(local));
   if (isCopy) return { steps: [], later: [] };
   // A stopped server is found only by a repeated command, which has passed this check before.
   const isRunning = readPidFile(local) !== null;
@@ -160,8 +181,8 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
       hint: 'Nothing was changed. Move the data directory to a subdirectory of the mount point.',
     });
   }
-  const steps = [...(isRunning ? [stopStep(local)] : []), ...configSteps(local, master), moveStep(local)];
-  return { steps: [...steps, emptyDirectoryStep(local)], later };
+  const ofFiles = () => [...configSteps(local, master), moveStep(local), emptyDirectoryStep(local)];
+  return { steps: [...(isRunning ? [stopStep(local)] : []), ...stepsAs(local.owner, ofFiles)], later };
 }
 
 /** The files name the paths of their own host, so they fit only a host with the same layout. */
@@ -194,16 +215,10 @@ function moveStep({ dataDir }: Local): Step {
   };
 }
 
-/** Renamed into place, so that a repeated command never finds a directory that belongs to root. */
 function emptyDirectoryStep({ dataDir, owner }: Local): Step {
-  const draft = `${dataDir}.quorate-new`;
   return {
     text: `create an empty ${dataDir}`,
-    apply: async () => {
-      await mkdir(draft, { recursive: true, mode: 0o700 });
-      await chown(draft, owner.uid, owner.gid);
-      await rename(draft, dataDir);
-    },
-    undo: () => Promise.all([draft, dataDir].filter((path) => existsSync(path)).map((path) => rmdir(path))),
+    apply: () => mkdir(dataDir, { mode: 0o700 }).then(() => chown(dataDir, owner.uid, owner.gid)),
+    undo: async () => (existsSync(dataDir) ? rmdir(dataDir) : undefined),
   };
 }

@@ -25,15 +25,23 @@ export interface ExaminedServer {
 }
 
 /**
- * `running` are the group's servers that accept connections. Returns them, with the master first.
+ * `running` are the group's servers that accept connections. Returns them, with the master first. Once the
+ * move `isUnderway`, a master that has restarted serves its replicas only when it is finished, so they need no link.
  * @throws AppError E_SETUP unless Quorate has its rights on all, and all replicate from one master
  */
-export async function examineGroup(group: Group, running: readonly string[]): Promise<readonly ExaminedServer[]> {
+export async function examineGroup(
+  group: Group,
+  running: readonly string[],
+  isUnderway: boolean,
+): Promise<readonly ExaminedServer[]> {
   const servers = await Promise.all(running.map((server) => examine(group, server)));
   requireRights(group, servers);
   const [master, second] = servers.filter(({ info }) => info.get('role') === 'master');
   if (master === undefined)
-    throw refusal(`the master of ${group.name} is down`, 'Start it, or wait until Sentinel has replaced it.');
+    throw refusal(
+      `the master of ${group.name} is down`,
+      `Start it, or ${isUnderway ? BY_HAND : 'wait until Sentinel has replaced it'}.`,
+    );
   if (second !== undefined)
     throw refusal(`both ${master.server} and ${second.server} are masters of ${group.name}`, STRAY_HINT);
   const replicas = servers.filter((each) => each !== master);
@@ -41,9 +49,13 @@ export async function examineGroup(group: Group, running: readonly string[]): Pr
     ({ info }) =>
       info.get('master_link_status') !== 'up' || info.get('master_replid') !== master.info.get('master_replid'),
   );
-  if (stray !== undefined) throw refusal(`${stray.server} does not replicate from ${master.server}`, STRAY_HINT);
+  if (stray !== undefined && !isUnderway)
+    throw refusal(`${stray.server} does not replicate from ${master.server}`, STRAY_HINT);
   return [master, ...replicas];
 }
+
+const BY_HAND =
+  'if too few Sentinels remain to replace it, run REPLICAOF NO ONE on the replica with the highest offset, and repeat the command';
 
 const STRAY_HINT =
   "Wait until Sentinel has repaired that, and repeat the command. If the server has left the group, first run SENTINEL RESET '*' on this Sentinel.";

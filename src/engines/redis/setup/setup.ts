@@ -1,8 +1,8 @@
 // Prepares the local Redis or Valkey server for a cluster. Every setting is changed at run time and saved by the server
 // itself, so it is not restarted, and keeps its data even without persistence.
 
-import { existsSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { isHostName, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
@@ -14,6 +14,7 @@ import {
   copySteps,
   remove,
   restore,
+  stepsAs,
   unusedPath,
   writeSteps,
   type Step,
@@ -87,8 +88,7 @@ async function planMaster(local: Local, request: MasterRequest): ReturnType<Foun
     });
   }
   // Its remote clients would be locked out.
-  const staysOpen = server.isListening && server.settings.get('protected-mode') === 'no';
-  const password = server.login.password ?? (staysOpen ? null : request.newPassword);
+  const password = server.login.password ?? (isOpen(server) ? null : request.newPassword);
   return { password, steps: configureSteps(server, { user: null, password }, request), later: [] };
 }
 
@@ -104,6 +104,15 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
   // Users and their permissions are the operator's to define.
   const conf = { ...local.conf, address: { ...local.conf.address, renamed: renamedIn(request.group.engineKeys) } };
   const server = await inspect({ ...local, conf }, wanted.user === null ? logins : [wanted], request.address);
+  if (wanted.password === null && !isOpen(server)) {
+    throw new AppError(
+      'E_SETUP',
+      `the group has no password, and ${local.title} does not accept the other hosts without one`,
+      {
+        hint: `Nothing was changed. To allow that, give it the settings of the master: no requirepass, protected-mode no, and ${request.address} in bind.`,
+      },
+    );
+  }
   const keys = [...server.info].reduce((sum, [name, value]) => sum + (/^db\d+$/.test(name) ? keysIn(value) : 0), 0);
   const isMember = servers.some((each) => isFollowing(server.info, each));
   const hasOtherData = keys > 0 && !isMember;
@@ -112,7 +121,10 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
     throw new AppError('E_SETUP', message, { hint: REPLACE_DATA_HINT });
   }
   return {
-    steps: [...(hasOtherData ? [snapshotStep(server)] : []), ...configureSteps(server, wanted, request)],
+    steps: [
+      ...(hasOtherData ? stepsAs(statSync(server.settings.get('dir') ?? ''), () => [snapshotStep(server)]) : []),
+      ...configureSteps(server, wanted, request),
+    ],
     later: isMember ? [] : [`make ${local.title} a replica, which copies the master's data`],
   };
 }
@@ -122,6 +134,11 @@ export async function planAdoption(conf: RedisConf, login: RedisAuth, directory:
   const { host: address } = conf.address;
   const server = await inspect({ conf, title: foundServer(conf).title }, [login], address);
   return configureSteps(server, login, { address, directory }, ({ name }) => name.startsWith('repl-'));
+}
+
+/** Whether the operator lets remote clients in without a password. Quorate never makes that so. */
+function isOpen({ login, isListening, settings }: Inspected): boolean {
+  return login.password === null && isListening && settings.get('protected-mode') === 'no';
 }
 
 function keysIn(database: string): number {
@@ -195,13 +212,13 @@ function configureSteps(
   const managed = join(request.directory, MANAGED_NAME);
   const text = readFileSync(packageFile(`conf/${MANAGED_NAME}`), 'utf8');
   const changes = changesFor(server, wanted, request.address).filter(isWanted);
-  const edits = [
+  const edits = () => [
     ...(changes.length === 0 ? [] : [settingsStep(server, wanted, changes)]),
     ...(includes.includes(managed) ? [] : [includeStep(file, managed)]),
   ];
   return [
     ...(existsSync(managed) ? [] : writeSteps({ path: managed, text, mode: 0o644 })),
-    ...(edits.length === 0 ? [] : [...copySteps(file), ...edits]),
+    ...stepsAs(statSync(dirname(file)), () => (edits().length === 0 ? [] : [...copySteps(file), ...edits()])),
   ];
 }
 
@@ -221,7 +238,6 @@ function changesFor(
   const isUnset = (name: string): boolean => settings.get(name) === '';
   const rules: readonly (readonly [name: string, isNeeded: boolean, after: string])[] = [
     ['masterauth', wanted.user === null && (isUnset('masterauth') || login.password !== wanted.password), password],
-    ['protected-mode', wanted.password === null, 'no'],
     ['bind', !isListening, '* -::*'],
     // Otherwise the master would see whichever source address the kernel chooses.
     ['replica-announce-ip', isUnset('replica-announce-ip') && !isHostName(address), address],

@@ -1,0 +1,84 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  chmodSync,
+  chownSync,
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { runningInstallations } from '../../../src/engines/postgres/setup/installations.js';
+import { redisSetup } from '../../../src/engines/redis/setup/setup.js';
+import { errorMessage } from '../../../src/platform/errors.js';
+import { applySteps, stepsAs, writeSteps } from '../../../src/platform/files/steps.js';
+import { requireLab } from '../../kit/lab/hosts/permission.js';
+import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
+
+const NOBODY = { uid: 65_534, gid: 65_534 };
+
+describe('the preparation of a host, which runs as root', () => {
+  let dir: string;
+
+  beforeEach(function () {
+    requireLab(this);
+    dir = mkdtempSync(join(tmpdir(), 'quorate-setup-'));
+    chmodSync(dir, 0o755);
+  });
+  afterEach(async () => {
+    await stopAllRedis();
+    rmSync(dir, { recursive: true, force: true });
+  });
+
+  it("takes no user's process for a server in a directory of root", async () => {
+    copyFileSync('/bin/sleep', join(dir, 'postgres'));
+    const impostor = spawn(join(dir, 'postgres'), ['60'], { cwd: dir, ...NOBODY });
+    try {
+      await once(impostor, 'spawn');
+      writeFileSync(join(dir, 'postmaster.pid'), `${impostor.pid}\n${dir}\n1\n5432\n`);
+      const isFound = () => runningInstallations().some(({ dataDir }) => dataDir === dir);
+      expect(isFound()).to.equal(false);
+      chownSync(dir, NOBODY.uid, NOBODY.gid);
+      expect(isFound()).to.equal(true);
+    } finally {
+      impostor.kill();
+    }
+  });
+
+  it("follows no link from a server's directory to a file of root", async () => {
+    const [own, target] = [join(dir, 'server'), join(dir, 'target')];
+    mkdirSync(own);
+    chownSync(own, NOBODY.uid, NOBODY.gid);
+    writeFileSync(target, 'of root');
+    symlinkSync(target, join(own, 'planted.conf'));
+    const write = (name: string) =>
+      applySteps(stepsAs(NOBODY, () => writeSteps({ path: join(own, name), text: 'new', mode: 0o640 })));
+    expect(await write('planted.conf').catch(errorMessage)).to.include('EACCES');
+    await write('plain.conf');
+    expect([target, join(own, 'plain.conf')].map((file) => readFileSync(file, 'utf8'))).to.deep.equal([
+      'of root',
+      'new',
+    ]);
+    expect(process.geteuid?.()).to.equal(0);
+  });
+
+  it('opens no Redis to the network for a group without a password', async () => {
+    const server = await startRedis({ host: '127.0.181.1', port: 6379, args: ['protected-mode yes'] });
+    const [found] = await redisSetup.find({ configFiles: [join(server.dir, 'redis.conf')], known: [] });
+    const group = { engineKeys: {}, servers: [], auth: null, tls: null };
+    const host = { address: '127.0.181.1', directory: dir, currentPassword: null };
+    const plan = () =>
+      found
+        ?.planReplica({ ...host, group, description: null, replacesData: false })
+        .then(() => 'planned', errorMessage);
+    expect(await plan()).to.include('does not accept the other hosts without one');
+    await server.cli('CONFIG', 'SET', 'protected-mode', 'no');
+    expect(await plan()).to.equal('planned');
+  });
+});
