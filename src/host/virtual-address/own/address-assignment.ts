@@ -21,6 +21,10 @@ const GATEWAY_TIMEOUT_MS = 500;
 const REPAIR_TIMEOUT_MS = 500;
 /** Minimum interval between findings of the same kind. */
 const QUIET_MS = 10_000;
+/** The watchdog may act on a claim that had less than this left, before it hears of the renewal or the release. */
+const LATE_MS = 100;
+/** How long its removal may then take to be reported. */
+const WATCHDOG_REPORT_MS = 1000;
 
 export class AddressAssignment {
   readonly wanted: VirtualAddress;
@@ -29,6 +33,7 @@ export class AddressAssignment {
   readonly #detector: ConflictDetector;
   readonly #stopWatching: () => void;
   #repairedAtMs = Number.NEGATIVE_INFINITY;
+  #lateAtMs = Number.NEGATIVE_INFINITY;
   #held: { readonly binding: Binding; readonly mac: Buffer; readonly sinceMs: number; untilMs: number } | null = null;
   #problem: string | null = null;
   /** Whether the interface was missing, down or without carrier at the last renewal. */
@@ -98,6 +103,7 @@ export class AddressAssignment {
     if (hasChanged) this.#options.onUsabilityChange();
     if (obstacle !== null) this.#problem = obstacle;
     if (state?.index !== this.#held.binding.interfaceIndex) return this.#fail(obstacle ?? 'the interface was replaced');
+    this.#noteIfLate();
     this.#held.untilMs = untilMs;
     const failure = await this.#put(timeoutMs);
     if (failure !== null) this.#problem = failure;
@@ -110,6 +116,7 @@ export class AddressAssignment {
   /** Stops announcements and renewals. */
   abandon(): void {
     this.#announcer.stop();
+    this.#noteIfLate();
     this.#held = null;
   }
 
@@ -222,11 +229,17 @@ export class AddressAssignment {
     // An interface loses its IPv6 addresses when it goes down. They are restored once it is up.
     if (interfaceProblemOf(this.wanted, link.readState()) !== null || timers.nowMs() >= (this.#held?.untilMs ?? 0))
       return;
+    const isByWatchdog = timers.nowMs() - this.#lateAtMs < WATCHDOG_REPORT_MS;
     const failure = await this.#put(REPAIR_TIMEOUT_MS);
     if (failure === null && this.#held !== null) this.#announcer.start();
-    if (hasExpired) return;
+    if (hasExpired || isByWatchdog) return;
     const then = failure === null ? 'restored' : `it could not be restored: ${failure}`;
     this.#reportRepair(`was removed from this host by another program: ${then}; identify that program`);
+  }
+
+  #noteIfLate(): void {
+    const nowMs = this.#options.timers.nowMs();
+    if (this.#held !== null && this.#held.untilMs - nowMs < LATE_MS) this.#lateAtMs = nowMs;
   }
 
   #reportRepair(text: string): void {

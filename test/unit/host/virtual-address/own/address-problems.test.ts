@@ -90,6 +90,17 @@ describe('a virtual address with a problem', () => {
     expect([here().length, findings]).to.deep.equal([1, []]);
   });
 
+  it('is added again without a report if the watchdog has removed it before a late renewal', async () => {
+    const { claim, link, here, settled, findings, timers } = moverWith();
+    await claim(3900);
+    timers.advance(3950);
+    await claim(9000);
+    link.addresses.splice(1);
+    link.change({ address: ADDRESS, prefix: 32, interfaceIndex: 7, validSeconds: 1, isRemoved: true });
+    await settled(Promise.resolve());
+    expect([here().length, findings]).to.deep.equal([1, []]);
+  });
+
   it('is reported for a minute if another machine announces it', async () => {
     const { claim, link, mover, settled, timers } = moverWith();
     await claim(3900);
