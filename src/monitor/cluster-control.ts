@@ -106,7 +106,7 @@ export class ClusterController implements ClusterControl {
 
   async apply(request: ConfigRequest): Promise<ConfigChangeDocument> {
     const { local, nowUnixMs } = this.#options;
-    this.#requireQuorum();
+    await this.#requireQuorum();
     const current = this.#current();
     if (request.baseRevision !== current.number) throw conflict(request.baseRevision, current);
     const document = readProposal(request.configuration, current.document, local.members());
@@ -139,7 +139,7 @@ export class ClusterController implements ClusterControl {
 
   async #changeAccess(request: AccessRequest): Promise<ConfigChangeDocument> {
     const { change, by, reason, isDryRun } = request;
-    this.#requireQuorum();
+    await this.#requireQuorum();
     const current = this.#current();
     // Otherwise this host's file would become the first revision, even if it lists no groups.
     if (current.number === 0) {
@@ -176,7 +176,7 @@ export class ClusterController implements ClusterControl {
   }
 
   async #finishUpgrade({ by, reason, isDryRun }: RevisionRequest): Promise<ConfigChangeDocument> {
-    this.#requireQuorum();
+    await this.#requireQuorum();
     const [current, { state, next_level: level, text }] = [this.#current(), this.describeUpgrade()];
     const unchanged = { done: !isDryRun, revision: current.number, changes: [], warnings: [] };
     if (state === 'complete') return { ...unchanged, text: `Nothing to change. ${text}` };
@@ -206,6 +206,7 @@ export class ClusterController implements ClusterControl {
   async changeHosts(change: HostChange): Promise<Answer> {
     const { cluster, local } = this.#options;
     if (change.kind === 'reset') return this.#answer(await cluster.request(change));
+    await cluster.awaitFounding();
     const { kind, monitor } = change;
     if (kind === 'add') await requireResolvable(monitor, this.#options.resolver);
     if (kind === 'add') return this.#answer(await cluster.request({ kind, monitor, server: null, before: null }));
@@ -258,7 +259,8 @@ export class ClusterController implements ClusterControl {
     return { ...revision, document: withMembers(revision.document, local.members()) };
   }
 
-  #requireQuorum(): void {
+  async #requireQuorum(): Promise<void> {
+    await this.#options.cluster.awaitFounding();
     const { self, monitors, hasQuorum, version } = this.#options.cluster.snapshot();
     const voters = monitors.map(({ monitor }) => monitor);
     if (!this.#options.cluster.hosts().includes(self))

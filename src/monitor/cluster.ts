@@ -124,6 +124,13 @@ export class Cluster {
     return this.#core.snapshot();
   }
 
+  /** Waits briefly if the cluster is about to form or to store its first revision. Its groups can be healthy before. */
+  async awaitFounding(): Promise<void> {
+    const { timers } = this.#options;
+    const untilMs = timers.nowMs() + RETRY_MS.for;
+    while (this.#isFounding() && timers.nowMs() < untilMs) await pause(timers, RETRY_MS.every);
+  }
+
   /** Retries while other changes are in progress. Never rejects. */
   async request(change: Change): Promise<Outcome> {
     const { requests, timers, random } = this.#options;
@@ -173,6 +180,13 @@ export class Cluster {
       this.#options.log.error({ revision: configuration.revision }, 'malformed cluster configuration');
     this.#stored = decoded ?? this.#stored;
     return true;
+  }
+
+  #isFounding(): boolean {
+    if (this.#stored !== null || this.#isClosed) return false;
+    const { monitors, hasQuorum } = this.snapshot();
+    if (this.#seen === null) return monitors.every(({ isLive }) => isLive);
+    return hasQuorum && this.#options.file().config.groups.length > 0;
   }
 
   #planFounding(): void {

@@ -7,6 +7,7 @@ import { writeQuorateConfig, type QuorateSettings } from '../../../tools/local-h
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { replicationObstacle } from '../../../tools/local-hosts/redis-process.js';
 import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
+import type { ConfigDocument } from '../../../src/api/config.js';
 import type { GroupDocument } from '../../../src/api/group.js';
 import { errorMessage } from '../../../src/platform/errors.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
@@ -112,11 +113,18 @@ export class Site {
   }
 
   /** The group as monitor n reports it. */
-  async document(n: number): Promise<GroupDocument> {
-    const url = `http://${this.address(n)}:8379/api/v1/groups/${GROUP}`;
-    const answer = await fetch(url, { signal: AbortSignal.timeout(2000) });
+  document(n: number): Promise<GroupDocument> {
+    return this.#get(n, `groups/${GROUP}`);
+  }
+
+  configuration(n: number): Promise<ConfigDocument> {
+    return this.#get(n, 'config');
+  }
+
+  async #get<T>(n: number, path: string): Promise<T> {
+    const answer = await fetch(`http://${this.address(n)}:8379/api/v1/${path}`, { signal: AbortSignal.timeout(2000) });
     if (!answer.ok) throw new Error(`monitor ${n} answers ${answer.status}: ${await answer.text()}`);
-    return (await answer.json()) as GroupDocument;
+    return (await answer.json()) as T;
   }
 
   async status(server: number, seenBy: number): Promise<string> {
@@ -157,13 +165,14 @@ export class Site {
     );
   }
 
-  /** Waits until these monitors (by default all) report no problem in the group. */
+  /** Waits until these monitors (by default all) have the cluster configuration, and report no problem in the group. */
   async settle(monitors: readonly number[] = this.addresses.map((_, place) => place + 1)): Promise<void> {
     await Promise.all([...this.#servers.values()].map((server) => server.revive()));
     for (const n of monitors) {
       await this.waitFor('a healthy group', n, isHealthy).catch((cause: unknown) => {
         throw new Error([errorMessage(cause), ...this.#obituaries()].join('\n'), { cause });
       });
+      await waitFor(`a revision on host ${n}`, async () => (await this.configuration(n)).revision > 0);
     }
   }
 
