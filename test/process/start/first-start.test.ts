@@ -11,6 +11,17 @@ describe('the first start of a group', () => {
 
   afterEach(() => site.close());
 
+  /** Also waits until monitor n has probed every server, and all monitors can vote. */
+  const waitForNote = (n: number, wanted: string) =>
+    site.waitFor(
+      `"${wanted}"`,
+      n,
+      ({ monitors, servers, notes }) =>
+        monitors.every(({ is_live, muted }) => is_live && muted === null) &&
+        servers.every(({ status }) => ['claims master', 'waiting'].includes(status.text)) &&
+        notes.some(({ text }) => text.includes(wanted)),
+    );
+
   it('does not guess when two servers claim to be master, and continues when one is named', async () => {
     await site.startServer(1);
     await site.startServer(2);
@@ -18,7 +29,7 @@ describe('the first start of a group', () => {
     await site.server(1).cli('SET', 'k', 'one');
     await site.server(2).cli('SET', 'k', 'two');
     await site.startMonitors();
-    await site.waitFor('both claims', 2, ({ servers }) => servers[1]?.status.text === 'claims master');
+    for (const n of [1, 2, 3]) await waitForNote(n, 'both claim to be master');
     const shown = await site.ts(3, 'show', 'server');
     expect(shown.code).to.equal(2);
     expect(shown.stdout).to.match(/127\.0\.60\.1 .* claims master .*\n127\.0\.60\.2 .* claims master/);
@@ -43,13 +54,7 @@ describe('the first start of a group', () => {
     await site.startMonitors();
     const asked =
       'No server claims to be master. Choose one and list it first in this command: ts add server 127.0.60.1';
-    for (const n of [1, 2]) {
-      await site.waitFor(
-        'the question',
-        n,
-        (group) => group.has_quorum && group.notes.some(({ text }) => text.includes(asked)),
-      );
-    }
+    for (const n of [1, 2, 3]) await waitForNote(n, asked);
     expect((await site.ts(1, 'show', 'server')).code).to.equal(2);
     const named = await site.ts(2, 'add', 'server', site.address(3), site.address(1), site.address(2));
     expect(named.stderr).to.equal('');
