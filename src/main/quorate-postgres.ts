@@ -6,15 +6,17 @@ import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { hostsIn, type GroupConfig, type MonitorConfig } from '../config/config.js';
 import { readKeyring } from '../config/credential-files.js';
-import { stampOf, withListedMembers } from '../config/cluster/listed-members.js';
+import { withListedMembers } from '../config/cluster/listed-members.js';
 import { readConfig } from '../config/read.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { agentSocket } from '../engines/postgres/agent-link/protocol.js';
-import { asUser, ownerOf, type Owner } from '../engines/postgres/host/owner.js';
+import { ownerOf, type Owner } from '../engines/postgres/host/owner.js';
 import { siteOf, workDirOf, type Site } from '../engines/postgres/host/site.js';
 import { isPostgresGroup } from '../engines/postgres/host/keys.js';
 import { AppError, EXIT, errorMessage } from '../platform/errors.js';
 import { createLog, type Log } from '../platform/log.js';
+import { stampOf } from '../platform/files/stamp.js';
+import { asUser } from '../platform/processes/users.js';
 import { pause, systemTimers as timers } from '../platform/timers.js';
 import { Agent } from '../engines/postgres/agent/agent.js';
 import { isSocketInUse, commandServer } from '../engines/postgres/agent/listen.js';
@@ -132,7 +134,7 @@ const FILE_POLL_MS = 250;
 async function followFile(file: string, onChange: (text: string) => void): Promise<void> {
   const read = preparePasswordReader(file, '', timers);
   for (let [stamp, text] = [null as string | null, '']; ; await pause(timers, FILE_POLL_MS)) {
-    const now = stampOf(file);
+    const now = await stampOf(file);
     if (now !== null && now === stamp) continue;
     const before = text;
     text = await read();
@@ -191,7 +193,7 @@ function listen(path: string, agent: () => Agent | undefined): void {
       hint: 'Shorten monitor.data_dir or the group name.',
     });
   const server = commandServer(agent);
-  asUser(statSync(dirname(path)).uid, () => {
+  asUser(statSync(dirname(path)), () => {
     rmSync(path, { force: true });
     server.listen(path);
   });

@@ -1,8 +1,8 @@
 // This host's quorate.yaml: the version that the monitor started with, the one it last loaded, and the one on disk.
 
-import { stat } from 'node:fs/promises';
 import { mappingAt } from '../config/file/path.js';
 import type { HostFile } from '../config/load.js';
+import { stampOf } from '../platform/files/stamp.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 
 export interface TrackedFileOptions {
@@ -76,10 +76,7 @@ export class TrackedFile {
   }
 
   async #poll(onChange: () => void): Promise<void> {
-    const stamp = await stat(this.started.path).then(
-      ({ ino, ctimeMs, size }) => `${ino} ${ctimeMs} ${size}`,
-      () => '',
-    );
+    const stamp = (await stampOf(this.started.path)) ?? '';
     if (this.#isClosed) return;
     this.watch(onChange);
     // An invalid file may become valid through another one, such as a missing password file.

@@ -2,6 +2,7 @@
 
 import { Agent, request as startRequest, type ClientRequest, type IncomingMessage } from 'node:http';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
+import { socketErrorText } from '../../platform/endpoint/reachability.js';
 import type { Target } from '../../platform/endpoint/resolver.js';
 import { AppError, errorCode } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
@@ -95,7 +96,7 @@ async function collect(response: IncomingMessage): Promise<HttpResponse> {
 }
 
 function failure(cause: Error, isUncertain: boolean): AppError {
-  const reason = REASONS[errorCode(cause)] ?? cause.message;
+  const reason = REASONS[errorCode(cause)] ?? socketErrorText(cause);
   if (!isUncertain) return new AppError('E_UNREACHABLE', reason, { cause });
   return new AppError('E_TIMEOUT', `the request was sent, but its outcome is unknown: ${reason}`, {
     hint: 'Before you retry, run ts show server to check whether the change was applied.',
@@ -104,11 +105,6 @@ function failure(cause: Error, isUncertain: boolean): AppError {
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'connection refused',
   ECONNRESET: 'connection closed without a response; the monitor may require TLS (monitor.tls)',
   EPROTO: 'does not use TLS',
-  EHOSTUNREACH: 'no route to host',
-  ENETUNREACH: 'network is unreachable',
-  ENOTFOUND: 'host not found',
-  EAI_AGAIN: 'temporary failure in name resolution',
 };

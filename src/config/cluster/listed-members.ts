@@ -1,6 +1,5 @@
 // Follows the members in quorate.yaml for a program that has given up root, and can no longer load the whole file.
 
-import { statSync } from 'node:fs';
 import { monitorId, serverId } from '../../../sentinel/index.js';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import { endpoint } from '../../platform/values/address.js';
@@ -30,14 +29,4 @@ export function withListedMembers(config: MonitorConfig, text: string): MonitorC
 function idsOf(values: readonly unknown[], defaultPort: number): readonly string[] {
   const addresses = values.flatMap((value) => valueOf(endpoint, value) ?? []);
   return addresses.map(({ host, port }) => joinAddress(host, port ?? defaultPort));
-}
-
-/** Changes whenever the file does; null if this user cannot tell. */
-export function stampOf(file: string): string | null {
-  try {
-    const { ino, ctimeMs, size } = statSync(file);
-    return `${ino} ${ctimeMs} ${size}`;
-  } catch {
-    return null;
-  }
 }

@@ -20,6 +20,10 @@ export function whyUnreachable({ host, port }: Address): Promise<string | null> 
   return new Promise<string | null>((resolve) => {
     socket.once('connect', () => resolve(null));
     socket.once('timeout', () => resolve(`no response within ${TIMEOUT_MS / 1000} s`));
-    socket.on('error', (error) => resolve(REASONS[errorCode(error)] ?? error.message));
+    socket.on('error', (error) => resolve(socketErrorText(error)));
   }).finally(() => socket.destroy());
+}
+
+export function socketErrorText(error: Error): string {
+  return REASONS[errorCode(error)] ?? error.message;
 }

@@ -3,6 +3,7 @@
 import { constants, existsSync, readFileSync, statSync } from 'node:fs';
 import { copyFile, lchown, rm } from 'node:fs/promises';
 import { AppError, errorCode, errorMessage } from '../errors.js';
+import { asUser, become, type User } from '../processes/users.js';
 import { replaceKeepingOwner } from './replace-file.js';
 
 /** Planned from what is found on the host, so that a repeated command plans only the steps that remain. */
@@ -44,11 +45,6 @@ export async function undoSteps(steps: readonly Step[]): Promise<readonly string
   return remaining;
 }
 
-export interface User {
-  readonly uid: number;
-  readonly gid: number;
-}
-
 /**
  * Plans, applies and undoes steps as the user whose directory they change. That user could plant symbolic links there,
  * which root would follow to any file.
@@ -58,33 +54,11 @@ export function stepsAs(user: User, plan: () => readonly Step[]): readonly Step[
     const leave = become(user);
     await Promise.resolve().then(run).finally(leave);
   };
-  return readAs(user, plan).map((step) => ({
+  return asUser(user, plan).map((step) => ({
     text: step.text,
     apply: as(() => step.apply()),
     undo: as(() => step.undo()),
   }));
-}
-
-/** Like `stepsAs`, for a synchronous function. */
-export function readAs<T>(user: User, read: () => T): T {
-  const leave = become(user);
-  try {
-    return read();
-  } finally {
-    leave();
-  }
-}
-
-/** Affects the whole process, until the returned function is called. Does nothing unless this is root. */
-function become({ uid, gid }: User): () => void {
-  if (process.geteuid?.() !== 0) return () => undefined;
-  const groups = process.getgroups?.() ?? [];
-  process.setgroups?.([...groups, gid]);
-  process.seteuid?.(uid);
-  return () => {
-    process.seteuid?.(0);
-    process.setgroups?.(groups);
-  };
 }
 
 /** Appended to the name of a copy. */

@@ -5,7 +5,8 @@ import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, writeFileSync
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { asUser, userNamed, type Owner } from '../../../src/engines/postgres/host/owner.js';
+import type { Owner } from '../../../src/engines/postgres/host/owner.js';
+import { asUser, userNamed } from '../../../src/platform/processes/users.js';
 import { using } from '../../../src/engines/postgres/host/connect.js';
 import { openSession, type Row, type Session, type SessionOptions } from '../../../src/engines/postgres/sql/session.js';
 import { AppError } from '../../../src/platform/errors.js';
@@ -123,8 +124,13 @@ export class PostgresHost {
 
   /** Opens a superuser session over the Unix socket. */
   connect(more: Pick<SessionOptions, 'database' | 'isReplication'>): Session {
-    const { name: user, uid } = this.owner;
-    const login = { user, password: '', tls: null, asUser: (connect: () => void) => asUser(uid, connect) };
+    const { owner } = this;
+    const login = {
+      user: owner.name,
+      password: '',
+      tls: null,
+      asUser: (connect: () => void) => asUser(owner, connect),
+    };
     return openSession({ host: this.home, port: POSTGRES_PORT, ...login, name: 'operator', ...more });
   }
 

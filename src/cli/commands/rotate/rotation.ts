@@ -1,8 +1,7 @@
 // `ts rotate secret` and `ts rotate password`: request one step after the other, and print the progress.
 
-import { readFile } from 'node:fs/promises';
 import { rotationDocumentSchema, type RotationDocument, type RotationRequest } from '../../../api/rotation.js';
-import { AppError, EXIT, errorMessage } from '../../../platform/errors.js';
+import { AppError, EXIT } from '../../../platform/errors.js';
 import { seal } from '../../../platform/seal.js';
 import { whyNotRotatable } from '../../../platform/secrets.js';
 import { finishAdvice } from '../../../texts/rotation-text.js';
@@ -11,6 +10,7 @@ import { retry } from '../../client/retry.js';
 import { findOperator, withMonitor, type ChangeOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
+import { readValueFile } from '../../terminal/value-file.js';
 
 interface Plan {
   /** Null for the cluster secret. */
@@ -76,13 +76,10 @@ function request(io: Io, options: ChangeOptions, body: object, value: string | n
 }
 
 async function readValue(io: Io, options: ChangeOptions, { file, isSecret }: { file: string; isSecret: boolean }) {
-  const text = await readFile(file, 'utf8').catch((cause: unknown) => {
-    const hint = 'Check the file path and permissions.';
-    throw new AppError('E_CONFIG_FILE', `cannot read ${file}: ${errorMessage(cause)}`, { cause, hint });
-  });
-  const problem = whyNotRotatable(text.trim(), isSecret);
+  const value = readValueFile(file);
+  const problem = whyNotRotatable(value, isSecret);
   if (problem !== null) throw new AppError('E_USAGE', `the content of ${file} ${problem}`);
-  if ((await findOperator(io, options)).secrets.length > 0) return text.trim();
+  if ((await findOperator(io, options)).secrets.length > 0) return value;
   throw new AppError('E_UNAUTHORIZED', `the content of ${file} can be sent only with the cluster secret`, {
     hint: 'Run the command as root on a host of the cluster, or omit the file to generate a value.',
   });

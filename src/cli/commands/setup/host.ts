@@ -18,6 +18,7 @@ import { writeSteps, type NewFile, type Step } from '../../../platform/files/ste
 import { DEFAULT_CONFIG_FILE, DEFAULT_DATA_DIR } from '../../client/host-config.js';
 import type { ChangeOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
+import { readValueFile } from '../../terminal/value-file.js';
 import { localConfigFile } from '../host/local-config.js';
 import {
   admit,
@@ -50,6 +51,8 @@ export class Host {
   readonly directory: string;
   /** Null if the file does not exist yet. */
   readonly own: HostFile | null;
+  /** From `--password-file`. */
+  readonly currentPassword: string | null;
   readonly #options: HostOptions;
   /** The files that `steps` writes, by path. */
   readonly #planned = new Map<string, NewFile>();
@@ -62,6 +65,7 @@ export class Host {
     if (process.getuid?.() !== 0 && options.config === undefined)
       throw new AppError('E_SETUP', 'this command needs root', { hint: 'Run it with sudo.' });
     this.own = existsSync(this.file) ? readHostFile(this.file, { hostName: hostname() }) : null;
+    this.currentPassword = options.passwordFile === undefined ? null : readValueFile(options.passwordFile);
     const dataDir = options.dataDir ?? DEFAULT_DATA_DIR;
     if (isService(this.file) && resolve(dataDir) !== DEFAULT_DATA_DIR) {
       const hint = `Omit --data-dir. To use another disk, mount it at ${DEFAULT_DATA_DIR}.`;
@@ -153,17 +157,6 @@ export class Host {
       return found?.map((server) => ({ ...server, engine })) ?? [];
     });
     return (await Promise.all(searches)).flat();
-  }
-
-  /** From `--password-file`. Throws AppError E_CONFIG_FILE. */
-  currentPassword(): string | null {
-    const { passwordFile } = this.#options;
-    try {
-      return passwordFile === undefined ? null : readWhole(passwordFile).text.trim();
-    } catch (cause) {
-      const hint = 'Check the file path and permissions.';
-      throw new AppError('E_CONFIG_FILE', `cannot read ${passwordFile}: ${errorMessage(cause)}`, { cause, hint });
-    }
   }
 }
 

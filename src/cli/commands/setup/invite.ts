@@ -2,6 +2,7 @@
 
 import { hostname } from 'node:os';
 import { basename, dirname, resolve } from 'node:path';
+import { MAX_MEMBERS } from '../../../../sentinel/index.js';
 import { doneDocumentSchema } from '../../../api/change.js';
 import { credentialFiles, readKeyring, valuesIn } from '../../../config/credential-files.js';
 import { referencedKeys } from '../../../config/file/referenced-files.js';
@@ -45,14 +46,12 @@ export async function invite(io: Io, options: ChangeOptions & InviteOptions): Pr
   return EXIT.ok;
 }
 
-const MAX_HOSTS = 64;
-
 /** @throws AppError E_USAGE */
 export function readTerms({ hosts, expires = '1h' }: InviteOptions, defaultHosts: number): Terms {
   const count = Number(hosts ?? defaultHosts);
   const kind = duration('1s', '30d');
-  if (!Number.isInteger(count) || count < 1 || count > MAX_HOSTS)
-    throw new AppError('E_USAGE', `--hosts must be a whole number from 1 to ${MAX_HOSTS}, not "${hosts}"`);
+  if (!Number.isInteger(count) || count < 1 || count > MAX_MEMBERS)
+    throw new AppError('E_USAGE', `--hosts must be a whole number from 1 to ${MAX_MEMBERS}, not "${hosts}"`);
   if (valueOf(kind, expires) === null)
     throw new AppError('E_USAGE', `--expires must be ${kind.form}, not "${expires}"`, { hint: 'For example: 1h' });
   return { hosts: count, expires };

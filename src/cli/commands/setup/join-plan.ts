@@ -52,7 +52,7 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Invite
   const request = {
     address,
     directory: host.directory,
-    currentPassword: host.currentPassword(),
+    currentPassword: host.currentPassword,
     replacesData: options.replaceData === true,
   };
   const preparations: Preparation[] = [];

@@ -7,7 +7,7 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'yaml';
-import { monitorId, serverId, type MonitorId } from '../../../../sentinel/index.js';
+import { hostOf, monitorId, serverId, type MonitorId } from '../../../../sentinel/index.js';
 import { entriesIn, groupsIn, joinEntry, splitEntry, sharedPartOf } from '../../../config/cluster/document.js';
 import { serversIn } from '../../../config/cluster/effective.js';
 import { valueAt } from '../../../config/file/path.js';
@@ -24,6 +24,7 @@ import {
   splitAddress,
 } from '../../../platform/endpoint/host-port.js';
 import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
+import { findUser } from '../../../platform/processes/users.js';
 import type { Authority } from './authority.js';
 import { ConfigText, TEMPLATE } from './config-text.js';
 import { generatePassword, type Host, type HostOptions } from './host.js';
@@ -96,10 +97,6 @@ function requireSentinels({ groups, monitors: known, self }: Deployment, alive: 
   const twin = alive.find((each, index) => alive.slice(0, index).some((other) => hostOf(other) === hostOf(each)));
   if (twin !== undefined)
     throw refusal(`${hostOf(twin)} runs several Sentinels, but a host can have only one monitor`, 'Stop all but one.');
-}
-
-function hostOf(id: string): string {
-  return splitAddress(id).host;
 }
 
 /** Throws like `planFirstFiles`. */
@@ -196,7 +193,7 @@ async function planFiles(host: Host, { dataDir }: HostOptions, source: Source): 
     convert(source.deployment, storageOn(host, copies)),
   );
   const tls = {
-    ...(await host.planCertificates(source.authority, hostOf(self))),
+    ...(await host.planCertificates(source.authority, splitAddress(self).host)),
     ...(certificate && { resp_cert_file: certificate.cert, resp_key_file: certificate.key }),
     plaintext: conf.port === 0 ? 'refuse' : 'accept',
   };
@@ -253,7 +250,6 @@ const HIDDEN = /^\/(?:home|root|run\/user|tmp|var\/tmp)\//;
 
 function isUsableByMonitor(path: string, test: '-r' | '-x'): boolean {
   if (HIDDEN.test(path) || HIDDEN.test(realpathSync(path))) return false;
-  const entry = spawnSync('getent', ['passwd', 'quorate'], { encoding: 'utf8' }).stdout?.split(':') ?? [];
-  const user = entry.length > 3 && process.getuid?.() === 0 ? { uid: Number(entry[2]), gid: Number(entry[3]) } : {};
-  return spawnSync('test', ['-r', path, '-a', test, path], user).status === 0;
+  const user = process.getuid?.() === 0 ? findUser('quorate') : null;
+  return spawnSync('test', ['-r', path, '-a', test, path], { ...user }).status === 0;
 }

@@ -7,10 +7,11 @@ import type { Resolving } from '../../../platform/endpoint/resolver.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
 import { within, type Timers } from '../../../platform/timers.js';
 import { isExecutable } from '../../../platform/processes/executable.js';
+import { asUser } from '../../../platform/processes/users.js';
 import type { Advice, GroupNote } from '../../contract/engine.js';
 import { contentOf, isDiskFull, readPidFile, systemIdOf } from '../host/data-directory.js';
 import { openLocal, using, systemIdsOf } from '../host/connect.js';
-import { asUser, ownerOf } from '../host/owner.js';
+import { ownerOf } from '../host/owner.js';
 import { programOf, siteOf, slotOf, type Site } from '../host/site.js';
 import type { PostgresGroup } from '../host/keys.js';
 import { risksOf } from './risks.js';
@@ -45,7 +46,7 @@ export async function adviseOn({
     if (![0, owner.uid].includes(process.geteuid?.() ?? 0)) return [];
     const site = {
       ...siteOf(group, postgres, { server, owner: owner.name, timers, resolver }),
-      asOwner: (run: () => void) => asUser(owner.uid, run),
+      asOwner: (run: () => void) => asUser(owner, run),
     };
     const onTimeout = (): readonly Advice[] => [{ problem: 'does not respond', hint: 'see its log' }];
     const work = ofDatabase(site, group);

@@ -1,16 +1,12 @@
-// Looks up, and acts as, the operating system user that owns the data directory.
+// Looks up the operating system user that owns the data directory.
 
-import { execFileSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { AppError } from '../../../platform/errors.js';
+import { userNamed, type NamedUser } from '../../../platform/processes/users.js';
 import type { PostgresSettings } from './keys.js';
 import { workDirOf } from './site.js';
 
-export interface Owner {
-  readonly name: string;
-  readonly uid: number;
-  readonly gid: number;
-}
+export type Owner = NamedUser;
 
 /** Throws E_STATE_UNREADABLE if the data directory is missing or owned by root. */
 export function ownerOf(settings: PostgresSettings): Owner {
@@ -25,21 +21,4 @@ export function ownerOf(settings: PostgresSettings): Owner {
     });
   }
   return userNamed(String(found.uid));
-}
-
-/** Accepts a name or a UID. Throws if there is no such user. */
-export function userNamed(key: string): Owner {
-  const [name = '', , uid, gid] = execFileSync('/usr/bin/getent', ['passwd', key], { encoding: 'utf8' }).split(':');
-  return { name, uid: Number(uid), gid: Number(gid) };
-}
-
-/** Switches the effective UID for the call, if this process is root. `run` must be synchronous. */
-export function asUser<T>(uid: number, run: () => T): T {
-  if (process.geteuid?.() !== 0) return run();
-  process.seteuid?.(uid);
-  try {
-    return run();
-  } finally {
-    process.seteuid?.(0);
-  }
 }

@@ -6,15 +6,8 @@ import { chown, mkdir, rename, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod/mini';
 import { AppError, errorMessage } from '../../../platform/errors.js';
-import {
-  COPY_SUFFIX,
-  copySteps,
-  readAs,
-  stepsAs,
-  unusedPath,
-  writeSteps,
-  type Step,
-} from '../../../platform/files/steps.js';
+import { COPY_SUFFIX, copySteps, stepsAs, unusedPath, writeSteps, type Step } from '../../../platform/files/steps.js';
+import { asUser, userNamed } from '../../../platform/processes/users.js';
 import {
   REPLACE_DATA_HINT,
   type EngineSetup,
@@ -24,7 +17,7 @@ import {
 } from '../../contract/setup.js';
 import { contentOf, readOrEmpty, readPidFile, standbySignal, systemIdOf } from '../host/data-directory.js';
 import type { PostgresGroup } from '../host/keys.js';
-import { userNamed, type Owner } from '../host/owner.js';
+import type { Owner } from '../host/owner.js';
 import { query, runningInstallations, runProgram, type Installation } from './installations.js';
 
 const descriptionSchema = z.object({
@@ -54,7 +47,7 @@ export const postgresSetup: EngineSetup = {
     if (local === null || contentOf(local) !== 'database') return null;
     const { dataDir, configFile } = local;
     const directory = dirname(configFile);
-    const files = readAs(ownerOf(local), () =>
+    const files = asUser(ownerOf(local), () =>
       (directory === dataDir ? [] : readdirSync(directory, { recursive: true, encoding: 'utf8' }))
         .filter((name) => name.endsWith('.conf') && isReadable(join(directory, name)))
         .map((name) => [name, readFileSync(join(directory, name), 'utf8')] as const),
