@@ -4,6 +4,8 @@ LIB=/usr/lib/quorate
 CONFIG=/etc/quorate/quorate.yaml
 STATE=/var/lib/quorate
 CACHE=/var/cache/quorate
+# ts setup and ts join write it for a server that is not the packaged Redis.
+DROP_IN=/etc/systemd/system/quorate-process@.service.d/50-setup.conf
 POLICY=/usr/sbin/policy-rc.d
 # Exists from a restart of the monitor until the wait for its vote ends.
 RESTARTED=/run/quorate-restarted
@@ -148,11 +150,11 @@ purge() {
   is_blocking 'table inet quorate' || delete_table quorate
   is_blocking 'set inet quorate_watchdog armed' || delete_table quorate_watchdog
   warn_of_blocked_ports
-  rm -f $CONFIG $RESTARTED
+  rm -f $CONFIG $RESTARTED $DROP_IN $DROP_IN.before-quorate
   for name in secret ca.key ca.pem monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
   for file in $STATE/*; do if [ ! -d "$file" ]; then rm -f "$file"; fi; done
   rm -rf $CACHE /run/quorate-rights /run/quorate-members
-  for directory in $STATE/lost-and-found $STATE /etc/quorate; do rmdir $directory 2> /dev/null || true; done
+  for directory in $STATE/lost-and-found $STATE /etc/quorate ${DROP_IN%/*}; do rmdir $directory 2> /dev/null || true; done
   for directory in /etc/quorate $STATE; do
     if [ -d $directory ]; then echo "Kept in $directory: $(cd $directory && echo *)"; fi
   done

@@ -41,6 +41,14 @@ export interface Preparation {
   readonly steps: readonly Step[];
   /** What the monitor will do to the server once it runs, in the imperative. */
   readonly later: readonly string[];
+  /** For a server that `quorate-process` serves; null if its process cannot be seen, as in a container. */
+  readonly process?: ServerProcess | null;
+}
+
+export interface ServerProcess {
+  readonly title: string;
+  readonly uid: number;
+  readonly configFile: string;
 }
 
 interface HostRequest {

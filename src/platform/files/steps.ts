@@ -1,7 +1,7 @@
 // Changes to this host that are shown before they are made, and undone together if one fails.
 
 import { constants, existsSync, readFileSync, statSync } from 'node:fs';
-import { copyFile, lchown, rm } from 'node:fs/promises';
+import { chmod, copyFile, lchown, mkdir, rm, rmdir } from 'node:fs/promises';
 import { AppError, errorCode, errorMessage } from '../errors.js';
 import { asUser, become, type User } from '../processes/users.js';
 import { replaceKeepingOwner } from './replace-file.js';
@@ -85,6 +85,13 @@ export async function copyLargeFile(file: string, copy: string): Promise<void> {
 export function unusedPath(path: string, number = 1): string {
   const candidate = number === 1 ? path : `${path}.${number}`;
   return existsSync(candidate) ? unusedPath(path, number + 1) : candidate;
+}
+
+/** None if the directory exists. */
+export function directorySteps(path: string, mode: number): readonly Step[] {
+  const apply = () => mkdir(path, { recursive: true }).then(() => chmod(path, mode));
+  const undo = async () => (existsSync(path) ? rmdir(path) : undefined);
+  return existsSync(path) ? [] : [{ text: `create ${path}`, apply, undo }];
 }
 
 export interface NewFile {

@@ -3,18 +3,17 @@
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { chmod, mkdir, rmdir } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import type { GroupConfig } from '../../../config/config.js';
 import { valueAt } from '../../../config/file/path.js';
 import { loadHostFile, type HostFile } from '../../../config/load.js';
 import { readHostFile, readWhole } from '../../../config/read.js';
-import type { FoundServer } from '../../../engines/contract/setup.js';
+import type { FoundServer, Preparation } from '../../../engines/contract/setup.js';
 import { ENGINE_NAMES, engineOf, type EngineName } from '../../../engines/registry.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
-import { writeSteps, type NewFile, type Step } from '../../../platform/files/steps.js';
+import { directorySteps, writeSteps, type NewFile } from '../../../platform/files/steps.js';
 import { DEFAULT_CONFIG_FILE, DEFAULT_DATA_DIR } from '../../client/host-config.js';
 import type { ChangeOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
@@ -31,6 +30,7 @@ import {
   type Authority,
 } from './authority.js';
 import type { ConfigText } from './config-text.js';
+import { planProcessUnit } from './process-unit.js';
 
 export interface HostOptions extends ChangeOptions {
   readonly address: string | undefined;
@@ -54,7 +54,7 @@ export class Host {
   /** From `--password-file`. */
   readonly currentPassword: string | null;
   readonly #options: HostOptions;
-  /** The files that `steps` writes, by path. */
+  /** The files that `prepare` writes, by path. */
   readonly #planned = new Map<string, NewFile>();
 
   /** @throws AppError E_CONFIG if the file is invalid, E_SETUP if an earlier cluster has left its state */
@@ -135,14 +135,13 @@ export class Host {
     });
   }
 
-  /** Writes the planned files, in the order in which they were planned. */
-  steps(): readonly Step[] {
-    const { directory } = this;
-    // Redis reads a file in it.
-    const apply = () => mkdir(directory, { recursive: true }).then(() => chmod(directory, 0o751));
-    const undo = async () => (existsSync(directory) ? rmdir(directory) : undefined);
-    const first = existsSync(directory) ? [] : [{ text: `create ${directory}`, apply, undo }];
-    return [...first, ...[...this.#planned.values()].flatMap(writeSteps)];
+  /** Writes the planned files, in the order in which they were planned, and then prepares the servers. */
+  prepare(servers: readonly Preparation[]): Preparation {
+    // Redis reads a file in the directory.
+    const files = [...directorySteps(this.directory, 0o751), ...[...this.#planned.values()].flatMap(writeSteps)];
+    const ofUnit = isService(this.file) ? [planProcessUnit(servers.flatMap(({ process }) => process ?? []))] : [];
+    const all = [...ofUnit, ...servers];
+    return { steps: [...files, ...all.flatMap(({ steps }) => steps)], later: all.flatMap(({ later }) => later) };
   }
 
   async findServers(): Promise<readonly LocalServer[]> {

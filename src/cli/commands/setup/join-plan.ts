@@ -66,8 +66,7 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Invite
     };
     preparations.push((await servers.get(group.name)?.planReplica({ ...request, group, description })) ?? voting);
   }
-  const steps = [...host.steps(), ...preparations.flatMap((each) => each.steps)];
-  return { file, steps, later: preparations.flatMap(({ later }) => later) };
+  return { file, ...host.prepare(preparations) };
 }
 
 /** A cluster that is addressed by name knows its hosts by name. */

@@ -35,10 +35,7 @@ export async function setUp(io: Io, options: SetupOptions): Promise<number> {
   const groups = await planGroups(host, options, address);
   const file = host.own ?? (await planFile(host, { authority, address, groups, dataDir: options.dataDir }));
   const found = groups.map(({ name, server }) => `${server.title} as the group ${name}`).join(' and ');
-  const plan = {
-    steps: [...host.steps(), ...groups.flatMap(({ steps }) => steps)],
-    later: groups.flatMap(({ later }) => later),
-  };
+  const plan = host.prepare(groups);
   if (!(await progress.apply(`To create a cluster at ${address}, with ${found}, this will:`, plan)))
     return progress.finish('Nothing was changed.');
   const local = localMonitorOf(file);

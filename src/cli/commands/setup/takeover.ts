@@ -125,13 +125,13 @@ async function replaceSentinel(
   );
   // The operator may have taken a while to confirm.
   const stopping: readonly Step[] = stop === null ? [] : [{ ...stop, apply: () => examine().then(() => stop.apply()) }];
-  const steps = [...host.steps(), ...preparations.flatMap((each) => each.steps), ...stopping];
+  const plan = host.prepare([...preparations, { steps: stopping, later: [] }]);
   if (differences.length > 0)
     progress.say([`Differences from ${from}:`, ...differences.map((each) => `  ${printable(each)}`)].join('\n'));
   const groups = config.groups.map(({ name, servers }) => `${name} (${servers.join(', ')})`).join(' and ');
   const heading = `To replace the Sentinel at ${config.monitor}, with ${groups}, this will:`;
-  if (!(await progress.apply(heading, { steps, later: preparations.flatMap(({ later }) => later) }))) return null;
-  await startMonitor(progress, file, stop === null ? [] : steps);
+  if (!(await progress.apply(heading, plan))) return null;
+  await startMonitor(progress, file, stop === null ? [] : plan.steps);
   const hosts = config.peers.map((peer) => joinAddress(splitAddress(peer).host, config.httpPort));
   const moved = await running(hosts);
   const remaining = hosts.filter((each) => !moved.includes(each)).map((each) => splitAddress(each).host);

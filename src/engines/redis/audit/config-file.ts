@@ -54,7 +54,7 @@ interface ServerProcess {
 }
 
 /** Null if the PID does not belong to a local Redis process, as with a container. */
-async function readProcess(pid: number | null): Promise<ServerProcess | null> {
+export async function readProcess(pid: number | null): Promise<ServerProcess | null> {
   const read = (name: string) => readFile(`/proc/${pid}/${name}`, 'utf8').catch(() => '');
   const [status, mounts] = await Promise.all([read('status'), read('mountinfo')]);
   const uid = /^Uid:\s+\d+\s+(\d+)/m.exec(status)?.[1];

@@ -104,7 +104,7 @@ export async function planLocalServer(
     return { steps: [], later: [advice] };
   }
   const conf = { ...readRedisConf(file), address: targetOf(group, server) };
-  return { steps: await planAdoption(conf, loginOf(group), directory), later: [] };
+  return planAdoption(conf, loginOf(group), directory);
 }
 
 /** Whether the server's certificate is valid for its name or address, which Sentinel does not check. */

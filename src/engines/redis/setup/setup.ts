@@ -25,8 +25,11 @@ import {
   type EngineSetup,
   type FoundServer,
   type MasterRequest,
+  type Preparation,
   type ReplicaRequest,
+  type ServerProcess,
 } from '../../contract/setup.js';
+import { readProcess } from '../audit/config-file.js';
 import type { RedisAuth } from '../connection/greeting.js';
 import { parseInfo, parsePairs, type InfoFields } from '../connection/info.js';
 import { renamedIn } from '../connection/renamed.js';
@@ -77,6 +80,7 @@ interface Inspected extends Local {
   readonly settings: ReadonlyMap<string, string>;
   /** Whether it listens on the address by which the other hosts know this one. */
   readonly isListening: boolean;
+  readonly process: ServerProcess | null;
 }
 
 async function planMaster(local: Local, request: MasterRequest): ReturnType<FoundServer['planMaster']> {
@@ -89,7 +93,12 @@ async function planMaster(local: Local, request: MasterRequest): ReturnType<Foun
   }
   // Its remote clients would be locked out.
   const password = server.login.password ?? (isOpen(server) ? null : request.newPassword);
-  return { password, steps: configureSteps(server, { user: null, password }, request), later: [] };
+  return {
+    password,
+    steps: configureSteps(server, { user: null, password }, request),
+    later: [],
+    process: server.process,
+  };
 }
 
 async function planReplica(local: Local, request: ReplicaRequest): ReturnType<FoundServer['planReplica']> {
@@ -126,14 +135,16 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
       ...configureSteps(server, wanted, request),
     ],
     later: isMember ? [] : [`make ${local.title} a replica, which copies the master's data`],
+    process: server.process,
   };
 }
 
 /** For a server that its clients and replicas already use: changes only what a fenced start needs. */
-export async function planAdoption(conf: RedisConf, login: RedisAuth, directory: string): Promise<readonly Step[]> {
+export async function planAdoption(conf: RedisConf, login: RedisAuth, directory: string): Promise<Preparation> {
   const { host: address } = conf.address;
   const server = await inspect({ conf, title: foundServer(conf).title }, [login], address);
-  return configureSteps(server, login, { address, directory }, ({ name }) => name.startsWith('repl-'));
+  const steps = configureSteps(server, login, { address, directory }, ({ name }) => name.startsWith('repl-'));
+  return { steps, later: [], process: server.process };
 }
 
 /** Whether the operator lets remote clients in without a password. Quorate never makes that so. */
@@ -172,7 +183,10 @@ async function inspect(local: Local, logins: readonly RedisAuth[], address: stri
   const read = async (call: Call, login: RedisAuth): Promise<Inspected> => {
     const settingNamed = async (name: string) => [name, settingOf(await call('CONFIG', 'GET', name)) ?? ''] as const;
     const settings = new Map(await Promise.all(READ_SETTINGS.map(settingNamed)));
-    return { ...local, login, settings, isListening, info: parseInfo(textOf(await call('INFO'))) };
+    const info = parseInfo(textOf(await call('INFO')));
+    const found = await readProcess(Number(info.get('process_id')));
+    const process = found && { title: local.title, uid: found.uid, configFile: local.conf.file };
+    return { ...local, login, settings, isListening, info, process };
   };
   const server = await administer(local.conf.address, logins, read).catch((cause: unknown) => {
     const user = logins[0]?.user ?? null;
