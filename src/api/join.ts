@@ -23,13 +23,13 @@ export type OfferDocument = Infer<typeof offerDocumentSchema>;
 
 /** The content of `sealed`. */
 export const offerSchema = z.object({
-  /** As the inviting root has encrypted it. */
+  /** As the inviting root has encrypted it. Empty except in the step `offer`. */
   content: string,
   members: membersDocumentSchema,
   /** The feature level in force; null if the cluster has none yet. */
   level: z.nullable(z.int()),
-  /** Whether the monitor of the joining host is connected already. */
-  isRunning: z.boolean(),
+  /** The hosts whose monitors are connected. */
+  running: z.array(string),
   /** The requested ports that the monitor cannot reach. */
   closed: z.array(z.object({ port: z.int(), reason: string })),
 });
@@ -44,8 +44,8 @@ export interface Invitation {
 }
 
 export interface JoinRequest {
-  /** `offer` returns the invitation's content; `finish` counts a host that has joined. */
-  readonly step: 'offer' | 'finish';
+  /** The first returns the content, the second tests `ports`, the third holds a place, and the last takes it. */
+  readonly step: 'offer' | 'probe' | 'reserve' | 'finish';
   readonly invitation: string;
   readonly host: string;
   readonly ports: readonly number[];

@@ -23,8 +23,8 @@ import type { Keyring } from '../store/keyring.js';
 export interface InvitationsOptions {
   readonly file: string;
   readonly members: () => MembersDocument;
-  /** Whether the monitor at this name or address is connected. */
-  readonly isLive: (host: string) => boolean;
+  /** The hosts whose monitors are connected. */
+  readonly running: () => string[];
   readonly level: () => number | null;
   readonly keyring: () => Keyring;
   readonly nowUnixMs: () => number;
@@ -38,6 +38,8 @@ const storedSchema = z.object({
   hosts: z.int(),
   expiresUnixMs: z.number(),
   joined: z.array(z.string()),
+  /** The hosts that have begun to join, and until when each holds one of the places. */
+  reserved: z.array(z.object({ host: z.string(), untilUnixMs: z.number() })),
   /** The credentials in `content` are outdated once this has changed. */
   rotations: z.int(),
 });
@@ -46,6 +48,8 @@ type Stored = z.output<typeof storedSchema>;
 
 /** The oldest are forgotten. */
 const MAX_INVITATIONS = 50;
+/** A joining host renews its reservation before each request to be added, so this need outlast only one. */
+const RESERVATION_MS = 60_000;
 
 export class Invitations {
   readonly #options: InvitationsOptions;
@@ -62,21 +66,23 @@ export class Invitations {
   /** Returns when it expires, in ISO 8601. */
   add({ key, content, hosts, expiresMs }: Invitation): string {
     const expiresUnixMs = this.#options.nowUnixMs() + expiresMs;
-    this.#save([...this.#stored, { key, content, hosts, expiresUnixMs, joined: [], rotations: this.#rotations() }]);
+    const unused = { joined: [], reserved: [], rotations: this.#rotations() };
+    this.#save([...this.#stored, { key, content, hosts, expiresUnixMs, ...unused }]);
     return isoTime(expiresUnixMs);
   }
 
-  /** @throws AppError E_TOKEN, E_NOT_READY, or E_USAGE for a malformed public key */
+  /** @throws AppError E_TOKEN, E_BUSY, E_NOT_READY, or E_USAGE for a malformed public key */
   async respond(request: JoinRequest): Promise<OfferDocument> {
-    const { members, isLive } = this.#options;
+    const { members, running } = this.#options;
     const { step, host, ports } = request;
     const invitation = this.#stored.find(({ key }) => invitationId(key) === request.invitation);
     if (invitation === undefined || !constantTimeEqual(request.proof, joinProof(invitation.key, request)))
       throw refusal('does not know this token', 'Check the token, and the address of the host that issued it.');
-    const problem = step === 'offer' ? this.#problemOf(invitation) : null;
+    const problem = step === 'offer' || step === 'probe' ? this.#problemOf(invitation) : null;
     if (problem !== null) throw refusal(`no longer accepts this token: ${problem}`);
+    if (step === 'reserve') this.#reserve(invitation, host);
     if (step === 'finish') this.#count(invitation, host);
-    const probes = ports.map(async (port) => {
+    const probes = (step === 'probe' ? ports : []).map(async (port) => {
       const reason = await whyUnreachable({ host, port });
       return reason === null ? [] : { port, reason };
     });
@@ -84,8 +90,8 @@ export class Invitations {
       content: step === 'offer' ? invitation.content : '',
       members: members(),
       level: this.#options.level(),
-      isRunning: isLive(host),
-      closed: step === 'offer' ? (await Promise.all(probes)).flat() : [],
+      running: running(),
+      closed: (await Promise.all(probes)).flat(),
     };
     try {
       return { sealed: seal(JSON.stringify(offer), request.public_key, [invitation.key]) };
@@ -104,11 +110,39 @@ export class Invitations {
     return rotations === this.#rotations() ? null : 'the secret or a password has been rotated since it was issued';
   }
 
+  #reserve(invitation: Stored, host: string): void {
+    const { nowUnixMs, running } = this.#options;
+    const others = invitation.reserved.filter((each) => each.host !== host);
+    // Its command may have been interrupted before it could report that.
+    const hasJoined = (each: string) => this.#isMember(each) && running().includes(each);
+    const used = new Set([...invitation.joined, ...others.map((each) => each.host).filter(hasJoined)]);
+    used.delete(host);
+    if (used.size >= invitation.hosts)
+      throw refusal(`no longer accepts this token: it has been used by ${[...used].join(', ')}`);
+    const held = others.filter((each) => used.has(each.host) || nowUnixMs() < each.untilUnixMs);
+    const joining = held.map((each) => each.host).filter((each) => !used.has(each));
+    if (used.size + joining.length >= invitation.hosts) {
+      throw new AppError('E_BUSY', `this token is reserved for the join of ${joining.join(', ')}`, {
+        hint: 'Nothing was changed. If that join fails, repeat the command. For a new token, run on a host of the cluster: ts invite',
+      });
+    }
+    this.#update(invitation, { reserved: [...held, { host, untilUnixMs: nowUnixMs() + RESERVATION_MS }] });
+  }
+
+  /** A member that only repeats its command has reserved nothing, and takes no place. */
   #count(invitation: Stored, host: string): void {
-    if (!this.#options.members().hosts.some((monitor) => splitAddress(monitor).host === host))
-      throw new AppError('E_NOT_READY', `${host} is not a host of the cluster yet`);
-    const joined = [...new Set([...invitation.joined, host])];
-    this.#save(this.#stored.map((each) => (each === invitation ? { ...each, joined } : each)));
+    if (!this.#isMember(host)) throw new AppError('E_NOT_READY', `${host} is not a host of the cluster yet`);
+    const reserved = invitation.reserved.filter((each) => each.host !== host);
+    if (reserved.length < invitation.reserved.length)
+      this.#update(invitation, { reserved, joined: [...new Set([...invitation.joined, host])] });
+  }
+
+  #isMember(host: string): boolean {
+    return this.#options.members().hosts.some((monitor) => splitAddress(monitor).host === host);
+  }
+
+  #update(invitation: Stored, change: Partial<Stored>): void {
+    this.#save(this.#stored.map((each) => (each === invitation ? { ...each, ...change } : each)));
   }
 
   #rotations(): number {

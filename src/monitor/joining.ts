@@ -44,8 +44,8 @@ export class Joining implements JoinControl {
       level: () => cluster.level(),
       keyring: credentials.keyring,
       members: () => this.members(),
-      isLive: (host) =>
-        cluster.snapshot().monitors.some((each) => each.isLive && splitAddress(each.monitor).host === host),
+      running: () =>
+        cluster.snapshot().monitors.flatMap((each) => (each.isLive ? splitAddress(each.monitor).host : [])),
     });
     reports.listen(() => this.noteMembers());
   }

@@ -354,8 +354,8 @@ export const invitationBody = {
 
 export const joinBody = {
   schema: z.strictObject({
-    /** `offer` fetches the invitation; `finish` counts a host that has joined. */
-    step: z.enum(['offer', 'finish'], 'must be offer or finish'),
+    /** `offer` fetches the invitation; `probe` tests `ports`; `reserve` holds one of the token's places for a minute; `finish` counts a host that has joined. */
+    step: z.enum(['offer', 'probe', 'reserve', 'finish'], 'must be offer, probe, reserve or finish'),
     /** Identifies the invitation; 16 hex digits. */
     invitation: hexField(16),
     /** The joining host. */

@@ -11,13 +11,21 @@ import { LEVELS } from '../../../platform/version.js';
 import { levelsText } from '../../../texts/level-text.js';
 import { createMonitorClient } from '../../client/monitor-client.js';
 import { operatorName } from '../../client/operator.js';
+import { retry } from '../../client/retry.js';
 import type { Io } from '../../terminal/io.js';
 import { unlockContent, type Content, type Token } from './token.js';
 
+export type Invited = Pick<Offer, 'members' | 'running'> & { readonly content: Content };
+
+/** Outlasts the reservation of a host whose join has failed. */
+const RESERVE_POLICY = { codes: ['E_BUSY', 'E_UNREACHABLE'], timeoutMs: 120_000, everyMs: 1000 } as const;
+
+/** The methods throw AppError E_TOKEN, E_UNREACHABLE or E_BAD_ANSWER. */
 export class Inviter {
   readonly #io: Io;
   readonly #monitor: Address;
   readonly #token: Token;
+  #invited: Promise<Invited> | undefined;
 
   constructor(io: Io, monitor: Address, token: Token) {
     this.#io = io;
@@ -25,9 +33,29 @@ export class Inviter {
     this.#token = token;
   }
 
-  /** `ports` are those that the monitor should try on `host`. Throws AppError E_TOKEN, E_UNREACHABLE or E_BAD_ANSWER. */
-  async offer(host: string, ports: readonly number[] = []): Promise<Omit<Offer, 'content'> & { content: Content }> {
-    const offer = await this.#request({ step: 'offer', host, ports });
+  /** Fetches the invitation, once. */
+  offer(): Promise<Invited> {
+    return (this.#invited ??= this.#fetchOffer());
+  }
+
+  /** Those of the ports at which the monitor cannot reach `host`. */
+  async closedPorts(host: string, ports: readonly number[]): Promise<Offer['closed']> {
+    return (await this.#request({ step: 'probe', host, ports })).closed;
+  }
+
+  /** Holds one of the token's places for a while. If other hosts hold all, it waits for the outcome of their joins. */
+  async reserve(host: string): Promise<void> {
+    await retry(this.#io, RESERVE_POLICY, () => this.#request({ step: 'reserve', host, ports: [] }));
+  }
+
+  /** Counts this host against the token. */
+  async finish(host: string): Promise<void> {
+    await this.#request({ step: 'finish', host, ports: [] });
+  }
+
+  async #fetchOffer(): Promise<Invited> {
+    // In a takeover, the address of this host depends on the response.
+    const offer = await this.#request({ step: 'offer', host: 'localhost', ports: [] });
     const { level } = offer;
     if (level !== null && (level < LEVELS.oldest || level > LEVELS.newest)) {
       const message = `the cluster is at feature level ${level}, but this version of Quorate supports only ${levelsText(LEVELS)}`;
@@ -38,11 +66,6 @@ export class Inviter {
     const content = unlockContent(this.#token, offer.content);
     if (content === null) throw this.#impostor();
     return { ...offer, content };
-  }
-
-  /** Counts this host against the token. */
-  async finish(host: string): Promise<void> {
-    await this.#request({ step: 'finish', host, ports: [] });
   }
 
   async #request(given: Pick<JoinRequest, 'step' | 'host' | 'ports'>): Promise<Offer> {

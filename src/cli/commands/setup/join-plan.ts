@@ -27,11 +27,13 @@ export interface JoinPlan extends Preparation {
   readonly file: HostFile;
 }
 
+type Source = Pick<Inviter, 'offer' | 'closedPorts'>;
+
 /** `other` is the inviting host, as the operator gave it. Changes nothing. */
-export async function planJoin(host: Host, options: JoinOptions, inviter: Inviter, other: string): Promise<JoinPlan> {
+export async function planJoin(host: Host, options: JoinOptions, inviter: Source, other: string): Promise<JoinPlan> {
   const address = host.own?.config.address ?? (await requireOwn(options.address ?? (await guessAddress(other))));
-  const { content, members, isRunning } = await inviter.offer(address);
-  if (isRunning && host.own === null) {
+  const { content, members, running } = await inviter.offer();
+  if (running.includes(address) && host.own === null) {
     throw new AppError('E_SETUP', `the cluster has a running host at ${address} already`, {
       hint: 'Nothing was changed. Run the command on the new host, or add --address with another address of it.',
     });
@@ -122,7 +124,7 @@ function withServers({ hosts, servers }: Members, own: ReadonlyMap<string, strin
 
 interface PortTest {
   readonly config: MonitorConfig;
-  readonly inviter: Inviter;
+  readonly inviter: Source;
   readonly other: string;
   /** Otherwise the monitor of an earlier run may be listening. */
   readonly isNew: boolean;
@@ -139,7 +141,7 @@ async function requirePorts({ config, inviter, other, isNew }: PortTest): Promis
     const reason = await whyUnreachable({ host: other, port });
     return reason === null ? [] : `this host cannot reach ${joinAddress(other, port)}: ${reason}`;
   });
-  const { closed } = await whileListening(local, portsAt(address), () => inviter.offer(address, portsAt(address)));
+  const closed = await whileListening(local, portsAt(address), () => inviter.closedPorts(address, portsAt(address)));
   const incoming = closed.map(({ port, reason }) => `${other} cannot reach ${joinAddress(address, port)}: ${reason}`);
   const problems = [...(await Promise.all(outgoing)).flat(), ...incoming];
   if (problems.length === 0) return;

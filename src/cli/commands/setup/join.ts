@@ -1,5 +1,5 @@
 // `ts join`: prepares this host, starts its monitor, and adds it to the cluster and to each group. Every part can be
-// repeated, and the token counts as used only after the last.
+// repeated. One of the token's places is reserved before the first, and counts as used only after the last.
 
 import { existsSync } from 'node:fs';
 import { MAX_MEMBERS } from '../../../../sentinel/index.js';
@@ -54,10 +54,11 @@ export async function join(io: Io, options: JoinOptions, address: string, given?
   const heading = isPrepared
     ? `${self} is a host of the cluster. This will:`
     : `To join the cluster as ${self}, this will:`;
-  if (!(await progress.apply(heading, plan))) return progress.finish('Nothing was changed.');
+  const reserve = async () => (isPrepared ? undefined : inviter.reserve(self));
+  if (!(await progress.apply(heading, plan, reserve))) return progress.finish('Nothing was changed.');
   const local = localMonitorOf(file);
   await progress.startMonitor(local, groups[0]?.name ?? '');
-  await addMembers(io, file, Math.min(progress.timeoutMs, ADD_TIMEOUT_MS));
+  await addMembers(io, file, Math.min(progress.timeoutMs, ADD_TIMEOUT_MS), reserve);
   // The host has joined, whatever has become of the invitation.
   await retry(io, { codes: ['E_NOT_READY'], timeoutMs: 5000 }, () => inviter.finish(self)).catch(() => undefined);
   for (const group of groups.filter((each) => !each.isWatched && localPortOf(each, self) !== null))
@@ -91,17 +92,22 @@ function isHost(io: Io, file: HostFile): Promise<boolean> {
   );
 }
 
-async function addMembers(io: Io, file: HostFile, timeoutMs: number): Promise<void> {
+async function addMembers(io: Io, file: HostFile, timeoutMs: number, reserve: () => Promise<void>): Promise<void> {
   const { address, groups } = file.config;
   const request = <T>(run: (client: MonitorClient) => Promise<T>) =>
     retry(io, { codes: TRANSIENT, timeoutMs }, () => withPeer(io, file, run)).catch((cause: unknown) => {
       if (!(cause instanceof AppError)) throw cause;
+      const remedy =
+        cause.code === 'E_TOKEN'
+          ? 'Repeat the command with a new token from: ts invite'
+          : 'Remove the cause, and repeat the command.';
       throw new AppError(cause.code, `this host is prepared, but has not joined: ${cause.message}`, {
         cause,
-        hint: 'Its monitor keeps running. Remove the cause, and repeat the command.',
+        hint: `Its monitor keeps running. ${remedy}`,
       });
     });
-  await request((client) => requestHosts(client, 'add', address));
+  // The reservation may have lapsed while this host was being prepared.
+  await request((client) => reserve().then(() => requestHosts(client, 'add', address)));
   for (const document of await request((client) => fetchGroups(client, undefined))) {
     if (isWatched(document)) continue;
     const own = groups.find(({ name }) => name === document.group);

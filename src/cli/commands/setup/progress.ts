@@ -37,8 +37,11 @@ export class Progress {
     this.#io[this.#options.json === true ? 'stderr' : 'stdout'].write(`${text}\n`);
   }
 
-  /** Returns false for a dry run. Throws AppError E_USAGE unless the operator agrees, and E_SETUP if a step fails. */
-  async apply(heading: string, { steps, later }: Preparation): Promise<boolean> {
+  /**
+   * Returns false for a dry run. `onConfirmed` may still refuse, by throwing.
+   * @throws AppError E_USAGE unless the operator agrees, and E_SETUP if a step fails
+   */
+  async apply(heading: string, { steps, later }: Preparation, onConfirmed?: () => Promise<void>): Promise<boolean> {
     const { dryRun, yes } = this.#options;
     this.#changes = [...steps.map(({ text }) => text), 'start the monitor, now and at every boot', ...later];
     this.say([heading, ...this.#changes.map((text) => `  ${printable(text)}`)].join('\n'));
@@ -49,6 +52,7 @@ export class Progress {
       });
     }
     this.#io.setInterruptMessage?.('\nts: interrupted. To continue, repeat the command.\n');
+    await onConfirmed?.();
     await applySteps(steps);
     return true;
   }

@@ -62,7 +62,8 @@ export async function joinTakeover(io: Io, options: SentinelOptions, joiner: Joi
   const files = host.own === null ? await invited(options, joiner) : resumed(host);
   if (files === null) return null;
   const { file, differences } = files;
-  const remaining = await replaceSentinel(host, progress, files);
+  const reserve = async () => (host.own === null ? inviter.reserve(file.config.address) : undefined);
+  const remaining = await replaceSentinel(host, progress, files, reserve);
   if (remaining === null) return progress.finish('Nothing was changed.', { differences });
   // The host has joined, whatever has become of the invitation.
   await inviter.finish(file.config.address).catch(() => undefined);
@@ -76,8 +77,7 @@ function resumed({ own }: Host): SentinelFiles | null {
 }
 
 async function invited(options: SentinelOptions, { host, inviter }: Joiner): Promise<SentinelFiles | null> {
-  // Which host this is depends on the answer.
-  const { content, members } = await inviter.offer('localhost');
+  const { content, members } = await inviter.offer();
   if (takeoverSource(parse(content.config)) === null || Object.keys(members.servers).length > 0) {
     if (options.from === undefined) return null;
     throw refusal('the cluster is not replacing Sentinel', 'Stop the Sentinel of this host, and join without --from.');
@@ -85,7 +85,7 @@ async function invited(options: SentinelOptions, { host, inviter }: Joiner): Pro
   const files = await planFurtherFiles(host, options, content);
   const { config } = files.file;
   const { address, httpPort } = config;
-  const { closed } = await whileListening(listenerOf(config), [httpPort], () => inviter.offer(address, [httpPort]));
+  const closed = await whileListening(listenerOf(config), [httpPort], () => inviter.closedPorts(address, [httpPort]));
   if (closed[0] === undefined) return files;
   throw new AppError(
     'E_UNREACHABLE',
@@ -105,6 +105,7 @@ async function replaceSentinel(
   host: Host,
   progress: Progress,
   files: SentinelFiles,
+  onConfirmed?: () => Promise<void>,
 ): Promise<readonly string[] | null> {
   const { file, differences } = files;
   const { config } = file;
@@ -130,7 +131,7 @@ async function replaceSentinel(
     progress.say([`Differences from ${from}:`, ...differences.map((each) => `  ${printable(each)}`)].join('\n'));
   const groups = config.groups.map(({ name, servers }) => `${name} (${servers.join(', ')})`).join(' and ');
   const heading = `To replace the Sentinel at ${config.monitor}, with ${groups}, this will:`;
-  if (!(await progress.apply(heading, plan))) return null;
+  if (!(await progress.apply(heading, plan, onConfirmed))) return null;
   await startMonitor(progress, file, stop === null ? [] : plan.steps);
   const hosts = config.peers.map((peer) => joinAddress(splitAddress(peer).host, config.httpPort));
   const moved = await running(hosts);
