@@ -8,7 +8,7 @@ export interface GroupEntry {
   readonly engineKeys: Readonly<Record<string, unknown>>;
   readonly servers: readonly string[];
   readonly auth: { readonly user: string | null; readonly password: string | null } | null;
-  readonly tls: object | null;
+  readonly tls: { readonly ca: string | null; readonly isVerified: boolean } | null;
 }
 
 export interface EngineSetup {
@@ -32,9 +32,18 @@ export interface FoundServer {
   readonly port: number;
   /** The values for this host's entry in quorate.yaml, by dotted key. Undefined removes a key. */
   readonly keys: Readonly<Record<string, unknown>>;
+  /** Present if the monitors must connect with TLS. */
+  readonly tls?: FoundTls;
   /** Keeps the data. `password` is the one that the monitors must use; null if they need none. */
   planMaster(request: MasterRequest): Promise<Preparation & { readonly password: string | null }>;
   planReplica(request: ReplicaRequest): Promise<Preparation>;
+}
+
+export interface FoundTls {
+  /** The server's own files, by their key in `groups[].tls`. The monitor may be unable to read them. */
+  readonly files: Readonly<Record<string, string>>;
+  /** Whether its certificate is valid for this name or address. */
+  isValidFor(address: string): Promise<boolean>;
 }
 
 export interface Preparation {

@@ -1,8 +1,11 @@
 // Plans the files and the servers of a joining host from its invitation, and tests the network in both directions.
 
+import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
+import { parse } from 'yaml';
 import type { MonitorConfig } from '../../../config/config.js';
+import { referencedKeys } from '../../../config/file/referenced-files.js';
 import type { HostFile } from '../../../config/load.js';
 import type { Preparation } from '../../../engines/contract/setup.js';
 import { isHostName, joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
@@ -11,6 +14,7 @@ import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
 import { resolveHost } from '../../../platform/endpoint/resolve-host.js';
 import { AppError } from '../../../platform/errors.js';
 import { admittedBy } from './authority.js';
+import { BorrowedFiles } from './borrowed-files.js';
 import { ConfigText, trustedMembers, type Members } from './config-text.js';
 import { localPortOf, type Host, type HostOptions, type LocalServer } from './host.js';
 import type { Inviter } from './inviter.js';
@@ -25,6 +29,8 @@ export interface JoinOptions extends HostOptions {
 
 export interface JoinPlan extends Preparation {
   readonly file: HostFile;
+  /** What the operator must know before confirming, one sentence each. */
+  readonly checks: readonly string[];
 }
 
 type Source = Pick<Inviter, 'offer' | 'closedPorts'>;
@@ -39,6 +45,7 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
     });
   }
   const text = await planFiles(host, options, content, address);
+  const certificates = takeClientCertificates(host, text);
   const { config } = host.load(text.toString());
   // The file still lists a group that has been released.
   const led = config.groups.filter(({ name, isWatched }) => !isWatched && name in members.servers);
@@ -47,8 +54,12 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
   const ids = new Map([...servers].map(([name, { port }]) => [name, joinAddress(address, port)]));
   const admitted = members.admissions.flatMap((each) => admittedBy(content.authority, each));
   text.setMembers(config, withServers(trustedMembers(config, members, admitted), ids, address));
-  for (const [index, { name }] of config.groups.entries())
+  const borrowed = new BorrowedFiles(host, 'local');
+  for (const [index, { name, tls }] of config.groups.entries()) {
     text.setAll(['groups', index], servers.get(name)?.keys ?? {});
+    const files = tls === null ? {} : clientCertificate(name, certificates.get(index), servers.get(name));
+    text.setAll(['groups', index, 'tls'], borrowed.placeAll(files));
+  }
   const file = host.planConfig(text, content.authority);
   await requirePorts({ config: file.config, inviter, other, isNew: host.own === null });
   const request = {
@@ -68,7 +79,7 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
     };
     preparations.push((await servers.get(group.name)?.planReplica({ ...request, group, description })) ?? voting);
   }
-  return { file, ...host.prepare(preparations) };
+  return { file, checks: borrowed.checks(), ...host.prepare(preparations) };
 }
 
 /** A cluster that is addressed by name knows its hosts by name. */
@@ -96,6 +107,35 @@ async function planFiles(host: Host, options: JoinOptions, content: Content, add
     'tls.resp_key_file': undefined,
   });
   return text.setAll(['monitor'], { ...ofInviter, address, data_dir: dataDir });
+}
+
+type Paths = Readonly<Record<string, string>>;
+
+/** Removes their keys from the text, because an invitation has no private keys of servers. By the index of the group. */
+function takeClientCertificates(host: Host, text: ConfigText): ReadonlyMap<unknown, Paths> {
+  const taken = new Map<unknown, Paths>();
+  for (const { path, file } of referencedKeys(parse(text.toString()))) {
+    const [section, index, parent, key = ''] = path;
+    if (section !== 'groups' || parent !== 'tls' || key === 'ca_file') continue;
+    taken.set(index, { ...taken.get(index), [key]: host.path(file) });
+    text.set(path, undefined);
+  }
+  return taken;
+}
+
+/** That of the local server, or else the one at the paths that the inviting host uses. */
+function clientCertificate(group: string, named: Paths | undefined, server: LocalServer | undefined): Paths {
+  const own = Object.entries(server?.tls?.files ?? {}).filter(([key]) => key !== 'ca_file');
+  const files: Paths = { ...named, ...Object.fromEntries(own) };
+  const missing = Object.values(files).filter((path) => !existsSync(path));
+  if (missing.length === 0) return files;
+  throw new AppError(
+    'E_SETUP',
+    `${group} requires a client certificate, but this host lacks ${missing.join(' and ')}`,
+    {
+      hint: 'Nothing was changed. If this host has a Redis server for it, enable TLS there as on the master. Otherwise put a certificate that the servers accept, and its key, at those paths. Then repeat the command.',
+    },
+  );
 }
 
 /** By group. A server belongs to the group whose servers have its port, or to the only one of its engine. */

@@ -1,10 +1,8 @@
 // Plans the files of a host that replaces its Sentinel. The first host finds the members; the others take them, and the
 // shared settings, from its invitation.
 
-import { isUtf8 } from 'node:buffer';
-import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'yaml';
 import { hostOf, monitorId, serverId, type MonitorId } from '../../../../sentinel/index.js';
@@ -15,7 +13,8 @@ import type { HostFile } from '../../../config/load.js';
 import { readDeployment, type Deployment } from '../../../config/sentinel-conf/deployment.js';
 import { convert, type Conversion, type Storage } from '../../../config/sentinel-conf/to-quorate-yaml.js';
 import { takeoverSource } from '../../../config/takeover.js';
-import { isVerifiable, refusal } from '../../../engines/redis/setup/sentinel-group.js';
+import { refusal } from '../../../engines/redis/setup/sentinel-group.js';
+import { isVerifiable } from '../../../engines/redis/setup/tls.js';
 import {
   isLoopback,
   joinAddress,
@@ -24,8 +23,8 @@ import {
   splitAddress,
 } from '../../../platform/endpoint/host-port.js';
 import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
-import { findUser } from '../../../platform/processes/users.js';
 import type { Authority } from './authority.js';
+import { BorrowedFiles } from './borrowed-files.js';
 import { ConfigText, TEMPLATE } from './config-text.js';
 import { generatePassword, type Host, type HostOptions } from './host.js';
 import { requireOwn } from './network.js';
@@ -188,9 +187,9 @@ async function planFiles(host: Host, { dataDir }: HostOptions, source: Source): 
     const message = `this Sentinel announces port ${conf.announcePort}, but a monitor must be reachable at the port on which it listens`;
     throw refusal(message, 'Map the port to the same number, and remove sentinel announce-port.');
   }
-  const copies = new Map<string, string>();
+  const borrowed = new BorrowedFiles(host, 'sentinel');
   const { monitor, certificate, notifications, groups, differences } = source.adapt(
-    convert(source.deployment, storageOn(host, copies)),
+    convert(source.deployment, storageOn(host, borrowed)),
   );
   const tls = {
     ...(await host.planCertificates(source.authority, splitAddress(self).host)),
@@ -203,15 +202,13 @@ async function planFiles(host: Host, { dataDir }: HostOptions, source: Source): 
   if (notifications.length > 0) text.set(['notifications'], notifications);
   for (const [index, { tls: ofServers, servers }] of host.load(text.toString()).config.groups.entries()) {
     if (ofServers === null) continue;
-    const verified = await Promise.all((await running(servers)).map((server) => isVerifiable(server, ofServers)));
+    const addresses = (await running(servers)).map(splitAddress);
+    const verified = await Promise.all(addresses.map((server) => isVerifiable(server, ofServers)));
     if (verified.includes(false)) text.set(['groups', index, 'tls', 'verify'], false);
   }
   const file = host.planConfig(text, source.authority);
-  const copied = [...copies].map(
-    ([path, copy]) => `the monitor cannot use ${path}; from now on, update its copy ${copy}`,
-  );
-  const checks = [...copied, ...file.config.warnings, ...unguarded(file)].map((each) => `Check: ${each}`);
-  return { file, differences: [...checks, ...differences] };
+  const checks = [...file.config.warnings, ...unguarded(file)].map((each) => `Check: ${each}`);
+  return { file, differences: [...borrowed.checks(), ...checks, ...differences] };
 }
 
 function unguarded({ config: { monitor, peers, groups } }: HostFile): readonly string[] {
@@ -220,19 +217,11 @@ function unguarded({ config: { monitor, peers, groups } }: HostFile): readonly s
   return servers.map((server) => `${server} has no monitor on its host, so it cannot be fenced when it is cut off`);
 }
 
-/** Records the files that it copies in `copies`. */
-function storageOn(host: Host, copies: Map<string, string>): Storage {
+function storageOn(host: Host, borrowed: BorrowedFiles): Storage {
   const place = (path: string, readers: 'monitor' | 'program'): string => {
     if (!existsSync(path))
       throw refusal(`${path} does not exist`, 'Restore it, or remove its line from sentinel.conf.');
-    if (isUsableByMonitor(path, readers === 'program' ? '-x' : '-r')) return path;
-    const content = readFileSync(path);
-    if (!isUtf8(content))
-      throw refusal(`the user quorate cannot use ${path}`, 'Move it to /usr/local/bin, with mode 755.');
-    const isTaken = [...copies.keys()].some((other) => other !== path && basename(other) === basename(path));
-    const name = copies.get(path) ?? `sentinel-${isTaken ? `${copies.size}-` : ''}${basename(path)}`;
-    copies.set(path, host.plan(name, content.toString(), readers));
-    return host.path(name);
+    return borrowed.place(path, readers);
   };
   return {
     password: (name, password) => {
@@ -243,13 +232,4 @@ function storageOn(host: Host, copies: Map<string, string>): Storage {
     pem: (path) => place(path, 'monitor'),
     script: (path) => place(path, 'program'),
   };
-}
-
-/** The directories that quorated.service hides. */
-const HIDDEN = /^\/(?:home|root|run\/user|tmp|var\/tmp)\//;
-
-function isUsableByMonitor(path: string, test: '-r' | '-x'): boolean {
-  if (HIDDEN.test(path) || HIDDEN.test(realpathSync(path))) return false;
-  const user = process.getuid?.() === 0 ? findUser('quorate') : null;
-  return spawnSync('test', ['-r', path, '-a', test, path], { ...user }).status === 0;
 }

@@ -6,10 +6,12 @@ import type { HostFile } from '../../../config/load.js';
 import type { Preparation } from '../../../engines/contract/setup.js';
 import { HTTP_PORT, isHostName, RESP_PORT } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
+import { printable } from '../../../platform/values/printable.js';
 import { valueOf } from '../../../platform/values/reading.js';
 import { plainName } from '../../../platform/values/word.js';
 import type { Io } from '../../terminal/io.js';
 import type { Authority } from './authority.js';
+import { BorrowedFiles } from './borrowed-files.js';
 import { ConfigText, serverText, TEMPLATE } from './config-text.js';
 import {
   generatePassword,
@@ -33,7 +35,12 @@ export async function setUp(io: Io, options: SetupOptions): Promise<number> {
   const authority = await authorityOf(host);
   const address = host.own?.config.address ?? (await chooseAddress(io, options.address));
   const groups = await planGroups(host, options, address);
-  const file = host.own ?? (await planFile(host, { authority, address, groups, dataDir: options.dataDir }));
+  const borrowed = new BorrowedFiles(host, 'server');
+  const file = host.own ?? (await planFile(host, { authority, address, groups, borrowed, dataDir: options.dataDir }));
+  const unverified = file.config.groups.filter(({ tls }) => tls?.isVerified === false);
+  for (const { name } of unverified)
+    progress.say(`Check: the certificate of ${name} is not valid for ${address}, so tls.verify is off`);
+  for (const check of borrowed.checks()) progress.say(printable(check));
   const found = groups.map(({ name, server }) => `${server.title} as the group ${name}`).join(' and ');
   const plan = host.prepare(groups);
   if (!(await progress.apply(`To create a cluster at ${address}, with ${found}, this will:`, plan)))
@@ -55,10 +62,11 @@ interface NewCluster {
   readonly authority: Authority;
   readonly address: string;
   readonly groups: readonly PlannedGroup[];
+  readonly borrowed: BorrowedFiles;
   readonly dataDir: string | undefined;
 }
 
-async function planFile(host: Host, { authority, address, groups, dataDir }: NewCluster): Promise<HostFile> {
+async function planFile(host: Host, { authority, address, groups, borrowed, dataDir }: NewCluster): Promise<HostFile> {
   await requireFree(isHostName(address) ? '0.0.0.0' : address, [RESP_PORT, HTTP_PORT]);
   const tls = await host.planCertificates(authority, address);
   const secret = host.plan('secret', host.read('secret') ?? `${generatePassword()}\n`, 'monitor');
@@ -71,6 +79,9 @@ async function planFile(host: Host, { authority, address, groups, dataDir }: New
     text
       .set(['groups', index], { name, engine: server.engine, servers, ...auth })
       .setAll(['groups', index], server.keys);
+    if (server.tls === undefined) continue;
+    const verify = (await server.tls.isValidFor(address)) ? {} : { verify: false };
+    text.set(['groups', index, 'tls'], { ...borrowed.placeAll(server.tls.files), ...verify });
   }
   return host.planConfig(text, authority);
 }

@@ -1,16 +1,25 @@
 // Reads from a redis.conf what it takes to connect to its server.
 
 import { existsSync, readFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { splitWords } from '../../../net/resp-codec/words.js';
 import { canonicalHost } from '../../../platform/endpoint/host-port.js';
 import type { Target } from './admin.js';
 
 export interface RedisConf {
   readonly file: string;
-  /** The port is 0 if the server accepts only TLS. */
+  /** The port is the one for replication; 0 if the server has no TCP port. */
   readonly address: Target;
+  /** Null if that port is without TLS. */
+  readonly tls: TlsDirectives | null;
   readonly password: string | null;
   readonly includes: readonly string[];
+}
+
+export interface TlsDirectives {
+  readonly isReplicating: boolean;
+  /** By their key in `groups[].tls`. The certificate is there only if the server demands one of its clients. */
+  readonly files: Readonly<Record<string, string>>;
 }
 
 /** Where the packages of Debian and Red Hat put the file. */
@@ -28,12 +37,30 @@ export function readRedisConf(file: string): RedisConf {
   const directives = directivesOf(file, []);
   const valueOf = (wanted: string) => directives.findLast(([name]) => name === wanted)?.[1];
   const bound = (valueOf('bind') ?? '*').replace(/^-/, '');
+  const [plainPort, tlsPort] = [Number(valueOf('port') ?? 6379), Number(valueOf('tls-port') ?? 0)];
+  const found = tlsOf(valueOf, resolve(dirname(file), valueOf('dir') ?? ''));
+  const tls = tlsPort !== 0 && (found.isReplicating || plainPort === 0) ? found : null;
   return {
     file,
-    address: { host: WILDCARDS[bound] ?? canonicalHost(bound) ?? bound, port: Number(valueOf('port') ?? 6379) },
+    address: { host: WILDCARDS[bound] ?? canonicalHost(bound) ?? bound, port: tls === null ? plainPort : tlsPort },
+    tls,
     password: valueOf('requirepass') || null,
     includes: directives.flatMap(([name, path = '']) => (name === 'include' ? path : [])),
   };
+}
+
+function tlsOf(valueOf: (name: string) => string | undefined, directory: string): TlsDirectives {
+  const isOn = (name: string, byDefault: string) => (valueOf(name) ?? byDefault).toLowerCase() === 'yes';
+  const prefix = valueOf('tls-client-cert-file') ? 'tls-client' : 'tls';
+  const ofClient = isOn('tls-auth-clients', 'yes') && {
+    cert_file: `${prefix}-cert-file`,
+    key_file: `${prefix}-key-file`,
+  };
+  const files = Object.entries({ ca_file: 'tls-ca-cert-file', ...ofClient }).flatMap(([key, name]) => {
+    const path = valueOf(name);
+    return path ? [[key, resolve(directory, path)] as const] : [];
+  });
+  return { isReplicating: isOn('tls-replication', 'no'), files: Object.fromEntries(files) };
 }
 
 function directivesOf(file: string, parents: readonly string[]): readonly (readonly string[])[] {

@@ -3,14 +3,13 @@
 import { existsSync } from 'node:fs';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
-import { systemTimers } from '../../../platform/timers.js';
 import type { EngineSettings, Tls } from '../../contract/engine-kind.js';
 import type { Preparation } from '../../contract/setup.js';
 import type { RedisAuth } from '../connection/greeting.js';
 import { parseInfo, type InfoFields } from '../connection/info.js';
 import { renamedIn } from '../connection/renamed.js';
 import { textOf } from '../connection/reply.js';
-import { openSocket, prepareTls } from '../connection/socket.js';
+import { prepareTls } from '../connection/socket.js';
 import { administer, type Target } from './admin.js';
 import { readRedisConf } from './redis-conf.js';
 import { missingRights, type MissingRights } from './rights.js';
@@ -106,19 +105,6 @@ export async function planLocalServer(
   const conf = { ...readRedisConf(file), address: targetOf(group, server) };
   return planAdoption(conf, loginOf(group), directory);
 }
-
-/** Whether the server's certificate is valid for its name or address, which Sentinel does not check. */
-export async function isVerifiable(server: string, tls: Tls): Promise<boolean> {
-  const { socket, connected } = openSocket(splitAddress(server), prepareTls({ ...tls, rejectUnauthorized: true }));
-  socket.on('error', () => undefined);
-  const cancel = systemTimers.after(HANDSHAKE_TIMEOUT_MS, () => socket.destroy());
-  const error = await connected;
-  cancel();
-  socket.destroy();
-  return error === null;
-}
-
-const HANDSHAKE_TIMEOUT_MS = 10_000;
 
 export interface SentinelAccess {
   readonly logins: readonly RedisAuth[];

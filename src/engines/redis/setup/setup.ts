@@ -37,6 +37,7 @@ import { settingOf, textOf } from '../connection/reply.js';
 import { DELAY, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
 import { administer, LoginRefused, type Call } from './admin.js';
 import { readRedisConf, USUAL_FILES, type RedisConf } from './redis-conf.js';
+import { isVerifiable, localTarget, pemsOf } from './tls.js';
 
 export const redisSetup: EngineSetup = {
   async find({ configFiles }) {
@@ -54,19 +55,30 @@ export const redisSetup: EngineSetup = {
 
 async function isForeign(conf: RedisConf): Promise<boolean> {
   const read = async (call: Call) => parseInfo(textOf(await call('INFO', 'server'))).get('config_file');
-  const file = await administer(conf.address, loginsWith([conf.password]), read).catch(() => conf.file);
+  const ask = async () => administer(localTarget(conf), loginsWith([conf.password]), read);
+  const file = await ask().catch(() => conf.file);
   return file !== conf.file && USUAL_FILES.includes(file ?? '');
 }
 
 function foundServer(conf: RedisConf): FoundServer {
   const title = `${conf.file.includes('valkey') ? 'Valkey' : 'Redis'} on port ${conf.address.port}`;
+  const isValidFor = (address: string) => isVerifiable(conf.address, pemsOf(conf), address);
   return {
     title,
     port: conf.address.port,
     keys: {},
-    planMaster: (request) => planMaster({ conf, title }, request),
-    planReplica: (request) => planReplica({ conf, title }, request),
+    ...(conf.tls && { tls: { files: conf.tls.files, isValidFor } }),
+    planMaster: async (request) => planMaster(localOf(conf, title), request),
+    planReplica: async (request) => planReplica(localOf(conf, title), request),
   };
+}
+
+/** @throws AppError E_SETUP */
+function localOf(conf: RedisConf, title: string): Local {
+  if (conf.tls?.isReplicating !== false) return { conf: { ...conf, address: localTarget(conf) }, title };
+  throw new AppError('E_SETUP', `${title} accepts only TLS, but would replicate without it`, {
+    hint: 'Nothing was changed. Run CONFIG SET tls-replication yes and CONFIG REWRITE on it, and repeat the command.',
+  });
 }
 
 interface Local {
@@ -102,12 +114,8 @@ async function planMaster(local: Local, request: MasterRequest): ReturnType<Foun
 }
 
 async function planReplica(local: Local, request: ReplicaRequest): ReturnType<FoundServer['planReplica']> {
-  const { auth, tls, servers } = request.group;
-  if (tls !== null) {
-    throw new AppError('E_SETUP', `the group of ${local.title} uses TLS, which this command cannot set up`, {
-      hint: 'Nothing was changed. Add this host by hand: docs/guides/members.md#add-a-host',
-    });
-  }
+  const { auth, servers } = request.group;
+  await requireSameTls(local, request);
   const wanted = { user: auth?.user ?? null, password: auth?.password ?? null };
   const logins = loginsWith([request.currentPassword, local.conf.password, wanted.password]);
   // Users and their permissions are the operator's to define.
@@ -137,6 +145,19 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
     later: isMember ? [] : [`make ${local.title} a replica, which copies the master's data`],
     process: server.process,
   };
+}
+
+async function requireSameTls({ conf, title }: Local, { group: { tls }, address }: ReplicaRequest): Promise<void> {
+  if ((tls === null) !== (conf.tls === null)) {
+    const [user, other] = tls === null ? [title, 'its group'] : [`the group of ${title}`, 'this server'];
+    throw new AppError('E_SETUP', `${user} replicates with TLS, but ${other} does not`, {
+      hint: `Nothing was changed. Set port and the tls- lines in ${conf.file} as on the master, restart the server, and repeat the command.`,
+    });
+  }
+  if (tls?.isVerified !== true || (await isVerifiable(conf.address, { ...pemsOf(conf), ca: tls.ca }, address))) return;
+  throw new AppError('E_SETUP', `the other hosts would not accept the certificate of ${title}`, {
+    hint: `Nothing was changed. Give it one that is valid for ${address}, from the authority of the master's certificate.`,
+  });
 }
 
 /** For a server that its clients and replicas already use: changes only what a fenced start needs. */
