@@ -16,7 +16,7 @@ import { isPostgresGroup } from '../engines/postgres/host/keys.js';
 import { AppError, EXIT, errorMessage } from '../platform/errors.js';
 import { createLog, type Log } from '../platform/log.js';
 import { stampOf } from '../platform/files/stamp.js';
-import { asUser } from '../platform/processes/users.js';
+import { asUser } from '../platform/users.js';
 import { pause, systemTimers as timers } from '../platform/timers.js';
 import { Agent } from '../engines/postgres/agent/agent.js';
 import { isSocketInUse, commandServer } from '../engines/postgres/agent/listen.js';

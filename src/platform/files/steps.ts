@@ -3,7 +3,7 @@
 import { constants, existsSync, readFileSync, statSync } from 'node:fs';
 import { chmod, copyFile, lchown, mkdir, rm, rmdir } from 'node:fs/promises';
 import { AppError, errorCode, errorMessage } from '../errors.js';
-import { asUser, become, type User } from '../processes/users.js';
+import { asUser, become, type User } from '../users.js';
 import { replaceKeepingOwner } from './replace-file.js';
 
 /** Planned from what is found on the host, so that a repeated command plans only the steps that remain. */

@@ -6,7 +6,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Owner } from '../../../src/engines/postgres/host/owner.js';
-import { asUser, userNamed } from '../../../src/platform/processes/users.js';
+import { asUser, userNamed } from '../../../src/platform/users.js';
 import { using } from '../../../src/engines/postgres/host/connect.js';
 import { openSession, type Row, type Session, type SessionOptions } from '../../../src/engines/postgres/sql/session.js';
 import { AppError } from '../../../src/platform/errors.js';

@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
 import { refusal } from '../../../engines/redis/setup/sentinel-group.js';
-import { findUser } from '../../../platform/processes/users.js';
+import { findUser } from '../../../platform/users.js';
 import type { Host } from './host.js';
 
 export class BorrowedFiles {

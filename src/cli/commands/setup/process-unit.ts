@@ -4,7 +4,7 @@
 import { dirname } from 'node:path';
 import type { Preparation, ServerProcess } from '../../../engines/contract/setup.js';
 import { directorySteps, writeSteps } from '../../../platform/files/steps.js';
-import { findUser } from '../../../platform/processes/users.js';
+import { findUser } from '../../../platform/users.js';
 
 /** The operator's override.conf sorts later, and so takes precedence. A purge of the package removes this file. */
 export const DROP_IN = '/etc/systemd/system/quorate-process@.service.d/50-setup.conf';

@@ -7,7 +7,7 @@ import type { Resolving } from '../../../platform/endpoint/resolver.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
 import { within, type Timers } from '../../../platform/timers.js';
 import { isExecutable } from '../../../platform/processes/executable.js';
-import { asUser } from '../../../platform/processes/users.js';
+import { asUser } from '../../../platform/users.js';
 import type { Advice, GroupNote } from '../../contract/engine.js';
 import { contentOf, isDiskFull, readPidFile, systemIdOf } from '../host/data-directory.js';
 import { openLocal, using, systemIdsOf } from '../host/connect.js';

@@ -2,7 +2,7 @@
 
 import { statSync } from 'node:fs';
 import { AppError } from '../../../platform/errors.js';
-import { userNamed, type NamedUser } from '../../../platform/processes/users.js';
+import { userNamed, type NamedUser } from '../../../platform/users.js';
 import type { PostgresSettings } from './keys.js';
 import { workDirOf } from './site.js';
 

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import * as z from 'zod/mini';
 import { AppError, errorMessage } from '../../../platform/errors.js';
 import { COPY_SUFFIX, copySteps, stepsAs, unusedPath, writeSteps, type Step } from '../../../platform/files/steps.js';
-import { asUser, userNamed } from '../../../platform/processes/users.js';
+import { asUser, userNamed } from '../../../platform/users.js';
 import {
   REPLACE_DATA_HINT,
   type EngineSetup,

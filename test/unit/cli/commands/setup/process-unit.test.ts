@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { DROP_IN, planProcessUnit } from '../../../../../src/cli/commands/setup/process-unit.js';
 import { applySteps } from '../../../../../src/platform/files/steps.js';
-import { userNamed } from '../../../../../src/platform/processes/users.js';
+import { userNamed } from '../../../../../src/platform/users.js';
 import { readText } from '../../../../kit/source/source-tree.js';
 
 describe('the drop-in for quorate-process', () => {
