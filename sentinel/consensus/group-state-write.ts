@@ -6,7 +6,7 @@ import { leadsEpoch } from './heartbeat.js';
 import { isFounded } from '../fencing/guard.js';
 import { dropLease, onSameGroupState } from '../lease/lease.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { isEnough, isMember, isPresent, whyCannotPromise, serversOf, currentVoters } from '../members/members.js';
+import { isEnough, isPresent, whyCannotPromise, serversOf, currentVoters } from '../members/members.js';
 import {
   reportMemberChanges,
   isBoundByFormerVoters,
@@ -228,11 +228,12 @@ export function maybeCatchUp(state: State, from: MonitorId, groupState: GroupSta
 
 /**
  * Whether the group state belongs to another group: it names this member neither as a voter nor as removed. This
- * happens when a state file was copied from a host of one group to a host of another.
+ * happens when a state file was copied from a host of one group to a host of another. A monitor that is still joining
+ * does not count as a member here, because its addition may have been withdrawn.
  */
 function isForeign(state: State, from: MonitorId, { voters, next, former }: GroupState): boolean {
   const { self } = state.config;
-  if (state.record.groupState === null || !isMember(state, self)) return false;
+  if (state.record.groupState?.voters.includes(self) !== true) return false;
   const named = [...voters, ...(next?.voters ?? []), ...former.map(({ monitor }) => monitor)];
   if (named.includes(self)) return false;
   state.disputed = { by: from, atMs: state.now };

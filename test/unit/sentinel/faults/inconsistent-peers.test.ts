@@ -28,6 +28,16 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     expect(lab.state.record.groupState?.version).to.equal(2);
   });
 
+  it('accepts the withdrawal of its own addition, so that it can be added again', () => {
+    const before = { order: [S(5), S(7)], voters: [M(5), M(7)], former: [] };
+    const next = { order: [5, 7, 6].map(S), voters: [5, 7, 6].map(M), former: [] };
+    const lab = Lab.healthy({ self: 6 });
+    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ ...before, epoch: E(2), version: 2, next }) });
+    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ ...before, epoch: E(2), version: 3 }) });
+    expect(lab.state.record.groupState).to.include({ version: 3, next: null });
+    expect(lab.notes().join()).not.to.include('conflicting');
+  });
+
   it('keeps its vote when it starts again without persistent state', () => {
     const version = { epoch: E(4), version: 4 };
     const groupState = groupStateOf(version);
