@@ -72,6 +72,7 @@ function addText(monitor: MonitorId): string {
 function quorumAdvice(start: FirstStart | null): string {
   if (start === null) return 'No failover is possible until enough monitors are running and connected.';
   const { othersNeeded, isAlone, monitor } = start;
+  if (othersNeeded === 0) return 'The only monitor cannot vote yet.';
   const others = countText(othersNeeded, 'other');
   const text = `A new monitor votes only after contacting ${others}: start the missing monitors.`;
   // A new host is a member in its own configuration file, but no member talks to it until it has been added.

@@ -14,11 +14,13 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { Host, type HostOptions } from '../../../src/cli/commands/setup/host.js';
 import { runningInstallations } from '../../../src/engines/postgres/setup/installations.js';
 import { redisSetup } from '../../../src/engines/redis/setup/setup.js';
 import { errorMessage } from '../../../src/platform/errors.js';
 import { applySteps, stepsAs, writeSteps } from '../../../src/platform/files/steps.js';
 import { requireLab } from '../../kit/lab/hosts/permission.js';
+import { runCommand } from '../../kit/run-command.js';
 import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
 
 const NOBODY = { uid: 65_534, gid: 65_534 };
@@ -81,4 +83,20 @@ describe('the preparation of a host, which runs as root', () => {
     await server.cli('CONFIG', 'SET', 'protected-mode', 'no');
     expect(await plan()).to.equal('planned');
   });
+
+  for (const [options, problem] of [
+    ['size=1m', '1 MB are free, and 64 MB are needed'],
+    ['ro', 'read-only file system'],
+  ] as const) {
+    it(`is refused before any change if the data directory is on a tmpfs with ${options}`, async () => {
+      const io = { stdout: { write: () => true }, stderr: { write: () => true }, env: {} };
+      const host = new Host(io, { config: join(dir, 'quorate.yaml'), dataDir: join(dir, 'data') } as HostOptions);
+      await runCommand('mount', ['-t', 'tmpfs', '-o', options, 'quorate-test', dir]);
+      try {
+        expect(() => host.prepare([])).to.throw(problem);
+      } finally {
+        await runCommand('umount', [dir]);
+      }
+    });
+  }
 });

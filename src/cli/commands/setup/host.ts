@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, statfsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import type { GroupConfig } from '../../../config/config.js';
@@ -54,6 +54,7 @@ export class Host {
   /** From `--password-file`. */
   readonly currentPassword: string | null;
   readonly #options: HostOptions;
+  readonly #dataDir: string;
   /** The files that `prepare` writes, by path. */
   readonly #planned = new Map<string, NewFile>();
 
@@ -71,6 +72,7 @@ export class Host {
       const hint = `Omit --data-dir. To use another disk, mount it at ${DEFAULT_DATA_DIR}.`;
       throw new AppError('E_USAGE', `the service can write only to ${DEFAULT_DATA_DIR}`, { hint });
     }
+    this.#dataDir = this.own === null ? dataDir : dirname(this.own.config.stateFile);
     if (this.own !== null || !existsSync(join(dataDir, 'state.json'))) return;
     throw new AppError('E_SETUP', `${dataDir} has the state of an earlier cluster, but ${this.file} is missing`, {
       hint: `Nothing was changed. Restore that file, or start afresh with: mv ${dataDir} ${dataDir}.old`,
@@ -135,8 +137,12 @@ export class Host {
     });
   }
 
-  /** Writes the planned files, in the order in which they were planned, and then prepares the servers. */
+  /**
+   * Writes the planned files, in the order in which they were planned, and then prepares the servers.
+   * @throws AppError E_SETUP if the monitor could not store its state
+   */
   prepare(servers: readonly Preparation[]): Preparation {
+    requireRoom(resolve(this.#dataDir));
     // Redis reads a file in the directory.
     const files = [...directorySteps(this.directory, 0o751), ...[...this.#planned.values()].flatMap(writeSteps)];
     const ofUnit = isService(this.file) ? [planProcessUnit(servers.flatMap(({ process }) => process ?? []))] : [];
@@ -157,6 +163,26 @@ export class Host {
     });
     return (await Promise.all(searches)).flat();
   }
+}
+
+/** For the state and the event history, and for what the monitor keeps free while it saves diverged writes. */
+const MIN_FREE_MB = 64;
+
+function requireRoom(dataDir: string): void {
+  let existing = dataDir;
+  while (!existsSync(existing)) existing = dirname(existing);
+  const refuse = (problem: string, remedy: string): AppError =>
+    new AppError('E_SETUP', `the monitor cannot store its state in ${dataDir}: ${problem}`, {
+      hint: `Nothing was changed. ${remedy}, and repeat the command.`,
+    });
+  try {
+    accessSync(existing, constants.W_OK);
+  } catch (error) {
+    throw refuse(errorMessage(error), 'Make that directory writable');
+  }
+  const { bavail, bsize } = statfsSync(existing);
+  const freeMb = Math.floor((bavail * bsize) / 2 ** 20);
+  if (freeMb < MIN_FREE_MB) throw refuse(`${freeMb} MB are free, and ${MIN_FREE_MB} MB are needed`, 'Free some disk space');
 }
 
 /** Keeps the one that an interrupted command has written. */
