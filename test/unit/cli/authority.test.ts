@@ -24,7 +24,7 @@ describe("the cluster's certificate authority", () => {
       const subject = { host, key: createKey() };
       const cert = await issueCertificate(own, subject, NOW);
       expect(new X509Certificate(cert).checkIssued(new X509Certificate(own.cert))).to.equal(true);
-      const verdicts = [-2, -0.5, 244, 246].map((days) => isCurrent(cert, own, subject, NOW + days * DAY));
+      const verdicts = [-4000, -30, 244, 246].map((days) => isCurrent(cert, own, subject, NOW + days * DAY));
       expect(verdicts).to.deep.equal([false, true, true, false]);
       expect(isCurrent(cert, other, subject, NOW)).to.equal(false);
       expect(isCurrent(cert, own, { ...subject, host: '10.0.0.6' }, NOW)).to.equal(false);

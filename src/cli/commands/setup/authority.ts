@@ -108,9 +108,9 @@ export function isIssuedBy(cert: string, authority: Authority): boolean {
   return new X509Certificate(cert).verify(new X509Certificate(authority.cert).publicKey);
 }
 
-/** Valid from the day before, because the clocks of the hosts need not agree. */
+/** Valid since long before, because the clock of the issuing host may be ahead by any amount. */
 function validity(nowUnixMs: number, days: number) {
-  return { notBefore: new Date(nowUnixMs - DAY_MS), notAfter: new Date(nowUnixMs + days * DAY_MS) };
+  return { notBefore: new Date('2020-01-01T00:00:00Z'), notAfter: new Date(nowUnixMs + days * DAY_MS) };
 }
 
 type Fields = Pick<x509.X509CertificateCreateParamsBase, 'notBefore' | 'notAfter'> & {
