@@ -169,7 +169,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   hostAlive: [
     'E_NOT_ELIGIBLE',
     ({ member }) =>
-      `${member} is still responding, so its host is not lost: start quorated there and repair the network, or shut that host down. Nothing was changed`,
+      `${member} is still responding, so its host is not lost: start quorated there and repair the network, or stop Quorate and the servers on that host. Nothing was changed`,
   ],
   noServerLeft: [
     'E_NO_REPLICA',

@@ -111,6 +111,7 @@ warning: this host is a member of a running Quorate cluster, which now has one m
   To take only this host out, run on another host:  quorate remove host ADDRESS
   To stop using Quorate, run before you remove it from any further host:  quorate release
   Otherwise the servers refuse writes once half of the monitors are gone.
+  If that is already so, stop the servers on this host, and run on another:  quorate reset-cluster
 END
   fi
   systemctl --quiet disable quorated.service quorate-command@.service || true
@@ -156,7 +157,7 @@ purge() {
   rm -rf $CACHE /run/quorate-rights /run/quorate-members
   for directory in $STATE/lost-and-found $STATE /etc/quorate ${DROP_IN%/*}; do rmdir $directory 2> /dev/null || true; done
   for directory in /etc/quorate $STATE; do
-    if [ -d $directory ]; then echo "Kept in $directory: $(cd $directory && echo *)"; fi
+    if [ -n "$(ls $directory 2> /dev/null)" ]; then echo "Kept in $directory: $(cd $directory && echo *)"; fi
   done
   if grep -qsE '^ *include +"?/etc/quorate/redis-managed.conf' /etc/redis.conf /etc/redis/*.conf /etc/valkey/*.conf; then
     cat >&2 << END
