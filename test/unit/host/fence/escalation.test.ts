@@ -3,8 +3,8 @@ import { serverId, type ActionResult } from '../../../../sentinel/index.js';
 import type { EngineServer, FenceResult } from '../../../../src/engines/contract/engine.js';
 import { escalate, type EscalationOptions } from '../../../../src/host/fence/escalation.js';
 import { done, failed, skipped, type FenceOutcome, type FenceAttempt } from '../../../../src/host/fence/method.js';
-import { systemTimers } from '../../../../src/platform/timers.js';
 import { listLog } from '../../../kit/list-log.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
 
 const SERVER = serverId('10.0.0.5:6379');
 const OK: ActionResult = { isDone: true, position: null };
@@ -24,6 +24,7 @@ describe('the escalation', () => {
 
   const runEscalation = async ({ fence, dismiss = OK, block, stop, keepsClients = false }: Site) => {
     lines = [];
+    const timers = createManualTimers();
     const reports: FenceAttempt[] = [];
     const outcome = (given: FenceOutcome | 'never' = skipped('not here')): Promise<FenceOutcome> =>
       given === 'never' ? new Promise(() => undefined) : Promise.resolve(given);
@@ -44,17 +45,15 @@ describe('the escalation', () => {
         isBlocked: () => false,
         mayBeBlocked: () => false,
       },
-      timers: systemTimers,
+      timers,
       log: listLog(lines),
       onFenceAttempt: (report) => reports.push(report),
     };
-    const result = await escalate(escalation, {
-      askMs: 45,
-      timeoutMs: 100,
-      keepsClients,
-      saveTimeoutMs: 10,
-    });
-    return { result, reports, methods: reports.map((report) => `${report.method} ${report.result}`) };
+    const running = escalate(escalation, { askMs: 45, timeoutMs: 100, keepsClients, saveTimeoutMs: 10 });
+    const nextTurn = () => new Promise<null>((resolve) => setImmediate(resolve, null));
+    while ((await Promise.race([running, nextTurn()])) === null) timers.advance(1);
+    const [result, tookMs] = [await running, timers.nowMs()];
+    return { result, tookMs, reports, methods: reports.map((report) => `${report.method} ${report.result}`) };
   };
   const answers: FenceResult = { isDone: false, reason: 'says BUSY', server: 'answers' };
   const silent: FenceResult = { isDone: false, reason: 'is silent', server: 'silent' };
@@ -123,11 +122,10 @@ describe('the escalation', () => {
 
   for (const [name, site, methods, isDone] of cases) {
     it(name, async () => {
-      const startedAtMs = systemTimers.nowMs();
       const escalated = await runEscalation(site);
       expect(escalated.methods).to.deep.equal(methods);
       expect(escalated.result.isDone).to.equal(isDone);
-      expect(systemTimers.nowMs() - startedAtMs).to.be.below(130);
+      expect(escalated.tookMs).to.be.at.most(100);
       expect(lines).to.have.length(methods.length);
     });
   }
@@ -152,6 +150,6 @@ describe('the escalation', () => {
     );
     const block = reports.find(({ method }) => method === 'block');
     expect(block?.server).to.equal(SERVER);
-    expect(block?.durationMs).to.be.within(60, 100);
+    expect(block?.durationMs).to.equal(75);
   });
 });

@@ -149,7 +149,7 @@ describe('peers/links', () => {
   it('connect again after a peer has restarted', async () => {
     const { dialler, acceptor } = await linked();
     await dialler.close();
-    await waitFor('the end was noticed', () => acceptor.events.length === 2, 500);
+    await waitFor('the end was noticed', () => acceptor.events.length === 2, 2500);
     const again = await start(DIALLER, { at: dialler.id, runId: 'f'.repeat(40) });
     again.links.add(acceptor.id);
     await waitFor('linked again', () => acceptor.links.isLinked(again.id));

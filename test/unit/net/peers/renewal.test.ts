@@ -5,10 +5,6 @@ import { startMonitor, type BedMonitor } from './link-bed.js';
 
 /** Makes a minute last a tenth of a second. */
 const SPEEDUP = 600;
-const accelerated = {
-  nowMs: () => systemTimers.nowMs(),
-  after: (ms: number, run: () => void) => systemTimers.after(ms > 10_000 ? ms / SPEEDUP : ms, run),
-};
 
 describe('peers/links whose secrets change', () => {
   const started: BedMonitor[] = [];
@@ -18,14 +14,20 @@ describe('peers/links whose secrets change', () => {
   });
 
   const pair = async () => {
+    // It is raised only where needed, because it also shortens the time allowed for a handshake.
+    const clock = { speedup: 1 };
+    const timers = {
+      nowMs: () => systemTimers.nowMs(),
+      after: (ms: number, run: () => void) => systemTimers.after(ms > 10_000 ? ms / clock.speedup : ms, run),
+    };
     const secrets = { dialler: ['old secret'], acceptor: ['old secret'] };
-    const dialler = await startMonitor('127.72.2.11', { secret: secrets.dialler, timers: accelerated });
-    const acceptor = await startMonitor('127.72.2.12', { secret: secrets.acceptor, timers: accelerated });
+    const dialler = await startMonitor('127.72.2.11', { secret: secrets.dialler, timers });
+    const acceptor = await startMonitor('127.72.2.12', { secret: secrets.acceptor, timers });
     started.push(dialler, acceptor);
     dialler.links.add(acceptor.id);
     acceptor.links.add(dialler.id);
     await waitFor('the link', () => acceptor.events.length === 1 && dialler.events.length === 1);
-    return { secrets, dialler, acceptor };
+    return { secrets, dialler, acceptor, clock };
   };
 
   it('are replaced with the first secret that both monitors know, without a lost link', async () => {
@@ -49,7 +51,8 @@ describe('peers/links whose secrets change', () => {
   });
 
   it('end after a minute if the other monitor still uses a removed secret', async () => {
-    const { secrets, dialler, acceptor } = await pair();
+    const { secrets, dialler, acceptor, clock } = await pair();
+    clock.speedup = SPEEDUP;
     secrets.acceptor[0] = 'new secret';
     acceptor.links.renew();
     expect(acceptor.links.isLinked(dialler.id)).to.equal(true);

@@ -209,7 +209,7 @@ describe('an unauthenticated client on the HTTP port', () => {
     expect(bed.reception.limits.counts().get('connections')).to.be.above(100);
     const areGone = () => sockets.every(({ destroyed }) => destroyed);
     for (const socket of sockets) socket.resume();
-    await waitFor('all half heads to be ended', areGone, 10_000);
+    await waitFor('all half heads to be ended', areGone);
     expect(bed.reception.limits.counts().get('unfinished_request')).to.be.above(100);
   });
 });

@@ -130,10 +130,10 @@ describe('Redis session', () => {
   it('limits the number of unanswered requests', async () => {
     stub = await listenAs(() => undefined);
     const server = attach(stub.id);
-    const probes = Array.from({ length: 64 }, () => server.probe(100));
-    const beganMs = performance.now();
-    expect(await server.probe(TIMEOUT_MS)).to.deep.equal({ kind: 'silent' });
-    expect(performance.now() - beganMs).to.be.below(50);
+    const probes = Array.from({ length: 64 }, () => server.probe(TIMEOUT_MS));
+    const oldest = probes[0]?.then(() => 'the oldest has timed out');
+    expect(await Promise.race([oldest, server.probe(TIMEOUT_MS)])).to.deep.equal({ kind: 'silent' });
+    await server.close();
     await Promise.all(probes);
   });
 });
