@@ -13,6 +13,7 @@ import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { beginLab } from '../lab/hosts/lifecycle.js';
 import { createNetwork, type Network } from '../lab/hosts/network.js';
 import { ROOT } from '../source/source-tree.js';
+import { waitFor } from '../wait-for.js';
 
 export const HOSTS = [1, 2, 3] as const;
 
@@ -184,9 +185,16 @@ export class Fleet {
       .replace(/ +/g, ' ');
   }
 
-  /** Waits until all monitors report the group healthy. @returns the master's host, or 0 if there is none */
+  /**
+   * Waits until all monitors have the cluster configuration, and report the group healthy.
+   * @returns the master's host, or 0 if there is none
+   */
   async settle(name: string, timeoutMs?: number): Promise<number> {
-    for (const n of this.monitors.keys()) await this.shows(n, name, /^ok\n/, timeoutMs);
+    for (const n of this.monitors.keys()) {
+      const isStored = async () => JSON.parse((await this.get(n, '/api/v1/config')).slice(0, -4)).revision > 0;
+      await waitFor(`a revision on host ${n}`, isStored, timeoutMs);
+      await this.shows(n, name, /^ok\n/, timeoutMs);
+    }
     return this.masterOf(name, 1);
   }
 
