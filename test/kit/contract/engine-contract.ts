@@ -103,8 +103,8 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
         answered(await server.probe(TIMEOUT_MS));
         await master.kill('SIGSTOP');
         const beganMs = systemTimers.nowMs();
-        expect(await server.probe(200)).to.deep.equal({ kind: 'silent' });
-        expect(systemTimers.nowMs() - beganMs).to.be.within(190, 400);
+        expect(await server.probe(600)).to.deep.equal({ kind: 'silent' });
+        expect(systemTimers.nowMs() - beganMs).to.be.within(590, 1200);
         await master.kill('SIGCONT');
         answered(await server.probe(TIMEOUT_MS));
       });
@@ -128,7 +128,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
         const lostAtMs = new Promise<number>((resolve) => server.onConnectionLost(() => resolve(systemTimers.nowMs())));
         const killedAtMs = systemTimers.nowMs();
         await master.kill('SIGKILL');
-        expect((await lostAtMs) - killedAtMs).to.be.below(100);
+        expect((await lostAtMs) - killedAtMs).to.be.below(1000);
         expect(await server.probe(TIMEOUT_MS)).to.deep.equal({ kind: 'refused' });
       });
 

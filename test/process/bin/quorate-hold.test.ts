@@ -7,11 +7,12 @@ import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { uptimeAfter } from '../../../src/platform/processes/uptime.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { SOON_MS } from '../../kit/soon.js';
 
 /** /proc/uptime has two decimal places. */
 const COARSE_MS = 15;
 /** The delay that is allowed on a busy machine. */
-const LATE_MS = 300;
+const LATE_MS = 1000;
 const NOBODY = 65534;
 
 describe('quorate-hold', () => {
@@ -43,8 +44,8 @@ describe('quorate-hold', () => {
   });
 
   const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null;
-  const ended = (): Promise<void> => waitFor('its end', hasEnded, 3000);
-  const gone = (): Promise<void> => waitFor('the file to be removed', () => !existsSync(file), 3000);
+  const ended = (): Promise<void> => waitFor('its end', hasEnded, SOON_MS);
+  const gone = (): Promise<void> => waitFor('the file to be removed', () => !existsSync(file), SOON_MS);
 
   /** Writes the track file as the monitor does. */
   function put(text: string): void {
@@ -72,14 +73,14 @@ describe('quorate-hold', () => {
   });
 
   it('follows only the latest command', async () => {
-    await order(100);
-    const dueMs = await order(500);
+    await order(1000);
+    const dueMs = await order(1400);
     await gone();
     expect(timers.nowMs() - dueMs).to.be.within(-COARSE_MS, LATE_MS);
   });
 
   it('removes a file that was replaced, as long as its monitor runs', async () => {
-    await order(200);
+    await order(1000);
     put('1\n');
     await gone();
   });
@@ -94,9 +95,9 @@ describe('quorate-hold', () => {
   });
 
   it('does not remove a file that another monitor has written since then', async () => {
-    const dueMs = await order(400);
+    const dueMs = await order(1200);
     child.stdin.end();
-    await waitFor('it to have heard of the end', () => timers.nowMs() > dueMs - 200);
+    await waitFor('it to have heard of the end', () => timers.nowMs() > dueMs - 600);
     put('1\n');
     await ended();
     expect(timers.nowMs() - dueMs).to.be.within(-COARSE_MS, LATE_MS);

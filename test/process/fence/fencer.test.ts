@@ -172,8 +172,8 @@ describe('the fencer', () => {
     await server.kill('SIGSTOP');
     const written = client.set('key', 'x').then(String, () => 'lost');
     const beganAtMs = systemTimers.nowMs();
-    done(await fencer.fence(server.id, { askMs: 135, timeoutMs: 300 }));
-    expect(systemTimers.nowMs() - beganAtMs).to.be.below(300);
+    done(await fencer.fence(server.id, { askMs: 0.45 * TIMEOUT_MS, timeoutMs: TIMEOUT_MS }));
+    expect(systemTimers.nowMs() - beganAtMs).to.be.below(TIMEOUT_MS);
     expect(bed.methods()).to.deep.equal(['refuse failed', 'stop done']);
     await server.kill('SIGCONT');
     expect(await written).to.equal('lost');
@@ -315,8 +315,9 @@ describe('the fencer', () => {
     const hanging = { ...nodeFileSystem, writeDurably: () => new Promise<void>(() => undefined) };
     const { fencer } = await bed.start(server, hanging);
     const beganAtMs = systemTimers.nowMs();
-    done(await fencer.fence(server.id, FENCE));
-    expect(systemTimers.nowMs() - beganAtMs).to.be.below(TIMEOUT_MS / 4);
+    const timeoutMs = 5000;
+    done(await fencer.fence(server.id, { askMs: timeoutMs / 2, timeoutMs }));
+    expect(systemTimers.nowMs() - beganAtMs).to.be.below(timeoutMs / 4);
     done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('3/7');
   });

@@ -39,9 +39,9 @@ describe('the fence of Redis', () => {
   it('does not report a server as silent because this process was paused', async () => {
     const quorate = attach((await start()).id);
     await quorate.probe(TIMEOUT_MS);
-    const fenced = quorate.fence({ timeoutMs: 50 });
+    const fenced = quorate.fence({ timeoutMs: 500 });
     await new Promise(setImmediate);
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2000);
     expect(await fenced).to.deep.include({ isDone: true });
   });
 

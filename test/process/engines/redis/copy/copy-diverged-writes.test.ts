@@ -101,7 +101,9 @@ describe('copying diverged writes from Redis', () => {
   });
 
   it('waits while another monitor copies all data', async () => {
-    const { master } = await fork(['repl-diskless-sync-delay 1']);
+    const { master } = await fork();
+    // Redis counts whole seconds, so a delay of 1 may be over at once.
+    await master.cli('CONFIG', 'SET', 'repl-diskless-sync-delay', '2');
     const copying = copyInto(new Map(), attach(master.id));
     await waitFor('a copy under way', async () => (await master.cli('INFO', 'replication')).includes('port=0'));
     const other = await copyInto(files, attach(master.id), { mayCopyAll: false });
@@ -124,9 +126,8 @@ describe('copying diverged writes from Redis', () => {
     await waitForLink(second);
     const reference = await positionOf(attach(replica.id));
     const forkOffset = reference.ancestors[0]?.forkOffset ?? 0;
-    for (let tries = 0; (await positionOf(attach(master.id))).offset <= forkOffset; tries++) {
-      if (tries > 5000) throw new Error('no ping came');
-    }
+    const toMaster = attach(master.id);
+    await waitFor('a ping', async () => (await positionOf(toMaster)).offset > forkOffset);
     expect(await copyInto(files, attach(master.id), { reference })).to.deep.include({
       kind: 'nothing',
       why: 'nothing was written after the fork',

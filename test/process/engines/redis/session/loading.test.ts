@@ -22,11 +22,11 @@ describe('a Redis server that loads its data', () => {
   it('is reported as loading after a restart, and then as ready', async () => {
     const host = freshHost();
     const server = await startRedis({ host, port: 6379, args: SLOW_LOADING });
-    await server.cli('DEBUG', 'POPULATE', '500', 'key', '100');
+    await server.cli('DEBUG', 'POPULATE', '1500', 'key', '100');
     await server.cli('SAVE');
     const restarted = server.restart();
     const quorate = attach(server.id);
-    await waitFor('it is loading', async () => (await quorate.probe(TIMEOUT_MS)).kind === 'loading', 3000);
+    await waitFor('it is loading', async () => (await quorate.probe(TIMEOUT_MS)).kind === 'loading');
     await restarted;
     answered(await quorate.probe(TIMEOUT_MS));
   });
@@ -41,11 +41,7 @@ describe('a Redis server that loads its data', () => {
     });
     const quorate = attach(replica.id);
     await quorate.follow(master.id, { keepsClients: false, timeoutMs: TIMEOUT_MS });
-    await waitFor(
-      'it is syncing',
-      async () => answered(await quorate.probe(TIMEOUT_MS)).upstream?.isSyncing === true,
-      3000,
-    );
+    await waitFor('it is syncing', async () => answered(await quorate.probe(TIMEOUT_MS)).upstream?.isSyncing === true);
     const upstream = answered(await quorate.probe(TIMEOUT_MS)).upstream;
     expect(upstream).to.deep.include({ isLinked: false, downMs: null });
   });
