@@ -8,6 +8,8 @@ import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Site } from '../../kit/process/site.js';
+import { SOON_MS } from '../../kit/soon.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 const HAPROXY = '/usr/sbin/haproxy';
 const BALANCER = '127.0.94.9';
@@ -65,14 +67,14 @@ describe('HAProxy with the file that ts prints', () => {
 
   async function waitForMaster(n: number): Promise<void> {
     const isThere = async () => (await serversAt(PORTS.master)).every((address) => address === site.address(n));
-    await waitFor(`new connections to server ${n} only`, isThere, 5000);
+    await waitFor(`new connections to server ${n} only`, isThere, SOON_MS);
   }
 
   it('routes writers to the master, and all readers of a host to one replica', async () => {
     await waitForMaster(1);
     // HAProxy sends readers to the master until it has found the first replica.
     const isAtReplica = async () => !(await serversAt(PORTS.replicas)).includes(site.address(1));
-    await waitFor('new connections of readers to replicas only', isAtReplica, 5000);
+    await waitFor('new connections of readers to replicas only', isAtReplica, SOON_MS);
     expect(new Set(await serversAt(PORTS.replicas))).to.have.property('size', 1);
   });
 
@@ -111,7 +113,7 @@ describe('HAProxy with the file that ts prints', () => {
     await site.server(2).kill('SIGKILL');
     await client.set('after', 'the failover');
     expect(await client.mget('before', 'after')).to.deep.equal(['the move', 'the failover']);
-    const { master } = await site.document(1);
+    const master = site.address(await successorOf(site, 2, [1]));
     expect(await masters.close()).to.deep.equal([site.address(1), site.address(2), master]);
   });
 });

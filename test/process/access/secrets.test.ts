@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { waitFor } from '../../kit/wait-for.js';
 import { ROOT } from '../../kit/process/programs.js';
 import { Site } from '../../kit/process/site.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 /** Exactly the permissions that the documentation lists. */
 function documentedRights(): string {
@@ -45,8 +46,8 @@ describe('servers and monitors with secrets', () => {
       return copies.every((copy) => copy === 'v');
     });
     await site.server(1).kill('SIGKILL');
-    await site.waitForMaster(2, 3);
-    expect(await site.server(2).cli(...asUser, 'GET', 'k')).to.equal('v');
+    const master = await successorOf(site, 1, [3]);
+    expect(await site.server(master).cli(...asUser, 'GET', 'k')).to.equal('v');
     await site.server(1).restart();
     await site.settle();
     expect(await site.server(1).cli(...asUser, 'ROLE')).to.include('connected');
@@ -77,7 +78,7 @@ describe('servers and monitors with secrets', () => {
       await site.waitFor('the lack of monitor 3', n, ({ notes }) => notes.some(({ text }) => text.startsWith(missing)));
     }
     await site.server(1).kill('SIGKILL');
-    await site.waitForMaster(2, 1);
+    await successorOf(site, 1, [1]);
     await site.waitFor('no quorum', 3, (group) => !group.has_quorum);
   });
 });

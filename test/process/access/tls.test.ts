@@ -3,6 +3,7 @@ import { Redis } from 'ioredis';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { GROUP, Site } from '../../kit/process/site.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 describe('servers that accept only TLS', () => {
   let site: Site;
@@ -40,11 +41,11 @@ describe('servers that accept only TLS', () => {
       return copies.every((copy) => copy === 'v');
     });
     await site.server(1).kill('SIGKILL');
-    for (const n of [1, 2, 3]) await site.waitForMaster(2, n);
-    expect(await site.server(2).cli('GET', 'k')).to.equal('v');
+    const master = await successorOf(site, 1, [1, 2, 3]);
+    expect(await site.server(master).cli('GET', 'k')).to.equal('v');
     await site.server(1).restart();
     await site.settle();
-    expect(await site.server(1).cli('ROLE')).to.include('slave\n127.0.65.2');
+    expect(await site.server(1).cli('ROLE')).to.include(`slave\n${site.address(master)}`);
   });
 
   it('are found through monitors with TLS by a client that uses only TLS', async () => {

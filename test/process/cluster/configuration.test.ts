@@ -180,7 +180,9 @@ describe('a cluster whose configuration changes while it runs', function () {
     expect([code, await downAfterOn(2)]).to.deep.equal([1, '5000']);
     await run(2, ...(/run: ts (config apply \S+)/.exec(stdout)?.[1]?.split(' ') ?? []));
     expect(await downAfterOn(1)).to.equal('6000');
-    expect(await run(3, 'status')).to.include(`On m1, ${fileOf(1)} has the settings of revision`);
+    // The command has waited for the reports to reach host 2, not host 3.
+    const outdated = `On m1, ${fileOf(1)} has the settings of revision`;
+    await waitFor('the status', async () => (await run(3, 'status')).includes(outdated), WAIT_MS);
     writeFileSync(fileOf(2), original);
     await run(2, 'config', 'apply', fileOf(2));
   });
@@ -303,6 +305,7 @@ describe('a cluster whose configuration changes while it runs', function () {
     const output = await run(left[0] ?? 0, 'replace', 'host', site.address(old), site.address(4));
     expect(output).to.match(/^telemetry: .*\ncache: .*\nweb: .*\nThe cluster has 3 hosts: /);
     for (const name of ['telemetry', 'cache', 'web']) await awaitHealthy(name, left);
+    await waitFor('three hosts', async () => (await configOf(4)).hosts.length === 3, WAIT_MS);
     const { configuration } = await configOf(4);
     const hostsIn = (list: unknown) => (Array.isArray(list) ? list.map((each) => String(each).split(':')[0]) : []);
     for (const list of [configuration.hosts, ...configuration.groups.map((group) => group['servers'])])
@@ -315,7 +318,9 @@ describe('a cluster whose configuration changes while it runs', function () {
     const lost = (await configOf(4)).configuration.hosts.map((host) => Number(/\.(\d+):/.exec(host)?.[1])).slice(0, 2);
     for (const name of ['cache', 'web']) await run(4, 'remove', 'group', name);
     await run(4, 'config', 'set', 'quorum', '2');
-    await Promise.all(lost.flatMap((n) => [site.monitor(n).stop(5000), site.server(n).stop()]));
+    // The monitors first, so that none begins a failover.
+    await Promise.all(lost.map((n) => site.monitor(n).stop(5000)));
+    await Promise.all(lost.map((n) => site.server(n).stop()));
     await awaitLive(4, 1);
     let refusal = '';
     await waitFor(

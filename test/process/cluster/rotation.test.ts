@@ -7,6 +7,7 @@ import { GROUP, Site } from '../../kit/process/site.js';
 import { failedWritesDuring } from '../../kit/process/strict-writer.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 const HOSTS = [1, 2, 3];
 const OLD = { secret: 'the secret of last year', password: 'password-of-last-year' };
@@ -158,10 +159,10 @@ describe('ts rotate', function () {
 
   it('leaves a cluster that fails over and restarts, although its files are outdated', async () => {
     await site.server(1).kill('SIGKILL');
-    await site.waitForMaster(2, 3);
+    const master = await successorOf(site, 1, [3]);
     await restartHost(1);
-    expect(await site.server(2).cli('SET', 'after', 'rotation')).to.equal('OK');
-    for (const n of [1, 3]) await waitFor('the write', async () => (await site.server(n).cli('GET', 'after')) !== '');
+    expect(await site.server(master).cli('SET', 'after', 'rotation')).to.equal('OK');
+    for (const n of HOSTS) await waitFor('the write', async () => (await site.server(n).cli('GET', 'after')) !== '');
     expect([await accepting(OLD.password), contentOf(1, 'password')]).to.deep.equal([[], OLD.password]);
   });
 
@@ -177,7 +178,9 @@ describe('ts rotate', function () {
     expect(statSync(fileOf(1, 'secret')).mode & 0o777).to.equal(0o640);
   });
 
-  it('is audited, and writes the values to no log and no other state', () => {
+  it('is audited, and writes the values to no log and no other state', async () => {
+    // A running monitor may rename a temporary file between the listing and the reading.
+    await Promise.all(HOSTS.map((n) => site.monitor(n).stop(5000)));
     expect(site.log(3)).to.match(/"key":"admin".*"request":"POST \/api\/v1\/rotate".*finish.*"outcome":"done"/);
     for (const n of HOSTS) {
       const others = readdirSync(site.dataDir(n), { withFileTypes: true })

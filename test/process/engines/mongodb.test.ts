@@ -62,7 +62,9 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
 
     either('follows an election, and refuses to drain a member that the majority needs', async () => {
       await set.kill(primary);
-      await fleet.shows(1, GROUP, /^degraded[^]*down \(refused\)[^]*No more may fail/);
+      // The monitor of the host decides about its drain.
+      for (const n of [1, secondary()])
+        await fleet.shows(n, GROUP, /^degraded[^]*down \(refused\)[^]*No more may fail/);
       expect(await fleet.masterOf(GROUP, 1)).to.not.equal(primary);
       expect((await fleet.ts(1, 'drain', fleet.address(secondary()))).said).to.include(
         'documents depends on this host',

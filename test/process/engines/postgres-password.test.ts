@@ -98,6 +98,9 @@ describe('the password file of a PostgreSQL group', function () {
       await agent.stop(3000);
       await agent.restart();
     }
+    // Until then, a healthy status may date from before the restart.
+    for (const n of [1, 2])
+      await waitFor('the second start', () => fleet.log(n, 'agent').match(/"msg":"started"/g)?.length === 2);
     await fleet.shows(1, 'orders', /^\.5 master .* ok /m);
     await fleet.order(3, 'resume');
     await reconnectAll();

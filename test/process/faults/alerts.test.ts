@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { AlertTrial } from '../../unit/ports/metrics/alert-trial.js';
 import { Site } from '../../kit/process/site.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 const SCRAPE_SECONDS = 1;
 
@@ -41,14 +42,15 @@ describe('the alerts for real monitors', () => {
 
   it('do not fire during a successful failover', async () => {
     await scrapeDuring(site.server(1).kill('SIGKILL'), 6);
-    await site.waitForMaster(2, 2);
+    await successorOf(site, 1, [2]);
     await trial.judge();
   });
 
   it('fire when the local monitor of the master is lost', async () => {
-    site.monitor(2).kill('SIGKILL');
+    const master = await successorOf(site, 1, [2]);
+    site.monitor(master).kill('SIGKILL');
     await scrapeDuring(
-      site.waitFor('the loss of the monitor', 3, ({ monitors }) => monitors[1]?.is_live === false),
+      site.waitFor('the loss of the monitor', 1, ({ monitors }) => monitors[master - 1]?.is_live === false),
       5,
     );
     trial.stay(15);

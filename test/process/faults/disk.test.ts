@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Site } from '../../kit/process/site.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 const isRoot = process.getuid?.() === 0;
 
@@ -59,7 +60,7 @@ describe('a monitor whose disk fails', () => {
         return (await healthz(3)).status === 503;
       });
       expect(JSON.stringify(await (await healthz(3)).json())).to.match(what === 'full' ? /ENOSPC/ : /EROFS/);
-      expect(site.log(3)).to.include('monitor-muted');
+      await waitFor('the event in the log', () => site.log(3).includes('monitor-muted'));
       for (const n of [1, 2, 3]) {
         await site.waitFor('the note about monitor 3', n, ({ notes }) =>
           notes.some(({ text }) => text.startsWith('Monitor 127.0.62.3:26379 cannot vote: ')),
@@ -71,7 +72,7 @@ describe('a monitor whose disk fails', () => {
       expect((await healthz(1)).status).to.equal(200);
 
       await site.server(1).kill('SIGKILL');
-      for (const n of [1, 2, 3]) await site.waitForMaster(2, n);
+      const second = await successorOf(site, 1, [1, 2, 3]);
       expect(site.monitor(3).isAlive()).to.equal(true);
 
       await repair();
@@ -88,8 +89,12 @@ describe('a monitor whose disk fails', () => {
       await site.server(1).restart();
       await site.settle();
       await site.monitor(1).stop(3000);
-      await site.server(2).kill('SIGKILL');
-      await site.waitFor('a master that only 2 and 3 can have voted for', 3, ({ master }) => master !== '127.0.62.2');
+      await site.server(second).kill('SIGKILL');
+      await site.waitFor(
+        'a master that only 2 and 3 can have voted for',
+        3,
+        ({ master }) => master !== site.address(second),
+      );
     });
   }
 });

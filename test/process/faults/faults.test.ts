@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { countLostWrites } from '../../../tools/local-hosts/writer/writer.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Bed } from '../../kit/process/bed.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 describe('three hosts with real servers', () => {
   let bed: Bed;
@@ -17,26 +18,26 @@ describe('three hosts with real servers', () => {
 
   it('promotes a replica when the master is killed, and makes the old master a replica when it returns', async () => {
     const writer = bed.writer();
-    await waitFor('a first write', () => writer.log.acknowledged.length > 20, 5000);
+    await waitFor('a first write', () => writer.log.acknowledged.length > 20);
     await bed.server(1).kill('SIGKILL');
-    await bed.waitForMaster(2, 3);
+    const master = await successorOf(bed, 1, [3]);
     await bed.waitForStatus(1, /^down \(refused\)$/, 3);
     const before = writer.log.acknowledged.length;
-    await waitFor('writes at the new master', () => writer.log.acknowledged.length > before + 50, 5000);
+    await waitFor('writes at the new master', () => writer.log.acknowledged.length > before + 50);
     expect((await bed.ts(3, 'show', 'server')).code).to.equal(1);
     await bed.server(1).restart();
     await bed.settle();
     expect(await bed.redis(1, 'ROLE')).to.deep.include('slave');
     const shown = await bed.ts(1, 'show', 'server');
     expect(shown.code).to.equal(0);
-    expect(shown.stdout).to.match(/127\.0\.50\.1 {2}replica {2}127\.0\.50\.2 {2}- +ok/);
+    expect(shown.stdout).to.match(new RegExp(String.raw`127\.0\.50\.1 {2}replica {2}127\.0\.50\.${master} {2}- +ok`));
   });
 
   it('promotes a replica when the master hangs, and kills the old master before it can wake up as a second one', async () => {
     await bed.server(1).kill('SIGSTOP');
-    await bed.waitForMaster(2, 2);
-    expect(await bed.status(1, 2)).to.match(/^down /);
-    await waitFor('the end of the hung server', () => !bed.server(1).isAlive(), 5000);
+    await successorOf(bed, 1, [2]);
+    await bed.waitForStatus(1, /^down /, 2);
+    await waitFor('the end of the hung server', () => !bed.server(1).isAlive());
     await bed.server(1).restart();
     await bed.settle();
     expect(await bed.redis(1, 'ROLE')).to.deep.include('slave');
@@ -47,8 +48,7 @@ describe('three hosts with real servers', () => {
     bed.monitor(3).kill('SIGKILL');
     await bed.monitor(3).ended();
     await bed.monitor(3).restart();
-    await bed.waitForMaster(2, 2);
-    await bed.waitForMaster(2, 3);
+    await successorOf(bed, 1, [2, 3]);
   });
 
   it('does not fail over with two of three monitors dead, and the table gives the reason', async () => {
@@ -83,7 +83,7 @@ describe('three hosts with real servers', () => {
 
   it('never promotes a replica of priority 0', async () => {
     await bed.redis(2, 'CONFIG', 'SET', 'replica-priority', '0');
-    await waitFor('the priority in the table', async () => (await bed.document(3)).servers[1]?.priority === 0, 5000);
+    await waitFor('the priority in the table', async () => (await bed.document(3)).servers[1]?.priority === 0);
     await bed.server(1).kill('SIGKILL');
     await bed.waitForMaster(3, 2);
     expect(await bed.redis(2, 'ROLE')).to.deep.include('slave');
@@ -91,7 +91,7 @@ describe('three hosts with real servers', () => {
 
   it('never promotes a replica without a copy of the data', async () => {
     await bed.redis(1, 'SET', 'k', 'v');
-    await waitFor('the key on server 3', async () => (await bed.redis(3, 'GET', 'k')) === 'v', 5000);
+    await waitFor('the key on server 3', async () => (await bed.redis(3, 'GET', 'k')) === 'v');
     await bed.redis(1, 'CONFIG', 'SET', 'repl-diskless-sync', 'yes');
     await bed.redis(1, 'CONFIG', 'SET', 'repl-diskless-sync-delay', '600');
     await bed.server(2).kill('SIGKILL');
@@ -108,7 +108,7 @@ describe('three hosts with real servers', () => {
 
   it('switches over by command without a lost write, and the command can be repeated on every host', async () => {
     const writer = bed.writer();
-    await waitFor('a first write', () => writer.log.acknowledged.length > 50, 5000);
+    await waitFor('a first write', () => writer.log.acknowledged.length > 50);
     const order = ['127.0.50.2', '127.0.50.1', '127.0.50.3'];
     const moved = await bed.ts(3, 'add', 'server', ...order);
     expect(moved.stderr).to.equal('');
@@ -118,7 +118,7 @@ describe('three hosts with real servers', () => {
     const { epoch, version } = await bed.document(1);
     for (const n of [1, 2, 3]) expect((await bed.ts(n, 'add', 'server', ...order)).code).to.equal(0);
     expect(await bed.document(1)).to.include({ epoch, version });
-    await waitFor('writes at the new master', () => writer.log.acknowledged.at(-1)?.server === '127.0.50.2:6379', 5000);
+    await waitFor('writes at the new master', () => writer.log.acknowledged.at(-1)?.server === '127.0.50.2:6379');
     writer.close();
     expect(new Set(writer.log.redirects.map(({ kind }) => kind))).to.satisfy((kinds: Set<string>) =>
       [...kinds].every((kind) => ['READONLY', 'closed'].includes(kind)),
@@ -130,13 +130,9 @@ describe('three hosts with real servers', () => {
 
   it('prints exactly the same table on every monitor', async () => {
     const once = async () => await Promise.all([1, 2, 3].map(async (n) => (await bed.ts(n, 'show', 'server')).stdout));
-    await waitFor(
-      'three equal tables within one second',
-      async () => {
-        const [first, ...others] = await once();
-        return others.every((text) => text === first);
-      },
-      5000,
-    );
+    await waitFor('three equal tables within one second', async () => {
+      const [first, ...others] = await once();
+      return others.every((text) => text === first);
+    });
   });
 });

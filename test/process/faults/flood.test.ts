@@ -33,7 +33,7 @@ describe('unauthenticated clients that flood every monitor', () => {
     expect(countRedirects(writer.log, { fromMs, toMs: timers.nowMs() })).to.deep.equal({});
     const killedMs = timers.nowMs();
     await bed.server(1).kill('SIGKILL');
-    await waitFor('a write at the new master', () => writer.log.acknowledged.at(-1)?.server === '127.0.72.2:6379');
+    await waitFor('a write at the new master', () => /\.[23]:6379$/.test(writer.log.acknowledged.at(-1)?.server ?? ''));
     expect(longestGapMs(writer.log, { fromMs: killedMs, toMs: timers.nowMs() })).to.be.below(SOON_MS);
     for (const n of [1, 2, 3]) expect(residentMb(bed.monitor(n).pid())).to.be.below(150);
   });

@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { once } from 'node:events';
 import { waitFor } from '../../kit/wait-for.js';
 import { Bed } from '../../kit/process/bed.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 const RESP = 26379;
 const HTTP = 8379;
@@ -58,7 +59,7 @@ describe('garbage on the ports of monitors during a failover', () => {
     const throwers = [0, 5, 10, 15].map(thrower);
     await waitFor('the first pieces', () => thrown > 20, 10_000);
     await bed.server(1).kill('SIGKILL');
-    await bed.waitForMaster(2, 3);
+    const master = await successorOf(bed, 1, [3]);
     await bed.server(1).restart();
     await bed.settle();
     await waitFor('more pieces', () => thrown > 150, 20_000);
@@ -69,6 +70,6 @@ describe('garbage on the ports of monitors during a failover', () => {
       expect(await bed.sentinel(n, 'PING')).to.equal('PONG');
       expect((await fetch(`http://${bed.addresses[n - 1]}:${HTTP}/healthz`)).status).to.equal(200);
     }
-    expect(await bed.document(1)).to.include({ master: '127.0.66.2' });
+    expect(await bed.document(1)).to.include({ master: bed.address(master) });
   });
 });

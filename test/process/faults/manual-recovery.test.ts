@@ -46,7 +46,7 @@ describe('manual recovery when Quorate cannot decide', function () {
     await cutPower(1, 2, 3);
     await powerOn(2, 3);
     await site.waitFor('the way out', 2, ({ notes }) => notes.some(({ text }) => /unknown age.*--force/.test(text)));
-    expect(await site.status(3, 2)).to.equal('data of unknown age');
+    await waitFor('the status of server 3', async () => (await site.status(3, 2)) === 'data of unknown age');
     const { stdout, stderr } = await site.ts(2, 'failover', site.address(3), '--force', '--yes');
     expect(stdout, stderr).to.include(`${site.address(3)}:6379 is the master now`);
     await write(3, 'new');

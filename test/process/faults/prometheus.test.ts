@@ -8,6 +8,7 @@ import { readText } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { dashboardQueries } from '../../unit/ports/metrics/dashboard-queries.js';
 import { Site } from '../../kit/process/site.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 const LISTEN = '127.0.95.9:9090';
 /** Time between two points of a panel. */
@@ -52,13 +53,13 @@ describe('Prometheus with the shipped alerts and dashboard', () => {
     expect(await query('ALERTS{alertstate="firing"}')).to.deep.equal([]);
     await site.server(1).kill('SIGKILL');
     const alert = `ALERTS{alertname="QuorateServerDown", alertstate="firing", server="${site.address(1)}:6379"}`;
-    await waitFor('the alert', async () => (await query(alert)).length === 1, 10_000);
+    await waitFor('the alert', async () => (await query(alert)).length === 1);
   });
 
   it('has data for every panel after a failover', async () => {
-    await site.waitForMaster(2, 2);
+    await successorOf(site, 1, [2]);
     const queries = dashboardQueries({ group: 'telemetry', range: '1m', step: STEP });
-    for (const each of queries) await waitFor(each, async () => (await plot(each)).length > 0, 5000);
+    for (const each of queries) await waitFor(each, async () => (await plot(each)).length > 0);
   });
 });
 

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { waitFor } from '../../kit/wait-for.js';
 import { ROOT } from '../../kit/process/programs.js';
 import { Site } from '../../kit/process/site.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 const HOSTS = [1, 2, 3];
 
@@ -21,7 +22,8 @@ describe('a master that is back from its RDB snapshot before any monitor notices
     await waitFor('a write', async () => (await master.cli('SET', 'saved', 'x')) === 'OK');
     await master.cli('SAVE');
     await master.cli('SET', 'unsaved', 'x');
-    await waitFor('the write on a replica', async () => (await site.server(2).cli('GET', 'unsaved')) === 'x');
+    for (const n of [2, 3])
+      await waitFor('the write on a replica', async () => (await site.server(n).cli('GET', 'unsaved')) === 'x');
     for (const n of HOSTS) site.monitor(n).kill('SIGSTOP');
     await master.restart();
     await waitFor('both replicas wait for a copy', async () => {
@@ -29,8 +31,8 @@ describe('a master that is back from its RDB snapshot before any monitor notices
     });
     expect(await master.cli('CONFIG', 'GET', 'repl-diskless-sync-delay')).to.include('2147483647');
     for (const n of HOSTS) site.monitor(n).kill('SIGCONT');
-    await site.waitForMaster(2, 2);
-    expect(await site.server(2).cli('GET', 'unsaved')).to.equal('x');
+    const successor = await successorOf(site, 1, [2]);
+    expect(await site.server(successor).cli('GET', 'unsaved')).to.equal('x');
     await waitFor('the write on the old master', async () => (await master.cli('GET', 'unsaved')) === 'x', 15_000);
   });
 });

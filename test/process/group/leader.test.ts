@@ -19,7 +19,7 @@ describe('the leader of a failover', () => {
   /** Kills the master, and monitor 2 when it leads the failover. On a busy machine another monitor may lead. */
   const killBoth = async (point: string): Promise<boolean> => {
     await bed.redis(3, 'CONFIG', 'SET', 'replica-priority', '200');
-    await waitFor('the priority in the table', async () => (await bed.document(2)).servers[2]?.priority === 200, 5000);
+    await waitFor('the priority in the table', async () => (await bed.document(2)).servers[2]?.priority === 200);
     expect(await bed.operator(2, 'SENTINEL', 'SIMULATE-FAILURE', point)).to.equal('OK');
     await bed.server(1).kill('SIGKILL');
     const died = bed.monitor(2).ended();

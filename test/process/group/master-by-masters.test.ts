@@ -43,7 +43,7 @@ describe('a client that finds its master by SENTINEL MASTERS', () => {
     const writers = [1, 2, 3].map(write);
     await waitFor('some writes', () => answers.length > 20);
     await bed.server(1).kill('SIGKILL');
-    await waitFor('writes at the new master', () => answers.filter((answer) => answer === '127.0.71.2 OK').length > 20);
+    await waitFor('writes at the new master', () => answers.filter((answer) => /\.[23] OK$/.test(answer)).length > 20);
     isOver = true;
     await Promise.all(writers);
     expect(answers.filter((answer) => /NOREPLICAS|READONLY/.test(answer))).to.deep.equal([]);

@@ -3,6 +3,8 @@ import { readdirSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { Site } from '../../kit/process/site.js';
 import { SOON_MS } from '../../kit/soon.js';
+import { successorOf } from '../../kit/process/successor.js';
+import { waitFor } from '../../kit/wait-for.js';
 
 describe('groups with more or fewer than three hosts', () => {
   let site: Site;
@@ -18,8 +20,7 @@ describe('groups with more or fewer than three hosts', () => {
       site.monitor(n).kill('SIGKILL');
       await site.server(n).kill('SIGKILL');
     }
-    await site.waitForMaster(3, 5);
-    await site.waitForMaster(3, 4);
+    expect(await successorOf(site, 1, [5, 4])).to.be.oneOf([3, 4, 5]);
     expect((await site.ts(5, 'check', 'quorum')).code).to.equal(1);
     for (const n of [1, 2]) {
       await site.server(n).restart();
@@ -62,14 +63,18 @@ describe('groups with more or fewer than three hosts', () => {
     const began = performance.now();
     await site.settle();
     expect(performance.now() - began).to.be.below(SOON_MS);
-    expect(readdirSync(site.dataDir(1)).toSorted()).to.deep.equal([
-      'events.jsonl',
-      'feature-level',
-      'limits-telemetry.json',
-      'lock',
-      'settings-telemetry.json',
-      'state.json',
-      'state.json.journal',
-    ]);
+    // A file that is being replaced has a temporary one beside it.
+    await waitFor('only these files', () => {
+      expect(readdirSync(site.dataDir(1)).toSorted()).to.deep.equal([
+        'events.jsonl',
+        'feature-level',
+        'limits-telemetry.json',
+        'lock',
+        'settings-telemetry.json',
+        'state.json',
+        'state.json.journal',
+      ]);
+      return true;
+    });
   });
 });

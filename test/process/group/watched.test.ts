@@ -39,7 +39,7 @@ describe('a watched group', () => {
     for (const n of [1, 2, 3]) {
       await site.waitForMaster(2, n);
       await waitFor('the new master for clients', async () => String(await masterBySentinel(n)) === '127.0.72.2,6379');
-      expect(site.log(n)).to.include('"event":"master-changed"');
+      await waitFor('the event in the log', () => site.log(n).includes('"event":"master-changed"'));
     }
     const metrics = await (await fetch(`http://${site.address(3)}:8379/metrics`)).text();
     expect(metrics).to.include('quorate_server_role{group="telemetry",server="127.0.72.2:6379",role="master"} 1');

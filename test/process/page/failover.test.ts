@@ -2,9 +2,15 @@ import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import { Bed } from '../../kit/process/bed.js';
 import { startBrowser } from '../../kit/browser.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 /** Allows for a busy machine. On an idle one, the page needs less than 200 ms. */
 const TIMEOUT_MS = 1000;
+
+/** Runs in the page, because Playwright looks for an element only every 500 ms. */
+const timeOfAnotherMaster = (former: string) => `new Promise((resolve) => setInterval(() => {
+  if (document.querySelector('.servers .master th')?.textContent.includes('${former}') === false) resolve(Date.now());
+}, 10))`;
 
 describe('a failover, watched on the live page of another host', () => {
   let bed: Bed;
@@ -27,9 +33,10 @@ describe('a failover, watched on the live page of another host', () => {
 
   it('appears as soon as the monitors have decided, with each step', async () => {
     await page.waitForSelector('text=telemetry is healthy.');
+    const noticed = page.evaluate<number>(timeOfAnotherMaster(bed.address(1)));
     await bed.server(1).kill('SIGKILL');
-    await showsMaster(bed.address(2));
-    const shownAtMs = Date.now();
+    const shownAtMs = await noticed;
+    await showsMaster(bed.address(await successorOf(bed, 1, [3])));
     const { last_changed_at } = await bed.document(3);
     expect(shownAtMs - Date.parse(last_changed_at ?? '')).to.be.below(TIMEOUT_MS);
     await page.waitForSelector('text=Failover completed in');

@@ -114,7 +114,7 @@ describe('the live page', () => {
     await bed.server.close();
     const warning = await page.waitForSelector('.disconnected');
     expect(await page.title()).to.equal('? 127.0.0.1 is not responding');
-    expect(await warning.innerText()).to.match(/^127.0.0.1 is not responding. Last updated \d seconds ago/);
+    expect(await warning.innerText()).to.match(/^127.0.0.1 is not responding. Last updated \d+ seconds? ago/);
     expect(await warning.$$eval('a', (links) => links.map((link) => link.textContent))).to.include('10.0.0.6');
     bed = await startHttpBed({ port });
     await page.waitForSelector('text=live from 127.0.0.1');

@@ -29,6 +29,12 @@ describe('three monitors that replace redis-sentinel', () => {
     return client;
   };
 
+  /** Each monitor names it only once it has heard that it accepts writes. */
+  const newMaster = async (n: number): Promise<string> => {
+    await waitFor('another master', async () => /^127\.0\.67\.[23]:6379$/.test(await site.master(n)));
+    return site.master(n);
+  };
+
   it('answer clients like a Sentinel', async () => {
     for (const n of ALL) {
       expect(await site.ask(n, 'SENTINEL', 'CKQUORUM', MASTER_NAME)).to.match(/^OK 3 usable Sentinels/);
@@ -62,8 +68,7 @@ describe('three monitors that replace redis-sentinel', () => {
     await redis.wait(2, 1000);
     await site.server(1).kill('SIGKILL');
     await redis.set('after', '2');
-    const now = await site.master(1);
-    expect(now).to.match(/^127\.0\.67\.[23]:6379$/);
+    const now = await newMaster(1);
     expect(await redis.mget('before', 'after')).to.deep.equal(['1', '2']);
     await site.waitForAddress(now, ALL);
     await site.server(1).restart();
@@ -100,8 +105,7 @@ describe('three monitors that replace redis-sentinel', () => {
       expect(answer).to.match(/^(OK|INPROG Failover already in progress)$/);
       return answer === 'OK';
     });
-    const now = await site.master(3);
-    expect(now).to.match(/^127\.0\.67\.[23]:6379$/);
+    const now = await newMaster(3);
     const before = acknowledged;
     await waitFor('writes at the new master', () => acknowledged > before + 50);
     isOver = true;

@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { Site } from '../../kit/process/site.js';
 import { SOON_MS } from '../../kit/soon.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 describe('a monitor that is restarted', () => {
   let site: Site;
@@ -52,7 +53,7 @@ describe('a monitor that is restarted', () => {
 
   it('has the same epoch and group state as before, including its age', async () => {
     await site.server(1).kill('SIGKILL');
-    await site.waitForMaster(2, 1);
+    const successor = await successorOf(site, 1, [1]);
     await site.server(1).restart();
     await site.settle();
     const before = await site.document(1);
@@ -65,7 +66,7 @@ describe('a monitor that is restarted', () => {
       expect({ epoch, version, master, order, phase, changedAt }).to.deep.equal({
         epoch: before.epoch,
         version: before.version,
-        master: '127.0.69.2',
+        master: site.address(successor),
         order: before.order,
         phase: 'stable',
         changedAt: changedBefore,

@@ -143,8 +143,10 @@ describe('a cluster that is made with ts setup and ts join', function () {
     expect(modes).to.deep.equal([0o600, 0o640, 0o640, 0o640]);
   });
 
-  it('does not let the monitor read an invitation', () => {
-    const stored = readFileSync(join(site.dataDir(1), 'invitations.json'), 'utf8');
+  it('does not let the monitor read an invitation', async () => {
+    const file = join(site.dataDir(1), 'invitations.json');
+    await waitFor('the saved invitation', () => existsSync(file));
+    const stored = readFileSync(file, 'utf8');
     const [{ content = '' } = {}] = JSON.parse(stored) as { content?: string }[];
     expect(content.length).to.be.above(1000);
     for (const hidden of [token.slice(9), password(), 'PRIVATE KEY'])

@@ -6,6 +6,7 @@ import { GROUP } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { HOSTS, TakeoverSite } from './takeover-site.js';
 import { startIoredis, startPython, type Writer } from './takeover-writers.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 /** The rights that Redis documents for Sentinel. */
 const SENTINEL_USER =
@@ -107,14 +108,18 @@ describe('a takeover from Sentinels with users, scripts, a renamed command and m
       expect(readFileSync(file, 'utf8')).not.to.match(/takeover_from|for-servers|for-clients/);
       expect(readFileSync(join(site.server(n).dir, 'redis.conf'), 'utf8')).to.match(/^include .*redis-managed/m);
     }
-    const { stdout } = await ts('status', '--config', site.etc(2, 'quorate.yaml'));
-    expect(stdout).to.include(GROUP).and.not.include('quorate.yaml');
+    await waitFor('a status without a notice', async () => {
+      const { stdout } = await ts('status', '--config', site.etc(2, 'quorate.yaml'));
+      expect(stdout).to.include(GROUP).and.not.include('quorate.yaml');
+      return true;
+    });
   });
 
   it("fails over, and runs the scripts with Sentinel's arguments", async () => {
     await site.server(1).kill('SIGKILL');
     await waitFor('three calls', () => calls('client-reconfig-script').length > 3, 30_000);
-    const [former, master] = [site.address(1), await site.master(2)];
+    const [former, master] = [site.address(1), site.address(await successorOf(site, 1, [2]))];
+    await waitFor('the master', async () => (await site.master(2)) === master);
     expect(calls('client-reconfig-script').toSorted().slice(1)).to.deep.equal(
       ['leader', 'observer', 'observer'].map((role) => `${GROUP}|${role}|start|${former}|6379|${master}|6379`),
     );
