@@ -108,9 +108,16 @@ describe('a pair of shared volumes with the engine command', () => {
 
   it('is fenced by an agent that is started while the monitor is dead', async () => {
     const old = await served();
-    for (const each of [fleet.monitors.get(old), agents[old - 1]]) each?.kill('SIGKILL');
-    await agents[old - 1]?.ended();
-    await agents[old - 1]?.restart();
+    // Nothing fences the server until the agent runs, which may take longer than the lease. So the failover is held back.
+    fleet.monitors.get(3 - old)?.kill('SIGSTOP');
+    try {
+      for (const each of [fleet.monitors.get(old), agents[old - 1]]) each?.kill('SIGKILL');
+      await agents[old - 1]?.ended();
+      await agents[old - 1]?.restart();
+      await waitFor('the fence', () => volumes.exported().length === 0);
+    } finally {
+      fleet.monitors.get(3 - old)?.kill('SIGCONT');
+    }
     await waitFor('the other export', () => volumes.exported().join() === String(3 - old));
     await fleet.monitors.get(old)?.restart();
   });
