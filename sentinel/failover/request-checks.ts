@@ -28,7 +28,14 @@ import type { Change } from '../model/request.js';
 import { answer, isUnderway, requestTimeoutMs, whyNotNext } from './request-replies.js';
 import { isRefusing } from '../detection/selection.js';
 import { send, sendAll, type PendingRequest, type State } from '../state/state.js';
-import { isReachable, isSeenSince, successors, whyUnfit } from '../detection/successor.js';
+import {
+  hasFreshReport,
+  isReachable,
+  isSeenSince,
+  presentMaster,
+  successors,
+  whyUnfit,
+} from '../detection/successor.js';
 import { masterDown, noReplica, whyNotForcible } from '../detection/force.js';
 import { isAtRest, isSameOrder, type Pause } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
@@ -96,6 +103,7 @@ export function evaluateRequests(state: State): void {
     if (!isSeenSince(state, request.evaluateAfterMs)) continue;
     const { change } = request;
     if (isNewMemberAwaited(state, change, request.evaluateAfterMs) || isCatchUpAwaited(state, request)) continue;
+    if (isLateReplicaAwaited(state, change, request.evaluateAfterMs)) continue;
     request.evaluateAfterMs = null;
     const outcome =
       settled(state, change) ??
@@ -145,6 +153,20 @@ function isTooEarlyToCampaign(state: State): boolean {
   if (leaseForbids(state, state.config.self) !== null) return true;
   if (state.leadership.state === 'idle' && isElectionOpen(state)) return true;
   return state.leadership.state === 'idle' && hasQuorum(state) && !isEnough(state, (voter) => mayVote(state, voter));
+}
+
+const LATE_REPLICA_MS = 2000;
+
+/** Whether a switchover would be refused while the probe of a replica is overdue. Unlike a failover, it can wait. */
+function isLateReplicaAwaited(state: State, change: Change, sinceMs: number): boolean {
+  if (change.kind !== 'failover' && change.kind !== 'order') return false;
+  const master = presentMaster(state);
+  if (master === null || state.now - sinceMs >= LATE_REPLICA_MS) return false;
+  const isLate = (server: ServerId): boolean => {
+    const { askedAtMs, unansweredSinceMs } = healthOf(state, server);
+    return server !== master && askedAtMs !== null && unansweredSinceMs === null && !hasFreshReport(state, server);
+  };
+  return serversOf(state).some(isLate) && impossible(state, change) !== null;
 }
 
 /** Whether a lost master on this host has yet to be fenced, which takes precedence over requests. */

@@ -119,6 +119,27 @@ describe('an operator’s request', () => {
     expect(lab.leadership).to.equal('idle');
   });
 
+  for (const [change, refusal] of [
+    [order(6, 5, 7), 'E_NOT_ELIGIBLE'],
+    [failover, 'E_NO_REPLICA'],
+  ] as const) {
+    it(`for a switchover waits for a replica that responds late, until its probe fails: ${change.kind}`, () => {
+      const waiting = (): Lab => {
+        const lab = healthy().feed({ kind: 'requested', id: 'r', change }, 10);
+        for (let ms = 0; ms < 300; ms += 10)
+          lab
+            .see(5, reportOf('master'))
+            .see(7, reportOf('replica', { priority: 0 }))
+            .meet()
+            .pass(10);
+        return lab;
+      };
+      expect([waiting().answer(), waiting().leadership]).to.deep.equal([undefined, 'idle']);
+      expect(waiting().see(6, reportOf('replica')).leadership).to.equal('campaigning');
+      expect(waiting().see(6, { kind: 'silent' }).answer()).to.include({ code: refusal });
+    });
+  }
+
   it('for a failover chooses a replica that can save', () => {
     expect(healthy().see(6, CANNOT_SAVE).ask(failover).leadership).to.equal('campaigning');
   });
