@@ -63,11 +63,12 @@ export class Invitations {
     this.#stored = this.#file.read() ?? [];
   }
 
-  /** Returns when it expires, in ISO 8601. */
+  /** Replaces an earlier one with the same token. Returns when it expires, in ISO 8601. */
   add({ key, content, hosts, expiresMs }: Invitation): string {
     const expiresUnixMs = this.#options.nowUnixMs() + expiresMs;
+    const others = this.#stored.filter((each) => each.key !== key);
     const unused = { joined: [], reserved: [], rotations: this.#rotations() };
-    this.#save([...this.#stored, { key, content, hosts, expiresUnixMs, ...unused }]);
+    this.#save([...others, { key, content, hosts, expiresUnixMs, ...unused }]);
     return isoTime(expiresUnixMs);
   }
 

@@ -10,7 +10,10 @@ const HOST = {
   '--yes': 'make the changes without asking',
 };
 
-const EXPIRES = { '--expires <duration>': 'how long the token is valid (default: 1h)' };
+const TOKEN = {
+  '--expires <duration>': 'how long the token is valid (default: 1h)',
+  '--token-file <file>': 'issue the token in this file instead of a random one',
+};
 
 export const SETUP_COMMANDS: readonly Entry[] = [
   defineCommand({
@@ -22,7 +25,7 @@ export const SETUP_COMMANDS: readonly Entry[] = [
       '--group <name>': 'the name of the group, by which clients find its master (default: main)',
       '--engine <name>': 'use only the servers of this engine: redis or postgres',
       '--hosts <count>': 'how many further hosts may join with the token (default: 2, or the other Sentinels)',
-      ...EXPIRES,
+      ...TOKEN,
       ...HOST,
       ...TIMEOUT,
       ...DRY_RUN,
@@ -39,7 +42,7 @@ export const SETUP_COMMANDS: readonly Entry[] = [
     example: 'invite --hosts 2 --expires 1d',
     options: {
       '--hosts <count>': 'how many hosts may join with the token (default: 1)',
-      ...EXPIRES,
+      ...TOKEN,
       ...DRY_RUN,
       ...JSON_OUTPUT,
     },
@@ -52,6 +55,7 @@ export const SETUP_COMMANDS: readonly Entry[] = [
     example: 'join 10.0.0.5 5f1c09ab-7d3e6b2a90c84f15a6e0d9b8c7f21e43',
     options: {
       '--from <file>': "while the cluster replaces Sentinel: this host's sentinel.conf (default: as on the first host)",
+      '--token-file <file>': 'read the token from this file',
       '--arbiter': 'only vote, without a server',
       '--replace-data': "replace a server's data that is not the cluster's, after making a copy",
       ...HOST,

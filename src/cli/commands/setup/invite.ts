@@ -19,16 +19,19 @@ import { renderDone, renderJson } from '../../terminal/json-output.js';
 import { localConfigFile } from '../host/local-config.js';
 import { clusterIdOf } from './authority.js';
 import { localPortOf, readAuthority, setupOf } from './host.js';
-import { createToken, lockContent, type Content } from './token.js';
+import { createToken, lockContent, readChosenToken, type Content, type Token } from './token.js';
 
 export interface InviteOptions {
   readonly hosts: string | undefined;
   readonly expires: string | undefined;
+  readonly tokenFile: string | undefined;
 }
 
 export interface Terms {
   readonly hosts: number;
   readonly expires: string;
+  /** Null for a random token. */
+  readonly chosen: Token | null;
 }
 
 export async function invite(io: Io, options: ChangeOptions & InviteOptions): Promise<number> {
@@ -47,14 +50,14 @@ export async function invite(io: Io, options: ChangeOptions & InviteOptions): Pr
 }
 
 /** @throws AppError E_USAGE */
-export function readTerms({ hosts, expires = '1h' }: InviteOptions, defaultHosts: number): Terms {
+export function readTerms({ hosts, expires = '1h', tokenFile }: InviteOptions, defaultHosts: number): Terms {
   const count = Number(hosts ?? defaultHosts);
   const kind = duration('1s', '30d');
   if (!Number.isInteger(count) || count < 1 || count > MAX_MEMBERS)
     throw new AppError('E_USAGE', `--hosts must be a whole number from 1 to ${MAX_MEMBERS}, not "${hosts}"`);
   if (valueOf(kind, expires) === null)
     throw new AppError('E_USAGE', `--expires must be ${kind.form}, not "${expires}"`, { hint: 'For example: 1h' });
-  return { hosts: count, expires };
+  return { hosts: count, expires, chosen: tokenFile === undefined ? null : readChosenToken(tokenFile) };
 }
 
 /** The options that select the monitor of this host, and no other. */
@@ -63,16 +66,16 @@ export function localMonitorOf({ path, config }: HostFile): CommonOptions {
 }
 
 /** `text` tells the operator what to run. */
-export async function issue(io: Io, file: HostFile, { hosts, expires }: Terms) {
+export async function issue(io: Io, file: HostFile, { hosts, expires, chosen }: Terms) {
   const content = await contentOf(file);
-  const token = createToken(clusterIdOf(content.authority));
+  const token = chosen ?? createToken(clusterIdOf(content.authority));
   const body = { key: token.key, content: lockContent(token, content), hosts, expires };
   await withMonitor(io, localMonitorOf(file), (client) =>
     client.change('POST', '/api/v1/invitations', { body, read: doneDocumentSchema }),
   );
   const { address: host, httpPort } = file.config;
   const address = httpPort === HTTP_PORT ? host : joinAddress(host, httpPort);
-  const command = `${io.programName ?? 'ts'} join ${address} ${token.text}`;
+  const command = `${io.programName ?? 'ts'} join ${address} ${chosen === null ? token.text : '--token-file FILE'}`;
   const where = hosts === 1 ? 'the new host' : `each of ${hosts} new hosts`;
   const text = `Within ${expires}, run this on ${where}. Keep it private: it gives access to all data.\n\n  ${command}\n`;
   return { address, token: token.text, command, text };

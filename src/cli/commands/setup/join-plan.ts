@@ -13,16 +13,17 @@ import { localAddressTowards } from '../../../platform/endpoint/own-address.js';
 import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
 import { resolveHost } from '../../../platform/endpoint/resolve-host.js';
 import { AppError } from '../../../platform/errors.js';
-import { admittedBy } from './authority.js';
+import { admittedBy, clusterIdOf } from './authority.js';
 import { BorrowedFiles } from './borrowed-files.js';
 import { ConfigText, trustedMembers, type Members } from './config-text.js';
-import { localPortOf, type Host, type HostOptions, type LocalServer } from './host.js';
+import { localPortOf, readAuthority, type Host, type HostOptions, type LocalServer } from './host.js';
 import type { Inviter } from './inviter.js';
 import { localAddressFor, requireFree, requireOwn, whileListening } from './network.js';
 import type { Content } from './token.js';
 
 export interface JoinOptions extends HostOptions {
   readonly from: string | undefined;
+  readonly tokenFile: string | undefined;
   readonly arbiter: boolean | undefined;
   readonly replaceData: boolean | undefined;
 }
@@ -39,6 +40,7 @@ type Source = Pick<Inviter, 'offer' | 'closedPorts'>;
 export async function planJoin(host: Host, options: JoinOptions, inviter: Source, other: string): Promise<JoinPlan> {
   const address = host.own?.config.address ?? (await requireOwn(options.address ?? (await guessAddress(other))));
   const { content, members, running } = await inviter.offer();
+  requireCluster(host, clusterIdOf(content.authority));
   if (running.includes(address) && host.own === null) {
     throw new AppError('E_SETUP', `the cluster has a running host at ${address} already`, {
       hint: 'Nothing was changed. Run the command on the new host, or add --address with another address of it.',
@@ -80,6 +82,14 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
     preparations.push((await servers.get(group.name)?.planReplica({ ...request, group, description })) ?? voting);
   }
   return { file, checks: borrowed.checks(), ...host.prepare(preparations) };
+}
+
+/** @throws AppError E_SETUP if this host has the files of another cluster */
+export function requireCluster({ own, file }: Host, clusterId: string): void {
+  if (own === null || clusterIdOf(readAuthority(own)) === clusterId) return;
+  throw new AppError('E_SETUP', `this host belongs to another cluster: see ${file}`, {
+    hint: 'Nothing was changed. Check the host and the token. To move this host, first remove Quorate from it: docs/guides/uninstall.md',
+  });
 }
 
 /** A cluster that is addressed by name knows its hosts by name. */

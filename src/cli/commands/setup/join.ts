@@ -16,30 +16,28 @@ import { fetchGroups, requestAddMember } from '../../client/requests.js';
 import { retry } from '../../client/retry.js';
 import { withMonitor } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
-import { clusterIdOf } from './authority.js';
-import { Host, localPortOf, readAuthority } from './host.js';
+import { Host, localPortOf } from './host.js';
 import { localMonitorOf } from './invite.js';
 import { Inviter } from './inviter.js';
-import { planJoin, type JoinOptions } from './join-plan.js';
+import { planJoin, requireCluster, type JoinOptions } from './join-plan.js';
 import { Progress } from './progress.js';
 import { joinTakeover } from './takeover.js';
-import { readToken } from './token.js';
+import { readToken, readTokenFile } from './token.js';
 
 /** Another host may be joining at the same time, and the monitors need a moment to connect. */
 const TRANSIENT = ['E_BUSY', 'E_NOT_READY', 'E_NO_QUORUM', 'E_NO_MASTER', 'E_CONFLICT', 'E_TIMEOUT'] as const;
 const ADD_TIMEOUT_MS = 60_000;
 
 export async function join(io: Io, options: JoinOptions, address: string, given?: string): Promise<number> {
-  const token = readToken(given ?? io.env['QUORATE_TOKEN'] ?? '');
+  const { tokenFile } = options;
+  const token = readToken(
+    given ?? (tokenFile === undefined ? io.env['QUORATE_TOKEN'] : readTokenFile(tokenFile)) ?? '',
+  );
   const monitor = parseMonitorAddress(address);
   const host = new Host(io, options);
   const progress = new Progress(io, options, host.file);
   const inviter = new Inviter(io, monitor, token);
-  if (host.own !== null && clusterIdOf(readAuthority(host.own)) !== token.clusterId) {
-    throw new AppError('E_SETUP', `this host belongs to another cluster: see ${host.file}`, {
-      hint: 'Nothing was changed. Check the host and the token. To move this host, first remove Quorate from it: docs/guides/uninstall.md',
-    });
-  }
+  if (token.clusterId !== null) requireCluster(host, token.clusterId);
   if (host.own?.config.peers.length === 0)
     throw new AppError('E_USAGE', 'this host has created the cluster', { hint: 'Run the command on another host.' });
   const replaced = await joinTakeover(io, options, { host, progress, inviter });

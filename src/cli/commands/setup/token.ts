@@ -2,14 +2,16 @@
 
 import { hkdfSync, randomBytes } from 'node:crypto';
 import * as z from 'zod/mini';
-import { AppError } from '../../../platform/errors.js';
+import { readWhole } from '../../../config/read.js';
+import { AppError, errorMessage } from '../../../platform/errors.js';
 import { parseJson } from '../../../platform/json.js';
 import { decrypt, encrypt } from '../../../platform/seal.js';
 
 export interface Token {
-  /** The cluster's ID, and 128 random bits. */
+  /** The cluster's ID, and 128 random bits; or the letters and digits that the operator has chosen. */
   readonly text: string;
-  readonly clusterId: string;
+  /** Null in a chosen token, which may be older than its cluster. */
+  readonly clusterId: string | null;
   /** Known to the inviting monitor. */
   readonly key: string;
   /** Known only to root on the two hosts. */
@@ -34,10 +36,31 @@ export function createToken(clusterId: string): Token {
   return readToken(`${clusterId}-${randomBytes(16).toString('hex')}`);
 }
 
+const CHOSEN = /^[\dA-Za-z]{32,}$/;
+
+/** From `--token-file`. Throws AppError E_CONFIG_FILE. */
+export function readTokenFile(file: string): string {
+  try {
+    return readWhole(file).text.trim();
+  } catch (cause) {
+    const hint = 'Check the path in --token-file, and the permissions.';
+    throw new AppError('E_CONFIG_FILE', `cannot read the token: ${errorMessage(cause)}`, { cause, hint });
+  }
+}
+
+/** @throws AppError E_CONFIG_FILE or E_USAGE */
+export function readChosenToken(file: string): Token {
+  const text = readTokenFile(file);
+  if (CHOSEN.test(text)) return readToken(text);
+  throw new AppError('E_USAGE', `the token in ${file} must consist of at least 32 random letters and digits`, {
+    hint: 'Generate one with: openssl rand -hex 16',
+  });
+}
+
 /** @throws AppError E_TOKEN */
 export function readToken(text: string): Token {
-  const [, clusterId] = /^([\da-f]{8})-[\da-f]{32}$/.exec(text) ?? [];
-  if (clusterId === undefined) {
+  const [, clusterId = null] = /^([\da-f]{8})-[\da-f]{32}$/.exec(text) ?? [];
+  if (clusterId === null && !CHOSEN.test(text)) {
     throw new AppError('E_TOKEN', text === '' ? 'the token is missing' : 'the token is malformed or incomplete', {
       hint: 'Give it after the address, or in QUORATE_TOKEN. For a new one, run on a host of the cluster: ts invite',
     });
@@ -46,12 +69,21 @@ export function readToken(text: string): Token {
   return { text, clusterId, key: derive('proof').toString('hex'), contentKey: derive('content') };
 }
 
-/** Call once for each token. */
-export function lockContent({ contentKey }: Token, content: Content): string {
-  return encrypt(JSON.stringify(content), contentKey);
+/** A chosen token may be issued repeatedly, but a key must encrypt only once. So each content has a salt. */
+export function lockContent(token: Token, content: Content): string {
+  const salt = randomBytes(SALT_LENGTH / 2).toString('hex');
+  return salt + encrypt(JSON.stringify(content), saltedKey(token, salt));
 }
 
 /** Null unless the holder of the token has locked it. */
-export function unlockContent({ contentKey }: Token, locked: string): Content | null {
-  return contentSchema.safeParse(parseJson(decrypt(locked, contentKey) ?? '')).data ?? null;
+export function unlockContent(token: Token, locked: string): Content | null {
+  const text = decrypt(locked.slice(SALT_LENGTH), saltedKey(token, locked.slice(0, SALT_LENGTH)));
+  return contentSchema.safeParse(parseJson(text ?? '')).data ?? null;
+}
+
+/** In hex digits. */
+const SALT_LENGTH = 32;
+
+function saltedKey({ contentKey }: Token, salt: string): Buffer {
+  return Buffer.from(hkdfSync('sha256', contentKey, salt, '', 32));
 }
