@@ -17,6 +17,8 @@ export interface Io {
   readonly setInterruptMessage?: (text: string) => void;
   /** Handles SIGTERM, SIGINT and SIGHUP, which then no longer terminate the program. */
   readonly onStop?: (stop: () => void) => void;
+  /** Has quorate-container start or reload the monitor. Undefined unless that program runs this command. */
+  readonly askContainer?: (request: 'start' | 'reload') => void;
   /** Returns null unless both stdin and stdout are terminals. */
   readonly openTerminal?: () => Terminal | null;
   /** The keepalived executable, or null for none. Located automatically by default. */

@@ -61,6 +61,7 @@ export class Progress {
   async startMonitor(local: CommonOptions, group: string): Promise<void> {
     const file = this.#file;
     if (isService(file)) await systemctl('enable', '--now', 'quorated');
+    else if (this.#io.askContainer) this.#io.askContainer('start');
     else this.say(`Start the monitor now, with: quorated --config ${file}`);
     const timeoutMs = isService(file) ? Math.min(this.timeoutMs, 30_000) : this.timeoutMs;
     await this.#quietly(timeoutMs, () => withMonitor(this.#io, local, (client) => fetchGroup(client, group))).catch(

@@ -49,7 +49,7 @@ export async function pullMembers(io: Io, options: ChangeOptions): Promise<numbe
   if (options.dryRun === true)
     return report(io, options, [`Would list ${members.hosts.join(', ')} in ${path}.`, ...lines]);
   await replace(path, text);
-  return report(io, options, [`${path} now lists ${members.hosts.join(', ')}.`, ...(await reload(file)), ...lines]);
+  return report(io, options, [`${path} now lists ${members.hosts.join(', ')}.`, ...(await reload(io, file)), ...lines]);
 }
 
 export async function renewCertificate(io: Io, options: ChangeOptions & { readonly force: true | undefined }) {
@@ -66,7 +66,7 @@ export async function renewCertificate(io: Io, options: ChangeOptions & { readon
   if (options.dryRun === true) return report(io, options, [`Would renew ${path}.`]);
   const cert = await issueCertificate(authority, subject, Date.now());
   await replace(path, cert);
-  return report(io, options, [`${path} is now valid until ${until(cert)}.`, ...(await reload(file))]);
+  return report(io, options, [`${path} is now valid until ${until(cert)}.`, ...(await reload(io, file))]);
 }
 
 function replace(path: string, text: string): Promise<void> {
@@ -77,9 +77,10 @@ function replace(path: string, text: string): Promise<void> {
 }
 
 /** Returns what remains for the operator to do. */
-async function reload({ path }: HostFile): Promise<readonly string[]> {
-  if (!isService(path)) return ['To apply it, send SIGHUP to the monitor.'];
-  await systemctl('try-reload-or-restart', 'quorated');
+async function reload(io: Io, { path }: HostFile): Promise<readonly string[]> {
+  if (isService(path)) await systemctl('try-reload-or-restart', 'quorated');
+  else if (io.askContainer) io.askContainer('reload');
+  else return ['To apply it, send SIGHUP to the monitor.'];
   return [];
 }
 
