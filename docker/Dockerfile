@@ -13,8 +13,8 @@ COPY --from=build /tree/ /
 # The official Redis image uses the same UID, which allows the monitor to kill a hung server.
 RUN groupadd --gid 999 quorate \
   && useradd --uid 999 --gid quorate --home-dir /var/lib/quorate --shell /usr/sbin/nologin quorate \
-  && install -d -o quorate -g quorate -m 750 /var/lib/quorate /etc/quorate/secrets \
-  && ln -s ../lib/quorate/bin/ts /usr/bin/ts
+  && install -d -o quorate -g quorate -m 750 /var/lib/quorate /etc/quorate \
+  && ln -s ../lib/quorate/bin/ts ../lib/quorate/bin/quorate-container /usr/bin/
 USER quorate
 EXPOSE 26379 8379
-CMD ["quorated", "--config", "/etc/quorate/quorate.yaml"]
+CMD ["quorate-container"]

@@ -7,9 +7,8 @@ file="$1/compose.yaml"
 cd "$2/docker"
 sed '/^name:/d' compose.yaml > "$file"
 docker() {
-  verb=$2
-  shift 2
-  if [ "$verb" = exec ]; then set -- -T "$@"; fi
-  docker-compose --project-name quorate --project-directory . --file "$file" "$verb" "$@"
+  shift
+  if [ "$1" = exec ]; then shift; set -- exec -T "$@"; fi
+  docker-compose --project-name quorate --project-directory . --file "$file" "$@"
 }
 eval "$3"
