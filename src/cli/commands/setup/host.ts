@@ -182,7 +182,8 @@ function requireRoom(dataDir: string): void {
   }
   const { bavail, bsize } = statfsSync(existing);
   const freeMb = Math.floor((bavail * bsize) / 2 ** 20);
-  if (freeMb < MIN_FREE_MB) throw refuse(`${freeMb} MB are free, and ${MIN_FREE_MB} MB are needed`, 'Free some disk space');
+  if (freeMb < MIN_FREE_MB)
+    throw refuse(`${freeMb} MB are free, and ${MIN_FREE_MB} MB are needed`, 'Free some disk space');
 }
 
 /** Keeps the one that an interrupted command has written. */

@@ -2,7 +2,7 @@
 
 import { invitationId, joinProof, offerDocumentSchema, offerSchema } from '../../../api/join.js';
 import type { JoinRequest, Offer } from '../../../api/join.js';
-import { joinAddress, type Address } from '../../../platform/endpoint/host-port.js';
+import { HTTP_PORT, joinAddress, type Address } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
 import { parseJson } from '../../../platform/json.js';
 import { createSealKey, unseal } from '../../../platform/seal.js';
@@ -79,14 +79,10 @@ export class Inviter {
       .change('POST', '/api/v1/join', change)
       .catch((cause: unknown) => {
         if (!(cause instanceof AppError) || !['E_UNREACHABLE', 'E_TIMEOUT'].includes(cause.code)) throw cause;
-        throw new AppError(
-          'E_UNREACHABLE',
-          `cannot reach ${joinAddress(monitor.host, monitor.port)}: ${cause.message}`,
-          {
-            cause,
-            hint: `Check that its monitor is running, and that no firewall blocks TCP port ${monitor.port}. Then repeat the command.`,
-          },
-        );
+        const port = monitor.port === HTTP_PORT ? '' : `The port must be its HTTP port, by default ${HTTP_PORT}. `;
+        const hint = `${port}Check that its monitor is running, and that no firewall blocks TCP port ${monitor.port}. Then repeat the command.`;
+        const message = `cannot reach ${joinAddress(monitor.host, monitor.port)}: ${cause.message}`;
+        throw new AppError('E_UNREACHABLE', message, { cause, hint });
       })
       .finally(() => client.close());
     const { data } = offerSchema.safeParse(parseJson(unseal(sealed, own, [key]) ?? ''));

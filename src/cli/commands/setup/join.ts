@@ -30,9 +30,8 @@ const ADD_TIMEOUT_MS = 60_000;
 
 export async function join(io: Io, options: JoinOptions, address: string, given?: string): Promise<number> {
   const { tokenFile } = options;
-  const token = readToken(
-    given ?? (tokenFile === undefined ? io.env['QUORATE_TOKEN'] : readTokenFile(tokenFile)) ?? '',
-  );
+  const text = given ?? (tokenFile === undefined ? io.env['QUORATE_TOKEN'] : readTokenFile(tokenFile));
+  const token = readToken(text?.trim() ?? '');
   const monitor = parseMonitorAddress(address);
   const host = new Host(io, options);
   const progress = new Progress(io, options, host.file);
@@ -101,7 +100,9 @@ async function addMembers(io: Io, file: HostFile, timeoutMs: number, reserve: ()
         cause.code === 'E_TOKEN'
           ? 'Repeat the command with a new token from: ts invite'
           : 'Remove the cause, and repeat the command.';
-      throw new AppError(cause.code, `this host is prepared, but has not joined: ${cause.message}`, {
+      // The cluster is unchanged, but this host is not.
+      const problem = cause.message.replace(/; nothing was changed$/, '');
+      throw new AppError(cause.code, `this host is prepared, but has not joined: ${problem}`, {
         cause,
         hint: `Its monitor keeps running. ${remedy}`,
       });
