@@ -79,7 +79,11 @@ export class Reconciler {
     const noteFailure =
       walEnd === null ? null : await noteOwnTimeline(site, walEnd.timeline).then(() => null, errorMessage);
     const failure = (await reconcileSlots(this.#options, facts).then(() => null, errorMessage)) ?? noteFailure;
-    await this.#prepare(facts, change);
+    await this.#prepare(facts, change).catch((error: unknown) => {
+      if (this.problem === PREPARING)
+        this.problem = { fault: 'not-ready', detail: `its agent cannot prepare it: ${errorMessage(error)}` };
+      throw error;
+    });
     if (postmaster.isRestarting) return;
     // After a crash, a master must restart as a standby without an upstream.
     if (!facts.is_standby && facts.conninfo !== '') await change(() => sessions.set({ primary_conninfo: '' }));
@@ -118,11 +122,6 @@ export class Reconciler {
       site.timers.nowMs() - this.#prepared.atMs < RECHECK_INTERVAL_MS
     )
       return;
-    const statements = facts.is_standby ? [] : await missingRole(sessions.slow(), site.login);
-    if (statements.length > 0) {
-      await sessions.slow().query(statements.join(';'));
-      log.info({ role: site.login.user }, 'role prepared');
-    }
     const pending = await this.#writeSettings(facts);
     const isNew = writes.flags().includes('as-found');
     // A master with a recovery target cannot be unfenced.
@@ -136,6 +135,12 @@ export class Reconciler {
         log.info({ settings: pending }, 'restarting the server to apply settings');
         return postmaster.restart();
       });
+    }
+    // Only after the restart: with the role, a monitor can log in and unfence the server, which forbids a restart.
+    const statements = facts.is_standby ? [] : await missingRole(sessions.slow(), site.login);
+    if (statements.length > 0) {
+      await sessions.slow().query(statements.join(';'));
+      log.info({ role: site.login.user }, 'role prepared');
     }
     if (!facts.is_standby || isStreaming(facts))
       void rejoin.cleanUp().catch((err: unknown) => log.warn({ err }, 'cannot remove a leftover clone'));
