@@ -1,10 +1,12 @@
-// Prepares a data directory for startup, and starts the server with `pg_ctl`.
+// Prepares a data directory for startup, and starts the server.
 
-import { existsSync, rmSync } from 'node:fs';
+import { createReadStream, existsSync, rmSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { splitAddress } from '../../../../platform/endpoint/host-port.js';
 import { errorMessage } from '../../../../platform/errors.js';
-import { isBeingRestored, readOrEmpty, readPidFile, standbySignal } from '../../host/data-directory.js';
+import { isBeingRestored, readPidFile, standbySignal } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import { listensOnRequiredAddresses } from '../../host/required-settings.js';
 import { NO_RECOVERY_TARGET } from '../../sql/facts.js';
@@ -22,6 +24,8 @@ export const MASTERS_LIMITS = {
   max_prepared_transactions: 'max_prepared_xacts setting',
   max_locks_per_transaction: 'max_locks_per_xact setting',
 };
+
+const LOG_TAIL_BYTES = 4000;
 
 /** Removes obstacles to startup. No server process may be running. */
 export async function prepareStart(site: Site): Promise<void> {
@@ -91,11 +95,28 @@ export async function startByPgCtl(site: Site): Promise<void> {
     .slice(2)
     .map((arg) => `'${arg.replaceAll("'", "'\\''")}'`);
   const command = ['pg_ctl', 'start', '--silent', '--timeout=86400', '-D', site.dataDir, '-l', logFile];
+  await explainedBy(logFile, () => runProgram(site, [...command, ...options.flatMap((option) => ['-o', option])]));
+}
+
+/** Runs `postgres.start`. Where the server then logs is known only for a cluster of Debian's. */
+export function startByCommand({ settings }: Site, command: () => Promise<void>): Promise<void> {
+  const [, version, name] = /^\/etc\/postgresql\/([^/]+)\/([^/]+)\//.exec(settings.config_file ?? '') ?? [];
+  return name === undefined ? command() : explainedBy(`/var/log/postgresql/postgresql-${version}-${name}.log`, command);
+}
+
+/** If `start` fails, rejects with the last fatal error that the server has logged since. */
+async function explainedBy(logFile: string, start: () => Promise<unknown>): Promise<void> {
+  const size = (): Promise<number> =>
+    stat(logFile).then(
+      (found) => found.size,
+      () => 0,
+    );
+  const sizeBefore = await size();
   try {
-    await runProgram(site, [...command, ...options.flatMap((option) => ['-o', option])]);
+    await start();
   } catch (cause) {
-    const fatal = readOrEmpty(logFile)
-      .slice(-4000)
+    const tail = createReadStream(logFile, { start: Math.max(sizeBefore, (await size()) - LOG_TAIL_BYTES) });
+    const fatal = (await text(tail).catch(() => ''))
       .match(/(?:FATAL|PANIC): .*/g)
       ?.findLast((line) => !line.includes('the database system is'));
     throw new Error(`${fatal ?? errorMessage(cause)}; see ${logFile}`, { cause });

@@ -5,7 +5,7 @@ import { readPidFile, type PidFile } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import type { Log } from '../../../../platform/log.js';
 import { pause } from '../../../../platform/timers.js';
-import { prepareStart, fitSettings, startByPgCtl } from './launch.js';
+import { prepareStart, fitSettings, startByCommand, startByPgCtl } from './launch.js';
 import { SERVER_PROGRAMS, killAll, processesIn, signal, titleOf, worksIn } from './processes.js';
 import { readControl } from './run-program.js';
 
@@ -188,7 +188,7 @@ export class Postmaster {
     await this.kill();
     await prepareStart(site);
     if (this.failure !== null) await fitSettings(site);
-    await (startCommand === null ? startByPgCtl(site) : startCommand());
+    await (startCommand === null ? startByPgCtl(site) : startByCommand(site, startCommand));
   }
 
   #fail(reason: string): void {
