@@ -3,10 +3,18 @@
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { chown, mkdir, rename, rmdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod/mini';
 import { AppError, errorMessage } from '../../../platform/errors.js';
-import { COPY_SUFFIX, copySteps, stepsAs, unusedPath, writeSteps, type Step } from '../../../platform/files/steps.js';
+import {
+  COPY_SUFFIX,
+  copySteps,
+  stepsAs,
+  unusedPath,
+  writeSteps,
+  type NewFile,
+  type Step,
+} from '../../../platform/files/steps.js';
 import { asUser, userNamed } from '../../../platform/users.js';
 import {
   REPLACE_DATA_HINT,
@@ -19,6 +27,7 @@ import { contentOf, readOrEmpty, readPidFile, standbySignal, systemIdOf } from '
 import type { PostgresGroup } from '../host/keys.js';
 import type { Owner } from '../host/owner.js';
 import { query, runningInstallations, runProgram, type Installation } from './installations.js';
+import { namedFiles, namedFileSchema } from './named-files.js';
 
 const descriptionSchema = z.object({
   version: z.string(),
@@ -27,6 +36,7 @@ const descriptionSchema = z.object({
   configFile: z.string(),
   /** The configuration outside the data directory, which a clone does not include, by relative path. */
   files: z.record(z.string(), z.string()),
+  namedFiles: z.readonly(z.array(namedFileSchema)),
 });
 
 type Description = z.output<typeof descriptionSchema>;
@@ -58,6 +68,7 @@ export const postgresSetup: EngineSetup = {
       dataDir,
       configFile,
       files: Object.fromEntries(files),
+      namedFiles: namedFiles(local, ownerOf(local)),
     };
   },
 };
@@ -174,17 +185,41 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
       hint: 'Nothing was changed. Move the data directory to a subdirectory of the mount point.',
     });
   }
-  const ofFiles = () => [...configSteps(local, master), moveStep(local), emptyDirectoryStep(local)];
+  if (master !== undefined) requireNamedFiles(local, master);
+  const ofFiles = () => [
+    ...configCopies(local, master).flatMap(writeSteps),
+    moveStep(local),
+    emptyDirectoryStep(local),
+  ];
   return { steps: [...(isRunning ? [stopStep(local)] : []), ...stepsAs(local.owner, ofFiles)], later };
 }
 
+/** Throws AppError E_SETUP if the clone would not start here. Certificates and keys are never sent to another host. */
+function requireNamedFiles(local: Local, master: Description): void {
+  const isConfigCloned = [local, master].every(({ dataDir, configFile }) => dirname(configFile) === dataDir);
+  const copied = configCopies(local, master).map(({ path }) => path);
+  const missing = master.namedFiles
+    .filter(({ isAltered }) => isAltered || isConfigCloned || hasSameLayout(local, master))
+    .map(({ setting, path }) => ({ setting, path: resolve(local.binDir, path) }))
+    .filter(({ path }) => !existsSync(path) && !copied.includes(path))
+    .map(({ setting, path }) => `${path} (${setting})`);
+  if (missing.length === 0) return;
+  throw new AppError('E_SETUP', `this host lacks files that the master's configuration names: ${missing.join(', ')}`, {
+    hint: "Nothing was changed. Put them at those paths, with the same owner and mode as on the master's host. For a library, install its package. Then repeat the command.",
+  });
+}
+
+function hasSameLayout({ dataDir, configFile }: Local, master: Description): boolean {
+  return master.dataDir === dataDir && master.configFile === configFile;
+}
+
 /** The files name the paths of their own host, so they fit only a host with the same layout. */
-function configSteps({ dataDir, configFile, owner }: Local, master: Description | undefined): readonly Step[] {
-  if (master?.dataDir !== dataDir || master.configFile !== configFile) return [];
+function configCopies(local: Local, master: Description | undefined): readonly NewFile[] {
+  if (master === undefined || !hasSameLayout(local, master)) return [];
+  const { configFile, owner } = local;
   return Object.entries(master.files)
     .map(([name, text]) => ({ path: join(dirname(configFile), name), text, mode: 0o640, owner }))
-    .filter(({ path }) => existsSync(dirname(path)))
-    .flatMap(writeSteps);
+    .filter(({ path }) => existsSync(dirname(path)));
 }
 
 function stopStep({ title, unit, dataDir, binDir, configFile, owner }: Local): Step {
