@@ -20,7 +20,7 @@ import { asUser } from '../platform/users.js';
 import { pause, systemTimers as timers } from '../platform/timers.js';
 import { Agent } from '../engines/postgres/agent/agent.js';
 import { isSocketInUse, commandServer } from '../engines/postgres/agent/listen.js';
-import { prepareCommand } from '../engines/postgres/agent/launcher.js';
+import { prepareCommand } from '../engines/postgres/agent/server/launcher.js';
 import { preparePasswordReader } from '../engines/postgres/agent/password-reader.js';
 import { keepPassfileCurrent } from '../engines/postgres/agent/passfile.js';
 import { writeLogin } from '../engines/postgres/agent/server/files.js';

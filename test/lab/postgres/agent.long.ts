@@ -18,7 +18,7 @@ import { identifier } from '../../../src/engines/postgres/sql/session.js';
 import { historyName } from '../../../src/engines/postgres/sql/timeline.js';
 import { APP, GROUP_PASSWORD } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { connectLines } from '../../../src/engines/postgres/agent/lost-rows/table-rows.js';
-import { prepareCommand } from '../../../src/engines/postgres/agent/launcher.js';
+import { prepareCommand } from '../../../src/engines/postgres/agent/server/launcher.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { answered } from '../../kit/contract/engine-contract.js';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';

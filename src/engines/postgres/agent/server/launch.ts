@@ -11,6 +11,7 @@ import type { Site } from '../../host/site.js';
 import { listensOnRequiredAddresses } from '../../host/required-settings.js';
 import { NO_RECOVERY_TARGET } from '../../sql/facts.js';
 import { asFoundMarker, forgetLaterTimelines, setOffline, startsAsStandby } from './files.js';
+import { HostStopping } from './launcher.js';
 import { removeUnfinishedSwitch } from './local-wal.js';
 import { isInState } from './processes.js';
 import { settlePromotion } from './promotion.js';
@@ -115,6 +116,7 @@ async function explainedBy(logFile: string, start: () => Promise<unknown>): Prom
   try {
     await start();
   } catch (cause) {
+    if (cause instanceof HostStopping) throw cause;
     const tail = createReadStream(logFile, { start: Math.max(sizeBefore, (await size()) - LOG_TAIL_BYTES) });
     const fatal = (await text(tail).catch(() => ''))
       .match(/(?:FATAL|PANIC): .*/g)

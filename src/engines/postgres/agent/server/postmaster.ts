@@ -6,6 +6,7 @@ import type { Site } from '../../host/site.js';
 import type { Log } from '../../../../platform/log.js';
 import { pause } from '../../../../platform/timers.js';
 import { prepareStart, fitSettings, startByCommand, startByPgCtl } from './launch.js';
+import { HostStopping } from './launcher.js';
 import { SERVER_PROGRAMS, killAll, processesIn, signal, titleOf, worksIn } from './processes.js';
 import { readControl } from './run-program.js';
 
@@ -118,7 +119,7 @@ export class Postmaster {
     this.#launches += 1;
     log.info({ server: site.server }, 'starting the server');
     void this.#launch()
-      .catch((error: unknown) => (this.#state === state ? this.#fail(errorMessage(error)) : undefined))
+      .catch((error: unknown) => (this.#state === state ? this.#onLaunchError(error) : undefined))
       .finally(() => void (this.#launches -= 1));
   }
 
@@ -189,6 +190,14 @@ export class Postmaster {
     await prepareStart(site);
     if (this.failure !== null) await fitSettings(site);
     await (startCommand === null ? startByPgCtl(site) : startByCommand(site, startCommand));
+  }
+
+  /** A start that a shutdown prevents says nothing about the server or its settings. */
+  #onLaunchError(error: unknown): void {
+    if (!(error instanceof HostStopping)) return this.#fail(errorMessage(error));
+    const { site, log } = this.#options;
+    this.#state = { kind: 'down', startAtMs: site.timers.nowMs() + MAX_RETRY_MS, isWanted: true };
+    log.info({ server: site.server }, 'not starting the server: the host is shutting down');
   }
 
   #fail(reason: string): void {

@@ -3,7 +3,10 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { packageFile } from '../../../platform/files/package-file.js';
+import { packageFile } from '../../../../platform/files/package-file.js';
+
+/** A command has failed while the host is shutting down. */
+export class HostStopping extends Error {}
 
 /**
  * Spawns a shell that retains the current privileges, can run only this command, and exits with the agent. Returns a
@@ -25,6 +28,7 @@ export function prepareCommand(
     shell.stdin.write('\n');
     const line = await codes.next();
     const code = line.done === true ? 'an unknown code' : line.value;
+    if (code === 'stopping') throw new HostStopping('the host is shutting down');
     if (code !== '0')
       throw new Error(
         `${[...timeout, ...command].join(' ')} exited with ${code}; see the PostgreSQL and quorate-postgres logs`,
