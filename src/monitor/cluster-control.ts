@@ -32,6 +32,7 @@ import { readProposal, refuse, withMembers, type Members } from '../config/clust
 import { nextAccessRevision, nextLevelRevision, nextRevision, type Revision } from '../config/cluster/revision.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import { AppError } from '../platform/errors.js';
+import type { Timers } from '../platform/timers.js';
 import { countText } from '../platform/values/measure-text.js';
 import { isoTime } from '../platform/values/times.js';
 import { answerOf, evenText, type Answer } from '../texts/refusals.js';
@@ -39,7 +40,7 @@ import type { Cluster } from './cluster.js';
 import { discoverGroup } from './discovery.js';
 import type { HostReports } from './host-reports.js';
 import { RELEASE_PERIOD_MS } from './releases.js';
-import { additionRisks, changeRisks } from './change-risks.js';
+import { additionRisks, awaitLateServers, changeRisks } from './change-risks.js';
 import { compareAddresses } from '../platform/endpoint/address-order.js';
 import { isHostName, joinAddress, splitAddress } from '../platform/endpoint/host-port.js';
 import { addressesOf, type Resolver, type Resolving } from '../platform/endpoint/resolver.js';
@@ -72,6 +73,7 @@ export interface ClusterControllerOptions extends Resolving {
   readonly cluster: Cluster;
   readonly reports: HostReports;
   readonly local: Local;
+  readonly timers: Timers;
   readonly nowUnixMs: () => number;
 }
 
@@ -291,6 +293,7 @@ export class ClusterController implements ClusterControl {
     });
     const ofGroups = [...new Set(groupChanges(changes).map(({ path }) => path[1] ?? ''))].map(async (name) => {
       const [old, next] = [before, after].map(({ groups }) => groups.find((group) => group.name === name));
+      if (next !== undefined) await awaitLateServers(() => local.snapshot(name), this.#options.timers);
       const snapshot = local.snapshot(name);
       if (old !== undefined && snapshot !== undefined) return changeRisks(snapshot, old, next);
       if (next === undefined) return [`${name}: it does not run on this host, so the effect of the change is unknown`];

@@ -325,6 +325,7 @@ export class Daemon {
       cluster: this.#cluster,
       reports: this.#reports,
       resolver: this.addresses,
+      timers: this.#options.timers,
       nowUnixMs: this.#options.nowUnixMs,
       local: {
         members: () => applier.members(),

@@ -11,10 +11,11 @@ import { virtualAddressText, type GroupConfig } from '../config/config.js';
 import { engineOf } from '../engines/registry.js';
 import { AppError } from '../platform/errors.js';
 import { pause, type Timers } from '../platform/timers.js';
+import { awaitLateServers } from './change-risks.js';
 import type { Releases } from './releases.js';
 
 export interface ReleaseControlOptions {
-  readonly supervisor: Pick<Supervisor, 'cluster' | 'snapshot'>;
+  readonly supervisor: Pick<Supervisor, 'cluster' | 'groupNames' | 'snapshot'>;
   readonly settingsOf: (group: string) => GroupConfig | undefined;
   readonly releases: Pick<Releases, 'progress' | 'hasApplied'>;
   readonly timers: Timers;
@@ -52,7 +53,9 @@ export async function releaseGroups(options: ReleaseControlOptions, request: Rel
 
 const AWAY = 'its monitor is unreachable, and continues when it returns';
 
-async function removeGroups({ supervisor, settingsOf }: ReleaseControlOptions, request: ReleaseRequest) {
+async function removeGroups({ supervisor, settingsOf, timers }: ReleaseControlOptions, request: ReleaseRequest) {
+  const selected = request.group === null ? supervisor.groupNames() : [request.group];
+  await Promise.all(selected.map((name) => awaitLateServers(() => supervisor.snapshot(name), timers)));
   const { revision, configuration, history } = supervisor.cluster.describe();
   const all = configuration.groups.map(({ name }) => name);
   const names = all.filter((name) => (request.group ?? name) === name);

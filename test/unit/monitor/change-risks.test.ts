@@ -1,8 +1,10 @@
+import { setImmediate as turn } from 'node:timers/promises';
 import { expect } from 'chai';
 import type { GroupSnapshot } from '../../../sentinel/index.js';
-import { changeRisks } from '../../../src/monitor/change-risks.js';
+import { awaitLateServers, changeRisks } from '../../../src/monitor/change-risks.js';
+import { createManualTimers } from '../../kit/manual-timers.js';
 import { HOSTS, sampleHostFile, TELEMETRY } from '../../kit/monitor/sample-host-file.js';
-import { sampleMonitor, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
+import { sampleMonitor, sampleServer, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 
 describe('the risks of removing a group', () => {
   const lease = { isOn: true, localMonitor: HOSTS[0] ?? null, heldMs: 4000, promises: [] };
@@ -42,6 +44,23 @@ describe('a change of replica_timeout from 10s', () => {
       );
       expect(found).to.have.length(risks.length);
       for (const risk of risks) expect(found.join()).to.match(risk);
+    });
+  }
+});
+
+describe('a change while a server is suspect', () => {
+  for (const [what, evidence, untilMs, waitedMs] of [
+    ['waits until it responds', 'silent', 300, 300],
+    ['waits for at most two seconds', 'silent', 60_000, 2000],
+    ['does not wait if it refuses connections', 'refused', 60_000, 0],
+  ] as const) {
+    it(what, async () => {
+      const timers = createManualTimers();
+      const suspect = sampleSnapshot({ servers: [sampleServer({ status: { kind: 'suspect', evidence } })] });
+      const waiting = awaitLateServers(() => (timers.nowMs() < untilMs ? suspect : sampleSnapshot()), timers);
+      for (; timers.waiting().length > 0; await turn()) timers.advance(50);
+      await waiting;
+      expect(timers.nowMs()).to.equal(waitedMs);
     });
   }
 });
