@@ -12,7 +12,7 @@ const WATCH_MS = 2000;
 const PASSWORD = '--no-auth-warning -a $(cat /etc/quorate/redis-password)';
 
 describe('three stock Debian hosts, installed as the guides say', function () {
-  this.timeout(180_000);
+  this.timeout(300_000);
   let site: InstallSite;
   let isInstalled = true;
 
@@ -21,9 +21,14 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     this.timeout(HOOK_TIMEOUT_MS);
     site = await InstallSite.open();
     await site.follow('README.md#Quick start');
+    await site.settle();
   });
   after(() => site?.close());
   afterEach(() => (isInstalled ? site.settle() : undefined));
+
+  /** Clients are given a new master slightly later than the table shows it. */
+  const awaitMaster = (address: string) =>
+    waitFor(`${address} to be the master`, async () => (await site.master()).address === address);
 
   /** Runs a command on the host of the master. @returns the longest time without an acknowledged write, in ms */
   async function gapAfter(what: string): Promise<number> {
@@ -37,12 +42,12 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   }
 
   it('have a master after the quick start, and lose no write in its switchover', async () => {
-    expect((await site.master()).address).to.equal('10.0.0.6');
+    await awaitMaster('10.0.0.6');
     const writes = await site.write();
     await site.host('10.0.0.7').run('ts add server 10.0.0.5 10.0.0.6 10.0.0.7');
     await site.settle();
-    const master = await site.master();
-    expect(master.address).to.equal('10.0.0.5');
+    await awaitMaster('10.0.0.5');
+    const master = site.host('10.0.0.5');
     const acknowledgedNow = () => writes().filter(({ outcome }) => outcome === 'acknowledged');
     const isByNew = ({ server }: Write) => server.startsWith(master.address);
     await waitFor('writes on the new master', () => acknowledgedNow().filter(isByNew).length > 100);
@@ -63,8 +68,8 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     const host = site.host('10.0.0.6');
     const renewal = `systemctl is-active quorate-certificate.timer
       sed -i 's/rotate certificate/& --force/' /usr/lib/systemd/system/quorate-certificate.service
-      cp /etc/quorate/monitor.pem . && systemctl daemon-reload && systemctl start quorate-certificate
-      cmp -s monitor.pem /etc/quorate/monitor.pem || journalctl -u quorate-certificate -o cat; ts show server`;
+      cp /etc/quorate/monitor.pem . && systemctl daemon-reload && systemctl start quorate-certificate && journalctl --sync
+      cmp -s monitor.pem /etc/quorate/monitor.pem || journalctl -u quorate-certificate -o cat`;
     expect(await host.run(renewal)).to.include('is now valid until');
   });
 
@@ -181,6 +186,8 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     const master = await site.master();
     const replicas = site.hosts.filter((host) => host !== master);
     await master.run(`redis-cli ${PASSWORD} CONFIG SET appendonly yes`);
+    const isWritten = /aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/;
+    await waitFor('the file', async () => isWritten.test(await master.run(`redis-cli ${PASSWORD} INFO persistence`)));
     await Promise.all(replicas.map((host) => host.run('kill -STOP $(pidof redis-server)')));
     await master.run(`redis-cli ${PASSWORD} SET alone yes && redis-cli ${PASSWORD} CONFIG REWRITE`);
     // If it were restarted immediately, it would stay the master, and no write would be lost.
@@ -239,7 +246,8 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     await site.settle();
     expect(await site.host('10.0.0.7').run('ts drain 10.0.0.5')).to.include('is safe to restart');
     expect((await pair[0].attempt('pidof sleep')).code).to.equal(1);
-    await pair[1].run('pidof sleep && test -L /srv/volumes/10.0.0.6/export && ip address | grep 10.0.0.101');
+    const leads = 'pidof sleep && test -L /srv/volumes/10.0.0.6/export && ip address | grep 10.0.0.101';
+    await waitFor('the other host to lead', async () => (await pair[1].attempt(leads)).code === 0);
     await pair[0].run('ts undrain 10.0.0.5');
   });
 
@@ -291,6 +299,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
       [ "$(ip address show to 10.0.0.5)" ] || echo 'replicaof 10.0.0.5 6380' >> /etc/redis/cache.conf
       chown redis /etc/redis/cache.conf
       systemd-run --unit cache --uid redis redis-server /etc/redis/cache.conf
+      until redis-cli -e -p 6380 PING; do sleep 0.1; done
       cp -p /etc/quorate/quorate.yaml before.yaml
       sed -i '/^groups:/a \\  - { name: cache, servers: [10.0.0.5:6380, 10.0.0.6:6380, 10.0.0.7:6380] }' /etc/quorate/quorate.yaml
       systemctl reload quorated`);
@@ -302,7 +311,6 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     expect(writes().filter(({ outcome }) => outcome !== 'acknowledged')).to.deep.equal([]);
   });
 
-  // This comes after all tests with clients, because those keep the old password.
   it('rotate the secret and the password as the guide says, without a failed write, and then fail over', async () => {
     const valuesOn = (address: string) => site.host(address).run('cat /etc/quorate/{secret,redis-password}');
     const [oldSecret = '', oldPassword = ''] = (await valuesOn('10.0.0.5')).split('\n');

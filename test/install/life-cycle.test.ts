@@ -7,7 +7,6 @@ import type { DebianHost } from './debian-host.js';
 import { InstallSite, POSTGRES_PACKAGES } from './site.js';
 
 const HOOK_TIMEOUT_MS = 900_000;
-const SETTLE_TIMEOUT_MS = 90_000;
 const REDIS = 'redis-cli -e --no-auth-warning -a $(cat /etc/quorate/redis-password)';
 const PSQL = 'cd / && runuser -u postgres -- psql -qAtc';
 
@@ -19,7 +18,8 @@ const ENGINES = [
     prepare: `${REDIS} CONFIG SET appendonly yes`,
     write: `${REDIS} SADD numbers $n`,
     read: `${REDIS} SMEMBERS numbers`,
-    kill: 'kill -KILL $(pidof redis-server)',
+    // If Debian restarted it within 0.1 s, it could stay the master. The mask ends with the reboot.
+    kill: 'systemctl mask --runtime redis-server && kill -KILL $(pidof redis-server)',
   },
   {
     name: 'postgresql',
@@ -43,7 +43,7 @@ for (const engine of ENGINES) {
       site = await InstallSite.open(engine.packages);
       await site.follow('README.md#Quick start', (script) => script.replace('redis-server', engine.name));
       await site.deliver(await nextPackage(), 'next.deb');
-      await site.settle(SETTLE_TIMEOUT_MS);
+      await site.settle();
       for (const host of site.hosts) await host.run(engine.prepare);
     });
     after(() => site?.close());
@@ -85,7 +85,7 @@ for (const engine of ENGINES) {
       await first.run(engine.kill);
       await waitFor('another master', async () => (await master().catch(() => first)) !== first, 60_000);
       await first.reboot();
-      await site.settle(SETTLE_TIMEOUT_MS);
+      await site.settle();
       await underWrites(await master(), () => first.run('ts check quorum'));
     });
 
@@ -98,7 +98,7 @@ for (const engine of ENGINES) {
         await install('next.deb', ['10.0.0.7', '10.0.0.5']);
         await before.run('ts upgrade finish');
       });
-      await site.settle(SETTLE_TIMEOUT_MS);
+      await site.settle();
       expect(await master()).to.equal(before);
       expect(await before.run('ts upgrade')).to.include(`Feature level in force: ${NEXT_LEVEL}`);
     });

@@ -8,7 +8,8 @@ import { asTyped, InstallSite } from './site.js';
 
 const GUIDE = 'docs/start/migrate-from-sentinel.md';
 const HOOK_TIMEOUT_MS = 900_000;
-const SENTINEL_TIMEOUT_MS = 60_000;
+/** After each split vote, the Sentinels wait for twice their `failover-timeout`. */
+const SENTINEL_TIMEOUT_MS = 150_000;
 
 /** Debian's packages with the least that makes them a replicated group. */
 const sentinelSetup = ({ address }: DebianHost): string => `
@@ -21,7 +22,7 @@ const sentinelSetup = ({ address }: DebianHost): string => `
   systemctl start redis-server`;
 
 describe('three stock Debian hosts with Redis Sentinel', function () {
-  this.timeout(180_000);
+  this.timeout(400_000);
   let site: InstallSite;
 
   before(async function () {

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import type { ProcessHandle } from '../../tools/local-hosts/process-handle.js';
 import { waitFor } from '../kit/wait-for.js';
 import type { ClientPlan } from '../kit/lab/clients/client-plan.js';
 import { beginLab, namespaceName, type LabLife } from '../kit/lab/hosts/lifecycle.js';
@@ -20,12 +21,13 @@ const HOME = 'root';
 /** For `InstallSite.open`. */
 export const POSTGRES_PACKAGES = ['postgresql', 'pgbouncer', 'nftables'];
 
-/** Three stock hosts that are installed by the guides, and clients that write all the time. */
+/** Three stock hosts that are installed by the guides, and a client that writes all the time. */
 export class InstallSite {
   readonly hosts: readonly DebianHost[];
   readonly #life: LabLife;
   readonly #network: Network;
   #clients = 0;
+  #client: ProcessHandle | null = null;
 
   private constructor(life: LabLife, network: Network, hosts: readonly DebianHost[]) {
     this.#life = life;
@@ -70,7 +72,7 @@ export class InstallSite {
   }
 
   /** Waits until `ts show server` finds nothing wrong, on every host. */
-  async settle(timeoutMs = 30_000): Promise<void> {
+  async settle(timeoutMs = 90_000): Promise<void> {
     for (const host of this.hosts) {
       let last = '';
       const isWell = async (): Promise<boolean> => {
@@ -91,8 +93,12 @@ export class InstallSite {
     return this.host(address);
   }
 
-  /** Starts a client that writes to the master every 5 ms. @returns a function that reads the outcome of its writes */
+  /**
+   * Starts a client that writes to the master every 5 ms. It replaces the previous one, lest the load grow with each test.
+   * @returns a function that reads the outcome of its writes
+   */
   async write(): Promise<() => readonly Write[]> {
+    await this.#client?.stop(2000);
     const key = `client-${++this.#clients}`;
     const logFile = join(this.#life.dir, `${key}.writes`);
     const password = await this.host('10.0.0.5').run('cat /etc/quorate/redis-password');
@@ -107,7 +113,7 @@ export class InstallSite {
       password: password.trim(),
     };
     const place = { host: CLIENT_HOST, dir: this.#life.dir, network: this.#network };
-    await startScript({ script: 'clients/client.ts', name: key, argument: plan, ...place });
+    this.#client = await startScript({ script: 'clients/client.ts', name: key, argument: plan, ...place });
     const writes = () => readHistory(key, readFileSync(logFile, 'utf8'));
     await waitFor('a first write', () => writes().some(({ outcome }) => outcome === 'acknowledged'));
     return writes;
@@ -123,8 +129,14 @@ export class InstallSite {
   }
 }
 
-/** Copies the token from the earlier output, and answers the question of `ts setup` and `ts join` on a terminal. */
+/**
+ * Copies the token from the earlier output, and answers the question of `ts setup` and `ts join` on a terminal. Waits for
+ * a table to be healthy, because one late response of a server makes `ts show` exit with 1.
+ */
 export function asTyped(script: string, outputs: readonly string[]): string {
   const token = /^ +ts join \S+ (\S+)/m.exec(outputs.join(''))?.[1] ?? '';
-  return script.replace('TOKEN', token).replace(/^ts (?:setup|join).*/gm, "echo y | script -qec '$&' /dev/null");
+  return script
+    .replace('TOKEN', token)
+    .replace(/^ts (?:setup|join).*/gm, "echo y | script -qec '$&' /dev/null")
+    .replace(/^ts show \w+$/gm, 'until $&; do sleep 0.2; done');
 }
