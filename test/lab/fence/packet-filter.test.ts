@@ -40,13 +40,24 @@ describe('the packet filters of a Redis cluster', function () {
     for (const port of [6379, 26_379])
       expect((await shell(2, `timeout 20 redis-cli -h ${fleet.address(1)} -p ${port} PING`)).said).to.equal('PONG\n');
     expect(await canWrite()).to.equal(false);
-    const { said } = await fleet.ts(2, 'check', 'cluster');
-    expect(said).to.match(/^10\.0\.0\.5 +- +<?\d+ ms +<?\d+ ms +<?\d+ ms$/m);
+    let said = '';
+    // The first round trip is measured only with the second heartbeat.
+    await waitFor('the round trips', async () => {
+      ({ said } = await fleet.ts(2, 'check', 'cluster'));
+      expect(said).to.match(/^10\.0\.0\.5 +- +<?\d+ ms +<?\d+ ms +<?\d+ ms$/m);
+      return true;
+    });
     expect(said).to.include('10.0.0.5:6379 has no persistence').and.include('run on the same machine');
     await shell(1, 'nft delete table inet filter');
   });
 
   it('are opened by a release, after the watchdog has stopped a master whose monitor was dead', async () => {
+    // The cluster forms only while all its monitors run.
+    for (const n of HOSTS)
+      await waitFor(
+        'a revision',
+        async () => JSON.parse((await fleet.get(n, '/api/v1/config')).slice(0, -4)).revision > 0,
+      );
     await fleet.order(2, 'pause', '--for', '1h', '--reason', 'a test');
     await waitFor('a write', canWrite, WAIT_MS);
     fleet.monitors.get(1)?.kill('SIGKILL');

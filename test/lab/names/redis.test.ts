@@ -146,7 +146,7 @@ describe('Redis hosts that are known by name', function () {
       await lab.settle();
     }
     const former = await lab.master();
-    expect((await ts(former, 'show', 'server')).code).to.equal(0);
+    await waitFor('a healthy table', async () => (await ts(former, 'show', 'server')).code === 0);
     await awaitSuccessor(lab.signalServer(former.number, 'SIGKILL'), former);
     await lab.settle();
     await expectSound(lab);
@@ -234,9 +234,10 @@ describe('Redis hosts that are known by name', function () {
       await waitFor('the refusal', async () =>
         (await ts(lab.host(1), 'status')).stdout.replace(/\s+/g, ' ').includes(refusal),
       );
+      // The machine that has crashed counts as live until its heartbeats are overdue.
       for (const host of [2, 3]) {
-        const { monitors } = await documentOf(lab.host(host));
-        expect(monitors.filter(({ is_live }) => is_live)).to.have.length(2);
+        const live = async () => (await documentOf(lab.host(host))).monitors.filter(({ is_live }) => is_live);
+        await waitFor(`two live monitors on host ${host}`, async () => (await live()).length === 2);
       }
       await moveTo('10.77.0.15', former, fresh);
       await lab.settle();
