@@ -210,9 +210,9 @@ function maybeFence(state: State, server: ServerId): void {
   become(state, 'fencing');
   const { report, isMadeReplica, isDown, unansweredSinceMs } = healthOf(state, server);
   const isHarmless = report?.isFenced === true && guard.state === 'unknown' && guard.minReplicas === null;
-  // The first group state may arrive before this run's first fence. If it names another master, this one had no lease.
+  // The first group state may arrive before this run's first fence. If it names another master, this server had no lease.
   const { groupState } = state.record;
-  const isFirstFence = guard.state === 'unknown' && guard.sinceMs <= state.startedAtMs && report?.role === 'master';
+  const isFirstFence = guard.state === 'unknown' && guard.sinceMs <= state.startedAtMs;
   const lostFounding = isFirstFence && groupState?.version === 1 && groupState.master !== server;
   // A server that has been unresponsive this long is unlikely to respond now, so escalate quickly.
   const { askMs, timeoutMs } =

@@ -62,13 +62,14 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('fence').map(({ askMs }) => askMs)).to.deep.equal([lab.state.config.downAfterMs]);
   });
 
-  it('gives a rival of the first master the usual time to respond, but not a master of any later time', () => {
-    const askMsUnder = (version: number) => {
+  it('gives a rival or replica of the first master the usual time to respond, but none of any later time', () => {
+    const askMsUnder = (version: number, role: 'master' | 'replica') => {
       const record = { ...recordOf(), groupState: groupStateOf({ version }) };
-      const lab = new Lab({ self: 6, record, settings: { lease } }).meet().see(6, reportOf('master'));
+      const lab = new Lab({ self: 6, record, settings: { lease } }).meet().see(6, reportOf(role));
       return lab.wanted('fence').map(({ askMs }) => askMs);
     };
-    expect([askMsUnder(1), askMsUnder(2)]).to.deep.equal([[1000], [90]]);
+    for (const role of ['master', 'replica'] as const)
+      expect([askMsUnder(1, role), askMsUnder(2, role)], role).to.deep.equal([[1000], [90]]);
   });
 
   it('doubles the timeout for each further attempt to stop a hung server', () => {
@@ -150,8 +151,8 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('fence').at(-1)).to.deep.equal({
       kind: 'fence',
       server: S(6),
-      askMs: 90,
-      timeoutMs: 200,
+      askMs: 1000,
+      timeoutMs: 2000,
       keepsClients: true,
     });
   });
