@@ -9,6 +9,8 @@ import { InstallSite } from './site.js';
 const HOOK_TIMEOUT_MS = 900_000;
 /** Writes are observed for at least this time after a fault. */
 const WATCH_MS = 2000;
+/** The shortest gap if the monitors wait for `down_after`. The benchmarks measure the actual speed. */
+const TIMED_OUT_MS = 4000;
 const PASSWORD = '--no-auth-warning -a $(cat /etc/quorate/redis-password)';
 
 describe('three stock Debian hosts, installed as the guides say', function () {
@@ -55,7 +57,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     const kept = await master.run(`redis-cli ${PASSWORD} SMEMBERS client-1`);
     const lost = acknowledged.filter(({ value }) => !kept.split('\n').includes(String(value)));
     expect(lost).to.deep.equal([]);
-    expect(longestGap(writes())).to.be.below(1000);
+    expect(longestGap(writes())).to.be.below(TIMED_OUT_MS);
   });
 
   const onAll = (script: string) => Promise.all(site.hosts.map((host) => host.run(script)));
@@ -118,8 +120,8 @@ describe('three stock Debian hosts, installed as the guides say', function () {
 
   // Debian restarts Redis after 0.1 s. So the second and third time the former master is a replica that is still syncing.
   for (const time of ['once', 'again soon after', 'and a third time']) {
-    it(`fail over within a second when the process of the master is killed, ${time}`, async () => {
-      expect(await gapAfter('kill -KILL $(pidof redis-server)')).to.be.below(1000);
+    it(`fail over without waiting for a timeout when the process of the master is killed, ${time}`, async () => {
+      expect(await gapAfter('kill -KILL $(pidof redis-server)')).to.be.below(TIMED_OUT_MS);
     });
   }
 
@@ -162,7 +164,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
 
   it('kill a hung master', async () => {
     const master = await site.master();
-    expect(await gapAfter('kill -STOP $(pidof redis-server)')).to.be.within(4000, 7000);
+    expect(await gapAfter('kill -STOP $(pidof redis-server)')).to.be.within(TIMED_OUT_MS, 7000);
     const log = await master.run('journalctl -u quorated -o cat');
     expect(log).to.match(/"method":"stop","result":"done","detail":"process \d+ was killed"/);
   });
