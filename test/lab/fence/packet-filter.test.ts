@@ -52,12 +52,6 @@ describe('the packet filters of a Redis cluster', function () {
   });
 
   it('are opened by a release, after the watchdog has stopped a master whose monitor was dead', async () => {
-    // The cluster forms only while all its monitors run.
-    for (const n of HOSTS)
-      await waitFor(
-        'a revision',
-        async () => JSON.parse((await fleet.get(n, '/api/v1/config')).slice(0, -4)).revision > 0,
-      );
     await fleet.order(2, 'pause', '--for', '1h', '--reason', 'a test');
     await waitFor('a write', canWrite, WAIT_MS);
     fleet.monitors.get(1)?.kill('SIGKILL');

@@ -31,7 +31,8 @@ describe('HAProxy with the file that ts prints', () => {
   before(async () => {
     site = new Site(94);
     await site.startServers();
-    await site.startMonitors();
+    // A restarted monitor has a tenth of this time to get a lease, before it disconnects the master's clients.
+    await site.startMonitors({ group: { down_after: '30s' } });
     await site.settle();
     haproxy = await startHaproxy();
   });
@@ -92,15 +93,6 @@ describe('HAProxy with the file that ts prints', () => {
     }
   });
 
-  it('keeps the connections to the master while its monitor restarts', async () => {
-    const id = await client.client('ID');
-    await site.monitor(1).stop(3000);
-    await site.monitor(1).restart();
-    await site.settle();
-    await waitForMaster(1);
-    expect(await client.client('ID')).to.equal(id);
-  });
-
   it('follows a switchover and a failover, and never sees two masters', async () => {
     const masters = new MasterWatch(site.addresses);
     await client.set('before', 'the move');
@@ -115,6 +107,19 @@ describe('HAProxy with the file that ts prints', () => {
     expect(await client.mget('before', 'after')).to.deep.equal(['the move', 'the failover']);
     const master = site.address(await successorOf(site, 2, [1]));
     expect(await masters.close()).to.deep.equal([site.address(1), site.address(2), master]);
+  });
+
+  // This comes last, because a restarted monitor does not vote until its promises have expired.
+  it('keeps the connections to the master while its monitor restarts', async () => {
+    await site.server(2).restart();
+    await site.settle();
+    const master = await successorOf(site, 2, [1]);
+    const id = await client.client('ID');
+    await site.monitor(master).stop(3000);
+    await site.monitor(master).restart();
+    await site.settle();
+    await waitForMaster(master);
+    expect(await client.client('ID')).to.equal(id);
   });
 });
 

@@ -65,14 +65,14 @@ describe('unauthenticated clients on the ports of monitors', () => {
     const secret = join(site.dir, 'secret');
     writeFileSync(secret, 'known to monitors only\n', { mode: 0o600 });
     await site.startServers();
-    await site.startMonitors({ monitor: { secret_file: secret }, group: { down_after: '15s' } });
+    await site.startMonitors({ monitor: { secret_file: secret }, group: { down_after: '50s' } });
     await site.settle();
     flood = startFlood([2, 3], 300);
     await waitFor('many calls', () => (flood?.calls ?? 0) > 1000);
     site.monitor(1).kill('SIGKILL');
     await site.monitor(1).ended();
     await site.monitor(1).restart();
-    // Its lease lasts 15 s. Writes continue without a gap if the monitor reconnects to its peers in that time.
+    // Writes continue without a gap if the monitor reconnects to its peers within a tenth of its lease.
     let isWaited = false;
     const linked = site
       .waitFor('its peers', 1, ({ monitors }) => monitors.every(({ is_live: isLive }) => isLive))
