@@ -141,7 +141,9 @@ class MasterWatch {
   }
 
   async #watch(addresses: readonly string[]): Promise<void> {
-    while (!this.#isClosed) {
+    // The last round begins after the close, so that it sees the final master.
+    for (let isLast = false; !isLast; ) {
+      isLast = this.#isClosed;
       for (const address of addresses) {
         const { status } = await fetch(`http://${address}:8379/primary`, { method: 'HEAD' });
         if (status === 200 && this.#found.at(-1) !== address) this.#found.push(address);
