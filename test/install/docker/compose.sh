@@ -5,7 +5,8 @@ set -e
 export DOCKER_HOST="unix://$1/docker.sock"
 file="$1/compose.yaml"
 cd "$2/docker"
-sed '/^name:/d' compose.yaml > "$file"
+# podman reports an option that nobody has set, which a second `up` would take for a change of the network.
+sed '/^name:/d; s/ipam: {/& options: { driver: host-local },/' compose.yaml > "$file"
 docker() {
   shift
   if [ "$1" = exec ]; then shift; set -- exec -T "$@"; fi
