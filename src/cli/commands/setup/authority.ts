@@ -13,7 +13,7 @@ import {
   X509Certificate,
   type KeyObject,
 } from 'node:crypto';
-import * as x509 from '@peculiar/x509';
+import type { Extension, Name, X509CertificateCreateParamsBase } from '@peculiar/x509';
 import { isHostName } from '../../../platform/endpoint/host-port.js';
 
 /** Both are PEM-encoded. */
@@ -37,6 +37,7 @@ export function createKey(): string {
 }
 
 export async function createAuthority(nowUnixMs: number): Promise<Authority> {
+  const x509 = await loadX509();
   const key = createKey();
   const name = `CN=Quorate cluster ${randomBytes(4).toString('hex')}`;
   const extensions = [
@@ -75,6 +76,7 @@ export async function issueCertificate(
   { host, key }: Subject,
   nowUnixMs: number,
 ): Promise<string> {
+  const x509 = await loadX509();
   const issuer = new x509.X509Certificate(new X509Certificate(authority.cert).raw);
   const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
   const extensions = [
@@ -113,13 +115,14 @@ function validity(nowUnixMs: number, days: number) {
   return { notBefore: new Date('2020-01-01T00:00:00Z'), notAfter: new Date(nowUnixMs + days * DAY_MS) };
 }
 
-type Fields = Pick<x509.X509CertificateCreateParamsBase, 'notBefore' | 'notAfter'> & {
+type Fields = Pick<X509CertificateCreateParamsBase, 'notBefore' | 'notAfter'> & {
   readonly subject: string;
-  readonly issuer: string | x509.Name;
-  readonly extensions: readonly x509.Extension[];
+  readonly issuer: string | Name;
+  readonly extensions: readonly Extension[];
 };
 
 async function signCertificate(fields: Fields, subjectKey: string, issuerKey: string): Promise<string> {
+  const x509 = await loadX509();
   const publicKey = new x509.PublicKey(createPublicKey(subjectKey).export({ type: 'spki', format: 'der' }));
   const certificate = await x509.X509CertificateGenerator.create({
     ...fields,
@@ -151,4 +154,9 @@ export function admittedBy({ cert }: Authority, admission: string): readonly str
 
 function admissionBytes(listed: string): Buffer {
   return Buffer.from(`quorate admission ${listed}`);
+}
+
+/** Only signing needs this large library. It has a global registry, so a process must load it in only one way. */
+function loadX509() {
+  return import('@peculiar/x509');
 }
