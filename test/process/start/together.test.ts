@@ -21,10 +21,13 @@ describe('monitors that start at the same moment', () => {
   });
 
   it('accept a change as soon as they are connected, before the cluster has formed', async () => {
+    const change = () => site.ts(3, 'key', 'create', 'dashboard', '--dry-run');
+    // The first call loads the command, which takes longer than the cluster needs to form.
+    expect((await change()).code).not.to.equal(0);
     await site.startServers();
     await Promise.all([1, 2, 3].map((n) => site.startMonitor(n)));
     await waitFor('all monitors', async () => (await site.configuration(3)).hosts.every(({ is_live }) => is_live));
-    const { code, stderr } = await site.ts(3, 'key', 'create', 'dashboard', '--dry-run');
+    const { code, stderr } = await change();
     expect([code, stderr]).to.deep.equal([0, '']);
   });
 });
