@@ -69,10 +69,12 @@ describe(`a cluster under ${CHANGES} random changes and random faults, with seed
   async function stateOf(host: LabHost): Promise<string> {
     const document = await log.read(host);
     const groups = document.configuration.groups.map(async ({ name }) => {
-      const { state, master } = (await getDocument(host.socket('http'), `/api/v1/groups/${name}`)) as GroupDocument;
+      const group = (await getDocument(host.socket('http'), `/api/v1/groups/${name}`)) as GroupDocument;
+      const reasons = [...group.servers.map(({ status }) => status), ...group.notes].map(({ text }) => text);
+      const state = group.state === 'ok' ? group.state : `${group.state} (${reasons.join('; ')})`;
       const fields = JSON.stringify(await host.ask('resp', 'SENTINEL', 'MASTER', name));
       const settings = fields.match(/(down-after-milliseconds|quorum|parallel-syncs)\W+\d+/g) ?? [];
-      return `${name} is ${state} on ${master} with ${settings.map((each) => each.replace(/"./, ' ').replace('"', '')).join(', ')}`;
+      return `${name} is ${state} on ${group.master} with ${settings.map((each) => each.replace(/"./, ' ').replace('"', '')).join(', ')}`;
     });
     const applied = document.hosts.map(({ revision }) => revision);
     if (applied.some((revision) => revision !== document.revision)) throw new Error(`hosts run ${applied.join()}`);
