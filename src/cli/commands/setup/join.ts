@@ -22,7 +22,8 @@ import { Inviter } from './inviter.js';
 import { planJoin, requireCluster, type JoinOptions } from './join-plan.js';
 import { Progress } from './progress.js';
 import { joinTakeover } from './takeover.js';
-import { readToken, readTokenFile } from './token.js';
+import { readToken } from './token.js';
+import { readValueFile } from '../../terminal/value-file.js';
 
 /** Another host may be joining at the same time, and the monitors need a moment to connect. */
 const TRANSIENT = ['E_BUSY', 'E_NOT_READY', 'E_NO_QUORUM', 'E_NO_MASTER', 'E_CONFLICT', 'E_TIMEOUT'] as const;
@@ -30,7 +31,7 @@ const ADD_TIMEOUT_MS = 60_000;
 
 export async function join(io: Io, options: JoinOptions, address: string, given?: string): Promise<number> {
   const { tokenFile } = options;
-  const text = given ?? (tokenFile === undefined ? io.env['QUORATE_TOKEN'] : readTokenFile(tokenFile));
+  const text = given ?? (tokenFile === undefined ? io.env['QUORATE_TOKEN'] : readValueFile(tokenFile));
   const token = readToken(text?.trim() ?? '');
   const monitor = parseMonitorAddress(address);
   const host = new Host(io, options);

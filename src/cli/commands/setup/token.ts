@@ -2,10 +2,10 @@
 
 import { hkdfSync, randomBytes } from 'node:crypto';
 import * as z from 'zod/mini';
-import { readWhole } from '../../../config/read.js';
-import { AppError, errorMessage } from '../../../platform/errors.js';
+import { AppError } from '../../../platform/errors.js';
 import { parseJson } from '../../../platform/json.js';
 import { decrypt, encrypt } from '../../../platform/seal.js';
+import { readValueFile } from '../../terminal/value-file.js';
 
 export interface Token {
   /** The cluster's ID, and 128 random bits; or the letters and digits that the operator has chosen. */
@@ -38,19 +38,9 @@ export function createToken(clusterId: string): Token {
 
 const CHOSEN = /^[\dA-Za-z]{32,}$/;
 
-/** From `--token-file`. Throws AppError E_CONFIG_FILE. */
-export function readTokenFile(file: string): string {
-  try {
-    return readWhole(file).text.trim();
-  } catch (cause) {
-    const hint = 'Check the path in --token-file, and the permissions.';
-    throw new AppError('E_CONFIG_FILE', `cannot read the token: ${errorMessage(cause)}`, { cause, hint });
-  }
-}
-
 /** @throws AppError E_CONFIG_FILE or E_USAGE */
 export function readChosenToken(file: string): Token {
-  const text = readTokenFile(file);
+  const text = readValueFile(file);
   if (CHOSEN.test(text)) return readToken(text);
   throw new AppError('E_USAGE', `the token in ${file} must consist of at least 32 random letters and digits`, {
     hint: 'Generate one with: openssl rand -hex 16',
