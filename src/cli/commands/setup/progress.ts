@@ -16,6 +16,8 @@ import { readTimeoutMs } from '../../terminal/timeout.js';
 import { isService, type HostOptions } from './host.js';
 
 const POLL_MS = 200;
+/** While a server starts, most notes pass sooner than this. */
+const LASTING_MS = 5000;
 const SERVICE_TIMEOUT_MS = 120_000;
 
 export class Progress {
@@ -72,10 +74,11 @@ export class Progress {
     );
   }
 
-  /** Prints each new status of the server on this host, until it is ready. Throws AppError E_TIMEOUT. */
+  /** Prints each new status of the server on this host, and each lasting note, until it is ready. Throws AppError E_TIMEOUT. */
   async awaitServer(local: CommonOptions, { group, address }: Readonly<Record<'group' | 'address', string>>) {
     const timers = this.#io.timers ?? systemTimers;
     const untilMs = timers.nowMs() + this.timeoutMs;
+    const dueAtMs = new Map<string, number>();
     for (let printed = ''; ; await pause(timers, POLL_MS)) {
       const read = () => withMonitor(this.#io, local, (client) => fetchGroup(client, group));
       const { servers, notes, state } = await this.#quietly(untilMs - timers.nowMs(), read);
@@ -84,8 +87,14 @@ export class Progress {
       if (server?.role === 'master' ? isWritable : server?.is_ok === true) return;
       const status = server?.status.text ?? 'not a member yet';
       // These pass within a moment, while a server restarts or changes its role.
-      if (status !== printed && !/^(?:suspect|claims master)/.test(status))
+      if (status !== printed && !/^(?:suspect|claims master|saving diverged writes$)/.test(status))
         this.say(`${group}: ${printable((printed = status))}`);
+      for (const { text } of notes) {
+        const atMs = dueAtMs.get(text) ?? timers.nowMs() + LASTING_MS;
+        const isDue = atMs <= timers.nowMs();
+        if (isDue) this.say(`${group}: ${printable(text)}`);
+        dueAtMs.set(text, isDue ? Number.POSITIVE_INFINITY : atMs);
+      }
       if (timers.nowMs() < untilMs) continue;
       throw new AppError('E_TIMEOUT', `the server of ${group} on this host is not ready yet: ${status}`, {
         hint: [...notes.map(({ text }) => text), 'The monitor goes on. To keep waiting, repeat the command.'].join(

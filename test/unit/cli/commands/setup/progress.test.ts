@@ -1,0 +1,39 @@
+import { expect } from 'chai';
+import { monitorId, serverId } from '../../../../../sentinel/index.js';
+import type { HostOptions } from '../../../../../src/cli/commands/setup/host.js';
+import { Progress } from '../../../../../src/cli/commands/setup/progress.js';
+import { systemTimers } from '../../../../../src/platform/timers.js';
+import { startHttpBed, type HttpBed } from '../../../../kit/monitor/http-bed.js';
+import { sampleServer, sampleSnapshot } from '../../../../kit/monitor/sample-snapshot.js';
+
+describe('waiting for the server of a joining host', () => {
+  let bed: HttpBed;
+  before(async () => void (bed = await startHttpBed()));
+  after(() => bed.server.close());
+
+  it('prints a note that lasts, once and before the timeout, and none that passes', async () => {
+    const server = serverId('10.0.0.6:6379');
+    const waiting = (detail: string) =>
+      sampleSnapshot({
+        servers: [sampleServer({ server, role: 'replica', status: { kind: 'suspect', evidence: 'refused' } })],
+        notes: [{ kind: 'serverFaulty', server, detail, seenBy: monitorId('10.0.0.6:26379') }],
+      });
+    const ready = sampleSnapshot({ servers: [sampleServer({ server, role: 'replica' })] });
+    const course = [waiting('is being inspected'), ...Array(4).fill(waiting('failed to start')), ready];
+    let [nowMs, printed] = [0, ''];
+    bed.supervisor.snapshot = () => course[nowMs / 4000];
+    const after = (ms: number, run: () => void) => {
+      if (ms > 200) return systemTimers.after(ms, run);
+      nowMs += 4000;
+      return systemTimers.after(0, run);
+    };
+    const stdout = { write: (text: string) => (printed += text) };
+    const io = { stdout, stderr: stdout, env: {}, configFile: '/nonexistent', timers: { nowMs: () => nowMs, after } };
+    const progress = new Progress(io, { timeout: '60' } as HostOptions, '/nonexistent');
+    await progress.awaitServer(
+      { monitor: [`127.0.0.1:${bed.server.port}`] },
+      { group: 'telemetry', address: '10.0.0.6' },
+    );
+    expect(printed).to.match(/^telemetry: [^\n]*failed to start[^\n]*\n$/);
+  });
+});
