@@ -114,7 +114,9 @@ export class LostAndFound {
     const fenced = await server.fence({ timeoutMs: fenceTimeoutMs });
     if (!fenced.isDone && !isBlocked) return { isDone: false, reason: `cannot fence the server: ${fenced.reason}` };
     await this.#sweep();
-    const known = await store.ensureSpace(this.#needed.get(server.server) ?? 0);
+    // The first attempt needs no space if it finds nothing to save.
+    const needed = this.#needed.get(server.server);
+    const known = needed === undefined ? null : await store.ensureSpace(needed);
     if (known !== null) return { isDone: false, reason: known };
     const { id, draft } = await store.begin(group, server.server);
     try {

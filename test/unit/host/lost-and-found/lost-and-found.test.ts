@@ -128,6 +128,15 @@ describe('saving the diverged writes of a server', () => {
     expect([result.isDone, (await lostAndFound.list()).length]).to.deep.equal([true, 1]);
   });
 
+  it('needs no free space if there is nothing to save', async () => {
+    freeBytes = 0;
+    const result = await save(async () => ({ kind: 'nothing', why: 'it holds no keys', position: null }));
+    expect(result).to.deep.equal({ isDone: true, position: null });
+    expect(await save((order) => writeDump(order)))
+      .to.have.property('reason')
+      .that.contains('are free in');
+  });
+
   it('retries after running out of space only once more space is available', async () => {
     let copies = 0;
     const copy = (order: CopyRequest): Promise<CopyResult> => {
