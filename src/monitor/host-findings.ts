@@ -83,6 +83,9 @@ function fileFindings(facts: HostFacts): readonly HostFinding[] {
   ];
 }
 
+const OTHER_MEMBERS = 'lists other hosts or servers than the cluster has. Copy them from: ts config show';
+const UPDATE_PENDING = 'is about to be updated with the current hosts and servers. If it is not, run: ts config pull';
+
 /** A file need not list every group, so no advice removes one. Without any, it leaves the members to the cluster. */
 function driftFindings(file: HostFile, { revision, members }: HostFacts): readonly HostFinding[] {
   const { path, data } = file;
@@ -97,9 +100,7 @@ function driftFindings(file: HostFile, { revision, members }: HostFacts): readon
     .filter((name) => !written.groups.some((group) => group.name === name));
   const changes = changesFrom(revision.document);
   const stale = [
-    ...(listsMembers(file, members)
-      ? []
-      : [`${path} lists other hosts or servers than the cluster has. Copy them from: ts config show`]),
+    ...(listsMembers(file, members) ? [] : [`${path} ${isSelfUpdating(file) ? UPDATE_PENDING : OTHER_MEMBERS}`]),
     ...(unlisted.length === 0
       ? []
       : [`${path} does not list ${keysText(unlisted)}, which the cluster supervises. See: ts config show`]),
@@ -119,6 +120,11 @@ function driftFindings(file: HostFile, { revision, members }: HostFacts): readon
           `${path} has the settings of revision ${earlier}, and differs from those in force in ${keys}. Update the file, or return to it with: ${apply}`,
         );
   return [...stale, drift];
+}
+
+/** Whether `ts setup` or `ts join` has written the file, so that root can verify new members and add them to it. */
+export function isSelfUpdating({ data }: HostFile): boolean {
+  return valueAt(data, ['monitor', 'tls', 'ca_key_file']) !== undefined;
 }
 
 export function listsMembers({ data, config }: HostFile, members: Members): boolean {

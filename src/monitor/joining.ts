@@ -7,14 +7,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from '../api/join.js';
 import type { JoinControl } from '../api/supervisor.js';
 import type { Members } from '../config/cluster/proposal.js';
-import { valueAt } from '../config/file/path.js';
 import { isTakeoverOver } from '../config/takeover.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { Log } from '../platform/log.js';
 import type { Cluster } from './cluster.js';
 import type { Credentials } from './credentials.js';
 import type { TrackedFile } from './host-file.js';
-import { listsMembers } from './host-findings.js';
+import { isSelfUpdating, listsMembers } from './host-findings.js';
 import type { HostReports } from './host-reports.js';
 import { Invitations } from './invitations.js';
 
@@ -67,7 +66,7 @@ export class Joining implements JoinControl {
   /** Raises the flag at most once for each state of the members, and only if root can verify them. */
   noteMembers(): void {
     const { file, members, log } = this.#options;
-    if (valueAt(file.loaded.data, ['monitor', 'tls', 'ca_key_file']) === undefined) return;
+    if (!isSelfUpdating(file.loaded)) return;
     const isCurrent =
       listsMembers(file.loaded, members()) && !isTakeoverOver(file.loaded, [...members().servers.keys()]);
     if (isCurrent || isDeepStrictEqual(this.members(), this.#flagged)) return;
