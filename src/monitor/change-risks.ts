@@ -5,7 +5,7 @@ import { hostOf, type GroupSnapshot, type ProbeResult, type ServerId } from '../
 import { isServing } from '../api/group-status.js';
 import { virtualAddressText, type GroupConfig } from '../config/config.js';
 import { engineOf } from '../engines/registry.js';
-import { pause, type Timers } from '../platform/timers.js';
+import { pollUntil, type Timers } from '../platform/timers.js';
 import { countText } from '../platform/values/measure-text.js';
 import { minServers } from './host-control.js';
 
@@ -15,8 +15,7 @@ const SUSPICION_TIMEOUT_MS = 2000;
 export async function awaitLateServers(snapshot: () => GroupSnapshot | undefined, timers: Timers): Promise<void> {
   const isLate = () =>
     snapshot()?.servers.some(({ status }) => status.kind === 'suspect' && status.evidence === 'silent');
-  const untilMs = timers.nowMs() + SUSPICION_TIMEOUT_MS;
-  while (isLate() === true && timers.nowMs() < untilMs) await pause(timers, 50);
+  await pollUntil(timers, () => isLate() !== true, { timeoutMs: SUSPICION_TIMEOUT_MS, everyMs: 50 });
 }
 
 /** For a led group that is running. `after` is undefined if the group is removed. Each risk is one sentence. */

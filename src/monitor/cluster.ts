@@ -23,7 +23,7 @@ import {
 } from '../config/cluster/revision.js';
 import type { HostFile } from '../config/load.js';
 import type { Log } from '../platform/log.js';
-import { pause, type Cancel } from '../platform/timers.js';
+import { pause, pollUntil, type Cancel } from '../platform/timers.js';
 import { isoTime } from '../platform/values/times.js';
 import { LEVELS } from '../platform/version.js';
 import { CoreLoop, type CoreLoopOptions } from './core-loop.js';
@@ -126,9 +126,10 @@ export class Cluster {
 
   /** Waits briefly if the cluster is about to form or to store its first revision. Its groups can be healthy before. */
   async awaitFounding(): Promise<void> {
-    const { timers } = this.#options;
-    const untilMs = timers.nowMs() + RETRY_MS.for;
-    while (this.#isFounding() && timers.nowMs() < untilMs) await pause(timers, RETRY_MS.every);
+    await pollUntil(this.#options.timers, () => !this.#isFounding(), {
+      timeoutMs: RETRY_MS.for,
+      everyMs: RETRY_MS.every,
+    });
   }
 
   /** Retries while other changes are in progress. Never rejects. */

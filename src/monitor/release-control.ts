@@ -10,7 +10,7 @@ import { retryOnConflict } from '../config/cluster/conflicts.js';
 import { virtualAddressText, type GroupConfig } from '../config/config.js';
 import { engineOf } from '../engines/registry.js';
 import { AppError } from '../platform/errors.js';
-import { pause, type Timers } from '../platform/timers.js';
+import { pollUntil, type Timers } from '../platform/timers.js';
 import { awaitLateServers } from './change-risks.js';
 import type { Releases } from './releases.js';
 
@@ -45,8 +45,7 @@ export async function releaseGroups(options: ReleaseControlOptions, request: Rel
   };
   const unreleased = () => describe().flatMap(({ servers }) => servers.filter(({ is_released }) => !is_released));
   const isWorking = () => !releases.hasApplied(revision) || unreleased().some(({ problem }) => problem !== AWAY);
-  const untilMs = timers.nowMs() + (request.isDryRun ? 0 : WAIT_MS);
-  while (timers.nowMs() < untilMs && isWorking()) await pause(timers, 50);
+  if (!request.isDryRun) await pollUntil(timers, () => !isWorking(), { timeoutMs: WAIT_MS, everyMs: 50 });
   const done = releases.hasApplied(revision) && unreleased().length === 0 && (!request.isDryRun || effects.size === 0);
   return { done, groups: describe(), warnings };
 }

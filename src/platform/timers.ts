@@ -16,6 +16,18 @@ export function pause(timers: Timers, ms: number): Promise<void> {
   return new Promise((resolve) => void timers.after(ms, resolve));
 }
 
+/** Polls until `isDone`, or until the time is up. Returns whether it is done. */
+export async function pollUntil(
+  timers: Timers,
+  isDone: () => boolean,
+  { timeoutMs, everyMs }: { readonly timeoutMs: number; readonly everyMs: number },
+): Promise<boolean> {
+  for (const untilMs = timers.nowMs() + timeoutMs; !isDone(); await pause(timers, everyMs)) {
+    if (timers.nowMs() >= untilMs) return false;
+  }
+  return true;
+}
+
 export interface Clocks {
   /** Stops during suspend. */
   readonly monotonicMs: () => number;

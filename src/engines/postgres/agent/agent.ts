@@ -201,7 +201,7 @@ export class Agent {
     const { site, postmaster, rejoin } = this.#context;
     if (isAdopted(site) && rejoin.isDataUnavailable()) throw new Error('is being rewound or cloned');
     // The loops must go on until they have started it.
-    while (postmaster.isRestarting && leftMs() > 0) await pause(site.timers, 10);
+    await postmaster.awaitRestart(leftMs());
     const isUp = postmaster.running()?.status === 'ready' && !postmaster.isRestarting;
     if (isAdopted(site) && !isUp) throw new Error('is not running: start it');
     // A first clone would be adopted when it is complete.

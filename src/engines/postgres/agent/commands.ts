@@ -159,7 +159,7 @@ async function compareOrRefuse(
 /** Waits for a server that the agent is restarting. */
 async function awaitFacts({ site, postmaster, sessions }: AgentContext, { leftMs }: Call): Promise<Facts> {
   const wasRestarting = postmaster.isRestarting;
-  while (postmaster.isRestarting && leftMs() > 0) await pause(site.timers, 10);
+  await postmaster.awaitRestart(leftMs());
   for (;;) {
     if (leftMs() <= 0) throw new Error('timed out');
     const facts = await sessions.facts();

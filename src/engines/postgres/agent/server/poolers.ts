@@ -7,7 +7,7 @@ import { using } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { AGENT_NAME } from '../../sql/facts.js';
 import { openSession } from '../../sql/session.js';
-import { within, pause } from '../../../../platform/timers.js';
+import { pause, pollUntil, within } from '../../../../platform/timers.js';
 import type { Log } from '../../../../platform/log.js';
 
 interface PoolerContext {
@@ -33,9 +33,8 @@ export async function resumePoolers(
 ): Promise<void> {
   const { settings, timers, virtualAddresses } = means.site;
   if (settings.pgbouncer.length === 0) return;
-  const untilMs = timers.nowMs() + (awaitsAddresses ? RESUME_TIMEOUT_MS : 0);
   const hasAddresses = (): boolean => virtualAddresses.every((address) => isOwnAddress(address, ownInterfaces()));
-  while (timers.nowMs() < untilMs && !hasAddresses()) await pause(timers, ANNOUNCE_MS);
+  if (awaitsAddresses) await pollUntil(timers, hasAddresses, { timeoutMs: RESUME_TIMEOUT_MS, everyMs: ANNOUNCE_MS });
   await pause(timers, ANNOUNCE_MS);
   await sendToAll(means, 'RESUME', RESUME_TIMEOUT_MS);
 }

@@ -4,7 +4,7 @@ import { errorMessage } from '../../../../platform/errors.js';
 import { readPidFile, type PidFile } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import type { Log } from '../../../../platform/log.js';
-import { pause } from '../../../../platform/timers.js';
+import { pause, pollUntil } from '../../../../platform/timers.js';
 import { prepareStart, fitSettings, startByCommand, startByPgCtl } from './launch.js';
 import { HostStopping } from './launcher.js';
 import { SERVER_PROGRAMS, killAll, processesIn, signal, titleOf, worksIn } from './processes.js';
@@ -148,6 +148,10 @@ export class Postmaster {
   /** Cancels a `stop` without starting. The server starts once it has the group's data again. */
   release(): void {
     this.#state = { kind: 'down', startAtMs: 0, isWanted: true };
+  }
+
+  async awaitRestart(timeoutMs: number): Promise<void> {
+    await pollUntil(this.#options.site.timers, () => !this.isRestarting, { timeoutMs, everyMs: 10 });
   }
 
   /** Resolves when no process of the server is left. */
