@@ -98,11 +98,16 @@ function settingResults(completed: readonly CompletedCheck[]): readonly CheckRes
 function differingSettings(ofGroup: readonly CompletedCheck[]): readonly CheckResult[] {
   const names = new Set(ofGroup.flatMap(({ document }) => Object.keys(document.settings)));
   return [...names].flatMap((name): readonly CheckResult[] => {
-    const values = byValue(ofGroup, ({ document }) => JSON.stringify(document.settings[name] ?? null));
+    const values = byValue(ofGroup, ({ document }) => settingText(name, document.settings[name]));
     const text = `${name} differs: ${spread(values)}`;
     const hint = 'see ts status; if it is a key of the host, use the same value in every quorate.yaml';
     return values.size === 1 ? [] : [{ result: 'warn', hosts: hostsOf(ofGroup), text, hint }];
   });
+}
+
+/** A switchover reorders the servers, and a monitor reports the order that they had when it started the group. */
+function settingText(name: string, value: unknown): string {
+  return JSON.stringify(name === 'servers' && Array.isArray(value) ? value.map(String).toSorted() : (value ?? null));
 }
 
 function hostResults({ host, document }: CompletedCheck): readonly CheckResult[] {

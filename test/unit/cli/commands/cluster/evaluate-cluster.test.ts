@@ -80,6 +80,14 @@ describe('the cluster check', () => {
     ]);
   });
 
+  it('warns of different servers, but not of a different order', () => {
+    const listing = (...servers: string[]) => ({ settings: { servers } });
+    expect(evaluate({ [A]: listing(A, B), [B]: listing(B, A), [C]: listing(A, B) })).to.deep.equal([]);
+    expect(evaluate({ [A]: listing(A, B), [B]: listing(B, A), [C]: listing(A) })).to.deep.equal([
+      `warn ${A} ${B} ${C}: servers differs: ["${A}","${B}"] on ${A}, ${B}; ["${A}"] on ${C}`,
+    ]);
+  });
+
   it('compares settings within each group, and reports what concerns a host once', () => {
     const check = (monitor: string, group: string, lease: number) => ({
       monitor,
