@@ -183,7 +183,9 @@ async function killFindings({ config, host }: Preflight, server: ServerId, path:
       ? (/^skipped (it runs as.*|its process.*)/.exec(answer.line)?.[1] ?? null)
       : answer.reason;
     if (reason === null) return [];
-    const hint = 'run systemctl edit quorate-process@ and set User= and Group= under [Service] to match the server';
+    const ofUser = 'run systemctl edit quorate-process@ and set User= and Group= under [Service] to match the server';
+    // A helper whose user does not exist gives no answer either.
+    const hint = answer.isAnswered ? ofUser : `unless the host is overloaded, ${ofUser}`;
     return [{ path, problem: `could not be killed if it hung: ${reason}`, hint, isBlocking }];
   }
   const monitor = await host.runningMonitor(config.lockFile);

@@ -117,6 +117,7 @@ export function openLineCoprocess({ launcher, timers, onEnd }: LineCoprocessOpti
   let lines: Writable;
   let problem = `${name} is not running`;
   let isClosed = false;
+  let hasTimedOut = false;
   const refuseAll = (reason: string): void => {
     const all = waiting;
     waiting = [];
@@ -126,6 +127,7 @@ export function openLineCoprocess({ launcher, timers, onEnd }: LineCoprocessOpti
     launcher,
     timers,
     onStart: () => {
+      hasTimedOut = false;
       lines = lineSplitter(() => program.kill()).on('data', (line: string) =>
         waiting.shift()?.({ isAnswered: true, line }),
       );
@@ -134,7 +136,7 @@ export function openLineCoprocess({ launcher, timers, onEnd }: LineCoprocessOpti
     onEnd: (reason) => {
       problem = `${name}: ${reason}`;
       refuseAll(problem);
-      if (!isClosed) onEnd?.(reason);
+      if (!isClosed) onEnd?.(hasTimedOut ? 'it did not respond in time, and was stopped' : reason);
     },
   });
   return {
@@ -142,6 +144,7 @@ export function openLineCoprocess({ launcher, timers, onEnd }: LineCoprocessOpti
       if (!program.send(`${line}\n`)) return Promise.resolve({ isAnswered: false, reason: problem });
       const work = new Promise<ProgramAnswer>((resolve) => void waiting.push(resolve));
       const onTimeout = (): ProgramAnswer => {
+        hasTimedOut = true;
         program.kill();
         return { isAnswered: false, reason: `${name} does not answer` };
       };

@@ -30,13 +30,18 @@ describe('a socket-activated coprocess', () => {
   /** Emulates socket activation with an echo server. */
   const listen = () =>
     new Promise<void>((resolve) => {
-      server = createServer((socket) => void connections.push(socket.on('data', (bytes) => socket.write(bytes))));
+      server = createServer((socket) => {
+        // A client that has timed out is gone before its echo.
+        connections.push(socket.on('data', (bytes) => socket.write(bytes)).on('error', () => socket.destroy()));
+      });
       server.listen(path, resolve);
     });
   const open = () => {
     const timers = createManualTimers();
-    program = openLineCoprocess({ launcher: { name: 'quorate-x', command: ['/nothing'], socket: path }, timers });
-    return { timers };
+    const ends: string[] = [];
+    const launcher = { name: 'quorate-x', command: ['/nothing'], socket: path } as const;
+    program = openLineCoprocess({ launcher, timers, onEnd: (reason) => void ends.push(reason) });
+    return { timers, ends };
   };
 
   it('responds, and reconnects after a delay if the program exits', async () => {
@@ -50,6 +55,19 @@ describe('a socket-activated coprocess', () => {
     timers.advance(500);
     expect(await program.ask('three', TIMEOUT_MS)).to.deep.equal({ isAnswered: true, line: 'three' });
     expect(connections).to.have.length(2);
+  });
+
+  it('tells a timeout from an exit of the program', async () => {
+    await listen();
+    const { timers, ends } = open();
+    await program.ask('one', TIMEOUT_MS);
+    void program.ask('two', TIMEOUT_MS);
+    timers.advance(TIMEOUT_MS);
+    await waitFor('the first end', () => ends.length === 1);
+    await program.ask('three', TIMEOUT_MS);
+    connections[1]?.destroy();
+    await waitFor('the second end', () => ends.length === 2);
+    expect(ends.join('\n')).to.match(/^it did not respond in time.*\nit closed the connection/);
   });
 
   it('reports why it is unreachable', async () => {
