@@ -155,7 +155,7 @@ purge() {
   for name in secret ca.key ca.pem monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
   for file in $STATE/*; do if [ ! -d "$file" ]; then rm -f "$file"; fi; done
   rm -rf $CACHE /run/quorate-rights /run/quorate-members
-  for directory in $STATE/lost-and-found $STATE /etc/quorate ${DROP_IN%/*}; do rmdir $directory 2> /dev/null || true; done
+  rmdir $STATE/lost-and-found/* $STATE/lost-and-found $STATE /etc/quorate ${DROP_IN%/*} 2> /dev/null || true
   for directory in /etc/quorate $STATE; do
     if [ -n "$(ls $directory 2> /dev/null)" ]; then echo "Kept in $directory: $(cd $directory && echo *)"; fi
   done
