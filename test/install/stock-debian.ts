@@ -13,9 +13,16 @@ const PACKAGES = 'systemd,systemd-sysv,dbus,iproute2,openssh-server,openssh-clie
  */
 const DOWNLOADED = ['redis-server', 'redis-sentinel', 'nftables'];
 const BUILD_TIMEOUT_MS = 600_000;
+/** The suite of a package that Debian 12 itself lacks, which is then named `PACKAGE/SUITE`. */
+export const BACKPORTS = 'bookworm-backports';
+
+const sourcesFor = (downloaded: readonly string[]): string =>
+  downloaded.some((name) => name.endsWith(BACKPORTS))
+    ? `echo 'deb ${MIRROR} ${BACKPORTS} main' >> /etc/apt/sources.list\n`
+    : '';
 
 const finishFor = (downloaded: readonly string[]): string => `set -e
-apt-get -qq update
+${sourcesFor(downloaded)}apt-get -qq update
 apt-get -qq install --download-only -y ${downloaded.join(' ')}
 install -d -m 700 /root/.ssh
 ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
