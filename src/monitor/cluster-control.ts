@@ -35,7 +35,7 @@ import { AppError } from '../platform/errors.js';
 import type { Timers } from '../platform/timers.js';
 import { countText } from '../platform/values/measure-text.js';
 import { isoTime } from '../platform/values/times.js';
-import { answerOf, evenText, type Answer } from '../texts/refusals.js';
+import { answerOf, evenText, NO_MAJORITY_HINT, type Answer } from '../texts/refusals.js';
 import type { Cluster } from './cluster.js';
 import { discoverGroup } from './discovery.js';
 import type { HostReports } from './host-reports.js';
@@ -276,7 +276,7 @@ export class ClusterController implements ClusterControl {
       'E_NO_QUORUM',
       `${version > 0 ? 'a change needs a majority of the hosts' : 'the cluster has not formed yet'}${missing}`,
       {
-        hint: 'Nothing was changed. Start the missing monitors or repair the network, and try again.',
+        hint: `Nothing was changed. ${version > 0 ? NO_MAJORITY_HINT : 'Start the missing monitors or repair the network, and try again.'}`,
       },
     );
   }

@@ -11,6 +11,7 @@ import { virtualAddressText, type GroupConfig } from '../config/config.js';
 import { engineOf } from '../engines/registry.js';
 import { AppError } from '../platform/errors.js';
 import { pollUntil, type Timers } from '../platform/timers.js';
+import { NO_MAJORITY_HINT } from '../texts/refusals.js';
 import { awaitLateServers } from './change-risks.js';
 import type { Releases } from './releases.js';
 
@@ -55,7 +56,7 @@ const AWAY = 'its monitor is unreachable, and continues when it returns';
 async function removeGroups({ supervisor, settingsOf, timers }: ReleaseControlOptions, request: ReleaseRequest) {
   const selected = request.group === null ? supervisor.groupNames() : [request.group];
   await Promise.all(selected.map((name) => awaitLateServers(() => supervisor.snapshot(name), timers)));
-  const { revision, configuration, history } = supervisor.cluster.describe();
+  const { revision, configuration, history, has_quorum } = supervisor.cluster.describe();
   const all = configuration.groups.map(({ name }) => name);
   const names = all.filter((name) => (request.group ?? name) === name);
   // A group that was released before is no error, so that the command can be repeated.
@@ -71,9 +72,10 @@ async function removeGroups({ supervisor, settingsOf, timers }: ReleaseControlOp
     return obstacle === null ? [] : `${name} cannot be released now: ${obstacle}`;
   });
   if (obstacles.length > 0 && !request.isForced) {
-    throw new AppError('E_NOT_READY', obstacles.join('\n'), {
-      hint: 'Nothing was changed. Repeat the command when ts status shows no problem. With --force, the other servers are released now, and the missing ones when they return.',
-    });
+    const remedy = has_quorum
+      ? 'Repeat the command when ts status shows no problem. With --force, the other servers are released now, and the missing ones when they return.'
+      : NO_MAJORITY_HINT;
+    throw new AppError('E_NOT_READY', obstacles.join('\n'), { hint: `Nothing was changed. ${remedy}` });
   }
   const groups = configuration.groups.filter(({ name }) => !names.includes(name));
   const change = { ...request, baseRevision: revision, configuration: { ...configuration, groups } };

@@ -11,7 +11,7 @@ import { muteText, refusedVotesText, voterCountText } from './voting-text.js';
 /** The codes are listed in docs/reference/errors.md. */
 export type Answer =
   | { readonly isDone: true; readonly text: string }
-  | { readonly isDone: false; readonly code: RefusalCode; readonly text: string };
+  | { readonly isDone: false; readonly code: RefusalCode; readonly text: string; readonly hint?: string };
 
 export type RefusalCode = Extract<
   ErrorCode,
@@ -36,14 +36,24 @@ export type RefusalCode = Extract<
 
 /** `prospects` supplies the figures for excluded replicas, and may be empty. */
 export function answerOf(outcome: Outcome, prospects: readonly ServerOutlook[] = []): Answer {
-  const [code, write] = ANSWERS[outcome.kind];
+  const [code, write, hint] = ANSWERS[outcome.kind];
   const text = (write as WriteText<Outcome>)(outcome, prospects);
-  return code === 'done' ? { isDone: true, text } : { isDone: false, code, text };
+  return code === 'done' ? { isDone: true, text } : { isDone: false, code, text, ...(hint !== undefined && { hint }) };
 }
 
 type OutcomeOf<K extends Outcome['kind']> = Extract<Outcome, { readonly kind: K }>;
 type WriteText<O extends Outcome> = (outcome: O, prospects: readonly ServerOutlook[]) => string;
-type Row<K extends Outcome['kind']> = readonly [code: RefusalCode | 'done', write: WriteText<OutcomeOf<K>>];
+type Row<K extends Outcome['kind']> = readonly [
+  code: RefusalCode | 'done',
+  write: WriteText<OutcomeOf<K>>,
+  hint?: string,
+];
+
+/** A hint rather than part of the text, because `ts join` quotes the text after it has changed its own host. */
+const UNCHANGED = 'Nothing was changed.';
+
+export const NO_MAJORITY_HINT =
+  'Start the missing monitors or repair the network, and try again. If they are permanently lost: ts reset-cluster';
 
 const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   masterSwitched: ['done', switchedText],
@@ -128,7 +138,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   tooManyRequests: ['E_BUSY', () => 'too many requests are pending'],
 
   monitorMuted: ['E_NO_QUORUM', ({ monitor, cause }) => `${monitor} cannot vote: ${muteText(cause)}`],
-  noQuorum: ['E_NO_QUORUM', ({ counts }) => voterCountText(counts)],
+  noQuorum: ['E_NO_QUORUM', ({ counts }) => voterCountText(counts), NO_MAJORITY_HINT],
   notElected: ['E_NO_QUORUM', ({ refusals }) => `the election failed: ${refusedVotesText(refusals)}`],
   membersNotAgreed: ['E_NO_QUORUM', () => 'too few monitors agreed in time; the membership is unchanged'],
   majorityLost: ['E_NO_QUORUM', () => 'the majority was lost before the change was committed'],
@@ -136,7 +146,8 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
     'E_NO_QUORUM',
     ({ count: { voters, usable, needed, missing } }) =>
       `of ${voters} voters only ${usable} would be available, and ${needed} are needed; ` +
-      `start first: ${missing.join(', ')}. Nothing was changed`,
+      `start first: ${missing.join(', ')}`,
+    UNCHANGED,
   ],
 
   noMaster: [
@@ -178,7 +189,8 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   groupTooLarge: ['E_NOT_ELIGIBLE', ({ max }) => `a group can have at most ${max} servers and voters`],
   serverUnmonitored: [
     'E_NOT_ELIGIBLE',
-    ({ server }) => `${server} would have no local monitor, and cannot be managed remotely; nothing was changed`,
+    ({ server }) => `${server} would have no local monitor, and cannot be managed remotely`,
+    UNCHANGED,
   ],
   tooFewReplicas: [
     'E_NOT_ELIGIBLE',
@@ -215,29 +227,31 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
     'E_NOT_READY',
     ({ monitor, by }) =>
       `the monitor ${monitor} is not connected to ${by}: start quorated there, ` +
-      'with all members among its peers and the same secret; nothing was changed',
+      'with all members among its peers and the same secret',
+    UNCHANGED,
   ],
   newMonitorMuted: [
     'E_NOT_READY',
-    ({ monitor, cause }) => `the monitor ${monitor} cannot vote: ${muteText(cause)}; nothing was changed`,
+    ({ monitor, cause }) => `the monitor ${monitor} cannot vote: ${muteText(cause)}`,
+    UNCHANGED,
   ],
   newMonitorForeign: [
     'E_NOT_READY',
     ({ monitor }) =>
-      `the monitor ${monitor} holds the group state of another group: stop it, remove its state file, and start it again; nothing was changed`,
+      `the monitor ${monitor} holds the group state of another group: stop it, remove its state file, and start it again`,
+    UNCHANGED,
   ],
   newServerFaulty: [
     'E_NOT_READY',
-    ({ server, detail }) => `the server ${server} cannot be supervised: ${detail}; nothing was changed`,
+    ({ server, detail }) => `the server ${server} cannot be supervised: ${detail}`,
+    UNCHANGED,
   ],
-  newServerSilent: [
-    'E_NOT_READY',
-    ({ server }) => `the server ${server} is unreachable: start it; nothing was changed`,
-  ],
+  newServerSilent: ['E_NOT_READY', ({ server }) => `the server ${server} is unreachable: start it`, UNCHANGED],
   newServerFollowed: [
     'E_NOT_READY',
     ({ server, replicas }) =>
-      `the server ${server} is a master with replicas of its own (${replicas.join(', ')}): detach them first; nothing was changed`,
+      `the server ${server} is a master with replicas of its own (${replicas.join(', ')}): detach them first`,
+    UNCHANGED,
   ],
 
   late: ['E_TIMEOUT', () => 'the request timed out; check ts show server'],

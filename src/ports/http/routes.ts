@@ -618,7 +618,7 @@ async function submit({ supervisor, group }: GroupCall, change: Change): Promise
 
 function resultOf(answer: Answer): DoneDocument {
   if (answer.isDone) return done(answer.text);
-  throw new AppError(answer.code, answer.text);
+  throw new AppError(answer.code, answer.text, { hint: answer.hint ?? '' });
 }
 
 function done(text: string): DoneDocument {

@@ -286,6 +286,8 @@ describe('a cluster whose configuration changes while it runs', function () {
     await awaitLive(1, 1);
     const refused = await site.ts(1, 'config', 'set', 'down_after', '9s', '--group', 'telemetry');
     expect([refused.code, refused.stderr.includes('E_NO_QUORUM')]).to.deep.equal([2, true]);
+    for (const { stderr } of [refused, await site.ts(1, 'release', '--dry-run')])
+      expect(stderr).to.include('ts reset-cluster').and.not.include('--force');
     for (const n of [2, 3]) await restart(n);
     await waitFor('the setting on host 3', async () => (await downAfterOn(3)) === '4000', WAIT_MS);
     for (const name of ['telemetry', 'cache', 'web']) await awaitHealthy(name);

@@ -66,7 +66,7 @@ describe('three hosts with real servers', () => {
     expect(await bed.redis(3, 'ROLE')).to.deep.include('slave');
     const asked = await bed.ts(3, 'add', 'server', ...[2, 1, 3].map((n) => `127.0.50.${n}`));
     expect(asked.code).to.equal(2);
-    expect(asked.stderr).to.include('E_NO_QUORUM').and.include('1 of 3 monitors');
+    expect(asked.stderr).to.include('E_NO_QUORUM').and.include('1 of 3 monitors').and.include('ts reset-cluster');
     await bed.monitor(1).restart();
     // The first replica has no monitor that could renew a lease.
     await bed.waitForMaster(3, 1);

@@ -64,8 +64,10 @@ describe('a request to change members', () => {
       const lab = localMonitor().ask(add(8)).passHealthy(100);
       for (let passedMs = 0; passedMs < 6000 && lab.answer() === undefined; passedMs += 50)
         newcomer(lab.passHealthy(50), how);
-      expect(lab.answer()).to.include({ code: 'E_NOT_READY' });
-      expect(lab.answer()?.text).to.include(text).and.to.include('nothing was changed');
+      expect(lab.answer()).to.include({ code: 'E_NOT_READY', hint: 'Nothing was changed.' });
+      expect(lab.answer()?.text)
+        .to.include(text)
+        .and.not.to.match(/nothing was changed/i);
       expect(lab.now).to.be.within(5000, 5500);
     });
   }
