@@ -83,4 +83,4 @@ export interface ReplicaRequest extends HostRequest {
 }
 
 export const REPLACE_DATA_HINT =
-  'Nothing was changed. If this data belongs in the cluster, set the cluster up on this host instead. Otherwise add --replace-data, which keeps a copy.';
+  'Nothing was changed. If the master has all the data that you need, as when a removed host returns, add --replace-data, which keeps a copy. Otherwise copy this data to the master first.';

@@ -1,12 +1,13 @@
 import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { expect } from 'chai';
 import { parse } from 'yaml';
+import { createKey } from '../../../src/cli/commands/setup/authority.js';
 import { ROOT, ts } from '../../kit/process/programs.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -124,7 +125,12 @@ describe('a cluster that is made with ts setup and ts join', function () {
     const { pid } = site.server(1);
     const original = readFileSync(redisConf(1), 'utf8');
     const words = ['setup', '--group', GROUP, '--yes'];
+    // As if an earlier run had ended after its first file.
+    const key = createKey();
+    mkdirSync(etc(1), { mode: 0o751 });
+    writeFileSync(etc(1, 'ca.key'), key, { mode: 0o600 });
     expect((await run(1, words, 'interrupt')).output).to.include('To continue, repeat the command');
+    expect(readFileSync(etc(1, 'ca.key'), 'utf8')).to.equal(key);
     const secret = readFileSync(etc(1, 'secret'), 'utf8');
     const { code, output } = await run(1, words);
     token = /join 127\.0\.180\.1 (\S+)/.exec(output)?.[1] ?? output;
@@ -211,6 +217,12 @@ describe('a cluster that is made with ts setup and ts join', function () {
       async () => !(await ts('status', ...config(2))).stdout.includes('quorate.yaml'),
     );
     expect((await ts('check', 'config', etc(2, 'quorate.yaml'))).stdout).to.match(/^\S+ is valid: [^\n]*\n$/);
+  });
+
+  it('refuses a join to the host itself', async () => {
+    const { code, output } = await run(1, joining());
+    expect(output).to.include('127.0.180.1 is the address of this host');
+    expect(code).to.equal(64);
   });
 
   it('is joined by an arbiter after a rotation, which ends the earlier tokens', async () => {

@@ -36,9 +36,8 @@ export function createKey(): string {
   return privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
 }
 
-export async function createAuthority(nowUnixMs: number): Promise<Authority> {
+export async function createAuthority(nowUnixMs: number, key = createKey()): Promise<Authority> {
   const x509 = await loadX509();
-  const key = createKey();
   const name = `CN=Quorate cluster ${randomBytes(4).toString('hex')}`;
   const extensions = [
     new x509.BasicConstraintsExtension(true, 0, true),
@@ -51,9 +50,15 @@ export async function createAuthority(nowUnixMs: number): Promise<Authority> {
 /** Whether the key belongs to the certificate, and is of the only type that can sign here. */
 export function isUsable({ cert, key }: Authority): boolean {
   try {
-    const privateKey = createPrivateKey(key);
-    const isCurve = privateKey.asymmetricKeyDetails?.namedCurve === 'prime256v1';
-    return isCurve && new X509Certificate(cert).checkPrivateKey(privateKey);
+    return canSign(key) && new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));
+  } catch {
+    return false;
+  }
+}
+
+export function canSign(key: string): boolean {
+  try {
+    return createPrivateKey(key).asymmetricKeyDetails?.namedCurve === 'prime256v1';
   } catch {
     return false;
   }

@@ -22,6 +22,7 @@ import { localConfigFile } from '../host/local-config.js';
 import {
   admit,
   admittedBy,
+  canSign,
   createAuthority,
   createKey,
   isCurrent,
@@ -186,10 +187,10 @@ function requireRoom(dataDir: string): void {
     throw refuse(`${freeMb} MB are free, and ${MIN_FREE_MB} MB are needed`, 'Free some disk space');
 }
 
-/** Keeps the one that an interrupted command has written. */
+/** Keeps what an interrupted command has written, which may be only the key. */
 export async function newAuthority(host: Host): Promise<Authority> {
   const found = { cert: host.read('ca.pem') ?? '', key: host.read('ca.key') ?? '' };
-  return isUsable(found) ? found : createAuthority(Date.now());
+  return isUsable(found) ? found : createAuthority(Date.now(), canSign(found.key) ? found.key : createKey());
 }
 
 /** Needs no quoting in a URL, a shell or a configuration file. */

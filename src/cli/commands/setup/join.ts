@@ -40,6 +40,11 @@ export async function join(io: Io, options: JoinOptions, address: string, given?
   if (token.clusterId !== null) requireCluster(host, token.clusterId);
   if (host.own?.config.peers.length === 0)
     throw new AppError('E_USAGE', 'this host has created the cluster', { hint: 'Run the command on another host.' });
+  if (host.own?.config.address === monitor.host) {
+    throw new AppError('E_USAGE', `${monitor.host} is the address of this host`, {
+      hint: 'Run the command on the new host, with the address of the host that issued the token.',
+    });
+  }
   const replaced = await joinTakeover(io, options, { host, progress, inviter });
   if (replaced !== null) return replaced;
   // The monitor starts only after the last step.
@@ -101,9 +106,7 @@ async function addMembers(io: Io, file: HostFile, timeoutMs: number, reserve: ()
         cause.code === 'E_TOKEN'
           ? 'Repeat the command with a new token from: ts invite'
           : 'Remove the cause, and repeat the command.';
-      // The cluster is unchanged, but this host is not.
-      const problem = cause.message.replace(/; nothing was changed$/, '');
-      throw new AppError(cause.code, `this host is prepared, but has not joined: ${problem}`, {
+      throw new AppError(cause.code, `this host is prepared, but has not joined: ${cause.message}`, {
         cause,
         hint: `Its monitor keeps running. ${remedy}`,
       });
