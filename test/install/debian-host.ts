@@ -30,7 +30,8 @@ export interface DebianHostOptions {
 }
 
 const BOOT_TIMEOUT_MS = 60_000;
-const RUN_TIMEOUT_MS = 120_000;
+/** Three hosts that install PostgreSQL at once take over two minutes on a busy machine. */
+const RUN_TIMEOUT_MS = 280_000;
 
 /** Boots a host, and waits until all its services have started. */
 export async function bootHost(options: DebianHostOptions): Promise<DebianHost> {
