@@ -25,6 +25,7 @@ import {
   whyUnfit,
 } from '../detection/successor.js';
 import { masterDown, noReplica } from '../detection/force.js';
+import { currentPause, unchangedPause } from '../state/pause.js';
 import { forcedTarget, type Configuration, type Pause, type GroupState } from '../model/group-state.js';
 import { emitPromote } from './underway.js';
 import { healthOf } from '../state/server-health.js';
@@ -231,6 +232,12 @@ function requestedTask(state: State, id: string): Task | null {
   // The master may have been lost since the request was accepted.
   if (change?.kind === 'failover' && change.isPlanned === true && state.isOdown && groupState !== null) {
     endRequests(state, masterDown(state, groupState.master));
+    return null;
+  }
+  // The election may have brought a newer pause.
+  const unchanged = change === undefined || currentPause(state) === null ? null : unchangedPause(state, change);
+  if (unchanged !== null) {
+    endRequests(state, unchanged);
     return null;
   }
   const task = change === undefined ? null : taskFor(state, change, id);

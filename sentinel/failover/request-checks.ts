@@ -39,7 +39,7 @@ import {
 import { masterDown, noReplica, whyNotForcible } from '../detection/force.js';
 import { isAtRest, isSameOrder, type Pause } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
-import { currentPause } from '../state/pause.js';
+import { unchangedPause } from '../state/pause.js';
 import { probeNow } from '../detection/probe.js';
 
 /** `from` is the forwarding peer, or null for a local request. */
@@ -272,9 +272,7 @@ function whyNoQuorum(state: State, from: MonitorId | null): Outcome | null {
 function settled(state: State, change: Change): Outcome | null {
   const { groupState } = state.record;
   if (change.kind === 'add' || change.kind === 'remove') return noopMemberChange(state, change);
-  if (change.kind === 'pause' && change.pause === null && currentPause(state) === null) {
-    return { kind: 'pauseSet', pause: null };
-  }
+  if (change.kind === 'pause') return unchangedPause(state, change);
   // A master that is down keeps its place in the group state, but the request is not fulfilled.
   if (groupState?.phase !== 'stable' || healthOf(state, groupState.master).isDown) return null;
   if (change.kind === 'force' && change.server === groupState.master)

@@ -87,6 +87,8 @@ export interface Pause {
   readonly untilUnixMs: number;
   /** Supplied by the operator. */
   readonly reason: string;
+  /** The revision of the cluster configuration that would remove the group. An operator's pause has none. */
+  readonly revision?: number | undefined;
 }
 
 /** A pause as displayed. */

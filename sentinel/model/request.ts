@@ -17,8 +17,8 @@ export type Change =
   | { readonly kind: 'reset' }
   /** Store the cluster configuration, if it is the successor of the revision in force. */
   | { readonly kind: 'configure'; readonly configuration: Configuration }
-  /** Pause automatic failover, or resume it (null). */
-  | { readonly kind: 'pause'; readonly pause: Pause | null }
+  /** Pause automatic failover, or resume it (null). With `revision`, resume only after the removal that it names. */
+  | { readonly kind: 'pause'; readonly pause: Pause | null; readonly revision?: number | undefined }
   /**
    * Add a host (its monitor and its server), or an arbiter (only a monitor). The server is placed before `before`, or
    * last.

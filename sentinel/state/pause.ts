@@ -2,6 +2,8 @@
 
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Failure, Pause, PauseNotice, GroupState } from '../model/group-state.js';
+import type { Outcome } from '../model/outcome.js';
+import type { Change } from '../model/request.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { save, type State } from './state.js';
 
@@ -12,6 +14,20 @@ import { save, type State } from './state.js';
  */
 export function currentPause(state: State): Pause | null {
   return pauseLeftMs(state) > 0 ? (state.record.groupState?.pause ?? null) : null;
+}
+
+/**
+ * The outcome of a request that leaves the pause as it is; otherwise null. A late request for one removal of the group
+ * must not affect the pause of a later one, nor end that of an operator.
+ */
+export function unchangedPause(state: State, change: Change): Outcome | null {
+  if (change.kind !== 'pause') return null;
+  const pause = currentPause(state);
+  const stays =
+    change.pause === null
+      ? pause === null || (change.revision !== undefined && change.revision !== pause.revision)
+      : (pause?.revision ?? 0) > (change.pause.revision ?? Number.POSITIVE_INFINITY);
+  return stays ? { kind: 'pauseSet', pause } : null;
 }
 
 /** For how much longer the pause lasts; 0 without one. */
@@ -60,7 +76,8 @@ export function pauseNotice(state: State): PauseNotice | null {
   if (pause === null) return null;
   const endUnixMs = Math.round(state.now + state.unixOffsetMs + pauseLeftMs(state));
   const isAsPlanned = Math.abs(endUnixMs - pause.untilUnixMs) < PAUSE_END_TOLERANCE_MS;
-  return { untilUnixMs: isAsPlanned ? pause.untilUnixMs : endUnixMs, reason: pause.reason };
+  const { forMs: _, ...notice } = pause;
+  return isAsPlanned ? notice : { ...notice, untilUnixMs: endUnixMs };
 }
 
 /** The record of the preferred master if it was replaced and waits for an operator; otherwise null. */

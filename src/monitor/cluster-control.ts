@@ -39,7 +39,7 @@ import { answerOf, evenText, NO_MAJORITY_HINT, type Answer } from '../texts/refu
 import type { Cluster } from './cluster.js';
 import { discoverGroup } from './discovery.js';
 import type { HostReports } from './host-reports.js';
-import { RELEASE_PERIOD_MS } from './releases.js';
+import { RemovalPauses } from './removal-pauses.js';
 import { additionRisks, awaitLateServers, changeRisks } from './change-risks.js';
 import { compareAddresses } from '../platform/endpoint/address-order.js';
 import { isHostName, joinAddress, splitAddress } from '../platform/endpoint/host-port.js';
@@ -82,9 +82,15 @@ const APPLY_TIMEOUT_MS = 5000;
 
 export class ClusterController implements ClusterControl {
   readonly #options: ClusterControllerOptions;
+  readonly #pauses: RemovalPauses;
 
   constructor(options: ClusterControllerOptions) {
     this.#options = options;
+    this.#pauses = new RemovalPauses(options);
+  }
+
+  close(): void {
+    this.#pauses.close();
   }
 
   hosts(): ConfigDocument['hosts'] {
@@ -302,44 +308,26 @@ export class ClusterController implements ClusterControl {
     return (await Promise.all([...ofHosts, ...ofGroups])).flat();
   }
 
-  /**
-   * A removed group leaves its master unfenced. Hosts learn of the removal at different times, so failovers are paused
-   * first: otherwise those that still run the group could elect a second master.
-   */
+  /** `removed`: the led groups that the revision removes. */
   async #store(next: Revision, removed: readonly string[], isForced: boolean): Promise<void> {
-    const { cluster, local, nowUnixMs } = this.#options;
-    const pause = {
-      forMs: RELEASE_PERIOD_MS,
-      untilUnixMs: nowUnixMs() + RELEASE_PERIOD_MS,
-      reason: 'the group is being removed',
-    };
-    const paused: string[] = [];
-    // A concurrent change may have removed the same group, and relies on the pause.
-    const remains = (name: string) => cluster.revision().document.groups.some((group) => group.name === name);
-    const resume = () =>
-      Promise.all(paused.filter(remains).map((name) => local.request(name, { kind: 'pause', pause: null })));
-    for (const name of removed.filter((each) => local.snapshot(each) !== undefined)) {
-      const wasPaused = local.snapshot(name)?.notes.some(({ kind }) => kind === 'paused') === true;
-      const answer = await local.request(name, { kind: 'pause', pause });
-      if (answer.isDone && !wasPaused) paused.push(name);
+    const { cluster, local } = this.#options;
+    const running = removed.filter((name) => local.snapshot(name) !== undefined);
+    const answers = await Promise.all(running.map((name) => this.#pauses.pause(name, next.number)));
+    for (const [index, answer] of answers.entries()) {
       if (answer.isDone || isForced) continue;
-      await resume();
-      throw new AppError(answer.code, `the failovers of ${name} cannot be paused for its removal: ${answer.text}`, {
+      const message = `the failovers of ${running[index]} cannot be paused for its removal: ${answer.text}`;
+      throw new AppError(answer.code, message, {
         hint: 'Nothing was changed. With --force the group is removed anyway, and may be left without a master.',
       });
     }
     const outcome = await cluster.store(next);
     if (outcome.kind === 'configured') return;
     if (UNDECIDED.includes(outcome.kind)) {
-      const hint = 'It takes effect on all hosts or on none. When the majority is back, see: ts config history';
-      const resumes = paused.map(
-        (name) => `If ${name} remains, its failovers are paused. Run: ts resume --group ${name}`,
-      );
       throw new AppError('E_TIMEOUT', 'the majority was lost while the change was being stored', {
-        hint: [hint, ...resumes].join('\n'),
+        hint: 'It takes effect on all hosts or on none. When the majority is back, see: ts config history',
       });
     }
-    await resume();
+    if (running.length > 0) await this.#pauses.check();
     throw outcome.kind === 'revisionConflict' ? conflict(next.number - 1, this.#current()) : errorOf(outcome);
   }
 

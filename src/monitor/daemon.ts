@@ -222,6 +222,7 @@ export class Daemon {
   async close(stop?: Stop): Promise<void> {
     this.#options.file.close();
     this.#rotation.close();
+    this.#controller.close();
     await Promise.all([this.#cluster.close(), this.#applier.close().then(() => this.#groups.close(stop))]);
     await this.#releases.close();
     await this.#events.close();

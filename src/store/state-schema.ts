@@ -19,7 +19,7 @@ const former = z.array(z.strictObject({ monitor: z.nullable(MONITOR), server: z.
 
 const membership = z.strictObject({ order: z.array(SERVER), voters: z.array(MONITOR), former });
 
-const pause = z.strictObject({ forMs: COUNT, untilUnixMs: TIME_MS, reason: TEXT });
+const pause = z.strictObject({ forMs: COUNT, untilUnixMs: TIME_MS, reason: TEXT, revision: z.optional(COUNT) });
 
 const groupState = z.strictObject({
   epoch: EPOCH,

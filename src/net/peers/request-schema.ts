@@ -34,7 +34,12 @@ export const writeRefusalSchema: z.ZodMiniType<WriteRefusal> = z.enum([
   'misconfigured',
 ]);
 
-export const pauseSchema: z.ZodMiniType<Pause> = z.object({ forMs: count, untilUnixMs: timeMs, reason: text });
+export const pauseSchema: z.ZodMiniType<Pause> = z.object({
+  forMs: count,
+  untilUnixMs: timeMs,
+  reason: text,
+  revision: z.optional(count),
+});
 
 const host = { monitor: z.nullable(monitor), server: z.nullable(server) };
 
@@ -43,7 +48,7 @@ export const changeSchema: z.ZodMiniType<Change> = z.discriminatedUnion('kind', 
   z.object({ kind: z.literal('order'), order: list(server) }),
   z.object({ kind: z.literal('failover'), acceptLossBytes: count, isPlanned: z.optional(z.literal(true)) }),
   z.object({ kind: z.literal('force'), server }),
-  z.object({ kind: z.literal('pause'), pause: z.nullable(pauseSchema) }),
+  z.object({ kind: z.literal('pause'), pause: z.nullable(pauseSchema), revision: z.optional(count) }),
   z.object({ kind: z.literal('configure'), configuration }),
   z.object({ kind: z.literal('add'), ...host, before: z.nullable(server) }),
   z.object({ kind: z.literal('remove'), ...host }),

@@ -32,6 +32,25 @@ describe('a pause of automatic failovers', () => {
     expect(pausedOn(world)).to.deep.equal([]);
   });
 
+  for (const [what, revision, change, after] of [
+    ['ends with the removal that it was for', 5, { pause: null, revision: 5 }, null],
+    ['outlasts the end of an earlier removal', 6, { pause: null, revision: 5 }, 6],
+    ['of an operator outlasts the end of a removal', undefined, { pause: null, revision: 5 }, undefined],
+    ['for a removal is ended by an operator', 5, { pause: null }, null],
+    ['is not replaced by that of an earlier removal', 6, { pause: { ...pause, revision: 5 } }, 6],
+    ['is replaced by that of a later removal', 5, { pause: { ...pause, revision: 6 } }, 6],
+  ] as const) {
+    it(what, () => {
+      const world = paused();
+      for (const each of [{ pause: { ...pause, revision } }, change]) {
+        world.request(5, JSON.stringify(each), { kind: 'pause', ...each });
+        world.run(1000);
+      }
+      const note = inspect(world.state(7)).notes.find((each) => each.kind === 'paused');
+      expect(note === undefined ? null : note.revision).to.equal(after);
+    });
+  }
+
   it('continues after a restart of all monitors', () => {
     const world = paused();
     world.run(21_000);
