@@ -24,7 +24,7 @@ export async function runRound({ lab, random, beganMs, faults: all, say }: Round
     const fault = faults[random.roll(faults.length)];
     const host = 1 + random.roll(lab.hosts.length);
     if (fault === undefined) return null;
-    const master = (await lab.master()).number;
+    const master = await findMaster(lab);
     names.push(`${fault.name} (host ${host}, master ${master})`);
     await fault.inject({ lab, host, master });
     await pause(timers, 300 + random.roll(4000));
@@ -47,6 +47,17 @@ export async function runRound({ lab, random, beganMs, faults: all, say }: Round
   say(`${atS.toFixed(1).padStart(7)} s  ${names.join(', then ')}; healthy after ${tookS.toFixed(1)} s`);
   await pause(timers, 300 + random.roll(700));
   return null;
+}
+
+/** A monitor that is busy with the first fault of a round may miss a request. */
+async function findMaster(lab: Lab): Promise<number> {
+  let master = 0;
+  const missing = async (): Promise<null> => {
+    master = (await lab.master()).number;
+    return null;
+  };
+  await lab.waitFor('a monitor to name the master', () => missing().catch(String), SETTLE_TIMEOUT_MS);
+  return master;
 }
 
 /**
