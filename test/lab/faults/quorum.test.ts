@@ -28,6 +28,11 @@ describe('a master without a majority', () => {
       const last = lab.writes('beside').findLast(({ outcome }) => outcome !== 'unknown');
       return last?.code === 'NOREPLICAS' ? null : `the last was ${last?.outcome} ${last?.code}`;
     });
+  /** Just after the first refusal, the fence disconnects all clients. */
+  const waitForRead = () =>
+    lab.waitFor('a read', () =>
+      master.ask('redis', 'PTTL', 'nothing').then((reply) => (reply === -2 ? null : `it got ${reply}`), String),
+    );
   const statusOfMaster = async () => {
     const { servers } = await documentOf(master);
     return servers.find(({ host }) => host === master.address)?.status.text;
@@ -38,7 +43,7 @@ describe('a master without a majority', () => {
     await Promise.all(replicas().map((host) => lab.crash(host)));
     await waitForRefusal();
     expect(lastAcknowledgedMs() - goneMs).to.be.below(REFUSED_WITHIN_MS);
-    expect(await master.ask('redis', 'PTTL', 'nothing')).to.be.a('number');
+    await waitForRead();
     await lab.waitFor('the status to tell', async () =>
       told(await statusOfMaster(), /^(refuses writes \((no lease|fenced)\)|down \(fenced\))$/),
     );
@@ -55,7 +60,7 @@ describe('a master without a majority', () => {
     for (const host of [first, second]) lab.host(host).monitor.kill('SIGKILL');
     await waitForRefusal();
     expect(lastAcknowledgedMs() - goneMs).to.be.below(REFUSED_WITHIN_MS);
-    expect(await master.ask('redis', 'PTTL', 'nothing')).to.be.a('number');
+    await waitForRead();
     const backMs = sharedNowMs();
     await lab.host(first).monitor.restart();
     await lab.waitForAcknowledged('following', { sinceMs: backMs });
