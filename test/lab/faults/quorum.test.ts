@@ -31,7 +31,7 @@ describe('a master without a majority', () => {
   /** Just after the first refusal, the fence disconnects all clients. */
   const waitForRead = () =>
     lab.waitFor('a read', () =>
-      master.ask('redis', 'PTTL', 'nothing').then((reply) => (reply === -2 ? null : `it got ${reply}`), String),
+      master.ask('redis', 'PTTL', 'nothing').then((reply) => (reply === -2 ? null : String(reply)), String),
     );
   const statusOfMaster = async () => {
     const { servers } = await documentOf(master);
