@@ -16,16 +16,14 @@ export function pause(timers: Timers, ms: number): Promise<void> {
   return new Promise((resolve) => void timers.after(ms, resolve));
 }
 
-/** Polls until `isDone`, or until the time is up. Returns whether it is done. */
+/** Polls until `isDone`, or until the time is up. */
 export async function pollUntil(
   timers: Timers,
   isDone: () => boolean,
   { timeoutMs, everyMs }: { readonly timeoutMs: number; readonly everyMs: number },
-): Promise<boolean> {
-  for (const untilMs = timers.nowMs() + timeoutMs; !isDone(); await pause(timers, everyMs)) {
-    if (timers.nowMs() >= untilMs) return false;
-  }
-  return true;
+): Promise<void> {
+  const untilMs = timers.nowMs() + timeoutMs;
+  while (!isDone() && timers.nowMs() < untilMs) await pause(timers, everyMs);
 }
 
 export interface Clocks {
