@@ -1,6 +1,7 @@
 // The core's entry points. A deterministic state machine for one monitor and one group: inputs in, effects out.
 
 import {
+  extendClaim,
   onVirtualAddressMoved,
   reconcileVirtualAddress,
   onVirtualAddressWarning,
@@ -39,11 +40,15 @@ import { newLeaseState } from './state/lease-state.js';
 import { newPeer, onContacted, reconcileConnections, admit } from './members/connections.js';
 import { isUnsupported } from './members/feature-level.js';
 import { isMember, votersOf } from './members/members.js';
-import { measureSchedulingDelay } from './members/pace.js';
+import { enrol, maybeHurry } from './members/liveness.js';
+import { createLiveness, type Liveness } from './state/liveness-state.js';
+import { newSleep } from './state/sleep-state.js';
+import { followLinks, reviewRenewals } from './consensus/renewal.js';
+import { isRoutine, isUndisturbed, reconcileSleep } from './sleep.js';
 import { newPace } from './state/pace-state.js';
 import { maybeRecoverState, maybeRetryPersist, onPersistFailed, onPersisted } from './consensus/persistence.js';
 import type { Message } from './model/message.js';
-import { maybeSendHeartbeat, onHeartbeat, onNonMemberHeartbeat } from './consensus/heartbeat.js';
+import { isHeartbeatDue, onHeartbeat, onNonMemberHeartbeat, sendHeartbeat } from './consensus/heartbeat.js';
 import { evaluateMaster } from './detection/verdict.js';
 import { expireRequests, onForwardedResponse, onRequest, evaluateRequests } from './failover/request-checks.js';
 import { EMPTY_RECORD, type DurableRecord } from './model/record.js';
@@ -64,10 +69,13 @@ export interface Start {
   readonly now: number;
   /** The state that the previous run persisted; null at the first start. */
   readonly record: DurableRecord | null;
+  /** What the monitor's groups share. The group can sleep only if that is stepped too. Default: one of its own. */
+  readonly liveness?: Liveness;
 }
 
 export function create(config: CoreConfig, start: Start): State {
   const record = start.record ?? EMPTY_RECORD;
+  const { liveness = createLiveness({ now: start.now, unixOffsetMs: config.unixOffsetMs }) } = start;
   const state: State = {
     config,
     periods: periodsOf(config),
@@ -77,6 +85,8 @@ export function create(config: CoreConfig, start: Start): State {
     unixOffsetMs: config.unixOffsetMs,
     record,
     durable: record,
+    liveness,
+    sleep: newSleep(liveness.groups.size),
     pace: newPace(start.now + config.unixOffsetMs),
     lease: newLeaseState(config, start),
     guard: newGuard(start.now),
@@ -120,6 +130,7 @@ export function create(config: CoreConfig, start: Start): State {
     effects: [],
   };
   for (const voter of votersOf(state)) if (voter !== config.self) state.peers.set(voter, newPeer());
+  enrol(state);
   reconcileConnections(state);
   return state;
 }
@@ -127,14 +138,24 @@ export function create(config: CoreConfig, start: Start): State {
 /** Processes one input. Effects accumulate until `takeEffects` is called. */
 export function step(state: State, input: Input, now: number): void {
   passTime(state, now);
+  const isNews = !isRoutine(state, input);
   onInput(state, input);
-  advance(state);
+  if (!isNews && isUndisturbed(state)) probeDue(state);
+  else advance(state);
 }
 
 /** Advances time. Must be called no later than `deadline(state)`. */
 export function tick(state: State, now: number): void {
   passTime(state, now);
-  advance(state);
+  if (isUndisturbed(state)) probeDue(state);
+  else advance(state);
+}
+
+/** Applies a renewal of this monitor's lease, without a step. It may have effects. */
+export function renew(state: State): void {
+  if (state.lease.request === null) return;
+  followLinks(state);
+  extendClaim(state);
 }
 
 /** Removes and returns the pending effects, in order. */
@@ -145,19 +166,19 @@ export function takeEffects(state: State): readonly Effect[] {
 }
 
 export function inspect(state: State): GroupSnapshot {
+  followLinks(state);
   return snapshot(state);
 }
 
 /** The deadline for the next `tick`, on the clock of `now`. */
 export function deadline(state: State): number {
-  state.pace.dueAtMs = nextDeadline(state);
-  return state.pace.dueAtMs;
+  return nextDeadline(state);
 }
 
 function passTime(state: State, now: number): void {
   const before = state.now;
   state.now = Math.max(before, now);
-  measureSchedulingDelay(state);
+  followLinks(state);
   maybeTilt(state, before);
 }
 
@@ -226,8 +247,12 @@ function applyDecisions(state: State): void {
 function communicate(state: State): void {
   expireRequests(state);
   reportLastingEvents(state);
+  reviewRenewals(state);
+  maybeHurry(state);
+  state.isHeartbeatDue = isHeartbeatDue(state);
+  reconcileSleep(state);
   probeDue(state);
-  maybeSendHeartbeat(state);
+  if (state.isHeartbeatDue) sendHeartbeat(state);
 }
 
 function onInput(state: State, input: Input): void {
@@ -296,7 +321,7 @@ function onMembersMessage(state: State, from: MonitorId, message: Message): void
     case 'probeRequest':
       return probeSoon(state, message.server);
     case 'leased':
-      return onLeased(state, from, message.seq);
+      return onLeased(state, from, message);
     case 'release':
       return onRelease(state, from);
     case 'voteRequest':
@@ -325,6 +350,10 @@ function onMembersMessage(state: State, from: MonitorId, message: Message): void
       return onForwardedResponse(state, message.id, message.outcome);
     // The sender only watches this group: its configuration differs.
     case 'observation':
+    // These are for `stepLiveness`.
+    case 'linkHeartbeat':
+    case 'linkAck':
+    case 'withdrawal':
       return;
   }
 }
@@ -346,9 +375,8 @@ function onLinked(state: State, monitor: MonitorId): void {
 function onUnlinked(state: State, monitor: MonitorId, isClosed: boolean): void {
   const peer = state.peers.get(monitor);
   if (peer === undefined) return;
-  const { heartbeat, durableEpoch, trips } = peer;
-  const known = { heartbeat, durableEpoch, trips };
-  state.peers.set(monitor, { ...newPeer(), ...known, hasClosed: isClosed, linkChangedAtMs: state.now });
+  const { heartbeat, durableEpoch } = peer;
+  state.peers.set(monitor, { ...newPeer(), heartbeat, durableEpoch, hasClosed: isClosed, linkChangedAtMs: state.now });
   emitEvent(state, { kind: 'monitorDisconnected', monitor });
   const isLeader = (peer.heartbeat?.leads ?? null) !== null || state.record.votedFor === monitor;
   if (isLeader) state.standDownUntilMs = Math.min(state.standDownUntilMs, state.now);

@@ -1,8 +1,9 @@
 // Computes when the next tick is due, so that an idle monitor can sleep.
 
-import { isQuiescent } from './detection/probe.js';
+import { patienceMs } from './detection/probe.js';
 import { catchUpByMs } from './failover/switchover.js';
 import { suspicionMs, type ServerHealth } from './state/detector.js';
+import { livenessMs } from './members/members.js';
 import { firstLeaseMs } from './members/pace.js';
 import { GUARD_RETRY_MS } from './fencing/guard.js';
 import { ANNOUNCE_TIMEOUT_MS } from './fencing/master-writable.js';
@@ -17,22 +18,37 @@ const SHORTEST_MS = 2;
  * them.
  */
 export function nextDeadline(state: State): number {
-  const { tickMs, idleTickMs } = state.periods;
-  let next = state.now + (idleTickMs > tickMs && isQuiescent(state) ? idleTickMs : tickMs);
+  const isAsleep = state.sleep.phase === 'asleep';
+  let next = isAsleep ? state.sleep.roundAtMs : state.now + state.periods.tickMs;
   const consider = (atMs: number): void => {
     if (atMs > state.now && atMs < next) next = atMs;
   };
+  if (state.lease.heldUntilMs > state.now) consider(leaseEndMs(state));
+  consider(freeAtMs(state) + 1);
+  (isAsleep ? considerAsleep : considerAwake)(state, consider);
+  return Math.max(next, state.now + SHORTEST_MS);
+}
+
+function considerAsleep(state: State, consider: (atMs: number) => void): void {
+  consider(state.sleep.untilMs);
+  for (const peer of state.peers.values())
+    if (peer.heardAtMs !== null) consider(peer.heardAtMs + livenessMs(state, peer));
+  for (const { askedAtMs, isDown, isReportWanted, nextProbeAtMs } of state.serverHealth.values()) {
+    if (askedAtMs !== null && !isDown) consider(askedAtMs + patienceMs(state) + 1);
+    if (askedAtMs === null && isReportWanted) consider(nextProbeAtMs);
+  }
+}
+
+function considerAwake(state: State, consider: (atMs: number) => void): void {
   consider(state.nextHeartbeatAtMs);
   consider(leadershipDeadline(state));
   consider(state.standDownUntilMs);
   consider(state.pace.backoffUntilMs);
   consider(state.startedAtMs + state.periods.electionMs);
   if (state.unreportedSwitch !== null) consider(state.unreportedSwitch.sinceMs + ANNOUNCE_TIMEOUT_MS);
-  if (state.lease.heldUntilMs > state.now) consider(leaseEndMs(state));
   consider(state.guard.sinceMs + GUARD_RETRY_MS + 1);
   consider(state.virtualAddress.retryAtMs);
   consider(state.groupStateSinceMs + state.periods.acquireLeaseMs + 1);
-  consider(freeAtMs(state) + 1);
   for (const health of state.serverHealth.values()) considerServer(state, health, consider);
   for (const { untilMs } of state.asked.open.values()) consider(untilMs);
   for (const { evaluateAfterMs } of state.requests.values()) {
@@ -41,7 +57,6 @@ export function nextDeadline(state: State): number {
   for (const correction of state.corrections.values()) {
     if (correction.followSentAtMs === null) consider(correction.sinceMs + state.periods.graceMs);
   }
-  return Math.max(next, state.now + SHORTEST_MS);
 }
 
 function leadershipDeadline(state: State): number {

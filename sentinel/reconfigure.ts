@@ -1,6 +1,7 @@
 // Applies new settings to a running monitor. Monitors receive them at different times, so no guarantee may depend on two
 // monitors having the same ones; README.md explains why none does.
 
+import { enrol } from './members/liveness.js';
 import { isEnough, localServer } from './members/members.js';
 import { periodsOf, type CoreConfig } from './model/config.js';
 import type { Input } from './model/input.js';
@@ -55,5 +56,6 @@ function setPeriods(state: State): void {
     // A grace period that has ended must not begin again.
     acquireLeaseMs: Math.min(periods.acquireLeaseMs, state.periods.acquireLeaseMs),
   };
+  enrol(state);
   state.isHeartbeatDue = true;
 }

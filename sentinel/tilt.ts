@@ -6,11 +6,11 @@ import { majorityTripMs } from './members/pace.js';
 import { emitEvent, type State } from './state/state.js';
 
 /**
- * A very late step indicates a suspension. Silence during that time is no evidence about other hosts, so the monitor
+ * Silence during a suspension is no evidence about other hosts, so the monitor
  * discards it and probes again.
  */
 export function maybeTilt(state: State, before: number): void {
-  const gapMs = state.now - before;
+  const gapMs = suspendedMs(state, before);
   if (gapMs < state.periods.tiltTriggerMs) return;
   emitEvent(state, { kind: 'monitorPaused', pauseMs: Math.round(gapMs) });
   for (const health of state.serverHealth.values()) forgetSilence(health, state.now);
@@ -21,8 +21,8 @@ export function maybeTilt(state: State, before: number): void {
     state.leadership = { state: 'idle' };
     endRequests(state, { kind: 'paused' });
   }
-  // Replies that queued during the suspension say nothing about network or disk latency.
-  state.pace.sentAtMs.clear();
+  state.pace.suspendedAtMs = state.now - gapMs / 2;
+  // The suspension says nothing about disk latency.
   const { writing } = state.pace;
   if (writing !== null) state.pace.writing = { ...writing, sinceMs: writing.sinceMs + gapMs };
   state.corrections.clear();
@@ -31,4 +31,14 @@ export function maybeTilt(state: State, before: number): void {
   state.standDownUntilMs = state.now + state.periods.leaderTimeoutMs + 3 * majorityTripMs(state);
   state.isHeartbeatDue = true;
   emitEvent(state, { kind: 'monitorResumed' });
+}
+
+/**
+ * For how long the process has not run since the group's previous step. A group may sleep or wait for its turn, but not
+ * one that leads a change: others take over from a silent leader, whatever the cause.
+ */
+function suspendedMs({ now, liveness, leadership }: State, before: number): number {
+  if ('task' in leadership) return now - before;
+  const { endMs = before, ms = 0 } = liveness.stall ?? {};
+  return Math.max(now - Math.max(before, liveness.now), Math.min(ms, endMs - before));
 }

@@ -55,7 +55,7 @@ export function causeToLead(state: State): Cause | null {
 export function mayVote(state: State, voter: MonitorId): boolean {
   if (!isPresent(state, voter) || mutedReason(state, voter) !== null) return false;
   const peer = state.peers.get(voter);
-  return (peer?.heardAtMs ?? 0) + (peer?.heartbeat?.abstainsMs ?? 0) - state.now < voteDelayMs(state);
+  return (peer?.heartbeatAtMs ?? 0) + (peer?.heartbeat?.abstainsMs ?? 0) - state.now < voteDelayMs(state);
 }
 
 /** Whether this monitor defers to another. A failover does not wait for a leader that has already finished. */
@@ -88,7 +88,7 @@ function isBoundElsewhere(state: State, voter: MonitorId): boolean {
   const promise = peer?.heartbeat?.promise ?? null;
   if (promise === null || !isRuleOn(state.config, 'lease-promise')) return false;
   if (isPresent(state, promise.localMonitor) || state.peers.get(promise.localMonitor)?.hasClosed === true) return false;
-  return (peer?.heardAtMs ?? 0) + promise.leftMs - state.now >= voteDelayMs(state);
+  return (peer?.heartbeatAtMs ?? 0) + promise.leftMs - state.now >= voteDelayMs(state);
 }
 
 /** Whether another candidate may still win. A new election would only take its votes away. */

@@ -12,31 +12,54 @@ import {
   promiseLeft,
   requestLease,
 } from '../lease/lease.js';
-import { isLive, localMonitorOf, whyCannotPromise, serversOf } from '../members/members.js';
-import type { Heartbeat } from '../model/message.js';
+import { isLive, isMember, isPresent, localMonitorOf, whyCannotPromise, serversOf } from '../members/members.js';
+import type { Heartbeat, View } from '../model/message.js';
 import { checkForStaleState } from './persistence.js';
-import { diskMs, echoesOf, lateMs, nextSeq, noteEcho, leaderTimeoutMs } from '../members/pace.js';
-import { earlyMs } from '../detection/probe.js';
-import { isAbandoned, shouldAbandon } from '../detection/reach.js';
+import { diskMs, echoesOf, leaderTimeoutMs } from '../members/pace.js';
+import { probeSoon } from '../detection/probe.js';
+import { standingOf } from '../members/liveness.js';
+import { linkTo } from '../state/liveness-state.js';
+import { wantsLease } from './renewal.js';
+import { isAbandoned } from '../detection/reach.js';
 import { onPeerPaused, pausedMs } from '../state/pause.js';
 import { localVerdict } from '../detection/past-failures.js';
 import { localUnfenceFailure } from '../state/failures.js';
 import { raiseTimeline } from '../detection/timeline.js';
 import { masterFence } from '../detection/witnesses.js';
 import { healthOf, viewOf } from '../state/server-health.js';
-import { emit, emitEvent, send, type Peer, type State } from '../state/state.js';
+import { emitEvent, send, type Peer, type State } from '../state/state.js';
 import { compareGroupStates, isAtRest } from '../model/group-state.js';
 import { localUnfenceDenial } from '../fencing/write-stop.js';
 
-/** Sends this monitor's whole view to every peer when a heartbeat is due or something has changed. */
-export function maybeSendHeartbeat(state: State): void {
-  if (!state.isHeartbeatDue && state.now < state.nextHeartbeatAtMs - earlyMs(state, state.periods.heartbeatMs)) return;
+/** Whether something has changed, or the group is awake and its interval has passed. */
+export function isHeartbeatDue(state: State): boolean {
+  const isPeriodic = state.sleep.phase !== 'asleep';
+  return state.isHeartbeatDue || (isPeriodic && state.now >= state.nextHeartbeatAtMs - state.periods.slackMs);
+}
+
+/** Sends this monitor's whole view to every peer. */
+export function sendHeartbeat(state: State): void {
+  const { pace, periods, sleep } = state;
   const isLeading = leadsEpoch(state) !== null && state.leadership.state !== 'leading';
-  const periodMs = isLeading ? state.periods.busyHeartbeatMs : state.periods.heartbeatMs;
+  const seq = (pace.seq += 1);
+  const lease = wantsLease(state) ? requestLease(state, seq) : null;
   state.isHeartbeatDue = false;
-  state.nextHeartbeatAtMs = state.now + periodMs;
-  const beat = heartbeat(state);
-  for (const [to, peer] of state.peers) if (peer.isLinked) emit(state, { kind: 'send', to, message: beat });
+  state.nextHeartbeatAtMs = state.now + (isLeading ? periods.busyHeartbeatMs : periods.heartbeatMs);
+  const beat = { ...contentOf(state), seq, lease, ...(sleep.phase !== 'awake' && { rest: sleep.phase }) };
+  for (const [to, peer] of state.peers) {
+    if (peer.isLinked) send(state, to, { ...beat, withdrawals: linkTo(state.liveness, to).withdrawals });
+  }
+}
+
+/** What a heartbeat would say now, apart from the numbers that change by themselves. */
+export function summaryOf(state: State): string {
+  const { views, echoes, promise, heldMs: held, abstainsMs, ...content } = contentOf(state);
+  return JSON.stringify([
+    { ...content, diskMs: 0, pausedMs: 0 },
+    views.map((view) => ({ ...view, position: view.position?.lineage, answeredAgoMs: 0 })),
+    echoes.map(({ monitor, durableEpoch }) => isMember(state, monitor) && [isPresent(state, monitor), durableEpoch]),
+    [promise?.localMonitor, held !== null, abstainsMs > 0, state.lease.request?.lengthMs],
+  ]);
 }
 
 /** The epoch that this monitor currently leads, if any. */
@@ -45,24 +68,20 @@ export function leadsEpoch(state: State): Epoch | null {
   return 'epoch' in leadership && leadership.state !== 'campaigning' ? leadership.epoch : null;
 }
 
-function heartbeat(state: State): Heartbeat {
+function contentOf(state: State): Omit<Heartbeat, 'seq' | 'lease' | 'withdrawals'> {
   const { groupState, promised, highestTimeline } = state.record;
-  const seq = nextSeq(state);
   const fence = masterFence(state);
   return {
     kind: 'heartbeat',
-    seq,
     everyMs: state.periods.heartbeatMs,
     echoes: echoesOf(state),
     diskMs: diskMs(state),
-    lateMs: lateMs(state),
     promised,
     durableEpoch: state.durable.promised,
     version: groupState === null ? null : { epoch: groupState.epoch, version: groupState.version },
     master: groupState?.master ?? null,
     leads: leadsEpoch(state),
     views: serversOf(state).map((server) => viewOf(state, healthOf(state, server))),
-    lease: groupState === null || shouldAbandon(state, groupState.master) ? null : requestLease(state, seq),
     longestLeaseMs: state.record.longestLeaseMs,
     promise: promiseLeft(state),
     abstainsMs: Math.max(0, Math.ceil(abstainsUntilMs(state) - state.now)),
@@ -99,12 +118,15 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   const before = peer.claimed;
   peer.claimed = beat.promised;
   if (isImpossible(state, beat.promised)) {
+    peer.standing = null;
     return reportImpossibleEpoch(state, { from, before, epoch: beat.promised });
   }
   const wasLive = isLive(state, peer);
-  noteEcho(state, peer, beat);
-  peer.heardAtMs = state.now;
-  peer.heartbeat = beat;
+  for (const view of beat.views) maybeVerify(state, peer, view);
+  const standing = standingOf(state, from, beat.withdrawals);
+  Object.assign(peer, { heartbeat: beat, heardAtMs: state.now, heartbeatAtMs: state.now, standing });
+  // The peer cannot sleep until it knows that this heartbeat has arrived.
+  if (state.sleep.phase === 'asleep' && beat.rest !== 'asleep') state.isHeartbeatDue = true;
   peer.durableEpoch = Math.max(peer.durableEpoch, beat.durableEpoch) as Epoch;
   checkForStaleState(state, from, beat);
   noteProcessExit(state, from, peer);
@@ -125,11 +147,20 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   if (groupState !== null && !isAbandoned(state, groupState.master)) onLeaseRequest(state, from, beat);
 }
 
+/** A sleeping group may not probe the server for a long time, so it looks as soon as a peer has seen a change. */
+function maybeVerify(state: State, { heartbeat }: Peer, view: View): void {
+  if (state.sleep.phase !== 'asleep') return;
+  const before = heartbeat?.views.find(({ server }) => server === view.server);
+  if (VERIFIED.some((key) => view[key] !== before?.[key])) probeSoon(state, view.server);
+}
+
+const VERIFIED: readonly (keyof View)[] = ['evidence', 'role', 'follows', 'isLinked', 'refusal', 'priority', 'fault'];
+
 /** A joining or removed monitor is sent the current group state. Only its version and ability to vote are recorded. */
 export function onNonMemberHeartbeat(state: State, from: MonitorId, { version, muted }: Heartbeat): void {
   const peer = state.peers.get(from);
   if (peer === undefined) return;
-  peer.heardAtMs = state.now;
+  Object.assign(peer, { heardAtMs: state.now, heartbeatAtMs: state.now, standing: null });
   peer.heartbeat = { ...EMPTY_HEARTBEAT, version, muted };
   sendNewerGroupState(state, from, peer);
 }
@@ -140,7 +171,7 @@ const EMPTY_HEARTBEAT: Heartbeat = {
   everyMs: 0,
   echoes: [],
   diskMs: 0,
-  lateMs: 0,
+  withdrawals: 0,
   promised: 0 as Epoch,
   durableEpoch: 0 as Epoch,
   version: null,

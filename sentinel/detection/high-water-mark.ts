@@ -72,14 +72,23 @@ function remember(state: State, highWaterMark: Position): void {
     !state.isHighWaterMarkUnsaved
   )
     return;
-  state.isHighWaterMarkUnsaved =
-    before !== null && state.now - state.highWaterMarkSavedAtMs < highWaterMarkPeriodMs(state);
+  const isRecent = before !== null && state.now - state.highWaterMarkSavedAtMs < highWaterMarkPeriodMs(state);
+  state.isHighWaterMarkUnsaved = isRecent || isIdleGrowth(state, highWaterMark);
   if (state.isHighWaterMarkUnsaved) {
     state.record = { ...state.record, highWaterMark };
     return;
   }
   state.highWaterMarkSavedAtMs = state.now;
   save(state, { highWaterMark });
+}
+
+/** Even without writes a master sends its replicas a few bytes now and then. */
+const IDLE_GROWTH = { maxBytes: 1024, lagFraction: 1 / 16 };
+
+/** Whether a sleeping group has advanced too little to be worth a disk write. */
+function isIdleGrowth({ sleep, durable: { highWaterMark }, config }: State, { lineage, offset }: Position): boolean {
+  if (sleep.phase !== 'asleep' || highWaterMark?.lineage !== lineage) return false;
+  return offset - highWaterMark.offset < Math.min(IDLE_GROWTH.maxBytes, IDLE_GROWTH.lagFraction * config.maxLagBytes);
 }
 
 /** A master restored from an RDB snapshot or backup never reaches the high-water mark of its former lineage. */

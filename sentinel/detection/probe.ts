@@ -17,9 +17,10 @@ import {
 } from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isLocalServer, localMonitorOf, localServer, serversOf } from '../members/members.js';
+import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js';
 import { holdsLease, localMaster } from '../lease/lease.js';
-import { firstLeaseMs, probePeriodMs, usualMs } from '../members/pace.js';
+import { firstLeaseMs, probePeriodMs, spacedMs, usualMs } from '../members/pace.js';
+import { spacingMs } from '../state/liveness-state.js';
 import { healthyReport, isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
 import { emit, emitEvent, sendAll, type State } from '../state/state.js';
@@ -35,7 +36,9 @@ export function onProbeResult(state: State, server: ServerId, reported: ProbeRes
   const askedAtMs = health.askedAtMs ?? state.now;
   if (isCrash(state, health, result)) noteCrash(state);
   onProbed(health, result, state.now);
-  const gapMs = result.kind === 'refused' ? state.periods.refusalGapMs : probePeriodMs(state, server);
+  const { refusalGapMs } = state.periods;
+  const retryMs = health.isDown ? spacedMs(state, refusalGapMs) : refusalGapMs;
+  const gapMs = result.kind === 'refused' ? retryMs : probePeriodMs(state, server);
   // If a report was requested while a ping was in progress, the next probe follows immediately.
   const isOwed = health.isReportWanted && result.kind === 'alive';
   health.nextProbeAtMs = isOwed ? state.now : askedAtMs + gapMs;
@@ -53,6 +56,7 @@ function isCrash(state: State, { server, report }: ServerHealth, result: ProbeRe
 }
 
 export function probeDue(state: State): void {
+  if (state.sleep.phase === 'asleep') maybeProbeRound(state);
   for (const server of watchedServers(state)) {
     const health = healthOf(state, server);
     if (health.askedAtMs === null && isDue(state, health)) probe(state, health);
@@ -98,26 +102,45 @@ function wantReport(state: State, health: ServerHealth): void {
  * is being unfenced, when back-to-back probes would slow its local monitor.
  */
 function isDue(state: State, health: ServerHealth): boolean {
+  if (state.sleep.phase === 'asleep' && !health.isReportWanted) return false;
   const isExact = health.unansweredSinceMs !== null || state.leadership.state === 'activating';
-  if (isExact) return state.now >= health.nextProbeAtMs;
-  const { slackMs, probeMs } = state.periods;
-  return state.now >= health.nextProbeAtMs - (isLocalServer(state, health.server) ? slackMs : earlyMs(state, probeMs));
+  return state.now >= health.nextProbeAtMs - (isExact ? 0 : state.periods.slackMs);
 }
+
+/** The rounds of a monitor's groups are spread over this many wake-ups per interval. */
+const SLOTS = 25;
 
 /**
- * How early a periodic task may run. Waking up costs more than the task, so if the local server is probed infrequently,
- * everything due before its next probe runs when it responds.
+ * A sleeping group probes in rounds. Each round pings the servers whose failure only this monitor might notice in time.
+ * Some rounds ask all servers for a report instead, at the same moment, so that their positions can be compared.
  */
-export function earlyMs(state: State, periodMs: number): number {
-  const { localProbeMs, slackMs, tickMs } = state.periods;
-  const own = localProbeMs > tickMs ? localServer(state) : null;
-  if (own === null || healthOf(state, own).answeredAtMs !== state.now || !isQuiescent(state)) return slackMs;
-  return Math.min(periodMs / 2, localProbeMs - 2 * slackMs);
+function maybeProbeRound(state: State): void {
+  const { sleep, periods, now } = state;
+  if (now < sleep.roundAtMs - periods.slackMs) return;
+  const phase = (sleep.slot % SLOTS) / SLOTS;
+  const round = Math.floor((now + periods.slackMs) / periods.probeMs - phase);
+  sleep.roundAtMs = (round + 1 + phase) * periods.probeMs;
+  const rounds = Math.round(Math.max(periods.reportMs, spacingMs(state.liveness)) / periods.probeMs);
+  const interval = Math.floor((round + Math.floor(sleep.slot / SLOTS)) / rounds);
+  const isReportDue = interval !== sleep.reportInterval;
+  sleep.reportInterval = interval;
+  for (const health of state.serverHealth.values()) {
+    health.isReportWanted ||= isReportDue;
+    if (health.askedAtMs === null && (isReportDue || needsPings(state, health))) probe(state, health);
+  }
 }
 
-/** Whether no change is in progress and every server matches the group state. */
-export function isQuiescent(state: State): boolean {
-  return isAtRest(state) && serversOf(state).every((server) => isHealthy(state, healthOf(state, server)));
+/** A remote replica is left to its local monitor. If that is absent too, its host is unlikely to return unnoticed. */
+function needsPings(state: State, { server, isDown }: ServerHealth): boolean {
+  const localMonitor = localMonitorOf(state, server);
+  if (localMonitor === null || localMonitor === state.config.self || server === state.record.groupState?.master)
+    return true;
+  return !isDown && !isPresent(state, localMonitor);
+}
+
+/** How long a sleeping group waits for a response before it wakes. Waking many groups would delay the response more. */
+export function patienceMs(state: State): number {
+  return spacedMs(state, suspicionMs(state.config));
 }
 
 function probe(state: State, health: ServerHealth): void {
@@ -140,10 +163,12 @@ const TIMEOUTS_MS = { min: 300, max: 3000 };
 function isPingEnough(state: State, health: ServerHealth): boolean {
   if (health.isReportWanted || health.reportedAtMs === null || !isAtRest(state) || !isHealthy(state, health))
     return false;
+  if (state.sleep.phase === 'asleep') return true;
   return state.now - health.reportedAtMs < state.periods.reportMs - state.periods.slackMs;
 }
 
-function isHealthy(state: State, health: ServerHealth): boolean {
+/** Whether the server responds, and matches the group state. */
+export function isHealthy(state: State, health: ServerHealth): boolean {
   if (health.evidence !== null || health.fault !== null || health.unansweredSinceMs !== null) return false;
   return health.loadingSinceMs === null && isAsInGroupState(state, health);
 }
@@ -157,7 +182,7 @@ function isAsInGroupState({ record: { groupState } }: State, { report, server }:
 }
 
 /** Whether no change is in progress, and the local server is being neither fenced nor unfenced. */
-function isAtRest({
+export function isAtRest({
   corrections,
   leadership,
   guard,
@@ -248,6 +273,8 @@ function isNews(before: ServerReport | null, report: ServerReport): boolean {
 function healthContext(state: State, health: ServerHealth): HealthContext {
   const groupState = state.record.groupState;
   const localMonitor = localMonitorOf(state, health.server);
+  // The response may have arrived, and be waiting for its turn.
+  const { backlogMs } = state.liveness.load;
   const isMaster = groupState?.phase === 'stable' && groupState.master === health.server;
   return {
     isLocalMonitor: localMonitor === state.config.self,
@@ -255,7 +282,7 @@ function healthContext(state: State, health: ServerHealth): HealthContext {
     isMaster,
     abandonment: isMaster ? localVerdict(state, health.server) : null,
     lease: leaseOf(state, localMonitor),
-    usualMs: missingMs(health, state.now) === 0 ? 0 : usualMs(state, health.server),
+    usualMs: missingMs(health, state.now) === 0 ? 0 : usualMs(state, health.server) + backlogMs,
     firstLeaseMs: health.fencedSinceMs === null ? 0 : firstLeaseMs(state),
     hasLostData: hasLostData(state, health),
   };
@@ -284,7 +311,8 @@ function maybeReportHealth(state: State, health: ServerHealth): void {
 
 /** When the local server stops responding, ask the peers to probe it so that their timeouts start now. */
 function maybeAlertPeers(state: State, health: ServerHealth): void {
-  if (health.hasAlertedPeers || missingMs(health, state.now) <= suspicionMs(state.config)) return;
+  const lateMs = suspicionMs(state.config) + state.liveness.load.backlogMs;
+  if (health.hasAlertedPeers || missingMs(health, state.now) <= lateMs) return;
   if (!isLocalServer(state, health.server)) return;
   health.hasAlertedPeers = true;
   sendAll(state, { kind: 'probeRequest', server: health.server });

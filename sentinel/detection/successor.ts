@@ -17,7 +17,7 @@ import {
 } from '../members/members.js';
 import { isUnusable } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
-import { isTooLate, positionWaitMs, probePeriodMs, usualMs } from '../members/pace.js';
+import { isTooLate, loadOf, positionWaitMs, probePeriodMs, usualMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import {
   exclusion,
@@ -132,9 +132,7 @@ function needsSwitchover(state: State, master: ServerId): boolean {
 /** The scheduling delay of the server's local monitor; 0 if that monitor is absent. */
 function localMonitorDelayMs(state: State, server: ServerId): number {
   const localMonitor = localMonitorOf(state, server);
-  return localMonitor === null || !isPresent(state, localMonitor)
-    ? 0
-    : (state.peers.get(localMonitor)?.heartbeat?.lateMs ?? 0);
+  return localMonitor === null || !isPresent(state, localMonitor) ? 0 : loadOf(state, localMonitor).lateMs;
 }
 
 /** The best server that has not been tried, or null. */
@@ -211,7 +209,9 @@ export function isAnswering(state: State, server: ServerId): boolean {
   const health = healthOf(state, server);
   if (health.unansweredSinceMs !== null || health.fault !== null || health.loadingSinceMs !== null) return false;
   if (health.report === null || health.answeredAtMs === null) return false;
-  return state.now - health.answeredAtMs <= 5 * probePeriodMs(state, server) + 2 * usualMs(state, server);
+  // A sleeping group leaves some servers to their local monitors.
+  const sinceMs = Math.max(health.answeredAtMs, state.sleep.roundAtMs) + state.liveness.load.postponedMs;
+  return state.now - sinceMs <= 5 * probePeriodMs(state, server) + 2 * usualMs(state, server);
 }
 
 /** Whether the server responds, and is a master or can be made one. */

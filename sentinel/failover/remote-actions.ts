@@ -13,6 +13,7 @@ import type { ActionRequest, Message } from '../model/message.js';
 import type { ActionRefusal, AbortCause } from '../model/outcome.js';
 import { compareGroupStates } from '../model/group-state.js';
 import { isRuleOn } from '../model/switchable-rules.js';
+import { linkTo } from '../state/liveness-state.js';
 import type { PendingAction } from '../state/remote-action-state.js';
 import { endAction } from './drive.js';
 import { awaitedAction } from './underway.js';
@@ -100,11 +101,11 @@ function maybeResendRequest(state: State): void {
   send(state, localMonitor, { kind: 'actionRequest', epoch, seq, heard, withinMs, action });
 }
 
-/** The local monitor's latest heartbeat and a lower bound on its age; null if that monitor is absent. */
+/** The local monitor's latest link heartbeat and a lower bound on its age; null if that monitor is absent. */
 function latestHeard(state: State, localMonitor: MonitorId): ActionRequest['heard'] | null {
-  const { heartbeat = null, heardAtMs = null } = state.peers.get(localMonitor) ?? {};
-  if (!isPresent(state, localMonitor) || heartbeat === null || heardAtMs === null) return null;
-  return { seq: heartbeat.seq, agoMs: Math.floor(CLOCK_DRIFT_FACTOR * (state.now - heardAtMs)) };
+  const { heardSeq, heardAtMs } = linkTo(state.liveness, localMonitor);
+  if (!isPresent(state, localMonitor) || !Number.isFinite(heardAtMs)) return null;
+  return { seq: heardSeq, agoMs: Math.floor(CLOCK_DRIFT_FACTOR * (state.now - heardAtMs)) };
 }
 
 /** Fails every action whose local monitor is absent, has exited or has timed out. */
@@ -191,14 +192,14 @@ export function onPerformedFor(state: State, input: Extract<Input, { readonly ki
 
 /** Why this monitor refuses the leader's request, or null. */
 function whyNot(state: State, { epoch, heard, withinMs, action }: ActionRequest): ActionRefusal | null {
-  const { config, now, pace, record } = state;
+  const { config, now, liveness, pace, record } = state;
   if (!isLocalServer(state, action.server)) return { kind: 'notLocalMonitor', monitor: config.self };
   if (isImpossible(state, epoch)) return { kind: 'epochImpossible', epoch };
   if (epoch < record.promised && isRuleOn(config, 'latest-leader-acts')) {
     return { kind: 'epochPromised', epoch: record.promised };
   }
   // When the leader sent this, at least `agoMs` had passed since that heartbeat left.
-  const sentAtMs = pace.sentAtMs.get(heard.seq);
-  const isInTime = sentAtMs !== undefined && now <= sentAtMs + heard.agoMs + withinMs;
+  const sentAtMs = liveness.sent.get(heard.seq) ?? Number.NEGATIVE_INFINITY;
+  const isInTime = sentAtMs > pace.suspendedAtMs && now <= sentAtMs + heard.agoMs + withinMs;
   return isInTime ? null : { kind: 'tooLate' };
 }

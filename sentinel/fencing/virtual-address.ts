@@ -29,6 +29,17 @@ export function reconcileVirtualAddress(state: State): void {
   emit(state, { kind: 'releaseVirtualAddress', timeoutMs: state.periods.fenceLeadMs });
 }
 
+/** Extends the claim after a renewal of the lease. It needs no step. */
+export function extendClaim(state: State): void {
+  const isCurrent = state.liveness.now < leaseEndMs(state);
+  if (state.virtualAddress.state === 'held' && isCurrent && mayHold(state)) maybeClaim(state);
+}
+
+/** Whether no claim or release is pending. */
+export function isVirtualAddressSettled({ config, virtualAddress }: State): boolean {
+  return !config.hasVirtualAddress || virtualAddress.state === 'free' || virtualAddress.state === 'held';
+}
+
 /** Asks the shell to prepare, once, when the local server is about to become master. */
 function noteExpected(state: State): void {
   const { groupState } = state.record;

@@ -13,7 +13,8 @@ const ALWAYS_MS = 60_000;
 
 /** The configured length, extended if network or scheduling delays would make renewals late. */
 export function requestedLengthMs(state: State, { lengthMs }: LeaseLength): number {
-  const neededMs = 0.75 * lengthMs + 2.5 * majorityTripMs(state) + Math.min(lengthMs, 4 * maxLateMs(state));
+  const lateMs = Math.max(maxLateMs(state), state.liveness.peak.ms);
+  const neededMs = 0.75 * lengthMs + 2.5 * majorityTripMs(state) + Math.min(lengthMs, 4 * lateMs);
   let askedMs = lengthMs;
   while (askedMs < neededMs) askedMs *= STEP;
   return Math.min(Math.ceil(askedMs), maxLengthMs(state.config));

@@ -1,5 +1,5 @@
-// The lease protocol. The master's local monitor requests a lease with each heartbeat, and voters grant it by promising
-// not to vote for anyone else. README.md has the safety argument.
+// The lease protocol. The master's local monitor requests a lease, and voters grant it by promising not to vote for
+// anyone else. The heartbeats of the links then renew it. README.md has the safety argument.
 
 import type { ServerHealth } from '../state/detector.js';
 import type { LeaseLength } from '../model/config.js';
@@ -7,8 +7,10 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Given } from '../state/lease-state.js';
 import { requestedLengthMs, maxLengthMs, noteLength } from './lease-length.js';
 import { electorates, isEnough, isMember, isPresent, localMonitorOf, neededOf, votersOf } from '../members/members.js';
-import type { Heartbeat, LeaseRequest } from '../model/message.js';
+import type { Heartbeat, LeaseRequest, Message } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
+import { standingOf, withdraw } from '../members/liveness.js';
+import { linkTo } from '../state/liveness-state.js';
 import { maxLateMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { healthOf, viewOf } from '../state/server-health.js';
@@ -48,30 +50,47 @@ export function isAcquiringLease({ now, periods, groupStateSinceMs }: State): bo
 }
 
 /**
- * The lease request for the next heartbeat, or null. A full disk does not prevent it, because a monitor that cannot
- * write cannot vote for another candidate either.
+ * Whether this monitor may ask for the lease. A full disk does not prevent it, because a monitor that cannot write
+ * cannot vote for another candidate either.
  */
-export function requestLease(state: State, seq: number): LeaseRequest | null {
+export function mayRequest(state: State): boolean {
   const master = localMaster(state);
+  const { groupState } = state.record;
+  if (master === null || groupState === null) return false;
+  if (!canPromise(state, state.config.self) || isLockedOut(viewOf(state, healthOf(state, master)))) return false;
+  if (healthOf(state, master).isDown && !mayGetLease(state, groupState)) return false;
+  // Without its disk the local monitor cannot write the group state for a token. Another server must take over.
+  return state.muted === null || !healthOf(state, master).isDown || !lacksToken(state, master);
+}
+
+/** The lease request for heartbeat `seq`. Call it only if `mayRequest`. */
+export function requestLease(state: State, seq: number): LeaseRequest | null {
   const { groupState } = state.record;
   // Voters may not be ready to grant a longer lease, so the requests alternate until they are.
   const length = (seq % 2 === 0 ? state.lease.shorter : null) ?? state.config.lease;
-  if (master === null || groupState === null || length === null) return null;
-  if (!canPromise(state, state.config.self) || isLockedOut(viewOf(state, healthOf(state, master)))) return null;
-  if (healthOf(state, master).isDown && !mayGetLease(state, groupState)) return null;
-  // Without its disk the local monitor cannot write the group state for a token. Another server must take over.
-  if (state.muted !== null && healthOf(state, master).isDown && lacksToken(state, master)) return null;
+  if (groupState === null || length === null) return null;
   const lengthMs = requestedLengthMs(state, length);
   const { lease } = state;
   noteLength(state, lengthMs);
+  lease.request = { groupState, lengthMs };
   lease.asked.set(seq, { atMs: state.now, lengthMs });
   for (const [older, asked] of lease.asked) {
     if (state.now < asked.atMs + asked.lengthMs) break;
     lease.asked.delete(older);
   }
-  promise(state, { localMonitor: state.config.self, lengthMs, groupState });
+  promise(state, { localMonitor: state.config.self, lengthMs, groupState, isRenewed: true });
   countLease(state);
-  return { lengthMs };
+  const grantedBy = [...lease.grants].flatMap(([voter, grant]) => (grant.lengthMs === lengthMs ? voter : []));
+  return grantedBy.length === 0 ? { lengthMs } : { lengthMs, grantedBy };
+}
+
+/** Lets the lease run out. The next heartbeat tells the voters to stop renewing it. */
+export function stopRequesting(state: State): void {
+  const { lease, config } = state;
+  state.isHeartbeatDue ||= lease.request !== null;
+  lease.request = null;
+  lease.grants.clear();
+  if (lease.given?.localMonitor === config.self) stopRenewing(state);
 }
 
 /**
@@ -90,23 +109,32 @@ export function isUnusable({ isDown, evidence }: ServerHealth): boolean {
 }
 
 /**
- * Grants a lease only if both monitors have the same group state and this voter has promised no higher epoch. The
- * promise runs from now, so it ends after the requester's own deadline. Its length must already be durable, because the
- * voter needs it after a restart.
+ * Grants a lease. The promise runs from now, so it ends after the requester's own deadline. Its length must already be
+ * durable, because the voter needs it after a restart.
  */
 export function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): void {
-  const { groupState, promised } = state.record;
+  const { groupState } = state.record;
   const request = beat.lease;
-  if (request === null || groupState === null || !canPromise(state, from)) return;
-  if (groupState.phase === 'promoting' || localMonitorOf(state, groupState.master) !== from) return;
-  if (compareGroupStates(groupState, beat.version) !== 0 || promised > groupState.epoch) return;
-  const maxMs = maxLengthMs(state.config);
-  if (request.lengthMs > maxMs) return;
+  if (request === null || groupState === null || !mayGrant(state, from, beat)) return;
+  const { lengthMs } = request;
   // Also record the longest lease that the requester knows of, for voters that lose their persistent state.
-  noteLength(state, Math.min(maxMs, Math.max(request.lengthMs, beat.longestLeaseMs)));
+  noteLength(state, Math.min(maxLengthMs(state.config), Math.max(lengthMs, beat.longestLeaseMs)));
   if (request.lengthMs > state.durable.longestLeaseMs) return;
-  promise(state, { localMonitor: from, lengthMs: request.lengthMs, groupState });
-  send(state, from, { kind: 'leased', seq: beat.seq });
+  const isRenewed = state.peers.get(from)?.standing?.end === null;
+  const terms = { localMonitor: from, lengthMs, groupState, isRenewed };
+  if (isRenewed && isGiven(state, terms) && request.grantedBy?.includes(state.config.self) === true) return;
+  promise(state, terms);
+  const { withdrawals } = linkTo(state.liveness, from);
+  send(state, from, { kind: 'leased', seq: beat.seq, ...(isRenewed && { withdrawals }) });
+}
+
+/** Both monitors must have the same group state, and this voter must have promised no higher epoch. */
+export function mayGrant(state: State, from: MonitorId, beat: Heartbeat): boolean {
+  const { groupState, promised } = state.record;
+  if (beat.lease === null || groupState === null || !canPromise(state, from)) return false;
+  if (groupState.phase === 'promoting' || localMonitorOf(state, groupState.master) !== from) return false;
+  if (compareGroupStates(groupState, beat.version) !== 0 || promised > groupState.epoch) return false;
+  return beat.lease.lengthMs <= maxLengthMs(state.config);
 }
 
 /**
@@ -137,10 +165,21 @@ function mayOweSuccessor(state: State): boolean {
   );
 }
 
-function promise(
-  state: State,
-  { localMonitor, lengthMs, groupState }: Pick<Given, 'localMonitor' | 'groupState'> & { lengthMs: number },
-): void {
+type Terms = Omit<Given, 'sinceMs' | 'untilMs'>;
+
+function isGiven({ lease: { given }, now }: State, terms: Terms): boolean {
+  if (given === null || now >= given.untilMs || given.isRenewed !== terms.isRenewed) return false;
+  return (
+    given.localMonitor === terms.localMonitor &&
+    given.groupState === terms.groupState &&
+    given.lengthMs === terms.lengthMs
+  );
+}
+
+function promise(state: State, terms: Terms): void {
+  const { localMonitor, lengthMs, groupState } = terms;
+  // The reply may be lost, and the local monitor must not go on counting by the previous terms.
+  if (!isGiven(state, terms)) stopRenewing(state);
   const { lease, now } = state;
   const before = lease.given !== null && now < lease.given.untilMs ? lease.given : null;
   const isRenewal = before?.localMonitor === localMonitor && before.groupState === groupState;
@@ -149,15 +188,59 @@ function promise(
   // A local monitor that asks for a shorter lease than before still relies on the earlier promise, also under a new
   // group state.
   const untilMs = Math.max(now + lengthMs, before?.localMonitor === localMonitor ? before.untilMs : now);
-  lease.given = { localMonitor, sinceMs: isRenewal ? before.sinceMs : now, untilMs, groupState };
+  lease.given = { ...terms, sinceMs: isRenewal ? before.sinceMs : now, untilMs };
 }
 
-export function onLeased(state: State, from: MonitorId, seq: number): void {
-  const asked = state.lease.asked.get(seq);
+/** Lets the promise run out. */
+export function stopRenewing(state: State): void {
+  const { given } = state.lease;
+  if (given?.isRenewed !== true) return;
+  state.lease.given = { ...given, isRenewed: false };
+  if (given.localMonitor !== state.config.self) withdraw(state, given.localMonitor);
+}
+
+export function onLeased(state: State, from: MonitorId, { seq, withdrawals }: Leased): void {
+  const { lease } = state;
+  const asked = lease.asked.get(seq);
   if (asked === undefined || !votersOf(state).includes(from) || localMaster(state) === null) return;
-  const untilMs = asked.atMs + asked.lengthMs - marginMs(state, asked.lengthMs);
-  state.lease.promisedUntilMs.set(from, Math.max(untilMs, state.lease.promisedUntilMs.get(from) ?? untilMs));
-  state.lease.grantedMs.set(from, Math.max(asked.lengthMs, state.lease.grantedMs.get(from) ?? 0));
+  const { atMs, lengthMs } = asked;
+  notePromise(state, from, atMs, lengthMs);
+  lease.grantedMs.set(from, Math.max(lengthMs, lease.grantedMs.get(from) ?? 0));
+  const standing = withdrawals === undefined || lease.request === null ? null : standingOf(state, from, withdrawals);
+  if (standing !== null) lease.grants.set(from, { standing, lengthMs });
+  countLease(state);
+}
+
+type Leased = Extract<Message, { kind: 'leased' }>;
+
+/** The voter has answered a request or a heartbeat that was sent at `sentAtMs`. */
+function notePromise(state: State, voter: MonitorId, sentAtMs: number, lengthMs: number): void {
+  const { promisedUntilMs } = state.lease;
+  const untilMs = sentAtMs + lengthMs - marginMs(state, lengthMs);
+  promisedUntilMs.set(voter, Math.max(untilMs, promisedUntilMs.get(voter) ?? untilMs));
+}
+
+/**
+ * Extends the promises given and received by the heartbeats on the links. A voter counts from when it acknowledged the
+ * latest one, and the local monitor from when it sent it.
+ */
+export function applyRenewals(state: State): void {
+  const { lease, liveness, config } = state;
+  const { given } = lease;
+  if (given?.isRenewed === true) {
+    const isOwn = given.localMonitor === config.self;
+    const renewedAtMs = isOwn ? liveness.sentAtMs : linkTo(liveness, given.localMonitor).heardAtMs;
+    const untilMs = renewedAtMs + given.lengthMs;
+    if (untilMs > given.untilMs) lease.given = { ...given, untilMs };
+  }
+  for (const [voter, { standing, lengthMs }] of lease.grants) {
+    notePromise(state, voter, (standing.end ?? linkTo(liveness, voter)).ackedAtMs, lengthMs);
+    if (standing.end === null) continue;
+    lease.grants.delete(voter);
+    state.isHeartbeatDue = true;
+  }
+  if (lease.request === null || lease.renewals === liveness.renewals) return;
+  lease.renewals = liveness.renewals;
   countLease(state);
 }
 
@@ -180,7 +263,9 @@ export function releaseLease(state: State): void {
 }
 
 export function onRelease(state: State, from: MonitorId): void {
-  if (state.lease.given?.localMonitor === from) state.lease.given = null;
+  if (state.lease.given?.localMonitor !== from) return;
+  stopRenewing(state);
+  state.lease.given = null;
 }
 
 /** Called when a peer has the same group state. If its server is no longer the master, it has dropped its lease. */
@@ -199,6 +284,7 @@ export function onSameGroupState(state: State, peer: MonitorId): void {
 /** Discards all promises made to this monitor, including replies still in flight. */
 export function dropLease(state: State): void {
   const { lease } = state;
+  stopRequesting(state);
   lease.asked.clear();
   lease.promisedUntilMs.clear();
   lease.grantedMs.clear();
@@ -262,7 +348,8 @@ function countLease(state: State): void {
  * that vote may have elected another leader.
  */
 function neededUntilMs(state: State, voters: readonly MonitorId[]): number {
-  const { lease, config, now, record } = state;
+  const { lease, config, record } = state;
+  const now = Math.max(state.now, state.liveness.sentAtMs);
   const lengthMs = config.lease?.lengthMs ?? 0;
   const hasVoted = record.promised > (record.groupState?.epoch ?? 0);
   const ownMs = hasVoted ? Number.NEGATIVE_INFINITY : now + lengthMs - marginMs(state, lengthMs);

@@ -2,47 +2,12 @@
 
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { electorates, isLocalServer, localMonitorOf, liveVoters, neededOf, localServer } from './members.js';
-import type { Heartbeat } from '../model/message.js';
-import { measured, medianOf, usualOf } from '../state/recent.js';
+import type { Heartbeat, Load } from '../model/message.js';
+import { linkTo, spacingMs } from '../state/liveness-state.js';
+import { usualOf } from '../state/recent.js';
 import type { DurableRecord } from '../model/record.js';
 import { healthOf } from '../state/server-health.js';
-import type { Peer, State } from '../state/state.js';
-
-/** How long the send time of a heartbeat is retained, awaiting its echo. */
-const ECHO_MS = 20_000;
-
-/** Allocates a heartbeat sequence number and records the send time. */
-export function nextSeq({ pace, now }: State): number {
-  pace.seq += 1;
-  pace.sentAtMs.set(pace.seq, now);
-  for (const [seq, atMs] of pace.sentAtMs) {
-    if (now - atMs <= ECHO_MS) break;
-    pace.sentAtMs.delete(seq);
-  }
-  return pace.seq;
-}
-
-/** Measures the round-trip time. The peer echoes the last heartbeat that it received and how long it has held it. */
-export function noteEcho(state: State, peer: Peer, beat: Heartbeat): void {
-  const silentMs = state.now - (peer.heardAtMs ?? peer.linkChangedAtMs ?? state.now);
-  if (silentMs > LONG_SILENCE_MS) peer.silence = { endMs: state.now, ms: silentMs };
-  const echo = echoTo(state, beat);
-  const sentAtMs = echo === undefined ? undefined : state.pace.sentAtMs.get(echo.seq);
-  if (echo === undefined || sentAtMs === undefined || echo.seq === echoTo(state, peer.heartbeat)?.seq) return;
-  const ms = Math.max(0, state.now - sentAtMs - echo.heldMs);
-  // A suspended or partitioned peer echoes queued heartbeats, which says nothing about network latency.
-  const hasWaited = peer.silence !== null && sentAtMs < peer.silence.endMs && peer.silence.ms > QUEUED_FRACTION * ms;
-  if (!hasWaited) peer.trips = measured(peer.trips, ms);
-}
-
-/** Longer than any heartbeat interval. */
-const LONG_SILENCE_MS = 2500;
-/** If the network merely slows down, the silence is half the round trip. */
-const QUEUED_FRACTION = 0.75;
-
-function echoTo({ config }: State, beat: Heartbeat | null): Heartbeat['echoes'][number] | undefined {
-  return beat?.echoes.find(({ monitor }) => monitor === config.self);
-}
+import type { State } from '../state/state.js';
 
 /**
  * The latest heartbeat received from each peer. On a new link the echo has the unused sequence number 0, and only
@@ -58,21 +23,16 @@ export function echoesOf(state: State): Heartbeat['echoes'] {
   return echoes;
 }
 
-/** Measures scheduling delay. A monitor that is consistently late is starved of CPU. */
-export function measureSchedulingDelay(state: State): void {
-  const { pace, now } = state;
-  if (now < pace.dueAtMs) return;
-  const ms = now - pace.dueAtMs;
-  pace.dueAtMs = Number.POSITIVE_INFINITY;
-  // A suspension is over by the time it is noticed, and does not predict the next delay.
-  if (ms >= state.periods.tiltTriggerMs) return;
-  pace.late = measured(pace.late, ms);
-  pace.lateSinceMs = isTooLate(state, lateMs(state)) ? (pace.lateSinceMs ?? now) : null;
+/** How far the monitor is behind its work, as last reported. */
+export function loadOf({ liveness, config }: State, monitor: MonitorId): Load {
+  return (monitor === config.self ? liveness : linkTo(liveness, monitor)).load;
 }
 
-/** The median scheduling delay. */
-export function lateMs({ pace }: State): number {
-  return Math.round(medianOf(pace.late));
+/** Steps that wait longer than this are reported. */
+const OVERLOAD_MS = 1000;
+
+export function isOverloaded({ backlogMs, postponedMs }: Omit<Load, 'lateMs'>): boolean {
+  return Math.max(backlogMs, postponedMs) >= OVERLOAD_MS;
 }
 
 /**
@@ -83,7 +43,7 @@ export function lateMs({ pace }: State): number {
 export function maxLateMs(state: State): number {
   const server = localServer(state);
   const answerMs = server === null ? 0 : Math.min(state.periods.fenceLeadMs, usualMs(state, server));
-  return state.pace.late.reduce((a, b) => Math.max(a, b), answerMs);
+  return state.liveness.late.reduce((a, b) => Math.max(a, b), answerMs);
 }
 
 /** Whether a monitor that acts `ms` late could fail to fence its server in time. */
@@ -161,9 +121,14 @@ export function majorityTripMs(state: State): number {
 /** The time for a majority, including this monitor, to persist and acknowledge a write. */
 export function agreementMs(state: State): number {
   return majorityMs(state, (voter) => {
-    if (voter === state.config.self) return diskMs(state);
-    return tripMs(state, voter) + (state.peers.get(voter)?.heartbeat?.diskMs ?? 0);
+    if (voter === state.config.self) return diskMs(state) + queuedMs(state, voter);
+    return tripMs(state, voter) + (state.peers.get(voter)?.heartbeat?.diskMs ?? 0) + queuedMs(state, voter);
   });
+}
+
+/** How long a message may wait for its turn on that monitor. */
+function queuedMs(state: State, monitor: MonitorId): number {
+  return loadOf(state, monitor).backlogMs;
 }
 
 /**
@@ -197,7 +162,7 @@ export function writeMs(state: State): number {
 /** The stagger between candidates, long enough for each to learn of its predecessor's campaign. */
 export function candidateStepMs(state: State): number {
   const tripsMs = majorityMs(state, (voter) => (voter === state.config.self ? 0 : presentTripMs(state, voter)));
-  return state.periods.candidateStepMs + tripsMs;
+  return state.periods.candidateStepMs + tripsMs + Math.max(0, ...liveVoters(state).map((v) => queuedMs(state, v)));
 }
 
 /** Usual response time of a server, or of its local monitor if that is longer. */
@@ -208,7 +173,7 @@ export function usualMs(state: State, server: ServerId): number {
 
 /** Usual round-trip time to a monitor. */
 function tripMs(state: State, monitor: MonitorId): number {
-  return usualOf(state.peers.get(monitor)?.trips ?? []);
+  return usualOf(state.liveness.links.get(monitor)?.trips ?? []);
 }
 
 /**
@@ -229,7 +194,7 @@ export function positionWaitMs(state: State): number {
   for (const { server, isDown } of state.serverHealth.values()) {
     if (!isDown) slowestMs = Math.max(slowestMs, usualMs(state, server));
   }
-  return state.periods.positionWaitMs + 2 * slowestMs;
+  return state.periods.positionWaitMs + 2 * slowestMs + state.liveness.load.backlogMs;
 }
 
 /** Allows for several sequential round trips. */
@@ -255,6 +220,12 @@ function majorityMs(state: State, ofVoter: (voter: MonitorId) => number): number
   return Math.max(0, ...times);
 }
 
+/** The probe interval while the group is awake. */
 export function probePeriodMs(state: State, server: ServerId): number {
-  return isLocalServer(state, server) ? state.periods.localProbeMs : state.periods.probeMs;
+  return isLocalServer(state, server) ? spacedMs(state, state.periods.localProbeMs) : state.periods.probeMs;
+}
+
+/** Stretches a short interval, up to the normal probe interval, so that a monitor of many groups can keep it. */
+export function spacedMs({ periods, liveness }: State, ms: number): number {
+  return Math.max(ms, Math.min(periods.probeMs, spacingMs(liveness)));
 }

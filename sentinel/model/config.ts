@@ -86,9 +86,9 @@ export interface Moment {
 }
 
 export interface Periods {
-  /** The probe interval for remote servers. */
+  /** The probe interval for remote servers, and for all servers while the group sleeps. */
   readonly probeMs: number;
-  /** The probe interval for the local server: shorter, but at least 100 ms. */
+  /** The probe interval for the local server while the group is awake: shorter, but at least 100 ms. */
   readonly localProbeMs: number;
   /** Minimum interval between two refused connections that prove a remote server is down. */
   readonly refusalGapMs: number;
@@ -126,10 +126,8 @@ export interface Periods {
   readonly acquireLeaseMs: number;
   /** How early a periodic task may run, to share a wake-up with another. */
   readonly slackMs: number;
-  /** Maximum interval between ticks, for work that has no deadline of its own. */
+  /** Maximum interval between the ticks of a group that is awake, for work that has no deadline of its own. */
   readonly tickMs: number;
-  /** Replaces `tickMs` while the group is healthy. If local probes are infrequent, they are then the only ticks. */
-  readonly idleTickMs: number;
   /** Minimum interval between writes of the high-water mark. */
   readonly highWaterMarkMs: number;
 }
@@ -142,7 +140,6 @@ export function periodsOf(config: CoreConfig): Periods {
   const tiltTriggerMs = clamp(config.downAfterMs / 2, 250, 2000);
   // Half the tilt threshold, so that a slight delay does not trigger it.
   const tickMs = Math.min(250, tiltTriggerMs / 2);
-  const slackMs = 25;
   return {
     probeMs,
     localProbeMs,
@@ -162,9 +159,8 @@ export function periodsOf(config: CoreConfig): Periods {
     catchUpProbeMs: 4,
     fenceLeadMs: lengthMs / 5,
     acquireLeaseMs: Math.min(lengthMs, Math.max(500, lengthMs / 10)),
-    slackMs,
+    slackMs: 25,
     tickMs,
-    idleTickMs: clamp(localProbeMs + slackMs, tickMs, Math.min(500, tiltTriggerMs / 2)),
     highWaterMarkMs: 1000,
   };
 }

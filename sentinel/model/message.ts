@@ -9,12 +9,16 @@ import type { Change } from './request.js';
 import type { GroupState, Version } from './group-state.js';
 
 export type Message =
+  | LinkMessage
   | Heartbeat
   | { readonly kind: 'groupState'; readonly groupState: GroupState }
   /** The sender's local server is unresponsive; the receiver should probe it immediately. */
   | { readonly kind: 'probeRequest'; readonly server: ServerId }
-  /** Grants the lease requested in heartbeat `seq`: the sender votes for no other monitor for its length. */
-  | { readonly kind: 'leased'; readonly seq: number }
+  /**
+   * Grants the lease requested in heartbeat `seq`: the sender votes for no other monitor for its length. With
+   * `withdrawals`, the sender's count so far, each `linkAck` renews the grant.
+   */
+  | { readonly kind: 'leased'; readonly seq: number; readonly withdrawals?: number | undefined }
   /** The sender's server accepts no more writes, which frees the receiver from its promise. */
   | { readonly kind: 'release' }
   /** The monitor is being added. The receiver should connect to it, so that it can catch up. */
@@ -33,6 +37,32 @@ export type Message =
   | { readonly kind: 'response'; readonly id: string; readonly outcome: Outcome }
   | Observation;
 
+/** A message that concerns the link, not one group. `withdrawals` counts those that the sender has sent on it. */
+export type LinkMessage = {
+  readonly withdrawals: number;
+} & /** Repeats the sender's latest heartbeat in every group. */
+(
+  | { readonly kind: 'linkHeartbeat'; readonly seq: number; readonly load: Load }
+  /** Renews every lease that the sender has granted to the receiver. */
+  | { readonly kind: 'linkAck'; readonly seq: number }
+  /** Ends both for one group. */
+  | { readonly kind: 'withdrawal'; readonly group: string }
+);
+
+export function isLinkMessage(message: Message): message is LinkMessage {
+  return message.kind === 'linkHeartbeat' || message.kind === 'linkAck' || message.kind === 'withdrawal';
+}
+
+/** How far a monitor is behind its work. */
+export interface Load {
+  /** The median delay of its timers. */
+  readonly lateMs: number;
+  /** How long urgent steps have recently waited for their turn. */
+  readonly backlogMs: number;
+  /** How long routine steps have. */
+  readonly postponedMs: number;
+}
+
 /**
  * A leader's request that a local monitor act on its server. The action starts on time or not at all. The deadline is
  * relative to the local monitor's own heartbeat, so clock skew and network delay are harmless.
@@ -43,26 +73,28 @@ export interface ActionRequest {
   readonly epoch: Epoch;
   /** Grows with every `actionRequest` of a leader. */
   readonly seq: number;
-  /** The receiver's latest heartbeat known to the sender, and a lower bound on its age in ms. */
+  /** The receiver's latest link heartbeat known to the sender, and a lower bound on its age in ms. */
   readonly heard: { readonly seq: number; readonly agoMs: number };
   /** How long after this message was sent the local monitor may still start. The sender waits for twice as long. */
   readonly withinMs: number;
   readonly action: DelegatedAction;
 }
 
-/** One monitor's whole view, sent immediately when it changes and periodically otherwise. */
+/** One monitor's whole view of a group, sent immediately when it changes, and periodically unless the group sleeps. */
 export interface Heartbeat {
   readonly kind: 'heartbeat';
   /** Grows with every heartbeat. */
   readonly seq: number;
-  /** Maximum time until the next heartbeat. */
+  /** Maximum time until the next heartbeat, of the group or of the link. */
   readonly everyMs: number;
-  /** Lets each peer measure the round-trip time, and detect that it has forgotten a promise. */
+  /** The sender's count of withdrawals on this link. */
+  readonly withdrawals: number;
+  /** Absent while the sender sees something happening. `asleep`: it sends no more heartbeats unless it is asked. */
+  readonly rest?: 'quiet' | 'asleep' | undefined;
+  /** Tells each peer what has arrived, and lets it detect that it has forgotten a promise. */
   readonly echoes: readonly Echo[];
   /** The sender's current disk latency. */
   readonly diskMs: number;
-  /** The sender's scheduling delay. */
-  readonly lateMs: number;
   readonly promised: Epoch;
   /** The promised epoch that would survive a crash of the sender. */
   readonly durableEpoch: Epoch;
@@ -125,7 +157,7 @@ export interface VirtualAddressNote {
 /** What a monitor tells a peer about the peer itself. */
 export interface Echo {
   readonly monitor: MonitorId;
-  /** The last heartbeat that was heard from the peer, and how long ago that was, in ms. */
+  /** The peer's last heartbeat in the group, and the time in ms since that or the link last showed it to be alive. */
   readonly seq: number;
   readonly heldMs: number;
   /** The highest promised epoch that the peer ever reported to be on its disk. */
@@ -136,6 +168,8 @@ export interface Echo {
 export interface LeaseRequest {
   /** Part of the request, so that hosts can safely differ while the setting is being changed. */
   readonly lengthMs: number;
+  /** The voters whose grants the links renew already. They need not reply. */
+  readonly grantedBy?: readonly MonitorId[] | undefined;
 }
 
 /** What one monitor sees of one server. */

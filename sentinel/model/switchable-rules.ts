@@ -8,6 +8,10 @@ export type Rule =
   | 'impossible-epoch'
   | 'wait-after-restart'
   | 'margin'
+  /** A voter that would no longer grant a lease withdraws it, so that the link stops renewing it. */
+  | 'withdraw-grant'
+  /** Acknowledgements carry the count of withdrawals, so that a lost one is noticed. */
+  | 'counted-withdrawals'
   | 'fence-before-lease-ends'
   | 'fence-before-promote'
   /** The kernel stops the traffic of a master when its lease has expired. */

@@ -84,7 +84,7 @@ function isConfirmed(state: State, groupState: GroupState, sinceMs = Number.NEGA
   if (!knowing.includes(state.config.self) || knowing.some((voter) => orderOf(voter) < 0)) return false;
   const voters = currentVoters(state);
   const isHeard = (voter: MonitorId): boolean =>
-    voter === state.config.self || (state.peers.get(voter)?.heardAtMs ?? sinceMs) > sinceMs;
+    voter === state.config.self || (state.peers.get(voter)?.heartbeatAtMs ?? sinceMs) > sinceMs;
   return (
     voters.filter((voter) => knowing.includes(voter) && orderOf(voter) === 0 && isHeard(voter)).length >=
     neededOf(state, voters)

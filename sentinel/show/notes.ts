@@ -19,7 +19,7 @@ import {
 } from '../members/members.js';
 import { removalOf } from '../members/membership.js';
 import { unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
-import { isTooLate, lateMs } from '../members/pace.js';
+import { isOverloaded, isTooLate, loadOf } from '../members/pace.js';
 import { viewsOf } from '../detection/verdict.js';
 import { peersNeededToRecover, type VoterCount } from '../model/quorum.js';
 import { masterFence } from '../detection/witnesses.js';
@@ -70,6 +70,8 @@ export type Note =
   | { readonly kind: 'monitorMuted'; readonly monitor: MonitorId; readonly cause: MuteCause }
   /** The monitor gets too little CPU time. */
   | { readonly kind: 'monitorLate'; readonly monitor: MonitorId; readonly lateMs: number }
+  /** The monitor has more work than it can do, and postpones routine steps. */
+  | { readonly kind: 'monitorOverloaded'; readonly monitor: MonitorId }
   /** The monitor asks for a longer lease than this one promises. */
   | { readonly kind: 'leaseTooLong'; readonly monitor: MonitorId; readonly requestedMs: number; readonly maxMs: number }
   /** Two monitors hold different group states of the same version. */
@@ -225,8 +227,9 @@ function monitorNotes(state: State): readonly Note[] {
     const cause = mutedReason(state, monitor);
     if (cause !== null) notes.push({ kind: 'monitorMuted', monitor, cause });
     const heartbeat = state.peers.get(monitor)?.heartbeat;
-    const ms = monitor === state.config.self ? lateMs(state) : (heartbeat?.lateMs ?? 0);
-    if (isTooLate(state, ms)) notes.push({ kind: 'monitorLate', monitor, lateMs: ms });
+    const load = loadOf(state, monitor);
+    if (isTooLate(state, load.lateMs)) notes.push({ kind: 'monitorLate', monitor, lateMs: load.lateMs });
+    if (isOverloaded(load)) notes.push({ kind: 'monitorOverloaded', monitor });
     const requestedMs = heartbeat?.lease?.lengthMs ?? 0;
     const maxMs = maxLengthMs(state.config);
     if (requestedMs > maxMs) notes.push({ kind: 'leaseTooLong', monitor, requestedMs, maxMs });

@@ -4,6 +4,7 @@ import type { CoreConfig, LeaseLength } from '../model/config.js';
 import type { MonitorId } from '../model/ids.js';
 import type { DurableRecord } from '../model/record.js';
 import type { GroupState } from '../model/group-state.js';
+import type { Standing } from './liveness-state.js';
 
 export interface LeaseState {
   /** Until then this voter may be bound by promises of its last run, which are not on disk. */
@@ -24,6 +25,12 @@ export interface LeaseState {
   earlier: readonly Given[];
   /** When the recent requests were sent, and for how long each asked, by heartbeat number. */
   readonly asked: Map<number, { readonly atMs: number; readonly lengthMs: number }>;
+  /** What this monitor is asking for; null if it wants no lease. */
+  request: { readonly groupState: GroupState; readonly lengthMs: number } | null;
+  /** The grants that the links renew, by voter. */
+  readonly grants: Map<MonitorId, { readonly standing: Standing; readonly lengthMs: number }>;
+  /** The value of `Liveness.renewals` that was last applied. */
+  renewals: number;
   /** Until when each voter keeps its promise, by this monitor's clock and with the margin taken off. */
   readonly promisedUntilMs: Map<MonitorId, number>;
   /** When the majority's promises expire. */
@@ -40,6 +47,9 @@ export interface Given {
   /** The start of its uninterrupted renewals. */
   readonly sinceMs: number;
   readonly untilMs: number;
+  readonly lengthMs: number;
+  /** Whether each heartbeat on the link extends it to `lengthMs` again. */
+  readonly isRenewed: boolean;
   readonly groupState: GroupState;
 }
 
@@ -55,6 +65,9 @@ export function newLeaseState(config: CoreConfig, start: { now: number; record: 
     given: null,
     earlier: [],
     asked: new Map(),
+    request: null,
+    grants: new Map(),
+    renewals: 0,
     promisedUntilMs: new Map(),
     heldUntilMs: Number.NEGATIVE_INFINITY,
     shorter: null,

@@ -1,7 +1,6 @@
 // Latency measurements and backoff state. members/pace.ts derives timeouts from them, so that a slow disk or network
 // extends a timeout instead of exceeding it.
 
-import type { Recent } from './recent.js';
 import type { DurableRecord } from '../model/record.js';
 
 export interface Pace {
@@ -10,16 +9,13 @@ export interface Pace {
    * cannot match; no run sends more than one per ms.
    */
   seq: number;
-  /** Send times of recent heartbeats by sequence number, for measuring round trips. */
-  readonly sentAtMs: Map<number, number>;
   /** The latest record being written, and when the disk last made progress; null if idle. */
   writing: { readonly record: DurableRecord; readonly sinceMs: number } | null;
   /** How long the disk needed for the latest record, and when that was written. */
   diskMs: number;
   writtenAtMs: number;
-  /** When the next step is due, and how late the latest steps came. */
-  dueAtMs: number;
-  late: Recent;
+  /** A moment within the latest suspension of this process. */
+  suspendedAtMs: number;
   /** When the scheduling delay became excessive; null if it is not. */
   lateSinceMs: number | null;
   /** Consecutive failed attempts to lead, the time of the last, and the end of the backoff. */
@@ -32,12 +28,10 @@ export interface Pace {
 export function newPace(nowUnixMs: number): Pace {
   return {
     seq: Math.round(nowUnixMs),
-    sentAtMs: new Map(),
     writing: null,
     diskMs: 0,
     writtenAtMs: 0,
-    dueAtMs: Number.POSITIVE_INFINITY,
-    late: [],
+    suspendedAtMs: Number.NEGATIVE_INFINITY,
     lateSinceMs: null,
     failures: 0,
     failedAtMs: 0,

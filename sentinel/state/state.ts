@@ -15,7 +15,8 @@ import type { Heartbeat, Message, VoteRequest } from '../model/message.js';
 import type { MuteCause } from '../model/outcome.js';
 import type { Pace } from './pace-state.js';
 import type { Random } from './random.js';
-import type { Recent } from './recent.js';
+import type { Liveness, Standing } from './liveness-state.js';
+import type { Sleep } from './sleep-state.js';
 import type { Position } from '../model/report.js';
 import type { DurableRecord } from '../model/record.js';
 import type { Change } from '../model/request.js';
@@ -35,6 +36,9 @@ export interface State {
   record: DurableRecord;
   /** The record known to be on disk. Only this is promised to other monitors. */
   durable: DurableRecord;
+  /** Shared by all groups of this monitor. */
+  readonly liveness: Liveness;
+  readonly sleep: Sleep;
   readonly pace: Pace;
   readonly lease: LeaseState;
   /** The fence of the local server. */
@@ -145,13 +149,13 @@ export interface Peer {
    * run.
    */
   linkChangedAtMs: number | null;
-  /** When its last heartbeat came; null if never in this run. */
+  /** When its last heartbeat came, or the link last repeated it; null if none came on this link. */
   heardAtMs: number | null;
   heartbeat: Heartbeat | null;
-  /** The latest round-trip times, without the time that the peer needed to respond. */
-  trips: Recent;
-  /** The last long time without a heartbeat from it, and when that ended; null if there was none. */
-  silence: { readonly endMs: number; readonly ms: number } | null;
+  /** When that heartbeat itself came. The times in it count from then. */
+  heartbeatAtMs: number | null;
+  /** Null if the link has never repeated that heartbeat. */
+  standing: Standing | null;
   /** The epoch that the peer last claimed, even if implausible. */
   claimed: Epoch | null;
   /** The highest promised epoch that the peer ever reported to be on its disk. */

@@ -114,12 +114,6 @@ export class Cluster {
     return this.#core.state.record.groupState?.former.flatMap(({ monitor }) => monitor ?? []) ?? [];
   }
 
-  /** The shortest of the latest measurements, which a stall does not change; null before the first. */
-  roundTripMs(host: MonitorId): number | null {
-    const trips = this.#core.state.peers.get(host)?.trips ?? [];
-    return trips.length === 0 ? null : Math.min(...trips);
-  }
-
   snapshot(): GroupSnapshot {
     return this.#core.snapshot();
   }

@@ -4,9 +4,13 @@ import {
   create,
   deadline,
   endWrite,
+  fenceDeadline,
   inspect,
+  leave,
   newPipeline,
+  priorityOf,
   pushEffects,
+  renew,
   step,
   takeEffects,
   tick,
@@ -24,6 +28,7 @@ import {
 } from '../../sentinel/index.js';
 import { errorMessage } from '../platform/errors.js';
 import type { Cancel, Timers } from '../platform/timers.js';
+import type { CoreHost } from './core-host.js';
 
 export interface CoreLoopOptions {
   readonly config: Omit<CoreConfig, 'unixOffsetMs'>;
@@ -33,6 +38,7 @@ export interface CoreLoopOptions {
   /** The current difference between Unix time and the monotonic clock. */
   readonly unixOffsetMs: () => number;
   readonly timers: Timers;
+  readonly host: CoreHost;
   readonly persist: (record: DurableRecord) => Promise<void>;
   readonly send: (to: MonitorId, message: Message) => void;
   readonly link: (peer: MonitorId, isFormer: boolean) => void;
@@ -49,7 +55,7 @@ export type ServerEffect = Exclude<
 >;
 
 export interface CoreHooks {
-  /** Called after each batch of steps, before their effects start. */
+  /** Called after each batch of steps and each renewal of the lease, before their effects start. */
   readonly afterSteps: (state: State) => void;
   readonly perform: (effect: ServerEffect) => void;
 }
@@ -72,24 +78,39 @@ export class CoreLoop {
   #isStopped = false;
   #cancelTick: Cancel = () => undefined;
   #unixOffsetMs: number;
+  /** The end of the lease that the hooks last saw. */
+  #heldUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: CoreLoopOptions, hooks: CoreHooks) {
     this.#options = options;
     this.#hooks = hooks;
-    const { seed, record, timers } = options;
+    const { seed, record, timers, host } = options;
     this.#unixOffsetMs = options.unixOffsetMs();
-    this.state = create({ ...options.config, unixOffsetMs: this.#unixOffsetMs }, { seed, now: timers.nowMs(), record });
+    this.state = create(
+      { ...options.config, unixOffsetMs: this.#unixOffsetMs },
+      { seed, now: timers.nowMs(), record, liveness: host.liveness },
+    );
   }
 
   start(): void {
-    this.#turn();
+    this.#options.host.add(this);
+    this.run();
   }
 
-  /** The effects start before this returns, unless the core is in the middle of a step. */
+  /** The effects start before this returns, unless the monitor is busy. */
   feed(input: Input): void {
     if (this.#isStopped) return;
     this.#inputs.push(input);
-    if (!this.#isStepping) this.#turn();
+    if (!this.#isStepping) this.#submit(input);
+  }
+
+  wake(): void {
+    this.#submit(null);
+  }
+
+  renew(): void {
+    renew(this.state);
+    if (this.state.lease.heldUntilMs !== this.#heldUntilMs) this.#startEffects();
   }
 
   /** Uses the current time: after the process was suspended, a query may arrive before the core's next step. */
@@ -99,24 +120,47 @@ export class CoreLoop {
 
   /** No step and no effect follows. Resolves when the writes in progress have ended. */
   async stop(): Promise<void> {
+    const { host } = this.#options;
+    if (!this.#isStopped) leave(this.state);
+    for (const effect of takeEffects(this.state)) if (effect.kind === 'send') this.#perform(effect);
     this.#isStopped = true;
+    host.remove(this);
+    host.queue.remove(this);
     this.#cancelTick();
     while (this.#pipeline.writing !== null) await this.#writing;
   }
 
-  /** Runs one step for each input, one at a time, and then the effects of all steps. */
-  #turn(): void {
+  /** For the queue. Runs one step for each input, one at a time, and then the effects of all steps. */
+  run(): void {
     this.#isStepping = true;
-    const { timers } = this.#options;
+    const { timers, host } = this.#options;
+    const { periods } = this.state;
     this.#noteClock();
     if (this.#inputs.length === 0) tick(this.state, timers.nowMs());
     for (let input = this.#inputs.shift(); input !== undefined; input = this.#inputs.shift()) {
       step(this.state, input, timers.nowMs());
     }
     this.#isStepping = false;
+    if (this.state.periods !== periods) host.plan();
+    this.#startEffects();
+    this.#planTick(deadline(this.state));
+  }
+
+  #submit(input: Input | null): void {
+    const { host, timers } = this.#options;
+    host.queue.submit(this, () => {
+      const nowMs = timers.nowMs();
+      const priority = priorityOf(this.state, input, nowMs);
+      // The tick is used up, but the end of the lease must still move this core to the front.
+      if (input === null && priority !== 'fence') this.#planTick(fenceDeadline(this.state));
+      return priority;
+    });
+  }
+
+  #startEffects(): void {
+    this.#heldUntilMs = this.state.lease.heldUntilMs;
     this.#hooks.afterSteps(this.state);
     pushEffects(this.#pipeline, takeEffects(this.state), this.#performer);
-    this.#planTick();
   }
 
   #noteClock(): void {
@@ -126,11 +170,11 @@ export class CoreLoop {
     this.#inputs.unshift({ kind: 'clockSet', unixOffsetMs });
   }
 
-  #planTick(): void {
+  #planTick(atMs: number): void {
     this.#cancelTick();
-    if (this.#isStopped) return;
+    if (this.#isStopped || atMs === Number.POSITIVE_INFINITY) return;
     const { timers } = this.#options;
-    this.#cancelTick = timers.after(Math.max(0, deadline(this.state) - timers.nowMs()), () => this.#turn());
+    this.#cancelTick = timers.after(Math.max(0, Math.ceil(atMs - timers.nowMs())), () => this.wake());
   }
 
   #write(record: DurableRecord): void {

@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { dirname, join } from 'node:path';
 import {
   CLUSTER,
+  isLinkMessage,
   serverId,
   type Change,
   type DurableRecord,
@@ -34,6 +35,7 @@ import { Applier } from './applier.js';
 import { ClusterController } from './cluster-control.js';
 import { Cluster } from './cluster.js';
 import { HostReports } from './host-reports.js';
+import { CoreHost } from './core-host.js';
 import type { CoreLoopOptions } from './core-loop.js';
 import type { Credentials } from './credentials.js';
 import { createDuplicateIdentities, type DuplicateIdentities } from './duplicate-identity.js';
@@ -85,6 +87,7 @@ export class Daemon {
   readonly #fenceListeners = new Set<FenceListener>();
   readonly #requests;
   readonly #duplicates: DuplicateIdentities;
+  readonly #cores: CoreHost;
   readonly #groups: Groups;
   readonly #cluster: Cluster;
   readonly #reports: HostReports;
@@ -109,6 +112,11 @@ export class Daemon {
     this.#records = new Map(options.store.records);
     this.#requests = createRequests({ timers });
     this.#duplicates = createDuplicateIdentities(options);
+    this.#cores = new CoreHost({
+      ...options,
+      unixOffsetMs: () => this.#unixOffsetMs(),
+      send: (to, message) => this.links.send(to, CLUSTER, message),
+    });
     this.#groups = new Groups({
       ...options,
       contextOf: (key) => this.#contextOf(key),
@@ -170,7 +178,7 @@ export class Daemon {
   }
 
   roundTripMs(host: MonitorId): number | null {
-    return this.#cluster.roundTripMs(host);
+    return this.#cores.roundTripMs(host);
   }
 
   /** Call once the ports are open. Rejects if a group of this host's file cannot start. */
@@ -233,11 +241,12 @@ export class Daemon {
 
   /** `key` is that of a group, or CLUSTER. */
   #contextOf(key: string): Omit<CoreLoopOptions, 'config'> {
-    const { nowUnixMs, random, timers } = this.#options;
+    const { random, timers } = this.#options;
     return {
+      host: this.#cores,
       record: this.#records.get(key) ?? null,
       seed: Math.floor(random() * 2 ** 31),
-      unixOffsetMs: () => Math.round(nowUnixMs() - timers.nowMs()),
+      unixOffsetMs: () => this.#unixOffsetMs(),
       timers,
       persist: (record) => this.#persist(key, record),
       send: (to, message) => this.links.send(to, key, message),
@@ -247,6 +256,10 @@ export class Daemon {
       emitEvent: (event) => this.#events.emitEvent(key, event, remarkOn(event, this.#groups.byKey(key))),
       answer: (id, outcome) => this.#requests.settle(id, outcome),
     };
+  }
+
+  #unixOffsetMs(): number {
+    return Math.round(this.#options.nowUnixMs() - this.#options.timers.nowMs());
   }
 
   #onStarted(name: string, group: Group): void {
@@ -294,6 +307,7 @@ export class Daemon {
 
   /** The groups come first, because a lease or a failover may depend on the input. */
   #feedAll(input: Input): void {
+    if (input.kind === 'linked' || input.kind === 'unlinked') this.#cores.feed(input);
     for (const group of this.#groups.values()) group.feed(input);
     this.#feed(CLUSTER, input);
   }
@@ -435,7 +449,10 @@ export class Daemon {
       timers,
       log,
       random,
-      onMessage: (from, key, message) => this.#feed(key, { kind: 'received', from, message }),
+      onMessage: (from, key, message) =>
+        isLinkMessage(message)
+          ? this.#cores.feed({ kind: 'received', from, message })
+          : this.#feed(key, { kind: 'received', from, message }),
       onTopicMessage: (from, message) =>
         [this.#events, this.#relays, this.#reports, this.#rotation, this.#releases].forEach((part) =>
           part.receive(from, message),

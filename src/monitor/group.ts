@@ -55,7 +55,7 @@ export interface GroupOptions extends CoreLoopOptions {
 /** A led or watched group on this monitor. */
 export interface Group {
   readonly steering?: Steering | undefined;
-  /** The effects start before this returns, unless the core is in the middle of a step. */
+  /** The effects start before this returns, unless the monitor is busy. */
   feed(input: Input): void;
   snapshot(): GroupSnapshot;
   /** What a failure would lead to now; null for a watched group. */

@@ -46,6 +46,7 @@ export function noteText(note: Note, prospects: readonly ServerOutlook[] = []): 
     case 'monitorIgnored':
     case 'monitorMuted':
     case 'monitorLate':
+    case 'monitorOverloaded':
     case 'leaseTooLong':
     case 'duplicateIdentity':
     case 'hostDrained':
@@ -89,6 +90,7 @@ type MonitorNote = NoteOf<
   | 'monitorIgnored'
   | 'monitorMuted'
   | 'monitorLate'
+  | 'monitorOverloaded'
   | 'leaseTooLong'
   | 'duplicateIdentity'
   | 'hostDrained'
@@ -109,6 +111,8 @@ function monitorText(note: MonitorNote): string {
       return `Monitor ${monitor} is ignored: it reported the implausible epoch ${note.epoch}. Stop quorated there, remove its state file, and start it.`;
     case 'monitorMuted':
       return `Monitor ${monitor} cannot vote: ${muteText(note.cause)}.`;
+    case 'monitorOverloaded':
+      return `Monitor ${monitor} cannot keep up. It renews leases and runs failovers first, and postpones routine probes, so it may notice a hung server late: check the CPU load on that host.`;
     case 'monitorLate':
       return `Monitor ${monitor} is overloaded and running ${note.lateMs} ms late: check the CPU load on that host.`;
     case 'leaseTooLong': {

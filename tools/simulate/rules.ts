@@ -10,6 +10,8 @@ export const RULES: Readonly<Record<BreakableRule, string>> = {
   'impossible-epoch': 'a voter ignores an epoch far above all known ones',
   'wait-after-restart': 'a restarted voter waits until every lease that it may have promised has expired',
   margin: 'a local monitor ends its lease early by a margin, to allow for clock drift',
+  'withdraw-grant': 'a voter that would no longer grant a lease withdraws it before it acknowledges another heartbeat',
+  'counted-withdrawals': 'each acknowledgement carries the count of withdrawals, so that a lost one is noticed',
   'fence-before-lease-ends': 'a local monitor fences its server before its lease expires',
   'fence-before-promote': 'a promoted server refuses writes until its local monitor has a lease',
   watchdog: 'the kernel blocks the traffic of a master whose lease has expired',

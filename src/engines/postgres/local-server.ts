@@ -42,6 +42,8 @@ export interface LocalServerOptions {
 const STATUS_TIMEOUT_MS = 3000;
 /** Minimum interval between status requests to a healthy agent. During a change, probes run every few ms. */
 const STATUS_GAP_MS = 200;
+/** Reports may be rare, but the agent must not take its monitor for lost. */
+const KEEPALIVE_MS = 1000;
 
 export class LocalServer implements EngineServer {
   readonly server: ServerId;
@@ -89,6 +91,7 @@ export class LocalServer implements EngineServer {
   }
 
   ping(timeoutMs: number): Promise<ProbeResult> {
+    if (this.#options.agent.timers.nowMs() - this.#polledAtMs >= KEEPALIVE_MS && !this.#isPolling) this.pollAgent();
     return this.#probe('ping', timeoutMs);
   }
 

@@ -49,6 +49,9 @@ export function unpersistedPromise(message: Message, { to, disk, lengthMs }: Sen
       return message.isStored && isBehind(groupState, message) ? `confirms group state ${versionText(message)}` : null;
     case 'leased':
       return (disk?.longestLeaseMs ?? 0) < lengthMs ? `promises ${lengthMs} ms` : null;
+    case 'linkHeartbeat':
+    case 'linkAck':
+    case 'withdrawal':
     case 'heartbeat':
     case 'voteRequest':
     case 'write':

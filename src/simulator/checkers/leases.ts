@@ -41,6 +41,9 @@ export function watchLeases(cluster: Cluster): Observer {
         requests.set(`${to.monitor} ${from} ${message.seq}`, { atMs: cluster.scheduler.now, lengthMs });
       } else if (message.kind === 'release' && promises.get(to.monitor)?.localMonitor === from)
         promises.delete(to.monitor);
+      const promise = message.kind === 'linkHeartbeat' ? promises.get(to.monitor) : undefined;
+      if (promise?.localMonitor === from && promise.renewsMs !== undefined)
+        promise.untilMs = Math.max(promise.untilMs, cluster.scheduler.now + promise.renewsMs);
     },
     onEffect: (host, effect) => {
       if (effect.kind === 'claimVirtualAddress')
@@ -55,13 +58,16 @@ export function watchLeases(cluster: Cluster): Observer {
       const votedFor = voteIn(host, effect);
       if (votedFor !== null && promises.get(host.monitor)?.localMonitor !== votedFor)
         promises.set(host.monitor, { localMonitor: votedFor, untilMs: Number.NEGATIVE_INFINITY });
+      const before = promises.get(host.monitor);
+      if (effect.message.kind === 'withdrawal' && before?.localMonitor === effect.to) delete before.renewsMs;
       if (effect.message.kind !== 'leased') return;
       const request = requests.get(`${host.monitor} ${effect.to} ${effect.message.seq}`);
       if (request === undefined) return;
-      const before = promises.get(host.monitor);
       const leftMs = before?.localMonitor === effect.to ? before.untilMs : Number.NEGATIVE_INFINITY;
-      const untilMs = Math.max(leftMs, request.atMs + request.lengthMs / host.clock.rate);
-      promises.set(host.monitor, { localMonitor: effect.to, untilMs });
+      const lengthMs = request.lengthMs / host.clock.rate;
+      const renewal = effect.message.withdrawals === undefined ? {} : { renewsMs: lengthMs };
+      const untilMs = Math.max(leftMs, request.atMs + lengthMs);
+      promises.set(host.monitor, { localMonitor: effect.to, untilMs, ...renewal });
     },
     afterEvent: () => {
       localMonitors.update();
@@ -117,7 +123,9 @@ function voteIn({ monitor, state }: Host, { to, message }: Extract<Effect, { kin
  */
 interface LeasePromise {
   readonly localMonitor: MonitorId;
-  readonly untilMs: number;
+  untilMs: number;
+  /** By how much each heartbeat on the link extends it; absent once it is withdrawn. */
+  renewsMs?: number;
 }
 
 interface Coverage {

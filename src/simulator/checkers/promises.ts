@@ -15,6 +15,8 @@ interface Promised {
   readonly electorates: readonly (readonly MonitorId[])[];
 }
 
+type Grant = Pick<Promised, 'localMonitor' | 'electorates'> & { readonly lengthMs: number };
+
 /** Heartbeats carry whole milliseconds. */
 const ROUNDING_MS = 1;
 
@@ -29,14 +31,16 @@ export function watchPromises(cluster: Cluster): Observer {
   const allowed = new Set<string>();
   const active = (voter: MonitorId): readonly Promised[] =>
     (promises.get(voter) ?? []).filter(({ untilMs }) => cluster.scheduler.now + ROUNDING_MS < untilMs);
-  const note = ({ monitor, clock, incarnation, state }: Host, localMonitor: MonitorId): void => {
-    const untilMs = cluster.scheduler.now + (requestedMs.get(monitor) ?? 0) / clock.rate;
-    const electorates = electoratesOf(cluster, state?.record ?? null);
+  /** The grant of each voter that the link renews. */
+  const renewed = new Map<MonitorId, Grant>();
+  const note = ({ monitor, clock, incarnation }: Host, { localMonitor, lengthMs, electorates }: Grant): void => {
+    const untilMs = cluster.scheduler.now + lengthMs / clock.rate;
     // A local monitor drops the promises that it holds when another server becomes master.
     const earlier = active(monitor).filter((each) => each.localMonitor === localMonitor);
     promises.set(monitor, [...earlier, { localMonitor, untilMs, incarnation, electorates }]);
   };
   return {
+    onStart: ({ monitor }) => void renewed.delete(monitor),
     onStateLost: ({ monitor }) => void promises.delete(monitor),
     onDelivered: ({ monitor }, from, message) => {
       if (message.kind === 'heartbeat' && message.lease !== null) requestedMs.set(monitor, message.lease.lengthMs);
@@ -47,7 +51,15 @@ export function watchPromises(cluster: Cluster): Observer {
     onEffect: (host, effect) => {
       if (effect.kind !== 'send') return;
       const { message, to } = effect;
-      if (message.kind === 'leased') note(host, to);
+      const grant = renewed.get(host.monitor);
+      if (message.kind === 'linkAck' && grant?.localMonitor === to) note(host, grant);
+      if (message.kind === 'withdrawal' && grant?.localMonitor === to) renewed.delete(host.monitor);
+      if (message.kind === 'leased') {
+        const electorates = electoratesOf(cluster, host.state?.record ?? null);
+        const granted = { localMonitor: to, lengthMs: requestedMs.get(host.monitor) ?? 0, electorates };
+        note(host, granted);
+        if (message.withdrawals !== undefined) renewed.set(host.monitor, granted);
+      }
       const localMonitor = promises.get(host.monitor)?.[0]?.localMonitor;
       if (localMonitor !== undefined && knowsNewMaster(host, localMonitor)) promises.delete(host.monitor);
       if (message.kind === 'heartbeat') checkReportedExpiry(cluster, host, message, promises.get(host.monitor) ?? []);

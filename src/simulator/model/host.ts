@@ -43,8 +43,8 @@ export interface Host {
   busyUntilMs: number;
   /** Work that has queued up while the process is paused (SIGSTOP); null while it runs. */
   inbox: (() => void)[] | null;
-  /** When the next tick is due. Ticks scheduled for any other time are ignored. */
-  tickAtMs: number;
+  /** When the next ticks of the group and of the links are due. Ticks scheduled for any other time are ignored. */
+  tickAtMs: { group: number; links: number };
   /** Increases when the process starts or exits, so that work begun by an earlier process can be ignored. */
   incarnation: number;
   startedAtMs: number;
@@ -94,7 +94,7 @@ export function newHost({ monitor, n, clock }: Pick<Host, 'monitor' | 'n' | 'clo
     busyMs: 0,
     busyUntilMs: 0,
     inbox: null,
-    tickAtMs: 0,
+    tickAtMs: { group: 0, links: 0 },
     incarnation: 0,
     startedAtMs: 0,
     awakeSinceMs: 0,

@@ -5,9 +5,13 @@ import {
   deadline,
   endWrite,
   hostOf,
+  isLinkMessage,
+  livenessDeadline,
   newPipeline,
   pushEffects,
+  renew,
   step,
+  stepLiveness,
   takeEffects,
   tick,
   watchdogCommand,
@@ -15,6 +19,7 @@ import {
   type DurableRecord,
   type Effect,
   type Input,
+  type LivenessInput,
   type MonitorId,
   type OutgoingEffect,
   type Performer,
@@ -55,7 +60,7 @@ export class Processes {
     host.wantedLinks.clear();
     Object.assign(host, {
       incarnation: host.incarnation + 1,
-      tickAtMs: 0,
+      tickAtMs: { group: 0, links: 0 },
       startedAtMs: scheduler.now,
       awakeSinceMs: scheduler.now,
     });
@@ -96,9 +101,9 @@ export class Processes {
     const missed = host.inbox;
     if (host.state === null || missed === null) return;
     const { incarnation } = host;
-    Object.assign(host, { inbox: null, tickAtMs: 0, awakeSinceMs: this.#cluster.scheduler.now });
+    Object.assign(host, { inbox: null, tickAtMs: { group: 0, links: 0 }, awakeSinceMs: this.#cluster.scheduler.now });
     for (const run of missed) if (host.incarnation === incarnation) run();
-    this.#scheduleTick(host);
+    this.#scheduleTicks(host);
   }
 
   killServer(server: ModelServer): void {
@@ -141,14 +146,20 @@ export class Processes {
   feed(host: Host, input: Input): void {
     if (host.state === null) return;
     if (host.inbox !== null) return void host.inbox.push(() => this.feed(host, input));
-    step(host.state, input, localTime(host, this.#cluster.scheduler.now));
+    if (input.kind === 'received' && isLinkMessage(input.message)) {
+      this.#stepLinks(host, { ...input, message: input.message });
+      return this.#afterStep(host);
+    }
+    const { state } = host;
+    if (input.kind === 'linked' || input.kind === 'unlinked') this.#stepLinks(host, input);
+    step(state, input, localTime(host, this.#cluster.scheduler.now));
     this.#afterStep(host);
   }
 
   #afterStep(host: Host): void {
     if (this.#cluster.hasWatchdog) this.#updateWatchdog(host);
     if (host.state !== null) pushEffects(host.pipeline, takeEffects(host.state), this.#performerOf(host));
-    this.#scheduleTick(host);
+    this.#scheduleTicks(host);
   }
 
   #updateWatchdog(host: Host): void {
@@ -219,23 +230,37 @@ export class Processes {
     this.feed(host, isStored ? { kind: 'persisted', record } : { kind: 'persistFailed', reason: 'ENOSPC' });
   }
 
-  #scheduleTick(host: Host): void {
+  #scheduleTicks(host: Host): void {
     if (host.state === null || host.inbox !== null) return;
+    this.#scheduleTick(host, 'links', livenessDeadline(host.state.liveness));
+    this.#scheduleTick(host, 'group', deadline(host.state));
+  }
+
+  #scheduleTick(host: Host, kind: keyof Host['tickAtMs'], dueAtMs: number): void {
     const { scheduler } = this.#cluster;
-    const atMs = Math.max(scheduler.now, worldTime(host, deadline(host.state)));
-    if (host.tickAtMs > scheduler.now && host.tickAtMs <= atMs) return;
-    host.tickAtMs = atMs;
-    const { incarnation } = host;
+    const atMs = Math.max(scheduler.now, worldTime(host, dueAtMs));
+    const { incarnation, tickAtMs } = host;
+    if (tickAtMs[kind] > scheduler.now && tickAtMs[kind] <= atMs) return;
+    tickAtMs[kind] = atMs;
     scheduler.later(delayUntilHandled(host, scheduler.now, atMs - scheduler.now), () => {
-      if (host.incarnation === incarnation && host.tickAtMs === atMs && host.inbox === null) this.#tick(host);
+      if (host.incarnation !== incarnation || host.tickAtMs[kind] !== atMs || host.inbox !== null) return;
+      host.tickAtMs[kind] = 0;
+      if (kind === 'links') this.#stepLinks(host, null);
+      else if (host.state !== null) tick(host.state, localTime(host, scheduler.now));
+      this.#afterStep(host);
     });
   }
 
-  #tick(host: Host): void {
-    if (host.state === null) return;
-    host.tickAtMs = 0;
-    tick(host.state, localTime(host, this.#cluster.scheduler.now));
-    this.#afterStep(host);
+  #stepLinks(host: Host, input: LivenessInput | null): void {
+    const { state } = host;
+    if (state === null) return;
+    const now = localTime(host, this.#cluster.scheduler.now);
+    for (const effect of stepLiveness(state.liveness, input, now)) {
+      if (effect.kind === 'send') this.#performerOf(host).perform(effect);
+      else if (effect.kind === 'renewed') renew(state);
+      else tick(state, now);
+      if (host.state !== state) return;
+    }
   }
 
   /** Schedules `run`. It is dropped if the process exits first, and deferred while the process is paused. */

@@ -72,6 +72,9 @@ function describe(message: Message): string | null {
       return `action refused: ${actionRefusalText(message.refusal)}`;
     case 'release':
       return 'releases the lease';
+    case 'linkHeartbeat':
+    case 'linkAck':
+    case 'withdrawal':
     case 'heartbeat':
     case 'groupState':
     case 'invite':

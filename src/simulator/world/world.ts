@@ -2,6 +2,7 @@
 
 import {
   hostOf,
+  isLinkMessage,
   monitorId,
   smallGroup,
   type Change,
@@ -276,7 +277,7 @@ const LINK_EFFECTS: ReadonlySet<string> = new Set(['link', 'unlink', 'contact', 
 
 function isVisible(effect: Effect): boolean {
   if (effect.kind === 'probe' || effect.kind === 'event') return false;
-  return effect.kind !== 'send' || effect.message.kind !== 'heartbeat';
+  return effect.kind !== 'send' || (effect.message.kind !== 'heartbeat' && !isLinkMessage(effect.message));
 }
 
 function known<T>(value: T | undefined, what: string): T {

@@ -10,6 +10,7 @@ import {
   type Message,
   type ServerId,
 } from '../../../sentinel/index.js';
+import { coreHostOf } from '../monitor/core-host.js';
 import { LedGroup } from '../../../src/monitor/group.js';
 import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
 import { decodeBatch, encodeBatch, encodeMessage } from '../../../src/net/peers/message-codec.js';
@@ -74,7 +75,11 @@ function startLocalMonitor(engine: Engine, server: ServerId, actionTimeoutMs: nu
   const waiting = new Map<number, (result: ActionResult) => void>();
   let heard = { seq: 0, agoMs: 0 };
   let seq = 0;
+  const host = coreHostOf(timers, (_to, message) => {
+    if (message.kind === 'linkHeartbeat') heard = { seq: message.seq, agoMs: 0 };
+  });
   const group = new LedGroup({
+    host,
     config: smallGroup({ self, servers: [server], voters: [self, LEADER], actionTimeoutMs, actsFrom: 'own-host' }),
     unixOffsetMs: () => 0,
     record: null,
@@ -87,7 +92,6 @@ function startLocalMonitor(engine: Engine, server: ServerId, actionTimeoutMs: nu
     persist: () => Promise.resolve(),
     send: (_to, sent) => {
       const message = asReceived(sent);
-      if (message.kind === 'heartbeat') heard = { seq: message.seq, agoMs: 0 };
       if (message.kind === 'actionResult') waiting.get(message.seq)?.(message.result);
       if (message.kind === 'actionRefused') {
         waiting.get(message.seq)?.({ isDone: false, reason: actionRefusalText(message.refusal) });
@@ -99,7 +103,7 @@ function startLocalMonitor(engine: Engine, server: ServerId, actionTimeoutMs: nu
     emitEvent: () => undefined,
     answer: () => undefined,
   });
-  group.feed({ kind: 'linked', peer: LEADER });
+  for (const part of [host, group]) part.feed({ kind: 'linked', peer: LEADER });
   return {
     ask: (action) =>
       new Promise((resolve) => {

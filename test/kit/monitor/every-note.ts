@@ -28,6 +28,7 @@ const NOTES: { readonly [K in Note['kind']]: Omit<NoteOf<K>, 'kind'> } = {
   monitorAbsent: { monitor },
   monitorIgnored: { monitor, epoch: epoch(900_000_000) },
   monitorMuted: { monitor, cause: { kind: 'diskStuck' } },
+  monitorOverloaded: { monitor },
   monitorLate: { monitor, lateMs: 700 },
   leaseTooLong: { monitor, requestedMs: 9000, maxMs: 5000 },
   groupStatesDiffer: { monitors: [monitor, monitor] },

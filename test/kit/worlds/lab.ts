@@ -2,11 +2,12 @@
 // records, reports and heartbeats.
 
 import { create, inspect, step, takeEffects, tick } from '../../../sentinel/core.js';
+import { stepLiveness, type LivenessInput } from '../../../sentinel/members/liveness.js';
 import { smallGroup, type CoreConfig } from '../../../sentinel/model/config.js';
 import type { Effect } from '../../../sentinel/model/effect.js';
 import { epoch, monitorId, serverId, type Epoch, type MonitorId, type ServerId } from '../../../sentinel/model/ids.js';
 import type { Input } from '../../../sentinel/model/input.js';
-import type { Heartbeat, Message, View } from '../../../sentinel/model/message.js';
+import type { Heartbeat, Load, Message, View } from '../../../sentinel/model/message.js';
 import type { DurableRecord } from '../../../sentinel/model/record.js';
 import { healthyReport, type Position, type ProbeResult, type ServerReport } from '../../../sentinel/model/report.js';
 import type { Change } from '../../../sentinel/model/request.js';
@@ -81,7 +82,7 @@ export const NO_LEASE = {
 export function heartbeatOf(change: Partial<Heartbeat> = {}): Heartbeat {
   const views = [viewOf(S(5), { role: 'master', follows: null }), viewOf(S(6)), viewOf(S(7))];
   const version = { epoch: E(1), version: 1 };
-  const quick = { kind: 'heartbeat', seq: 7, everyMs: 0, echoes: [], diskMs: 0, lateMs: 0, master: S(5) } as const;
+  const quick = { kind: 'heartbeat', seq: 7, everyMs: 0, echoes: [], diskMs: 0, withdrawals: 0, master: S(5) } as const;
   return {
     ...quick,
     promised: E(1),
@@ -129,6 +130,7 @@ export class Lab {
   }
 
   feed(input: Input, laterMs = 0): this {
+    if (input.kind === 'linked' || input.kind === 'unlinked') this.#stepLinks(input, laterMs);
     step(this.state, input, this.now + laterMs);
     return this.#storeRecords();
   }
@@ -165,8 +167,16 @@ export class Lab {
     const peers = [5, 6, 7].filter((n) => M(n) !== this.state.config.self);
     for (const [index, n] of peers.entries()) {
       if (this.state.peers.get(M(n))?.isLinked !== true) this.feed({ kind: 'linked', peer: M(n) });
-      this.hear(n, heartbeatOf(beats[index]));
+      this.hearLink(n).hear(n, heartbeatOf(beats[index]));
     }
+    return this;
+  }
+
+  /** A heartbeat on the link. Its count of withdrawals is not that of `heartbeatOf`, so it repeats and renews nothing. */
+  hearLink(n: number, load: Partial<Load> = {}): this {
+    const given = { lateMs: 0, backlogMs: 0, postponedMs: 0, ...load };
+    const message = { kind: 'linkHeartbeat', seq: 7, withdrawals: 1, load: given } as const;
+    this.#stepLinks({ kind: 'received', from: M(n), message });
     return this;
   }
 
@@ -228,6 +238,10 @@ export class Lab {
 
   probed(server: ServerId, result: ProbeResult): this {
     return this.feed({ kind: 'probed', server, result });
+  }
+
+  #stepLinks(input: LivenessInput, laterMs = 0): void {
+    stepLiveness(this.state.liveness, input, this.now + laterMs);
   }
 
   /** Persists every record immediately, unless the monitor is muted. */

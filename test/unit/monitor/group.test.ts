@@ -3,6 +3,7 @@ import { monitorId, smallGroup, type ActionResult } from '../../../sentinel/inde
 import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
 import type { Fencer } from '../../../src/host/fence/fencer.js';
 import { createRedisEngine } from '../../../src/engines/redis/engine.js';
+import { coreHostOf } from '../../kit/monitor/core-host.js';
 import { LedGroup, type Group } from '../../../src/monitor/group.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { masterReplies, startRedisStub } from '../../kit/servers/redis-stub.js';
@@ -46,6 +47,7 @@ describe('a group on this monitor', () => {
       unixOffsetMs: () => unixOffsetMs,
       engine: createRedisEngine({ auth, tls: null, replicaTimeoutSeconds: 10, clientName: 'quorate-test', timers }),
       timers,
+      host: coreHostOf(timers),
     });
   });
   afterEach(async () => {
@@ -97,6 +99,7 @@ describe('a monitor that has yet to be added to its group', () => {
       engine: { attach },
       fencer: fencer as Fencer,
       timers: systemTimers,
+      host: coreHostOf(systemTimers),
     });
     try {
       await waitFor('a fence', () => fences.length > 0);

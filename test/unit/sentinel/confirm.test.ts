@@ -46,7 +46,7 @@ describe('a master that lost its lease because of an election that nobody won', 
     world.run(1000);
     for (const n of [6, 7]) {
       const message = { kind: 'voteRequest', epoch: E(3), purpose: 'change', groupState: null } as const;
-      world.host(n).state!.lease.given = null;
+      world.feed(n, { kind: 'received', from: M(5), message: { kind: 'release' } });
       world.feed(n, { kind: 'received', from: M(8), message });
     }
     world.runUntil('the lease is lost', () => !hasOneMaster(world), 3000);

@@ -33,17 +33,7 @@ describe('the core', () => {
     }
     const settings = { downAfterMs: 5000, localProbeFactor: 3 };
 
-    it('wakes up only to probe that server, and does all other work then', () => {
-      const lab = Lab.healthy({ settings }).passHealthy(2000);
-      // This probe puts the third server out of step.
-      lab.pass(150).feed({ kind: 'connectionLost', server: S(7) });
-      lab.answerProbes().take();
-      expect(countTicks(lab)).to.be.within(24, 26);
-      expect(lab.wanted('probe').filter(({ server }) => server === S(7)).length).to.be.within(8, 9);
-      expect(lab.sent('heartbeat').length / 2).to.be.within(8, 9);
-    });
-
-    it('still ticks four times a second while a server does not match the group state', () => {
+    it('ticks four times a second while a server does not match the group state', () => {
       const lab = Lab.healthy({ settings }).passHealthy(2000);
       lab.see(7, reportOf('replica', { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: true } }));
       expect(countTicks(lab)).to.be.at.least(40);

@@ -32,6 +32,8 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'impossible-epoch': { shows: 'epochs', within: 100 },
   'wait-after-restart': { shows: 'one-address-holder', within: 400, from: 138 },
   margin: { shows: 'writes-under-lease', within: 100, from: 44 },
+  'withdraw-grant': { shows: 'writes-under-lease', within: 100 },
+  'counted-withdrawals': { shows: 'writes-under-lease', within: 100 },
   'fence-before-lease-ends': { shows: 'writes-under-lease', within: 20 },
   'fence-before-promote': { shows: 'writes-under-lease', within: 20, from: 9 },
   watchdog: { shows: 'writes-under-lease', within: 30, worlds: { fence: 'watchdog' } },

@@ -74,6 +74,7 @@ const IGNORED_FIELDS: ReadonlySet<string> = new Set([
   'localMonitors',
   'connections',
   'pace',
+  'liveness',
   'seq',
   'echoes',
 ]);

@@ -24,7 +24,7 @@ const HEARTBEAT = {
   everyMs: 250,
   echoes: [],
   diskMs: 0,
-  lateMs: 0,
+  withdrawals: 0,
   promised: 1,
   durableEpoch: 1,
   version: null,

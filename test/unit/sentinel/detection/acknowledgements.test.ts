@@ -91,7 +91,7 @@ describe('a change of acknowledgements', () => {
 
   it('that a successor’s monitor has missed delays the promotion until it has the plan', () => {
     const lab = Lab.healthy({ self: 6, settings: { acknowledgements: 1, actsFrom: 'own-host' } }).pass(300);
-    const heard = { seq: lab.state.pace.seq, agoMs: 0 };
+    const heard = { seq: lab.state.liveness.seq, agoMs: 0 };
     const action = { kind: 'promote', server: S(6), unfences: false, isReturn: false } as const;
     const request = { kind: 'actionRequest', epoch: E(9), seq: 1, heard, withinMs: 1000, action } as const;
     expect(lab.hear(7, request).wanted('performFor')).to.have.length(0);

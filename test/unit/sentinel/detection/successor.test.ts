@@ -27,6 +27,6 @@ describe('the successor in an automatic switchover', () => {
   it('is not a server whose local monitor is overloaded', () => {
     const { state } = Lab.healthy({ self: 5 });
     expect(healthierSuccessor(state)).to.equal(S(6));
-    expect(healthierSuccessor(Lab.healthy({ self: 5 }).meet({ lateMs: 100 }).state)).to.equal(S(7));
+    expect(healthierSuccessor(Lab.healthy({ self: 5 }).hearLink(6, { lateMs: 100 }).state)).to.equal(S(7));
   });
 });

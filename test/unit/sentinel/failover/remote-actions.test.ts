@@ -183,7 +183,7 @@ function localMonitor(): Lab {
 }
 
 function latest(lab: Lab): ActionRequest['heard'] {
-  return { seq: lab.sent('heartbeat').at(-1)?.seq ?? 0, agoMs: 0 };
+  return { seq: lab.state.liveness.seq, agoMs: 0 };
 }
 
 /** The local monitor's last heartbeat is older than the leader allows. */

@@ -78,9 +78,7 @@ describe('the longest lease on record', () => {
 
   it('covers the lease that a local monitor asks for', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease } });
-    const own = lab.state.peers.get(M(6));
-    const other = lab.state.peers.get(M(7));
-    for (const peer of [own, other]) if (peer !== undefined) peer.trips = [2000, 2000, 2000];
+    for (const link of lab.state.liveness.links.values()) link.trips = [2000, 2000, 2000];
     lab.pass(300);
     const beat = lab.sent('heartbeat').at(-1);
     expect(beat?.lease?.lengthMs).to.be.above(5000);
@@ -112,7 +110,7 @@ describe('the longest lease that a voter promises', () => {
 
   it('limits what a local monitor asks for, however slow the network is', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease } });
-    for (const peer of lab.state.peers.values()) peer.trips = [90_000, 90_000, 90_000];
+    for (const peer of lab.state.liveness.links.values()) peer.trips = [90_000, 90_000, 90_000];
     lab.pass(300);
     expect(lab.sent('heartbeat').at(-1)?.lease?.lengthMs).to.equal(60_000);
   });

@@ -6,7 +6,7 @@ import {
   backOffAfterFailure,
 } from '../../../../sentinel/members/pace.js';
 import { healthOf } from '../../../../sentinel/state/server-health.js';
-import { E, Lab, M, S, heartbeatOf } from '../../../kit/worlds/lab.js';
+import { Lab, S } from '../../../kit/worlds/lab.js';
 
 describe('the pace of a monitor', () => {
   it('slows after each failed attempt to lead, up to a limit, and recovers after a success', () => {
@@ -28,15 +28,6 @@ describe('the pace of a monitor', () => {
     const usualMs = highWaterMarkPeriodMs(state);
     state.pace.diskMs = usualMs;
     expect(highWaterMarkPeriodMs(state)).to.equal(10 * usualMs);
-  });
-
-  it('does not mistake a suspended peer for a slow network', () => {
-    const lab = Lab.healthy().pass(15_000);
-    const waited = [...lab.state.pace.sentAtMs.keys()].slice(0, 6);
-    for (const seq of waited)
-      lab.hear(5, heartbeatOf({ echoes: [{ monitor: M(6), seq, heldMs: 0, durableEpoch: E(0) }] }));
-    expect(waited).to.have.length(6);
-    expect(lab.state.peers.get(M(5))?.trips).to.deep.equal([]);
   });
 
   it('gives an action more time when the server responds slowly', () => {

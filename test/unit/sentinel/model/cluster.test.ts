@@ -20,13 +20,13 @@ describe('the cluster configuration', () => {
     });
   }
 
-  it('causes only heartbeats at rest', () => {
+  it('causes nothing but the heartbeats of the links at rest', () => {
     const { world } = configured();
-    world.run(2000);
+    world.run(5000);
     world.trace = [];
     world.run(30_000);
-    expect(world.trace.filter((line) => !line.includes('"kind":"heartbeat"'))).to.deep.equal([]);
-    expect(world.trace.length).to.be.within(6 * 29, 6 * 32);
+    expect(world.trace.filter((line) => !/"kind":"link(Heartbeat|Ack)"/.test(line))).to.deep.equal([]);
+    expect(world.trace.length).to.be.within(12 * 29, 12 * 31);
   });
 
   it('refuses a change that is not based on the revision in force', () => {

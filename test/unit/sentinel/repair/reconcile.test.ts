@@ -70,6 +70,7 @@ describe('reconciling servers', () => {
         ...peerOf(lab),
         isLinked: true,
         heardAtMs: lab.now,
+        heartbeatAtMs: lab.now,
         heartbeat: { ...beat(), views: [] },
       });
       for (const server of [6, 7]) lab.see(server, reportOf('replica', misdirected));

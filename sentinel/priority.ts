@@ -1,0 +1,55 @@
+// Orders the steps of a monitor's groups when it cannot take them all at once. Renewals need no step, and come first.
+
+import { followLinks } from './consensus/renewal.js';
+import { leaseEndMs } from './lease/lease.js';
+import type { Input } from './model/input.js';
+import type { Heartbeat } from './model/message.js';
+import { isUndisturbed } from './sleep.js';
+import { healthOf } from './state/server-health.js';
+import type { State } from './state/state.js';
+
+/**
+ * Most urgent first. `fence`: the lease of a writable master has ended. `change`: an election, a change of master or a
+ * request for a lease is in progress. `news`: one may be needed. `routine`: probes and heartbeats of working groups.
+ */
+export const PRIORITIES = ['fence', 'change', 'news', 'routine'] as const;
+export type Priority = (typeof PRIORITIES)[number];
+
+/** The priority of the step for this input, or of a tick if it is null. */
+export function priorityOf(state: State, input: Input | null, now: number): Priority {
+  if (now >= fenceDeadline(state)) return 'fence';
+  if (isChanging(state) || (input !== null && advancesChange(state, input))) return 'change';
+  if (input !== null && (input.kind !== 'received' || input.message.kind !== 'heartbeat')) return 'news';
+  const isReported = input?.message.kind === 'heartbeat' && isMasterSuspected(input.message);
+  const isCalm = state.sleep.phase === 'asleep' ? isUndisturbed({ ...state, now }) : isWorking(state);
+  return isCalm && !isReported ? 'routine' : 'news';
+}
+
+/** When the local server must be fenced unless its lease is renewed; Infinity if it accepts no writes. */
+export function fenceDeadline(state: State): number {
+  followLinks(state);
+  return state.guard.state === 'unfenced' ? leaseEndMs(state) : Number.POSITIVE_INFINITY;
+}
+
+function isChanging({ leadership, record: { groupState, promised }, guard, unreportedSwitch }: State): boolean {
+  const isElecting = promised > (groupState?.epoch ?? 0) || 'task' in leadership;
+  return isElecting || (groupState?.target ?? unreportedSwitch) !== null || guard.state === 'unfencing';
+}
+
+function advancesChange({ config }: State, input: Input): boolean {
+  if (input.kind !== 'received') return input.kind === 'performed' || input.kind === 'performedFor';
+  const { message } = input;
+  if (message.kind !== 'heartbeat') return message.kind !== 'probeRequest' && message.kind !== 'release';
+  return message.lease !== null && message.lease.grantedBy?.includes(config.self) !== true;
+}
+
+function isMasterSuspected({ master, views }: Heartbeat): boolean {
+  return views.some(({ server, evidence }) => server === master && evidence !== null);
+}
+
+function isWorking(state: State): boolean {
+  const { record, lease, isHeartbeatDue } = state;
+  if (record.groupState === null || isHeartbeatDue || (lease.request !== null && lease.grants.size === 0)) return false;
+  const { evidence, report } = healthOf(state, record.groupState.master);
+  return evidence === null && report !== null;
+}
