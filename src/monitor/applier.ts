@@ -8,19 +8,21 @@ import { sharedPartOf, type ClusterDocument, type Named } from '../config/cluste
 import {
   documentProblems,
   effectiveConfig,
-  ownEntry,
+  ownEntries,
   serversIn,
   type Effective,
   type Shared,
 } from '../config/cluster/effective.js';
 import { withMembers, type Members } from '../config/cluster/proposal.js';
 import { groupKey, type Revision } from '../config/cluster/revision.js';
-import type { MonitorConfig, ReceiverConfig } from '../config/config.js';
+import type { GroupConfig, MonitorConfig, ReceiverConfig } from '../config/config.js';
 import { valueAt } from '../config/file/path.js';
+import type { HostFile } from '../config/load.js';
 import type { AddressBook } from '../platform/endpoint/address-book.js';
 import { errorMessage } from '../platform/errors.js';
 import type { Log } from '../platform/log.js';
 import { createMutex } from '../platform/mutex.js';
+import type { Cancel, Timers } from '../platform/timers.js';
 import type { GroupBuilder } from './build-group.js';
 import type { Groups } from './groups.js';
 import type { TrackedFile } from './host-file.js';
@@ -45,7 +47,17 @@ export interface ApplierOptions {
   /** Called whenever the file has been compared with what is in force. */
   readonly onReport: () => void;
   readonly rotationFindings: () => readonly HostFinding[];
+  readonly timers: Timers;
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>;
+}
+
+/** Applying takes time in proportion to the number of groups, so changes of many groups are collected first. */
+const COLLECTING = { minGroups: 20, msPerGroup: 2 };
+
+interface Combined {
+  readonly file: HostFile;
+  readonly shared: Shared;
+  readonly effective: Effective;
 }
 
 export class Applier {
@@ -54,8 +66,11 @@ export class Applier {
   #builder: GroupBuilder | null = null;
   #revision: Revision;
   #effective: Effective;
+  /** Combining validates every group, and most causes for applying change nothing in the result. */
+  #lastCombined: Combined | null = null;
   #hasApplied = false;
   #isScheduled = false;
+  #cancelCollecting: Cancel | null = null;
   #isClosed = false;
 
   constructor(options: ApplierOptions) {
@@ -70,6 +85,16 @@ export class Applier {
     return this.#hasApplied ? { ...config, groups: this.#options.groups.configs() } : config;
   }
 
+  /** The same array until the groups change. */
+  groupNames(): readonly string[] {
+    return this.#hasApplied ? this.#options.groups.names() : this.#effective.config.groups.map(({ name }) => name);
+  }
+
+  settings(name: string): GroupConfig | undefined {
+    const running = this.#options.groups.settings(name);
+    return this.#hasApplied ? running : (running ?? this.#effective.config.groups.find((each) => each.name === name));
+  }
+
   members(): Members {
     const { cluster, records } = this.#options;
     const revision = cluster.revision();
@@ -81,12 +106,16 @@ export class Applier {
   }
 
   effectiveWith(document: ClusterDocument): Effective {
-    return effectiveConfig(this.#options.file.running(), this.#sharing(document));
+    const [{ file }, shared, last] = [this.#options, this.#sharing(document), this.#lastCombined];
+    if (last?.file === file.loaded && isEquivalent(last, shared)) return last.effective;
+    const effective = effectiveConfig(file.running(), shared);
+    this.#lastCombined = { file: file.loaded, shared, effective };
+    return effective;
   }
 
   /** The shared keys of the group's entry in this host's file. */
   entryOf(group: Named): Named | undefined {
-    return sharedPartOf({ groups: [ownEntry(this.#options.file.running(), group)] }).groups[0];
+    return sharedPartOf({ groups: [ownEntries(this.#options.file.running())(group)] }).groups[0];
   }
 
   /** A problem that exists already does not prevent other changes. */
@@ -96,10 +125,11 @@ export class Applier {
   } {
     const file = this.#options.file.running();
     const problemsOf = (each: ClusterDocument) => documentProblems(file, this.#sharing(each));
-    const invalid = without(problemsOf(document), problemsOf(this.#revision.document));
+    const problems = problemsOf(document);
+    const invalid = problems.length === 0 ? [] : without(problems, problemsOf(this.#revision.document));
     const lines = without(unallowedIn(this.effectiveWith(document).config), unallowedIn(this.config()));
     const unallowed = lines.length === 0 ? [] : [unallowedText(lines, file.path)];
-    return { invalid, unallowed: [...unallowed, ...document.groups.flatMap((group) => this.#passwordRisks(group))] };
+    return { invalid, unallowed: [...unallowed, ...this.#passwordRisks(document)] };
   }
 
   /** Starts the groups. Rejects if one that this host's file lists cannot start. */
@@ -121,6 +151,16 @@ export class Applier {
       this.#isScheduled = false;
       if (!this.#isClosed) await this.#apply(builder);
     }).catch((err: unknown) => this.#options.log.error({ err }, 'cannot apply the cluster configuration'));
+  }
+
+  /** Call when a group has formed, or its servers have changed. */
+  noteMembers(): void {
+    const count = this.#revision.document.groups.length;
+    if (count < COLLECTING.minGroups) return this.schedule();
+    this.#cancelCollecting ??= this.#options.timers.after(count * COLLECTING.msPerGroup, () => {
+      this.#cancelCollecting = null;
+      this.schedule();
+    });
   }
 
   /** Tells all hosts which revision runs here, and how the file differs from it. */
@@ -150,6 +190,7 @@ export class Applier {
   /** Resolves when no group is being started or stopped, and none will be. */
   close(): Promise<void> {
     this.#isClosed = true;
+    this.#cancelCollecting?.();
     return this.#inOrder(() => Promise.resolve());
   }
 
@@ -164,13 +205,17 @@ export class Applier {
   }
 
   /** A new group takes the password of this host's entry, which is meant only for the servers listed there. */
-  #passwordRisks(group: Named): readonly string[] {
+  #passwordRisks(document: ClusterDocument): readonly string[] {
     const file = this.#options.file.running();
-    const isNew = !this.#revision.document.groups.some(({ name }) => name === group.name);
-    if (!isNew || ownEntry(file, group)?.['auth'] === undefined) return [];
-    const unlisted = serversIn(group).filter((server) => !serversIn(this.entryOf(group)).includes(server));
-    if (unlisted.length === 0) return [];
-    return [`the password of ${group.name} would be sent to ${unlisted.join(', ')}, which ${file.path} does not list`];
+    const [ownEntry, known] = [ownEntries(file), new Set(this.#revision.document.groups.map(({ name }) => name))];
+    return document.groups.flatMap((group) => {
+      const entry = ownEntry(group);
+      if (known.has(group.name) || entry?.['auth'] === undefined) return [];
+      const listed = serversIn(sharedPartOf({ groups: [entry] }).groups[0]);
+      const unlisted = serversIn(group).filter((server) => !listed.includes(server));
+      if (unlisted.length === 0) return [];
+      return `the password of ${group.name} would be sent to ${unlisted.join(', ')}, which ${file.path} does not list`;
+    });
   }
 
   async #apply(builder: GroupBuilder): Promise<void> {
@@ -196,6 +241,17 @@ export class Applier {
   }
 }
 
+/** A group that has formed since can only have become usable. */
+function isEquivalent({ shared, effective }: Combined, next: Shared): boolean {
+  const formed = new Set(next.formed);
+  return (
+    (shared.formed ?? []).every((name) => formed.has(name)) &&
+    [...effective.unusable.keys()].every((name) => !formed.has(name)) &&
+    isDeepStrictEqual({ ...shared, formed }, { ...next, formed })
+  );
+}
+
 function without(lines: readonly string[], others: readonly string[]): readonly string[] {
-  return lines.filter((line) => !others.includes(line));
+  const known = new Set(others);
+  return lines.filter((line) => !known.has(line));
 }

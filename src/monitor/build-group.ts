@@ -179,8 +179,9 @@ export class GroupBuilder {
   async #adoptFences(config: MonitorConfig): Promise<WatchdogOptions | null> {
     const guarded = config.groups.filter(({ lease }) => lease !== null);
     // The other hosts may have replaced the master of a group that cannot run here.
+    const names = new Set(config.groups.map(({ name }) => name));
     const stalled = [...this.#options.members()].flatMap(([name, servers]) =>
-      config.groups.some((group) => group.name === name) ? [] : servers.map(serverId),
+      names.has(name) ? [] : servers.map(serverId),
     );
     const preparing = watchdogOptionsOf({ ...this.#options, config }, guarded, stalled);
     const left = await this.#portBlock.retain(
@@ -204,10 +205,10 @@ async function watchdogOptionsOf(
   if (isLoopback(resolver.localAddress() ?? '')) return null;
   const found = { program: createCoprocessPool(options)('quorate-block'), self: resolver.self, timers, log };
   // A watchdog that the monitor may not renew would block its server for good.
-  const unallowed = unallowedIn(config);
+  const unallowed = new Set(unallowedIn(config));
   const local = guarded
     .flatMap(({ hasWatchdog, servers }) => (hasWatchdog === true ? servers : []))
-    .filter((server) => !unallowed.includes(`server ${listenerOf(server, resolver.self)}`))
+    .filter((server) => !unallowed.has(`server ${listenerOf(server, resolver.self)}`))
     .concat(stalled)
     .filter((server) => splitAddress(server).host === config.address);
   return (await prepareWatchdogs(found, local)) ? found : null;
@@ -215,7 +216,7 @@ async function watchdogOptionsOf(
 
 function watchedEngineOf({ groups }: MonitorConfig, group: GroupConfig, caller: Caller): WatchedEngine {
   const open = (each: GroupConfig): WatchedEngine => engineOf(each.engine).open(each, caller);
-  const dependency = groups.find(({ name }) => name === group.dependsOn);
+  const dependency = group.dependsOn === undefined ? undefined : groups.find(({ name }) => name === group.dependsOn);
   return dependency === undefined
     ? open(group)
     : withDependency(open(group), { ...dependency, engine: open(dependency) });

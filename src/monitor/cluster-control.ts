@@ -60,6 +60,7 @@ export interface Local {
     readonly unallowed: readonly string[];
   };
   snapshot(group: string): GroupSnapshot | undefined;
+  hasPause(group: string): boolean;
   request(group: string, change: Change): Promise<Answer>;
   /** Probes the servers of a group that is not running. Empty if only their local monitors could. */
   probe(config: MonitorConfig, group: GroupConfig): Promise<ReadonlyMap<ServerId, ProbeResult>>;
@@ -130,7 +131,8 @@ export class ClusterController implements ClusterControl {
     }
     const next = nextRevision(current, document, { at: isoTime(nowUnixMs()), by: request.by, reason: request.reason });
     if (request.isDryRun) return { ...unchanged, warnings, text: `This would become revision ${next.number}.` };
-    const led = removedBy(changes).filter((name) => local.members().servers.has(name));
+    const { servers } = local.members();
+    const led = removedBy(changes).filter((name) => servers.has(name));
     await this.#store(next, led, request.isForced);
     const inForce = await this.#awaitHosts(next.number);
     const text = [inForce, ...led.map(leftoverText), ...this.#unformed(changes), ...this.#remainingWork()].join('\n');
@@ -252,9 +254,9 @@ export class ClusterController implements ClusterControl {
   async #unresolved(document: ClusterDocument): Promise<readonly string[]> {
     const hostsOf = ({ groups }: ClusterDocument) =>
       groups.flatMap(serversIn).map((server) => splitAddress(server).host);
-    const known = hostsOf(this.#current().document);
+    const known = new Set(hostsOf(this.#current().document));
     const checks = [...new Set(hostsOf(document))]
-      .filter((host) => !known.includes(host))
+      .filter((host) => !known.has(host))
       .map(async (host) =>
         (await this.#options.resolver?.find(host)) === null ? [`the name ${host} does not resolve`] : [],
       );
@@ -297,8 +299,9 @@ export class ClusterController implements ClusterControl {
       const problems = isSelf ? unallowed : isLive ? await reports.check(monitor, document) : null;
       return (problems ?? []).map((problem) => `${this.#nameOf(monitor)}: ${problem}`);
     });
+    const byName = [before, after].map(({ groups }) => new Map(groups.map((group) => [group.name, group])));
     const ofGroups = [...new Set(groupChanges(changes).map(({ path }) => path[1] ?? ''))].map(async (name) => {
-      const [old, next] = [before, after].map(({ groups }) => groups.find((group) => group.name === name));
+      const [old, next] = byName.map((groups) => groups.get(name));
       if (next !== undefined) await awaitLateServers(() => local.snapshot(name), this.#options.timers);
       const snapshot = local.snapshot(name);
       if (old !== undefined && snapshot !== undefined) return changeRisks(snapshot, old, next);
@@ -347,9 +350,10 @@ export class ClusterController implements ClusterControl {
     const { monitors, majority } = cluster.snapshot();
     const absent = monitors.filter(({ isLive }) => !isLive).map(({ monitor }) => this.#nameOf(monitor));
     if (absent.length === 0 || monitors.length - absent.length > majority) return [];
+    const changed = new Set(changes.map(({ path }) => path[1]));
     return local
       .config()
-      .groups.filter(({ name, isWatched }) => !isWatched && changes.some(({ path }) => path[1] === name))
+      .groups.filter(({ name, isWatched }) => !isWatched && changed.has(name))
       .filter(({ name }) => local.snapshot(name)?.version === 0)
       .map(({ name }) => `${name} cannot fail over until it has formed. Start the monitor on ${absent.join(' or ')}.`);
   }

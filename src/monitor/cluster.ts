@@ -60,6 +60,8 @@ export class Cluster {
   readonly #core: CoreLoop;
   #seen: GroupState | null = null;
   #stored: Revision | null = null;
+  /** Revision 0. Each load of the file yields new `groups`. */
+  #ofFile: { readonly groups: unknown; readonly revision: Revision } | null = null;
   #cancelFounding: Cancel = () => undefined;
   #isClosed = false;
 
@@ -89,7 +91,11 @@ export class Cluster {
 
   /** The latest revision that this host knows to be in force. */
   revision(): Revision {
-    return this.#stored ?? revisionOfFile(this.#options.file().data, foundingLevel(this.#core.state));
+    if (this.#stored !== null) return this.#stored;
+    const { data, config } = this.#options.file();
+    if (this.#ofFile?.groups !== config.groups)
+      this.#ofFile = { groups: config.groups, revision: revisionOfFile(data) };
+    return { ...this.#ofFile.revision, level: foundingLevel(this.#core.state) };
   }
 
   /** The feature level in force; null until this host has a revision. */

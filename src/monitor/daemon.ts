@@ -287,8 +287,12 @@ export class Daemon {
     return releaseGroups({ supervisor: this.supervisor, settingsOf, releases: this.#releases, timers }, request);
   }
 
+  #groupStateOf(group: string): DurableRecord['groupState'] | undefined {
+    return this.#records.get(groupKey(this.#cluster.revision(), group))?.groupState;
+  }
+
   #votersOf(group: string): readonly MonitorId[] {
-    const groupState = this.#records.get(groupKey(this.#cluster.revision(), group))?.groupState;
+    const groupState = this.#groupStateOf(group);
     return groupState?.next?.voters ?? groupState?.voters ?? this.#cluster.hosts();
   }
 
@@ -319,8 +323,8 @@ export class Daemon {
       record.groupState?.order.toSorted(),
     );
     this.#records.set(key, record);
-    if (isRelisted && key !== CLUSTER) this.#applier.schedule();
-    return this.#options.store.write(new Map(this.#records));
+    if (isRelisted && key !== CLUSTER) this.#applier.noteMembers();
+    return this.#options.store.write(this.#records);
   }
 
   #createAddressBook(): AddressBook {
@@ -349,6 +353,7 @@ export class Daemon {
         entryOf: (group) => applier.entryOf(group),
         problemsWith: (document) => applier.problemsWith(document),
         snapshot: (group) => this.#groups.get(group)?.snapshot(),
+        hasPause: (group) => (this.#groupStateOf(group)?.pause ?? null) !== null,
         request: (group, change) => this.#host.request(group, change),
         probe: async (config, group) => (await this.#builder?.probe(config, group)) ?? new Map(),
         nameOf: (monitor) => this.supervisor.nameOf(monitor),
@@ -393,7 +398,7 @@ export class Daemon {
       onRecorded: (keys) => {
         for (const key of keys) this.#records.delete(key);
         // After a failure the next write drops them.
-        store.write(new Map(this.#records)).catch(() => undefined);
+        store.write(this.#records).catch(() => undefined);
       },
       release: async (entry, server, master) => {
         const { config, unusable } = this.#applier.effectiveWith({ groups: [entry] });
@@ -495,7 +500,7 @@ export class Daemon {
       runId,
       version,
       startedUnixMs: nowUnixMs(),
-      groupNames: () => this.config().groups.map((group) => group.name),
+      groupNames: () => this.#applier.groupNames(),
       snapshot: (group) => {
         const snapshot = this.#groups.get(group)?.snapshot();
         const notes = [...this.#withRefusals(snapshot), ...this.#events.notifier.notes(group)];
@@ -505,7 +510,7 @@ export class Daemon {
       preview: (group, change) =>
         this.#groups.get(group)?.preview(change) ?? { kind: 'answered', outcome: { kind: 'noMaster' } },
       cautions: async (group, change) => (await this.#groups.get(group)?.cautions?.(change)) ?? [],
-      settings: (group) => this.#groups.settings(group) ?? this.config().groups.find(({ name }) => name === group),
+      settings: (group) => this.#applier.settings(group),
       runIdOf: (monitor) => (monitor === config.monitor ? runId : (this.#peerInfo.get(monitor)?.runId ?? null)),
       nameOf: (monitor) => (monitor === config.monitor ? config.name : (this.#peerInfo.get(monitor)?.name ?? null)),
       refusalOf: (monitor) => this.links.refusalOf(monitor),

@@ -6,12 +6,13 @@ import type { AppliedSettings, SettingsChange } from '../api/supervisor.js';
 import { valueDifferences } from '../config/cluster/changes.js';
 import { splitEntry, type Named } from '../config/cluster/document.js';
 import type { Effective } from '../config/cluster/effective.js';
-import { groupKey, groupNameOf, type Revision } from '../config/cluster/revision.js';
+import { groupKey, type Revision } from '../config/cluster/revision.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { errorMessage } from '../platform/errors.js';
 import type { Log } from '../platform/log.js';
+import { mapInSlices, type Timers } from '../platform/timers.js';
 import type { GroupBuilder, GroupDependencies, WatchedDependencies } from './build-group.js';
 import type { CoreLoopOptions } from './core-loop.js';
 import { LedGroup, type Group, type Stop } from './group.js';
@@ -23,6 +24,7 @@ export interface GroupsOptions {
   readonly recordOf: (key: string) => DurableRecord | undefined;
   readonly onStarted: (name: string, group: Group) => void;
   readonly onStopped: (key: string) => void;
+  readonly timers: Timers;
   readonly log: Pick<Log, 'info' | 'error'>;
 }
 
@@ -52,6 +54,8 @@ export class Groups {
   readonly #options: GroupsOptions;
   /** By name, in configuration order. */
   #running = new Map<string, Running>();
+  #configs: readonly GroupConfig[] = [];
+  #names: readonly string[] = [];
   readonly #byKey = new Map<string, Group>();
   readonly #listeners = new Set<(change: SettingsChange) => void>();
   /** Why a group could not be started, by name. */
@@ -62,7 +66,11 @@ export class Groups {
   }
 
   configs(): readonly GroupConfig[] {
-    return [...this.#running.values()].map(({ applied }) => applied.config);
+    return this.#configs;
+  }
+
+  names(): readonly string[] {
+    return this.#names;
   }
 
   settings(name: string): GroupConfig | undefined {
@@ -94,7 +102,8 @@ export class Groups {
   /** The changed keys that a running group cannot apply, such as `groups.cache.tls.ca_file`. */
   awaitingRestart(): readonly string[] {
     return [...this.#running].flatMap(([name, { started, applied }]) => {
-      const changed = valueDifferences(fixedPartOf(started), fixedPartOf(applied));
+      const isSame = isDeepStrictEqual([started.entry, started.config.tls], [applied.entry, applied.config.tls]);
+      const changed = isSame ? [] : valueDifferences(fixedPartOf(started), fixedPartOf(applied));
       const joined = applied.member === undefined || applied.member === started.member ? [] : [['servers']];
       return [...changed.map(({ path }) => path), ...joined].map((path) => ['groups', name, ...path].join('.'));
     });
@@ -102,47 +111,50 @@ export class Groups {
 
   /** Never rejects: see `failures`. Call it only after the previous call has settled. */
   async apply(effective: Effective, revision: Revision, builder: GroupBuilder): Promise<void> {
-    const before = this.#applied();
-    const wanted = new Map(effective.config.groups.map((each) => [each.name, wantedOf(each, effective, revision)]));
-    const outdated = [...this.#running].filter(([name, running]) => !this.#canKeep(running, wanted.get(name)));
-    // A group whose entry has become unusable continues with its previous settings.
-    const ended = outdated.filter(
-      ([name, { started }]) => !effective.unusable.has(name) || started.key !== groupKey(revision, name),
-    );
-    await Promise.all(ended.map(([, running]) => this.#stop(running)));
-    const kept = new Map([...this.#running].filter(([name]) => ended.every(([other]) => other !== name)));
-    for (const [name, running] of kept) await this.#reconfigure(running, wanted.get(name), effective.config, builder);
-    const built = await this.#build(
-      [...wanted.values()].filter(({ config }) => !kept.has(config.name)),
-      effective.config,
-      builder,
-    );
+    const { timers, onStarted } = this.#options;
+    const { config } = effective;
+    const wanted = new Map(config.groups.map((each) => [each.name, wantedOf(each, effective, revision)]));
+    const changes = new Map<string, SettingsChange>();
+    const stopping = new Map<string, Promise<void>>();
+    await mapInSlices(timers, this.#running, async ([name, running]) => {
+      const { key } = running.started;
+      // A group whose entry has become unusable continues with its previous settings.
+      const isUnusable = effective.unusable.has(name) && key === groupKey(revision, name);
+      if (isUnusable || this.#canKeep(running, wanted.get(name))) return;
+      changes.set(key, { group: name, before: settingsOf(running), after: undefined });
+      stopping.set(name, this.#stop(running));
+    });
+    await Promise.all(stopping.values());
+    await mapInSlices(timers, this.#running, async ([name, running]) => {
+      const next = wanted.get(name);
+      if (stopping.has(name) || next === undefined) return;
+      const before = isReconfigured(running.applied, next) ? settingsOf(running) : undefined;
+      await this.#reconfigure(running, next, config, builder);
+      if (before !== undefined) changes.set(next.key, { group: name, before, after: settingsOf(running) });
+    });
+    const added = [...wanted].flatMap(([name, each]) => (stopping.has(name) || !this.#running.has(name) ? each : []));
+    await mapInSlices(timers, await this.#build(added, config, builder), ([each, parts]) => {
+      const [{ name }, running] = [each.config, this.#start(each, parts, config)];
+      stopping.delete(name);
+      this.#running.set(name, running);
+      onStarted(name, running.group);
+      changes.set(each.key, { group: name, before: changes.get(each.key)?.before, after: settingsOf(running) });
+    });
     // Stopped groups stay readable until here, so that one which is being replaced never appears to be missing.
-    const all = new Map([
-      ...kept,
-      ...built.map(([each, parts]) => [each.config.name, this.#start(each, parts, effective.config)] as const),
-    ]);
-    const order = revision.document.groups.map(({ name }) => name);
-    this.#running = new Map([...all].toSorted(([a], [b]) => order.indexOf(a) - order.indexOf(b)));
-    for (const [name, { group }] of all) if (!kept.has(name)) this.#options.onStarted(name, group);
-    const after = this.#applied();
-    for (const key of new Set([...before.keys(), ...after.keys()])) {
-      const change = { group: groupNameOf(key), before: before.get(key), after: after.get(key) };
-      for (const listener of this.#listeners) listener(change);
-    }
+    this.#arrange(revision.document.groups.map(({ name }) => name).filter((name) => !stopping.has(name)));
+    await mapInSlices(timers, changes.values(), (change) => this.#listeners.forEach((listener) => listener(change)));
   }
 
   async close(stop?: Stop): Promise<void> {
     await Promise.all([...this.#byKey.values()].map((group) => group.close(stop)));
   }
 
-  /** By key. */
-  #applied(): ReadonlyMap<string, AppliedSettings> {
-    const entries = [...this.#running.values()].map(({ group, applied: { key, config } }) => {
-      const { master, quorum } = group.snapshot();
-      return [key, { master, quorum, downAfterMs: config.downAfterMs, parallelSyncs: config.parallelSyncs }] as const;
-    });
-    return new Map(entries);
+  /** Keeps only these groups, in this order. */
+  #arrange(names: readonly string[]): void {
+    const kept = names.flatMap((name) => this.#running.get(name) ?? []);
+    this.#running = new Map(kept.map((running) => [running.applied.config.name, running]));
+    this.#configs = kept.map(({ applied }) => applied.config);
+    this.#names = [...this.#running.keys()];
   }
 
   /** Only a led group with a group state has a lease to lose. Any other is simply started again. */
@@ -159,16 +171,11 @@ export class Groups {
     this.#options.log.info({ group: key }, 'group stopped');
   }
 
-  async #reconfigure(
-    running: Running,
-    wanted: Wanted | undefined,
-    config: MonitorConfig,
-    builder: GroupBuilder,
-  ): Promise<void> {
+  async #reconfigure(running: Running, wanted: Wanted, config: MonitorConfig, builder: GroupBuilder): Promise<void> {
     const { group, started, applied } = running;
-    if (wanted === undefined || !(group instanceof LedGroup)) return;
+    if (!(group instanceof LedGroup)) return;
     running.applied = wanted;
-    if (isDeepStrictEqual([wanted.entry, wanted.config.voters], [applied.entry, applied.config.voters])) return;
+    if (!isReconfigured(applied, wanted)) return;
     const isMoved = ADDRESS_KEYS.some((key) => !isDeepStrictEqual(wanted.entry[key], applied.entry[key]));
     const openMover = () => builder.openMover(config, wanted.config);
     // The power fence is built once, and the core must not rely on one that does not exist.
@@ -180,14 +187,14 @@ export class Groups {
   async #build(all: readonly Wanted[], config: MonitorConfig, builder: GroupBuilder) {
     this.failures.clear();
     const built: (readonly [Wanted, GroupDependencies | WatchedDependencies])[] = [];
-    for (const wanted of all) {
+    await mapInSlices(this.#options.timers, all, async (wanted) => {
       try {
         built.push([wanted, await builder.build(config, wanted.config)]);
       } catch (error) {
         this.failures.set(wanted.config.name, error);
         this.#options.log.error({ group: wanted.key, reason: errorMessage(error) }, 'cannot start the group');
       }
-    }
+    });
     return built;
   }
 
@@ -207,6 +214,15 @@ function wantedOf(config: GroupConfig, { entries, config: { address } }: Effecti
   const hasMembers = config.engine === 'app' || config.engine === 'command';
   const member = config.servers.find((server) => hasMembers && splitAddress(server).host === address);
   return { key: groupKey(revision, name), config, entry: entries.get(name) ?? { name }, inputs, member };
+}
+
+function isReconfigured(before: Wanted, after: Wanted): boolean {
+  return !isDeepStrictEqual([before.entry, before.config.voters], [after.entry, after.config.voters]);
+}
+
+function settingsOf({ group, applied: { config } }: Running): AppliedSettings {
+  const { master, quorum } = group.snapshot();
+  return { master, quorum, downAfterMs: config.downAfterMs, parallelSyncs: config.parallelSyncs };
 }
 
 /** The settings from which a led group's engine and fences are built. */

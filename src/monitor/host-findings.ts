@@ -1,8 +1,15 @@
 // Compares this host's file with what is in force, and says which command resolves each difference.
 
 import type { HostFinding } from '../api/config.js';
-import { differences, valueDifferences } from '../config/cluster/changes.js';
-import { entriesIn, SECTIONS, sharedPartOf, splitEntry, type ClusterDocument } from '../config/cluster/document.js';
+import { differences, valueDifferences, type Difference } from '../config/cluster/changes.js';
+import {
+  entriesIn,
+  isSection,
+  SECTIONS,
+  sharedPartOf,
+  splitEntry,
+  type ClusterDocument,
+} from '../config/cluster/document.js';
 import { inOrderOf, isSameSet, withMembers, type Members } from '../config/cluster/proposal.js';
 import { earlierDocuments, type Revision } from '../config/cluster/revision.js';
 import { mappingAt, valueAt } from '../config/file/path.js';
@@ -67,7 +74,7 @@ function fileFindings(facts: HostFacts): readonly HostFinding[] {
         `${path} is not valid, so the monitor would not start again. Run: ts check config ${path}`,
       ),
     ];
-  const changed = changedKeys(ownPartOf(loaded), ownPartOf(onDisk));
+  const changed = loaded === onDisk ? [] : changedKeys(ownPartOf(loaded), ownPartOf(onDisk));
   const isEarly = facts.revision.number === 0;
   const unloaded = isEarly
     ? [
@@ -95,9 +102,8 @@ function driftFindings(file: HostFile, { revision, members }: HostFacts): readon
     const all = differences(current, inOrderOf(current, withMembers(written, members)));
     return all.filter((each) => each.path.length > 2 || each.after !== undefined);
   };
-  const unlisted = revision.document.groups
-    .map(({ name }) => name)
-    .filter((name) => !written.groups.some((group) => group.name === name));
+  const listed = new Set(written.groups.map(({ name }) => name));
+  const unlisted = revision.document.groups.map(({ name }) => name).filter((name) => !listed.has(name));
   const changes = changesFrom(revision.document);
   const stale = [
     ...(listsMembers(file, members) ? [] : [`${path} ${isSelfUpdating(file) ? UPDATE_PENDING : OTHER_MEMBERS}`]),
@@ -108,7 +114,7 @@ function driftFindings(file: HostFile, { revision, members }: HostFacts): readon
   if (changes.length === 0) return stale;
   const apply = `ts config apply ${path}`;
   const keys = keysText(changes.map((each) => each.path.join('.')));
-  const [earlier] = [...earlierDocuments(revision)].find(([, document]) => changesFrom(document).length === 0) ?? [];
+  const earlier = matchingRevision(revision, changes, changesFrom);
   const drift =
     earlier === undefined
       ? finding(
@@ -120,6 +126,22 @@ function driftFindings(file: HostFile, { revision, members }: HostFacts): readon
           `${path} has the settings of revision ${earlier}, and differs from those in force in ${keys}. Update the file, or return to it with: ${apply}`,
         );
   return [...stale, drift];
+}
+
+/** The latest revision from which the file does not differ. `changes` are its differences from the one in force. */
+function matchingRevision(
+  revision: Revision,
+  changes: readonly Difference[],
+  changesFrom: (document: ClusterDocument) => readonly Difference[],
+): number | undefined {
+  // Comparing all groups with each of a hundred revisions would take long, so one entry that differs goes first.
+  const [section, name] = changes[0]?.path ?? [];
+  const entryIn = (document: ClusterDocument) =>
+    isSection(section) ? entriesIn(document, section).find((entry) => entry.name === name) : undefined;
+  const differing = entryIn(revision.document);
+  const isMatch = (document: ClusterDocument) =>
+    (differing === undefined || entryIn(document) !== differing) && changesFrom(document).length === 0;
+  return [...earlierDocuments(revision)].find(([, document]) => isMatch(document))?.[0];
 }
 
 /** Whether `ts setup` or `ts join` has written the file, so that root can verify new members and add them to it. */

@@ -92,12 +92,15 @@ export class Releases {
     return this.#inOrder(async () => {
       this.#applied = null;
       const { groups } = revision.document;
-      const known = [...groups.map(({ name }) => groupKey(revision, name)), ...this.#releases.map(keyOf)];
-      const removed = revision.number === 0 ? [] : [...new Set(keys)].filter((key) => !known.includes(key));
+      const known = new Set([...groups.map(({ name }) => groupKey(revision, name)), ...this.#releases.map(keyOf)]);
+      const removed =
+        revision.number === 0 ? [] : [...new Set(keys)].filter((key) => key !== CLUSTER && !known.has(key));
       const led = groups.filter((group) => !isWatched(group, []));
+      const [names, servers] = [new Set(led.map(({ name }) => name)), new Set(led.flatMap(serversIn))];
       const isTakenOver = ({ entry }: Release): boolean =>
-        led.some((group) => group.name === entry.name || serversIn(group).some((s) => serversIn(entry).includes(s)));
-      const begun = removed.flatMap((key) => this.#begin(key, revision, previous) ?? []);
+        names.has(entry.name) || serversIn(entry).some((server) => servers.has(server));
+      const entries = removed.length === 0 ? undefined : latestLedEntries(revision, previous);
+      const begun = removed.flatMap((key) => this.#begin(key, entries?.get(groupNameOf(key)), revision) ?? []);
       this.#releases = [...this.#releases, ...begun].filter((release) => !isTakenOver(release));
     });
   }
@@ -164,11 +167,8 @@ export class Releases {
   }
 
   /** Null unless the cluster has led this group, and has prepared its servers. */
-  #begin(key: string, revision: Revision, previous: Revision): Release | null {
+  #begin(key: string, entry: Named | undefined, revision: Revision): Release | null {
     const { self, hosts, groupStateOf, nowUnixMs } = this.#options;
-    const documents = [...(previous.number > 0 ? [previous.document] : []), ...earlierDocuments(revision).values()];
-    const found = documents.flatMap(({ groups }) => groups).filter(({ name }) => name === groupNameOf(key));
-    const entry = found.find((group) => !isWatched(group, []));
     if (entry === undefined || !('releaseEffects' in likelyEngine(entry['engine']))) return null;
     const hasMonitor = (server: ServerId): boolean => hosts().some((host) => hostOf(host) === hostOf(server));
     const all = groupStateOf(key)?.order ?? serversIn(entry).map(serverId);
@@ -260,6 +260,15 @@ export class Releases {
 }
 
 const AWAITS_MAJORITY = 'waits until a majority of the monitors has stopped the group: start those that are down';
+
+/** By name, as far as the history reaches. */
+function latestLedEntries(revision: Revision, previous: Revision): ReadonlyMap<string, Named> {
+  const documents = [...(previous.number > 0 ? [previous.document] : []), ...earlierDocuments(revision).values()];
+  const entries = new Map<string, Named>();
+  for (const group of documents.flatMap(({ groups }) => groups))
+    if (!entries.has(group.name) && !isWatched(group, [])) entries.set(group.name, group);
+  return entries;
+}
 
 function keyOf({ record }: Release): string {
   return record.key;

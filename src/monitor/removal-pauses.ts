@@ -16,6 +16,8 @@ export interface RemovalPausesOptions {
   readonly cluster: Pick<Cluster, 'revision' | 'store'>;
   readonly local: {
     snapshot(group: string): GroupSnapshot | undefined;
+    /** Whether the group state has a pause. Unlike a snapshot, this is cheap enough to ask of all groups. */
+    hasPause(group: string): boolean;
     request(group: string, change: Change): Promise<Answer>;
   };
   readonly timers: Timers;
@@ -55,7 +57,7 @@ export class RemovalPauses {
     const { cluster, local } = this.#options;
     const { number, document, added } = cluster.revision();
     const paused = document.groups.flatMap(({ name }) => {
-      const revision = this.#pauseOf(name)?.revision;
+      const revision = local.hasPause(name) ? this.#pauseOf(name)?.revision : undefined;
       // If the group was removed and added again, this host may still run the old one.
       return revision === undefined || (added.get(name) ?? 0) >= revision ? [] : { name, revision };
     });

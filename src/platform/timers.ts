@@ -16,6 +16,27 @@ export function pause(timers: Timers, ms: number): Promise<void> {
   return new Promise((resolve) => void timers.after(ms, resolve));
 }
 
+/** How long a loop over all groups may keep the event loop, on which the leases are renewed. */
+const SLICE_MS = 4;
+
+/** Like `map`, but one item at a time, and it yields to the event loop after each slice of time. */
+export async function mapInSlices<T, U>(
+  timers: Timers,
+  items: Iterable<T>,
+  map: (item: T) => U | Promise<U>,
+): Promise<U[]> {
+  const results: U[] = [];
+  let untilMs = timers.nowMs() + SLICE_MS;
+  for (const item of items) {
+    if (timers.nowMs() >= untilMs) {
+      await new Promise((resolve) => void setImmediate(resolve));
+      untilMs = timers.nowMs() + SLICE_MS;
+    }
+    results.push(await map(item));
+  }
+  return results;
+}
+
 /** Polls until `isDone`, or until the time is up. */
 export async function pollUntil(
   timers: Timers,

@@ -10,7 +10,7 @@ import { duration } from '../../platform/values/quantity.js';
 import { valueOf, type Kind } from '../../platform/values/reading.js';
 import { receiverIssues } from './receiver-checks.js';
 import { dependencyIssues, isWatched, watchedIssues } from './watched-checks.js';
-import { hostNameIssues } from './host-name-checks.js';
+import { hostNameIssues, monitorHostsIn } from './host-name-checks.js';
 
 /** Works on the raw data and skips invalid values, so that these issues are reported together with schema errors. */
 export function crossIssues(data: unknown): Issue[] {
@@ -18,6 +18,8 @@ export function crossIssues(data: unknown): Issue[] {
   const monitors = [...selfValue(data), ...peers];
   const voters = new Set(monitors.map(({ identity }) => identity)).size;
   const groups = entries(data, ['groups']);
+  const paths = groups.map(({ path }) => path);
+  const hosts = monitorHostsIn(data);
   const receivers = entries(data, ['notifications']);
   const servers = groups.flatMap(({ path }) => serverValues(data, path));
   return [
@@ -31,18 +33,9 @@ export function crossIssues(data: unknown): Issue[] {
     ...duplicates(nameValues(data, groups), 'is the name of another group', 'group names must be unique'),
     ...duplicates(servers, 'is already listed', 'list each server once, in one group'),
     ...serversAtMonitors(servers, monitors),
-    ...virtualAddressIssues(
-      data,
-      groups.map(({ path }) => path),
-    ),
-    ...groups.flatMap(({ path }) => groupIssues(data, path, voters)),
-    ...groups.flatMap(({ path }) =>
-      dependencyIssues(
-        data,
-        path,
-        groups.map((each) => each.path),
-      ),
-    ),
+    ...virtualAddressIssues(data, paths),
+    ...groups.flatMap(({ path }) => groupIssues(data, path, voters, hosts)),
+    ...dependencyIssues(data, paths),
   ];
 }
 
@@ -122,7 +115,7 @@ const HOW_TO_MAKE_A_SECRET =
   'run (umask 077; head -c 32 /dev/urandom | base64 > /etc/quorate/secret) on one host, copy that file to the others, ' +
   'and set secret_file on every host';
 
-function groupIssues(data: unknown, group: Path, voters: number): Issue[] {
+function groupIssues(data: unknown, group: Path, voters: number, hosts: readonly string[]): Issue[] {
   const issues: Issue[] = [];
   const quorum = valueAt(data, [...group, 'quorum']);
   if (typeof quorum === 'number' && quorum > voters) {
@@ -142,7 +135,7 @@ function groupIssues(data: unknown, group: Path, voters: number): Issue[] {
   }
   return [
     ...issues,
-    ...hostNameIssues(data, group),
+    ...hostNameIssues(data, group, hosts),
     ...replicaIssues(data, group),
     ...neverPromoteIssues(data, group),
     ...powerFenceIssues(data, group),
@@ -170,6 +163,7 @@ function replicaIssues(data: unknown, group: Path): Issue[] {
 function neverPromoteIssues(data: unknown, group: Path): Issue[] {
   const path = [...group, 'never_promote'];
   const barred = endpointValues(data, path, likelyEngine(valueAt(data, [...group, 'engine'])).defaultPort);
+  if (barred.length === 0) return [];
   const servers = serverValues(data, group).map(({ identity }) => identity);
   if (servers.length > 0 && servers.every((server) => barred.some(({ identity }) => identity === server))) {
     return [{ path, problem: 'lists all servers, so none could be the master', hint: 'remove at least one' }];

@@ -11,9 +11,12 @@ import { isWatched } from './watched-checks.js';
 /** PostgreSQL truncates `application_name`, by which a master knows its standbys, to this many bytes. */
 const MAX_POSTGRES_ID = 63;
 
-export function hostNameIssues(data: unknown, group: Path): Issue[] {
+export function monitorHostsIn(data: unknown): readonly string[] {
   const listed = [valueAt(data, ['monitor', 'address']), valueAt(data, ['monitor', 'peers'])].flat();
-  const monitors = listed.flatMap((each) => valueOf(endpoint, each)?.host ?? []);
+  return listed.flatMap((each) => valueOf(endpoint, each)?.host ?? []);
+}
+
+export function hostNameIssues(data: unknown, group: Path, monitors = monitorHostsIn(data)): Issue[] {
   const servers = valueAt(data, [...group, 'servers']);
   return (Array.isArray(servers) ? servers : []).flatMap((each: unknown, index) => {
     const server = valueOf(endpoint, each);

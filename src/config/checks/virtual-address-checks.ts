@@ -7,7 +7,8 @@ import { pathText, valueAt, type Path } from '../file/path.js';
 import { valueOf } from '../../platform/values/reading.js';
 
 export function virtualAddressIssues(data: unknown, groups: readonly Path[]): Issue[] {
-  const hosts = hostsIn(data, groups);
+  const isUsed = groups.some((group) => valueAt(data, [...group, 'virtual_addresses']) !== undefined);
+  const hosts = hostsIn(data, isUsed ? groups : []);
   const first = new Map<string, Path>();
   const issues = groups.flatMap((group) => {
     const list = valueAt(data, [...group, 'virtual_addresses']);

@@ -3,7 +3,7 @@
 import { likelyEngine } from '../../engines/registry.js';
 import { keyNamesUnder } from '../file/describe.js';
 import type { Issue } from '../file/problem.js';
-import { valueAt, type Path } from '../file/path.js';
+import { mappingAt, valueAt, type Path } from '../file/path.js';
 
 /** The keys allowed in a watched group. */
 const WATCHED_KEYS = [
@@ -24,9 +24,12 @@ export function watchedIssues(data: unknown, group: Path): Issue[] {
   const kind = likelyEngine(valueAt(data, [...group, 'engine']));
   if (!isWatched(data, group)) return [];
   const ownKeys = kind.elects === 'servers' ? Object.keys(kind.keys) : [];
-  const hint = `remove it; a watched group supports only ${[...WATCHED_KEYS, ...ownKeys].join(', ')}`;
+  const allowed = [...WATCHED_KEYS, ...ownKeys];
+  const others = Object.keys(mappingAt(data, group)).filter((key) => !allowed.includes(key));
+  if (others.length === 0) return [];
+  const hint = `remove it; a watched group supports only ${allowed.join(', ')}`;
   return keyNamesUnder('groups[]')
-    .filter((key) => ![...WATCHED_KEYS, ...ownKeys].includes(key) && valueAt(data, [...group, key]) !== undefined)
+    .filter((key) => others.includes(key) && valueAt(data, [...group, key]) !== undefined)
     .map((key) => ({
       path: [...group, key],
       problem: 'does not apply to a watched group',
@@ -35,17 +38,18 @@ export function watchedIssues(data: unknown, group: Path): Issue[] {
 }
 
 /** A group cannot depend on itself, and both groups must be watched. */
-export function dependencyIssues(data: unknown, group: Path, all: readonly Path[]): Issue[] {
-  const path = [...group, 'depends_on'];
-  const name = valueAt(data, path);
-  if (name === undefined) return [];
-  if (!isWatched(data, group)) return [{ path, problem: 'applies only to watched groups', hint: 'remove it' }];
-  const isFound = all.some(
-    (other) => other !== group && isWatched(data, other) && valueAt(data, [...other, 'name']) === name,
-  );
-  return isFound
-    ? []
-    : [{ path, problem: 'is not another watched group in this file', hint: 'use the name of a watched group' }];
+export function dependencyIssues(data: unknown, groups: readonly Path[]): Issue[] {
+  const nameOf = (group: Path) => valueAt(data, [...group, 'name']);
+  const watched = new Set(groups.filter((group) => isWatched(data, group)).map(nameOf));
+  return groups.flatMap((group) => {
+    const path = [...group, 'depends_on'];
+    const name = valueAt(data, path);
+    if (name === undefined) return [];
+    if (!isWatched(data, group)) return [{ path, problem: 'applies only to watched groups', hint: 'remove it' }];
+    return watched.has(name) && name !== nameOf(group)
+      ? []
+      : [{ path, problem: 'is not another watched group in this file', hint: 'use the name of a watched group' }];
+  });
 }
 
 export function isWatched(data: unknown, group: Path): boolean {

@@ -49,7 +49,16 @@ export function mentionsGroup(history: readonly { readonly changes: readonly Dif
 
 /** The document as it was before these changes. */
 export function undo(document: ClusterDocument, changes: readonly Difference[]): ClusterDocument {
-  return changes.reduce((each, { path, before }) => withValue(each, path, before), document);
+  const entries = (section: Section) => new Map(entriesIn(document, section).map((entry) => [entry.name, entry]));
+  const sections = { groups: entries('groups'), notifications: entries('notifications') };
+  for (const { path, before } of changes) {
+    const [section, name, ...keys] = path;
+    if (!isSection(section) || name === undefined) continue;
+    const entry = replaced(sections[section].get(name), keys, before);
+    if (isNamed(entry)) sections[section].set(name, entry);
+    else sections[section].delete(name);
+  }
+  return SECTIONS.reduce((each, section) => withEntries(each, section, [...sections[section].values()]), document);
 }
 
 /** Undefined removes the value, and every mapping that this leaves empty. A new entry is appended. */

@@ -106,7 +106,8 @@ function split(mapping: Mapping, keys: readonly string[]): { shared: Mapping; ow
   const shared: [string, unknown][] = [];
   const own: [string, unknown][] = [];
   for (const [key, value] of Object.entries(mapping)) {
-    const inner = keys.filter((each) => each.startsWith(`${key}.`)).map((each) => each.slice(key.length + 1));
+    const nested = isMapping(value) ? keys.filter((each) => each.startsWith(`${key}.`)) : [];
+    const inner = nested.map((each) => each.slice(key.length + 1));
     if (inner.length === 0 || !isMapping(value)) {
       (keys.includes(key) && !key.includes('.') ? shared : own).push([key, value]);
       continue;

@@ -7,7 +7,7 @@ import { crossIssues } from '../checks/cross-checks.js';
 import type { GroupConfig, MonitorConfig, ReceiverConfig } from '../config.js';
 import { mappingAt, type Mapping } from '../file/path.js';
 import { describeIssue, fromSchema, type Issue } from '../file/problem.js';
-import { configSchema } from '../file/schema.js';
+import { configSchema, type ConfigTree } from '../file/schema.js';
 import type { Source } from '../file/source.js';
 import type { HostFile } from '../load.js';
 import { resolveConfig } from '../resolve.js';
@@ -51,16 +51,22 @@ export interface Effective {
  */
 export function effectiveConfig(file: HostFile, shared: Shared): Effective {
   const data = combined(file, shared);
-  const { invalid, related } = issuesIn(data);
+  const { parsed, invalid, related } = issuesIn(data);
   const ofGroups = problemsByName('groups', [...invalid, ...related.filter((each) => isAboutHost(each, data))], data);
   const unusable = new Map([...passwordProblems(file, shared), ...ofGroups]);
   const unusableReceivers = problemsByName('notifications', [...invalid, ...related], data);
-  const groups = data.groups.filter(({ name }) => !unusable.has(name)).map((group) => withOwnServer(group, file));
+  const ownEntry = ownEntries(file);
+  const usable = data.groups.filter(({ name }) => !unusable.has(name));
+  const groups = usable.map((group) => withOwnServer(group, ownEntry(group), file));
   const notifications = data.notifications.filter(({ name }) => !unusableReceivers.has(name));
-  const resolved = resolveConfig(configSchema.parse({ ...data, groups, notifications }), file.external);
+  const isAsParsed =
+    groups.length === data.groups.length && groups.every((group, index) => group === data.groups[index]);
+  const tree = isAsParsed && unusableReceivers.size === 0 ? parsed : undefined;
+  const resolved = resolveConfig(tree ?? configSchema.parse({ ...data, groups, notifications }), file.external);
+  const ofFile = new Map(file.config.groups.map((group) => [group.name, group]));
   const config = {
     ...resolved,
-    groups: resolved.groups.map((group) => ({ ...group, ...credentialsOf(group, file) })),
+    groups: resolved.groups.map((group) => ({ ...group, ...credentialsOf(group, ofFile.get(group.name)) })),
     notifications: resolved.notifications.map((receiver) => ({ ...receiver, secret: secretOf(receiver, file) })),
   };
   return { config, entries: new Map(groups.map((group) => [group.name, group])), unusable, unusableReceivers };
@@ -91,10 +97,11 @@ export function documentProblems(file: HostFile, shared: Shared): readonly strin
 
 /** By group. Whoever may change the document must not obtain a password by listing a machine of their own. */
 function passwordProblems(file: HostFile, shared: Shared): ReadonlyMap<string, string> {
-  const { document, hosts, formerHosts = [], formed = [] } = shared;
+  const { document, hosts, formerHosts = [], formed } = shared;
+  const [ownEntry, formedNames] = [ownEntries(file), new Set(formed)];
   const problems = document.groups.flatMap((group) => {
-    const entry = ownEntry(file, group);
-    if (entry?.['auth'] === undefined || formed.includes(group.name)) return [];
+    const entry = ownEntry(group);
+    if (entry?.['auth'] === undefined || formedNames.has(group.name)) return [];
     const listed = serversIn(sharedPartOf({ groups: [entry] }).groups[0]).map(serverId);
     const trusted = [...listed, ...hosts, ...formerHosts].map(hostOf);
     const foreign = serversIn(group).filter((server) => !trusted.includes(hostOf(serverId(server))));
@@ -105,15 +112,22 @@ function passwordProblems(file: HostFile, shared: Shared): ReadonlyMap<string, s
 }
 
 /** The entry of this host's file that supplies the group's own keys, if it has one for the same engine. */
-export function ownEntry({ data }: HostFile, { name, engine }: Named): Named | undefined {
-  return groupsIn(data).find((each) => each.name === name && likelyEngine(each['engine']).name === engine);
+export type OwnEntry = (group: Named) => Named | undefined;
+
+export function ownEntries({ data }: HostFile): OwnEntry {
+  const entries = new Map(groupsIn(data).map((entry) => [entry.name, entry]));
+  return ({ name, engine }) => {
+    const entry = entries.get(name);
+    return likelyEngine(entry?.['engine']).name === engine ? entry : undefined;
+  };
 }
 
 type Combined = Mapping & Readonly<Record<Section, readonly Named[]>>;
 
 function combined(file: HostFile, { document, hosts }: Shared): Combined {
   const monitor = { ...mappingAt(file.data, ['monitor']), peers: hosts };
-  const groups = document.groups.map((group) => joinEntry('groups', group, ownEntry(file, group)));
+  const ownEntry = ownEntries(file);
+  const groups = document.groups.map((group) => joinEntry('groups', group, ownEntry(group)));
   const written = entriesIn(file.data, 'notifications');
   const notifications = entriesIn(document, 'notifications').map((receiver) => {
     const own = written.find(({ name, type }) => name === receiver.name && type === receiver['type']);
@@ -123,9 +137,14 @@ function combined(file: HostFile, { document, hosts }: Shared): Combined {
 }
 
 /** `invalid`: values that cannot be parsed. `related`: violated rules that involve several keys. */
-function issuesIn(data: Combined): { invalid: readonly Issue[]; related: readonly Issue[] } {
-  const found = configSchema.safeParse(data).error?.issues ?? [];
-  return { invalid: found.flatMap((issue) => fromSchema(issue, sourceOf(data))), related: crossIssues(data) };
+function issuesIn(data: Combined): {
+  parsed: ConfigTree | undefined;
+  invalid: readonly Issue[];
+  related: readonly Issue[];
+} {
+  const { data: parsed, error } = configSchema.safeParse(data);
+  const invalid = (error?.issues ?? []).flatMap((issue) => fromSchema(issue, sourceOf(data)));
+  return { parsed, invalid, related: crossIssues(data) };
 }
 
 /** The shared keys that can conflict with a host's own: with its hooks, or with its watchdog device. */
@@ -157,12 +176,12 @@ function sourceOf(data: unknown): Source {
 }
 
 /** A host that is about to join must already supervise its server, if no other monitor can. */
-function withOwnServer(group: Named, file: HostFile): Named {
+function withOwnServer(group: Named, entry: Named | undefined, file: HostFile): Named {
   const kind = likelyEngine(group['engine']);
   if (kind.elects !== 'monitors' || kind.actsFrom !== 'own-host') return group;
   const isHere = (server: string): boolean => splitAddress(server).host === file.config.address;
   const servers = serversIn(group);
-  const own = serversIn(sharedPartOf({ groups: [ownEntry(file, group)] }).groups[0]).filter(isHere);
+  const own = serversIn(sharedPartOf({ groups: [entry] }).groups[0]).filter(isHere);
   return servers.some(isHere) ? group : { ...group, servers: [...servers, ...own] };
 }
 
@@ -172,9 +191,8 @@ export function serversIn(group: Named | undefined): readonly string[] {
 }
 
 /** These were read from other files, and are found by the position of the group in the host's file. */
-function credentialsOf({ name, engine }: GroupConfig, { config }: HostFile): Pick<GroupConfig, 'auth' | 'tls'> {
-  const { auth = null, tls = null } = config.groups.find((each) => each.name === name && each.engine === engine) ?? {};
-  return { auth, tls };
+function credentialsOf({ engine }: GroupConfig, own: GroupConfig | undefined): Pick<GroupConfig, 'auth' | 'tls'> {
+  return own?.engine === engine ? { auth: own.auth, tls: own.tls } : { auth: null, tls: null };
 }
 
 function secretOf({ name, type }: ReceiverConfig, { config }: HostFile): string | null {

@@ -1,5 +1,6 @@
 // One revision of the cluster configuration, with the history that led to it, and its encoding for the voting core.
 
+import { deflateSync, inflateSync } from 'node:zlib';
 import * as z from 'zod/mini';
 import { MAX_CONFIGURATION_LENGTH, type Configuration } from '../../../sentinel/index.js';
 import { AppError } from '../../platform/errors.js';
@@ -36,7 +37,8 @@ export interface HistoryEntry {
 
 const MAX_HISTORY = 100;
 
-export function revisionOfFile(data: unknown, level = LEVELS.oldest): Revision {
+export function revisionOfFile(data: unknown): Revision {
+  const level = LEVELS.oldest;
   return { number: 0, document: sharedPartOf(data), access: DEFAULT_POLICY, level, added: new Map(), history: [] };
 }
 
@@ -103,23 +105,35 @@ export function earlierDocuments({
   const documents = new Map([[number, document]]);
   let earlier = document;
   for (const { revision, changes } of history.toReversed()) {
+    if (revision <= 1) break;
     earlier = undo(earlier, changes);
-    if (revision > 1) documents.set(revision - 1, earlier);
+    documents.set(revision - 1, earlier);
   }
   return documents;
 }
 
+/** The size of a revision as JSON. The document is sent to each host for validation, so it must fit into a frame. */
+export const MAX_REVISION_BYTES = 1_000_000;
+/** A longer text is compressed, because votes and writes carry it on the links that also renew the leases. */
+const MAX_PLAIN_BYTES = 32_768;
+
 /**
- * Drops as much old history as the size limit requires.
+ * Drops as much old history as the size limits require.
  * @throws AppError E_CONFIG if the document alone is too large
  */
 export function encodeRevision({ number, document, access, level, added, history }: Revision): Configuration {
+  const sizeOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
+  const content = { document, access, added: [...added] };
+  let bytes = sizeOf({ ...content, history });
   for (let dropped = 0; dropped <= history.length; dropped++) {
-    const text = JSON.stringify({ document, access, added: [...added], history: history.slice(dropped) });
-    // Messages and the state file quote the text once more.
-    if (Buffer.byteLength(JSON.stringify(text)) <= MAX_CONFIGURATION_LENGTH) return { revision: number, level, text };
+    if (bytes <= MAX_REVISION_BYTES) {
+      const json = JSON.stringify({ ...content, history: history.slice(dropped) });
+      const text = bytes <= MAX_PLAIN_BYTES ? json : deflateSync(json).toString('base64');
+      if (text.length <= MAX_CONFIGURATION_LENGTH) return { revision: number, level, text };
+    }
+    bytes -= sizeOf(history[dropped] ?? '');
   }
-  throw new AppError('E_CONFIG', `the cluster configuration is larger than ${MAX_CONFIGURATION_LENGTH} bytes`, {
+  throw new AppError('E_CONFIG', 'the cluster configuration is too large: its limit is 1 MB, or 300 KB compressed', {
     hint: 'Omit the settings that have their default value, or move some groups to another cluster.',
   });
 }
@@ -133,7 +147,17 @@ const encodedSchema = z.object({
 
 /** Null if the text is malformed. Keys that are not shared are dropped. */
 export function decodeRevision({ revision, level, text }: Configuration): Revision | null {
-  const { data } = encodedSchema.safeParse(parseJson(text));
+  const { data } = encodedSchema.safeParse(parseJson(expanded(text)));
   if (data === undefined) return null;
   return { ...data, number: revision, level, document: sharedPartOf(data.document), added: new Map(data.added) };
+}
+
+/** Empty if it cannot be decompressed. */
+function expanded(text: string): string {
+  if (text.startsWith('{')) return text;
+  try {
+    return inflateSync(Buffer.from(text, 'base64'), { maxOutputLength: MAX_REVISION_BYTES }).toString();
+  } catch {
+    return '';
+  }
 }

@@ -98,8 +98,8 @@ class Deliveries implements Notifier {
 
   update({ groups = [...this.#all.keys()], channels }: Parameters<Notifier['update']>[0]): void {
     const [before, done] = [this.#all, this.#done()];
-    const keptOf = (group: string) =>
-      channels === undefined && groups.includes(group) ? before.get(group) : undefined;
+    const names = new Set(groups);
+    const keptOf = (group: string) => (channels === undefined && names.has(group) ? before.get(group) : undefined);
     for (const group of before.keys()) if (keptOf(group) === undefined) this.#of(group).forEach((each) => each.close());
     this.#channels = channels ?? this.#channels;
     this.#all = new Map(groups.map((group) => [group, keptOf(group) ?? this.#start(group, done)]));

@@ -12,26 +12,28 @@ export interface WantedPeers {
 }
 
 export function createWantedPeers({ links }: { readonly links: Pick<PeerLinks, 'add' | 'remove'> }): WantedPeers {
-  const wantedBy = new Map<MonitorId, Map<string, boolean>>();
-  const follow = (peer: MonitorId): void => {
+  /** `current` is the part of `all` in which the peer is not a former member. */
+  const wantedBy = new Map<MonitorId, { readonly all: Set<string>; readonly current: Set<string> }>();
+  const release = (group: string, peer: MonitorId): void => {
     const wanting = wantedBy.get(peer);
-    if (wanting === undefined || wanting.size === 0) {
-      wantedBy.delete(peer);
-      return links.remove(peer);
-    }
-    links.add(peer, { isFormer: [...wanting.values()].every((isFormer) => isFormer) });
+    if (wanting?.all.delete(group) !== true) return;
+    wanting.current.delete(group);
+    if (wanting.all.size > 0) return links.add(peer, { isFormer: wanting.current.size === 0 });
+    wantedBy.delete(peer);
+    links.remove(peer);
   };
   return {
     want: (group, peer, isFormer) => {
-      const wanting = wantedBy.get(peer) ?? new Map<string, boolean>();
-      wantedBy.set(peer, wanting.set(group, isFormer));
-      follow(peer);
+      const wanting = wantedBy.get(peer) ?? { all: new Set(), current: new Set() };
+      wantedBy.set(peer, wanting);
+      wanting.all.add(group);
+      if (isFormer) wanting.current.delete(group);
+      else wanting.current.add(group);
+      links.add(peer, { isFormer: wanting.current.size === 0 });
     },
-    release: (group, peer) => {
-      if (wantedBy.get(peer)?.delete(group) === true) follow(peer);
-    },
+    release,
     releaseAll: (group) => {
-      for (const [peer, wanting] of wantedBy) if (wanting.delete(group)) follow(peer);
+      for (const peer of wantedBy.keys()) release(group, peer);
     },
   };
 }

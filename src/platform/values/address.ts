@@ -99,8 +99,9 @@ export const interfaceName: Kind<string> = {
 
 /** Detects IPv4-mapped addresses (RFC 4291, 2.5.5.2), which would give one host two identities. */
 function ipv4In(canonical: string): string | null {
+  if (!canonical.includes(':')) return null;
   const bytes = bytesOf(canonical);
-  if (bytes.length === 4 || !bytes.subarray(0, 12).equals(MAPPED)) return null;
+  if (!bytes.subarray(0, 12).equals(MAPPED)) return null;
   return addressOf(bytes.subarray(12));
 }
 

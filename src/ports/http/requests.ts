@@ -5,7 +5,6 @@ import { isUtf8 } from 'node:buffer';
 import type { Request, RequestHandler } from 'express';
 import * as z from 'zod/mini';
 import {
-  MAX_CONFIGURATION_LENGTH,
   MAX_MEMBERS,
   monitorId,
   serverId,
@@ -21,6 +20,7 @@ import { AUTHORIZATION_QUERY, KEY_NAME } from '../../api/signed-request.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { ROLES } from '../../config/cluster/access.js';
 import { joinAddress, parseAddress, readHost, splitAddress } from '../../platform/endpoint/host-port.js';
+import { MAX_REVISION_BYTES } from '../../config/cluster/revision.js';
 import { AppError } from '../../platform/errors.js';
 import { printable } from '../../platform/values/printable.js';
 import { duration } from '../../platform/values/quantity.js';
@@ -235,7 +235,7 @@ export const configBody = {
     dry_run: z.prefault(z.boolean(FLAG_ERROR), false),
   }),
   example: '{"base_revision": 4, "configuration": {"groups": []}}',
-  maxBytes: MAX_CONFIGURATION_LENGTH,
+  maxBytes: MAX_REVISION_BYTES,
 };
 
 const NAME_ERROR = 'must be 1 to 64 letters, digits, dots, hyphens or underscores, and start with a letter or digit';

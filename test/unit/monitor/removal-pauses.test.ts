@@ -26,6 +26,7 @@ function bed(pause: Pause | null = null) {
       },
     },
     local: {
+      hasPause: () => now.pause !== null,
       snapshot: () =>
         sampleSnapshot({ notes: now.pause ? [{ kind: 'paused', isMasterDown: false, ...now.pause }] : [] }),
       request: async (_, change: Change) => {
