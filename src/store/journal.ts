@@ -10,8 +10,8 @@ import { groupsSchema } from './state-schema.js';
 export interface Journal {
   /** Resolves once the entry is durable. False, with nothing written, if the file is full or was removed. */
   append(entry: string): Promise<boolean>;
-  /** Restarts at offset 0. Call once the state file contains all entries. */
-  rewind(): void;
+  /** Restarts at offset 0. Call once the state file contains all entries. The file grows with the number of groups. */
+  rewind(groups: number): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -20,34 +20,41 @@ export interface JournalOptions {
   readonly file: string;
 }
 
-/** Enough for roughly ten minutes of entries. */
-const SIZE_BYTES = 1024 * 1024;
+/** The size is a multiple of this, and holds the entries of a failover of all groups. */
+const UNIT = { bytes: 1024 * 1024, groups: 256 };
 
 /** Opens and preallocates the file on the first append, so that the disk filling up later does no harm. */
 export function createJournal({ fs, file }: JournalOptions): Journal {
   let open: OpenFile | null = null;
   let end = 0;
+  let size = UNIT.bytes;
+  const close = async (): Promise<void> => {
+    const closing = open?.close();
+    open = null;
+    await closing;
+  };
   return {
     append: async (entry) => {
       const bytes = Buffer.from(entry);
-      if (end + bytes.length > SIZE_BYTES) return false;
+      if (end + bytes.length > size) return false;
       if (open !== null && !(await open.isInPlace())) {
-        await open.close();
-        open = null;
+        await close();
         return false;
       }
-      open ??= await fs.openSized(file, SIZE_BYTES);
+      open ??= await fs.openSized(file, size);
       await open.writeDurably(bytes, end);
       end += bytes.length;
       return true;
     },
-    rewind: () => {
+    rewind: async (groups) => {
       end = 0;
+      const needed = Math.floor(groups / UNIT.groups) * UNIT.bytes;
+      if (needed <= size) return;
+      size = needed;
+      // The state file is durable, whatever happens to the old handle.
+      await close().catch(() => undefined);
     },
-    close: async () => {
-      await open?.close();
-      open = null;
-    },
+    close,
   };
 }
 

@@ -20,7 +20,7 @@ export interface StateWriterOptions {
 export interface StateWriter {
   /** Creates the directory if necessary. */
   prepare(): Promise<void>;
-  /** Resolves once the records are durable. Calls must not overlap. */
+  /** Resolves once the records are durable. Calls must not overlap, and the map must not change afterwards. */
   write(records: DurableRecords): Promise<void>;
   close(): Promise<void>;
 }
@@ -36,8 +36,8 @@ export function createStateWriter({ fs, file, runId, read }: StateWriterOptions)
   /** Writes to the journal, which is faster. False: the state file must be replaced instead. */
   const append = async (next: number, records: DurableRecords): Promise<boolean> => {
     if (written === null || levelOf(written) !== levelOf(records)) return false;
-    const before = written;
-    const changed = new Map([...records].filter(([group, record]) => before.get(group) !== record));
+    const changed = new Map<string, DurableRecord>();
+    for (const [group, record] of records) if (written.get(group) !== record) changed.set(group, record);
     return journal.append(formatEntry(runId, { sequence: next, records: changed })).catch(() => false);
   };
   return {
@@ -51,10 +51,10 @@ export function createStateWriter({ fs, file, runId, read }: StateWriterOptions)
         // The journal of a state file that was moved away must not be read as the continuation of a new one.
         if (written === null && read === null) await fs.remove(journalOf(file));
         await stateFile.replace(formatState({ runId, sequence: next, records }));
-        journal.rewind();
+        await journal.rewind(records.size);
       }
       sequence = next;
-      written = new Map(records);
+      written = records;
     },
     close: () => journal.close(),
   };

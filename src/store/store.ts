@@ -17,6 +17,7 @@ export interface Store {
   readonly records: DurableRecords;
   /**
    * Replaces all records. Resolves once this or a later state is durable; rejects with E_STATE_WRITE or E_STATE_LOCKED.
+   * The map is read when its turn comes, so a caller may keep changing it. All calls that wait share one flush.
    */
   write(records: DurableRecords): Promise<void>;
   /** Waits for any write in progress, and releases the lock. */
@@ -49,7 +50,7 @@ export async function openStore({ file, lockFile, newRunId, fs = nodeFileSystem 
       lock = await acquireLock(fs, lockFile, { isLastTry: true });
       if (read === null) await refuseStateOfAnother(fs, file);
     }
-    await writer.write(records);
+    await writer.write(new Map(records));
   });
   return {
     runId,

@@ -102,6 +102,16 @@ describe('the journal of the store', () => {
     expect(await promised()).to.equal(10);
   });
 
+  it('grows with the number of groups, and writes the changes of many in two entries', async () => {
+    const store = await open();
+    const records = new Map(Array.from({ length: 600 }, (_, place) => [`${place}`, record(1)]));
+    await store.write(records);
+    await Promise.all([...records.keys()].map((group) => store.write(records.set(group, record(2)))));
+    const text = readFileSync(journal(), 'utf8');
+    expect([text.length, text.split('\n').length - 1]).to.deep.equal([2 * 1024 * 1024, 2]);
+    expect(stateIn({ text: readFileSync(file(), 'utf8'), journal: text }, file()).records).to.deep.equal(records);
+  });
+
   it('is ignored if its state file was moved away', async () => {
     await (await writeAll(1, 2)).close();
     rmSync(file());
