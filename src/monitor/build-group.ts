@@ -27,7 +27,7 @@ import { createLostStore, type LostStore } from '../host/lost-and-found/lost-sto
 import { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import { createCoprocessPool, type CoprocessPool } from '../platform/processes/coprocess.js';
 import type { Timers } from '../platform/timers.js';
-import type { Caller, EngineSettings, Identity, Relay } from '../engines/contract/engine-kind.js';
+import type { Caller, EngineSettings, Home, Identity, Relay } from '../engines/contract/engine-kind.js';
 import { serverId, type ProbeResult, type ServerId } from '../../sentinel/index.js';
 import { withDependency } from './dependent-engine.js';
 import { releaseServer } from './release-server.js';
@@ -74,6 +74,7 @@ export class GroupBuilder {
   readonly #programs: CoprocessPool;
   readonly #portBlock: PortBlock;
   readonly #identities = new Map<ServerId, Identity>();
+  readonly #shared = new Map<string, unknown>();
   readonly #lostStore: Promise<LostStore>;
   /** Null until the first led group is built. */
   #watchdogOptions: Promise<WatchdogOptions | null> | null = null;
@@ -92,7 +93,7 @@ export class GroupBuilder {
     if (group.isWatched || kind.elects === 'servers')
       return { watched: watchedEngineOf(config, group, this.#caller(config)) };
     const forWatchdogs = await (this.#watchdogOptions ??= this.#adoptFences(config));
-    const home = { address: config.address, directory: dirname(config.stateFile), group: group.name, log };
+    const home = this.#home(config, group);
     const engine = kind.open(group, {
       ...this.#caller(config),
       home: { ...home, relay: relayOf(group.name), identities: this.#identities },
@@ -137,7 +138,7 @@ export class GroupBuilder {
     const { log, resolver, timers } = this.#options;
     const kind = engineOf(group.engine);
     if (kind.elects === 'servers') return { isDone: true, warning: null };
-    const home = { address: config.address, directory: dirname(config.stateFile), group: group.name, log };
+    const home = this.#home(config, group);
     const engine = kind.open(group, { ...this.#caller(config), home });
     await engine.start?.();
     const isFiltered = splitAddress(server).host === config.address;
@@ -169,6 +170,14 @@ export class GroupBuilder {
       }
     });
     return new Map(await Promise.all(probes));
+  }
+
+  #home({ address, stateFile }: MonitorConfig, { name: group }: GroupConfig): Home {
+    const shared = <T>(name: string, open: () => T): T => {
+      if (!this.#shared.has(name)) this.#shared.set(name, open());
+      return this.#shared.get(name) as T;
+    };
+    return { address, directory: dirname(stateFile), group, log: this.#options.log, shared };
   }
 
   #caller({ name, address }: MonitorConfig): Caller {

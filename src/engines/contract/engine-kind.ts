@@ -147,6 +147,8 @@ export interface Home {
   readonly relay?: Relay;
   /** The identities reported by the members of all groups, as far as this monitor knows them. */
   readonly identities?: Map<ServerId, Identity>;
+  /** Opens something once for all groups of this monitor. A name must always have the same type. */
+  readonly shared?: <T>(name: string, open: () => T) => T;
 }
 
 /** Forwards queries about a server to its local monitor over the peer link. */

@@ -19,8 +19,13 @@ export class CoalescingWriter<T> {
   }
 
   /** Rejects further writes and waits for those already accepted. */
-  async close(): Promise<void> {
+  close(): Promise<void> {
     this.#isClosed = true;
+    return this.settled();
+  }
+
+  /** Waits for the writes accepted so far. */
+  async settled(): Promise<void> {
     await Promise.allSettled([this.#running, this.#pending?.done]);
   }
 

@@ -33,7 +33,7 @@ export class JsonFile<T> {
     }
   }
 
-  /** Must not be called after `close`. */
+  /** The value is serialized when its turn comes. Must not be called after `close`. */
   save(value: T): void {
     this.#latest = value;
     void this.#writer.write(value);
@@ -42,6 +42,10 @@ export class JsonFile<T> {
   /** Saves the latest value again if that has failed. */
   retry(): void {
     if (this.#hasFailed && this.#latest !== null) this.save(this.#latest);
+  }
+
+  settled(): Promise<void> {
+    return this.#writer.settled();
   }
 
   close(): Promise<void> {

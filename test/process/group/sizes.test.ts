@@ -68,9 +68,9 @@ describe('groups with more or fewer than three hosts', () => {
       expect(readdirSync(site.dataDir(1)).toSorted()).to.deep.equal([
         'events.jsonl',
         'feature-level',
-        'limits-telemetry.json',
+        'limits.json',
         'lock',
-        'settings-telemetry.json',
+        'settings.json',
         'state.json',
         'state.json.journal',
       ]);

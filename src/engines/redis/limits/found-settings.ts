@@ -24,43 +24,39 @@ export type Settings = Readonly<Partial<Record<string, string>>>;
 
 const fileSchema = z.record(z.string(), z.record(z.string(), z.optional(z.string())));
 
-/** Stored in `settings-GROUP.json`. */
+/** Stored in `settings.json`, for the servers of all groups. */
 export class FoundSettings {
   readonly #file: JsonFile<Record<string, Settings>>;
-  readonly #known: Map<string, Settings>;
-  #isClosed = false;
+  readonly #known: Record<string, Settings>;
 
-  constructor({ directory, group, log }: LimitsFileOptions) {
-    const file = join(directory, `settings-${encodeURIComponent(group)}.json`);
+  constructor({ directory, log }: LimitsFileOptions) {
+    const file = join(directory, 'settings.json');
     const onError = (err: unknown) => log.warn({ file, err }, 'cannot save the original settings');
     this.#file = new JsonFile({ file, schema: fileSchema, onError });
-    this.#known = new Map(Object.entries(this.#file.read() ?? {}));
+    this.#known = this.#file.read() ?? {};
   }
 
   of(server: ServerId): Settings {
-    return this.#known.get(server) ?? {};
+    return this.#known[server] ?? {};
   }
 
   /** Call with every probe: only the first one reads them, and it does so before any action on the same connection. */
   async note(server: ServerId, link: RedisLink): Promise<void> {
-    if (this.#known.has(server)) return;
+    if (server in this.#known) return;
     const settings = await readSettings(link);
-    if (settings === null || this.#known.has(server)) return;
-    this.#known.set(server, settings);
-    this.#save();
+    if (settings === null || server in this.#known) return;
+    this.#known[server] = settings;
+    this.#file.save(this.#known);
   }
 
   forget(server: ServerId): void {
-    if (this.#known.delete(server)) this.#save();
+    if (!(server in this.#known)) return;
+    delete this.#known[server];
+    this.#file.save(this.#known);
   }
 
-  close(): Promise<void> {
-    this.#isClosed = true;
-    return this.#file.close();
-  }
-
-  #save(): void {
-    if (!this.#isClosed) this.#file.save(Object.fromEntries(this.#known));
+  settled(): Promise<void> {
+    return this.#file.settled();
   }
 }
 

@@ -1,4 +1,5 @@
-// Persists the write limits of a group's servers, so that a restarted monitor can restore those of the operator.
+// Persists the write limits of all servers, so that a restarted monitor can restore those of the operator. The groups
+// share the file, so that many failovers at once share its flushes.
 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -13,7 +14,6 @@ import * as z from 'zod/mini';
 
 export interface LimitsFileOptions {
   readonly directory: string;
-  readonly group: string;
   readonly log: Log;
   readonly fs?: FileSystem;
 }
@@ -23,7 +23,8 @@ export interface LimitsFile {
   readonly own: SavedLimits;
   /** The limits that Quorate last applied, which must not be mistaken for the operator's. */
   readonly given: SavedLimits;
-  close(): Promise<void>;
+  /** Waits for the writes in progress. */
+  settled(): Promise<void>;
 }
 
 export interface SavedLimits {
@@ -33,17 +34,20 @@ export interface SavedLimits {
 }
 
 /**
- * Reads `limits-GROUP.json`, which is created on the first fence or unfence. An unreadable file is logged and replaced
+ * Reads `limits.json`, which is created on the first fence or unfence. An unreadable file is logged and replaced
  * on the next save; until then the configured limits apply.
  */
 export async function createLimitsFile(options: LimitsFileOptions): Promise<LimitsFile> {
-  const { directory, group, log, fs = nodeFileSystem } = options;
-  const file = join(directory, `limits-${encodeURIComponent(group)}.json`);
+  const { directory, log, fs = nodeFileSystem } = options;
+  const file = join(directory, 'limits.json');
   const known = await readLimits(fs, file, log);
   let written = copyOf(known);
+  let writing = written;
   const durable = new DurableFile({ fs, file });
-  const writer = new CoalescingWriter(async (all: AllLimits) => {
+  const writer = new CoalescingWriter(async (latest: AllLimits) => {
     await durable.prepare();
+    const all = copyOf(latest);
+    writing = all;
     await durable.replace(formatLimits(all));
     written = all;
   });
@@ -51,17 +55,18 @@ export async function createLimitsFile(options: LimitsFileOptions): Promise<Limi
     of: (server) => known[kind].get(server) ?? null,
     save: async (server, limits) => {
       known[kind].set(server, limits);
-      if (!isDeepStrictEqual(written[kind].get(server), limits)) await writer.write(copyOf(known));
+      if ([written, writing].some((all) => !isDeepStrictEqual(all[kind].get(server), limits)))
+        await writer.write(known);
     },
   });
-  return { own: saved('own'), given: saved('given'), close: () => writer.close() };
+  return { own: saved('own'), given: saved('given'), settled: () => writer.settled() };
 }
 
 function copyOf({ own, given }: AllLimits): AllLimits {
   return { own: new Map(own), given: new Map(given) };
 }
 
-const READ_LIMIT_BYTES = 1024 * 1024;
+const READ_LIMIT_BYTES = 64 * 1024 * 1024;
 
 async function readLimits(fs: FileSystem, file: string, log: Log): Promise<AllLimits> {
   try {

@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ServerId } from '../../../../sentinel/index.js';
 import { within, type Timers } from '../../../platform/timers.js';
+import type { Home } from '../../contract/engine-kind.js';
 import { FoundSettings } from './found-settings.js';
 import { createLimitsFile, type LimitsFile, type LimitsFileOptions } from './limits-file.js';
 import { stricter, type WriteLimits } from './write-limits.js';
@@ -12,7 +13,7 @@ export interface MasterLimitsOptions {
   /** A replica is healthy if it has responded to the master within this time. */
   readonly replicaTimeoutSeconds: number;
   /** Absent where the servers are only probed. */
-  readonly home?: LimitsFileOptions;
+  readonly home?: LimitsFileOptions & Partial<Pick<Home, 'group' | 'shared'>>;
   readonly timers: Timers;
 }
 
@@ -36,8 +37,8 @@ export class MasterLimits {
   async load(): Promise<void> {
     const { home } = this.#options;
     if (home === undefined) return;
-    this.#file = await createLimitsFile(home);
-    this.found = new FoundSettings(home);
+    const open = async () => ({ file: await createLimitsFile(home), found: new FoundSettings(home) });
+    ({ file: this.#file, found: this.found } = await (home.shared?.('redis', open) ?? open()));
   }
 
   /** The operator's limits, and those that Quorate last set; null if unknown. */
@@ -73,6 +74,6 @@ export class MasterLimits {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#file?.close(), this.found?.close()]);
+    await Promise.all([this.#file?.settled(), this.found?.settled()]);
   }
 }

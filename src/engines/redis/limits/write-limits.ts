@@ -6,7 +6,7 @@ import type { Command } from '../connection/transaction.js';
 import type { RedisLink } from '../connection/link.js';
 
 /**
- * Named as in `limits-GROUP.json`. A master accepts writes only while this many replicas have responded within this
+ * Named as in `limits.json`. A master accepts writes only while this many replicas have responded within this
  * many seconds. 0 disables the check.
  */
 export type WriteLimits = Readonly<Record<'min_replicas_to_write' | 'min_replicas_max_lag', number>>;

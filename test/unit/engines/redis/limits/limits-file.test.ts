@@ -22,16 +22,15 @@ describe('the limits file', () => {
 
   afterEach(() => rm(directory, { recursive: true }));
 
-  const open = (group = 'telemetry', fs = nodeFileSystem) =>
-    createLimitsFile({ directory, group, fs, log: listLog(lines) });
+  const open = (fs = nodeFileSystem) => createLimitsFile({ directory, fs, log: listLog(lines) });
 
   it('survives a restart, and does not exist before the first write', async () => {
     const first = await open();
     expect(first.own.of(SERVER)).to.equal(null);
     expect(await readdir(directory)).to.deep.equal([]);
     await first.own.save(SERVER, LIMITS);
-    await first.close();
-    expect(await readdir(directory)).to.deep.equal(['limits-telemetry.json']);
+    await first.settled();
+    expect(await readdir(directory)).to.deep.equal(['limits.json']);
     expect((await open()).own.of(SERVER)).to.deep.equal(LIMITS);
     expect(lines).to.deep.equal([]);
   });
@@ -44,13 +43,6 @@ describe('the limits file', () => {
     expect([second.own.of(SERVER), second.given.of(SERVER)]).to.deep.equal([null, LIMITS]);
   });
 
-  it('belongs to one group, whatever its name', async () => {
-    await (await open('a/../b')).own.save(SERVER, LIMITS);
-    expect((await open('a/../b')).own.of(SERVER)).to.deep.equal(LIMITS);
-    expect((await open('b')).own.of(SERVER)).to.equal(null);
-    expect(await readdir(directory)).to.deep.equal(['limits-a%2F..%2Fb.json']);
-  });
-
   it('is written only when a value has changed', async () => {
     let writes = 0;
     const counting = {
@@ -60,12 +52,17 @@ describe('the limits file', () => {
         await nodeFileSystem.writeDurably(file, text);
       },
     };
-    const file = await open('telemetry', counting);
+    const file = await open(counting);
     await file.own.save(SERVER, LIMITS);
     await file.own.save(SERVER, { ...LIMITS });
     expect(writes).to.equal(1);
     await file.own.save(SERVER, { ...LIMITS, min_replicas_max_lag: 8 });
     expect(writes).to.equal(2);
+    const servers = Array.from({ length: 1000 }, (_, port) => serverId(`10.0.0.6:${port + 1}`));
+    await Promise.all(servers.map((server) => file.own.save(server, LIMITS)));
+    expect(writes, 'a thousand servers at once').to.equal(4);
+    const { own } = await open();
+    expect(servers.filter((server) => own.of(server) === null)).to.deep.equal([]);
   });
 
   it('reports a failed write, keeps the values in memory, and tries again', async () => {
@@ -75,7 +72,7 @@ describe('the limits file', () => {
       writeDurably: (file: string, text: string) =>
         isFull ? Promise.reject(new Error('full')) : nodeFileSystem.writeDurably(file, text),
     };
-    const file = await open('telemetry', filling);
+    const file = await open(filling);
     const failure = await file.own.save(SERVER, LIMITS).then(
       () => null,
       (error: unknown) => error,
@@ -98,7 +95,7 @@ describe('the limits file', () => {
   ];
   for (const text of BAD) {
     it(`is reported in the log and replaced if its content is "${text || 'nothing'}"`, async () => {
-      await writeFile(join(directory, 'limits-telemetry.json'), text);
+      await writeFile(join(directory, 'limits.json'), text);
       const file = await open();
       expect(file.own.of(SERVER)).to.equal(null);
       expect(lines).to.deep.equal(['warn: cannot read the saved write limits']);
@@ -110,7 +107,7 @@ describe('the limits file', () => {
   it('is human-readable', async () => {
     const file = await open();
     await file.own.save(SERVER, LIMITS);
-    const text = await readFile(join(directory, 'limits-telemetry.json'), 'utf8');
+    const text = await readFile(join(directory, 'limits.json'), 'utf8');
     expect(text).to.include('"min_replicas_to_write": 3').and.to.include('"min_replicas_max_lag": 7');
   });
 
