@@ -15,3 +15,20 @@ export function createMutex(): Mutex {
     return next;
   };
 }
+
+/** Like a mutex, but runs up to `max` tasks at a time. */
+export function createSemaphore(max: number): Mutex {
+  const waiting: (() => void)[] = [];
+  let running = 0;
+  return async (work) => {
+    if (running < max) running += 1;
+    else await new Promise<void>((resolve) => void waiting.push(resolve));
+    try {
+      return await work();
+    } finally {
+      const next = waiting.shift();
+      if (next === undefined) running -= 1;
+      else next();
+    }
+  };
+}

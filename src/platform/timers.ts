@@ -17,7 +17,9 @@ export function pause(timers: Timers, ms: number): Promise<void> {
 }
 
 /** How long a loop over all groups may keep the event loop, on which the leases are renewed. */
-const SLICE_MS = 4;
+export const SLICE_MS = 2;
+/** If other work keeps the event loop busy, a slice grows to half of that time. Otherwise the loop would starve. */
+const MAX_SLICE_MS = 50;
 
 /** Like `map`, but one item at a time, and it yields to the event loop after each slice of time. */
 export async function mapInSlices<T, U>(
@@ -29,8 +31,9 @@ export async function mapInSlices<T, U>(
   let untilMs = timers.nowMs() + SLICE_MS;
   for (const item of items) {
     if (timers.nowMs() >= untilMs) {
+      const yieldedMs = timers.nowMs();
       await new Promise((resolve) => void setImmediate(resolve));
-      untilMs = timers.nowMs() + SLICE_MS;
+      untilMs = timers.nowMs() + Math.min(MAX_SLICE_MS, Math.max(SLICE_MS, (timers.nowMs() - yieldedMs) / 2));
     }
     results.push(await map(item));
   }

@@ -8,7 +8,7 @@ import { parseJson } from '../../platform/json.js';
 import type { Log } from '../../platform/log.js';
 import { createMutex } from '../../platform/mutex.js';
 import { RateLimitedLog } from '../../platform/rate-limited-log.js';
-import type { Timers } from '../../platform/timers.js';
+import { mapInSlices, type Timers } from '../../platform/timers.js';
 import { entrySchema, type Entry } from './event-list.js';
 
 export interface EventFile {
@@ -45,15 +45,22 @@ export async function openEventFile(options: EventFileOptions): Promise<EventFil
   const limitedLog = new RateLimitedLog({ log, timers });
   const withLock = createMutex();
   let lines = isIntact ? entries.length : Number.POSITIVE_INFINITY;
+  /** The number of retained entries when they were last listed. Listing them for every append would be expensive. */
+  let retained = 0;
+  const textOf = async (some: readonly Entry[]): Promise<string> =>
+    (await mapInSlices(timers, some, (entry) => `${JSON.stringify(entry)}\n`)).join('');
 
-  const write = async (added: readonly Entry[], all: readonly Entry[]): Promise<void> => {
+  const write = async (added: readonly Entry[], list: () => readonly Entry[]): Promise<void> => {
+    const isLong = (): boolean => lines + added.length > Math.max(MIN_LINES, 2 * retained);
+    const all = isLong() ? list() : null;
+    retained = all?.length ?? retained;
     try {
-      if (lines + added.length > Math.max(MIN_LINES, 2 * all.length)) {
+      if (all !== null && isLong()) {
         await durable.prepare();
-        await durable.replace(textOf(all));
+        await durable.replace(await textOf(all));
         lines = all.length;
       } else {
-        await appendFile(file, textOf(added), { mode: 0o600 });
+        await appendFile(file, await textOf(added), { mode: 0o600 });
         lines += added.length;
       }
     } catch (err) {
@@ -64,13 +71,9 @@ export async function openEventFile(options: EventFileOptions): Promise<EventFil
   };
   return {
     entries,
-    append: (added, all) => void withLock(() => write(added, all())),
+    append: (added, all) => void withLock(() => write(added, all)),
     close: () => withLock(() => Promise.resolve()),
   };
-}
-
-function textOf(entries: readonly Entry[]): string {
-  return entries.map((entry) => `${JSON.stringify(entry)}\n`).join('');
 }
 
 interface ReadFile {

@@ -5,10 +5,11 @@ import * as z from 'zod/mini';
 import type { MonitorId } from '../../../sentinel/index.js';
 import type { EventDocument } from '../../api/event.js';
 import type { Log } from '../../platform/log.js';
+import { Pacer } from '../../platform/pacer.js';
 import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
 import { countSchema } from '../../platform/values/schemas.js';
-import { entrySchema, createEventList, type Entry, type EventList, type Known } from './event-list.js';
+import { entrySchema, createEventList, eventsPerGroup, type Entry, type EventList, type Known } from './event-list.js';
 import type { EventFile } from './event-file.js';
 
 export interface EventHistoryOptions {
@@ -42,12 +43,15 @@ const messageSchema: z.ZodMiniType<Message> = z.discriminatedUnion('kind', [
 const DELAY_MS = 250;
 /** Larger messages would delay heartbeats on a slow link. */
 const BATCH_CHARACTERS = 16_384;
+/** For the same reason, only this many groups are served in each period of the pacer. */
+const GROUPS_PER_PERIOD = { known: 200, entries: 16 };
 
 export class EventHistory {
   readonly #options: EventHistoryOptions;
   #lists: ReadonlyMap<string, EventList>;
   readonly #listeners = new Set<(event: EventDocument) => void>();
   readonly #limitedLog;
+  readonly #pacers: Readonly<Record<Message['kind'], Pacer>>;
   /** Not yet persisted or announced. */
   #unflushed: Entry[] = [];
   #cancelFlush: Cancel = () => undefined;
@@ -55,7 +59,12 @@ export class EventHistory {
   constructor(options: EventHistoryOptions) {
     this.#options = options;
     this.#limitedLog = new RateLimitedLog(options);
-    this.#lists = new Map(options.groups.map((group) => [group, createEventList()]));
+    this.#pacers = {
+      known: new Pacer(options.timers, GROUPS_PER_PERIOD.known),
+      entries: new Pacer(options.timers, GROUPS_PER_PERIOD.entries),
+    };
+    const max = eventsPerGroup(options.groups.length);
+    this.#lists = new Map(options.groups.map((group) => [group, createEventList(max)]));
     for (const entry of options.file.entries) this.#lists.get(entry.event.group)?.add(entry);
   }
 
@@ -63,6 +72,7 @@ export class EventHistory {
   setGroups(groups: readonly string[]): void {
     const known = this.#lists;
     this.#lists = new Map(groups.map((group) => [group, known.get(group) ?? createEventList()]));
+    for (const list of this.#lists.values()) list.resize(eventsPerGroup(groups.length));
     for (const group of groups) if (!known.has(group)) this.#sendKnown('all', group);
   }
 
@@ -96,8 +106,11 @@ export class EventHistory {
     if (!message.success) return this.#refuse(from);
     if (message.data.kind === 'entries') return this.#receiveEntries(from, group, message.data.entries);
     const { known } = message.data;
-    const entries = nextBatch(list, known);
-    if (entries.length > 0) this.#options.send(from, group, { kind: 'entries', entries });
+    if (isBehind(known, list.known()))
+      this.#pacers.entries.run(`${from} ${group}`, () => {
+        const entries = nextBatch(list, known);
+        if (entries.length > 0) this.#options.send(from, group, { kind: 'entries', entries });
+      });
     if (isBehind(list.known(), known)) this.#sendKnown(from, group);
   }
 
@@ -110,6 +123,7 @@ export class EventHistory {
   async close(): Promise<void> {
     this.#cancelFlush();
     this.#flush();
+    for (const pacer of Object.values(this.#pacers)) pacer.close();
     await this.#options.file.close();
   }
 
@@ -147,7 +161,9 @@ export class EventHistory {
   }
 
   #sendKnown(to: MonitorId | 'all', group: string): void {
-    this.#options.send(to, group, { kind: 'known', known: this.#lists.get(group)?.known() ?? {} });
+    this.#pacers.known.run(`${to} ${group}`, () =>
+      this.#options.send(to, group, { kind: 'known', known: this.#lists.get(group)?.known() ?? {} }),
+    );
   }
 }
 

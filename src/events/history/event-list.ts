@@ -46,14 +46,22 @@ export interface EventList {
   /** Ordered by number. */
   entries(): readonly Entry[];
   known(): Known;
+  resize(max: number): void;
 }
 
 const MAX_EVENTS = 4000;
+/** The groups share this number, which bounds the memory and the file, but each keeps enough to explain a failover. */
+const SHARED_EVENTS = { total: 40_000, minPerGroup: 48 };
 /** An upper bound on the monitors that a group has over its lifetime. */
 const MAX_MONITORS = 256;
 
+export function eventsPerGroup(groups: number): number {
+  return Math.min(MAX_EVENTS, Math.max(SHARED_EVENTS.minPerGroup, Math.floor(SHARED_EVENTS.total / groups)));
+}
+
 /** When the list is full, verbose events are evicted first. */
-export function createEventList(max = MAX_EVENTS): EventList {
+export function createEventList(initialMax = MAX_EVENTS): EventList {
+  let max = initialMax;
   const entries: Entry[] = [];
   const latest = new Map<string, number>();
   /** Cached until the next event, because the live page polls it. */
@@ -79,6 +87,11 @@ export function createEventList(max = MAX_EVENTS): EventList {
     events: () => (listed ??= deduplicate(entries)),
     entries: () => entries,
     known: () => Object.fromEntries(latest),
+    resize: (next) => {
+      max = next;
+      if (entries.length > max) listed = null;
+      while (entries.length > max) evict();
+    },
   };
 }
 

@@ -7,6 +7,8 @@ import type { ChannelDocument, ChannelTest } from '../../api/notifications.js';
 import type { EventHistory } from '../history/event-history.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
+import { createSemaphore } from '../../platform/mutex.js';
+import { Pacer } from '../../platform/pacer.js';
 import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import { textSchema, timeMsSchema } from '../../platform/values/schemas.js';
 import { messageOf, problemText, type Channel } from './channels/channel.js';
@@ -56,6 +58,9 @@ const messageSchema: z.ZodMiniType<Message> = z.object({
 });
 
 const TEST_TIMEOUT_MS = 30_000;
+/** On one channel. Each attempt takes a process or a connection, and all groups may have events at the same time. */
+const MAX_CONCURRENT_SENDS = 16;
+const REPORTS_PER_PERIOD = 200;
 
 /** Delivery starts after a few seconds. */
 export function createNotifier(options: NotifierOptions): Notifier {
@@ -66,14 +71,19 @@ class Deliveries implements Notifier {
   readonly #options: NotifierOptions;
   readonly #limitedLog: RateLimitedLog;
   readonly #stopListening: () => void;
+  readonly #pacer: Pacer;
   #channels: readonly Channel[];
+  /** The same channels, limited for the deliveries. A test does not wait behind those. */
+  #limited: readonly Channel[];
   /** By group, then by channel name. */
   #all: ReadonlyMap<string, ReadonlyMap<string, Delivery>>;
 
   constructor(options: NotifierOptions) {
     this.#options = options;
     this.#limitedLog = new RateLimitedLog(options);
+    this.#pacer = new Pacer(options.timers, REPORTS_PER_PERIOD);
     this.#channels = options.channels;
+    this.#limited = options.channels.map(limited);
     this.#all = new Map(options.groups.map((group) => [group, this.#start(group, options.file.done)]));
     this.#stopListening = options.history.listen(({ group }) => this.#of(group).forEach((each) => each.wake()));
   }
@@ -101,12 +111,14 @@ class Deliveries implements Notifier {
     const names = new Set(groups);
     const keptOf = (group: string) => (channels === undefined && names.has(group) ? before.get(group) : undefined);
     for (const group of before.keys()) if (keptOf(group) === undefined) this.#of(group).forEach((each) => each.close());
-    this.#channels = channels ?? this.#channels;
+    if (channels !== undefined) [this.#channels, this.#limited] = [channels, channels.map(limited)];
     this.#all = new Map(groups.map((group) => [group, keptOf(group) ?? this.#start(group, done)]));
     for (const [group, ofGroup] of this.#all) {
       if (ofGroup === before.get(group)) continue;
       for (const [channel, each] of ofGroup)
-        this.#options.send('all', group, { channel, ...each.report(), isNew: true });
+        this.#pacer.run(`all ${group} ${channel}`, () =>
+          this.#options.send('all', group, { channel, ...each.report(), isNew: true }),
+        );
     }
   }
 
@@ -114,7 +126,9 @@ class Deliveries implements Notifier {
     for (const [group, ofGroup] of this.#all) {
       for (const [channel, delivery] of ofGroup) {
         delivery.forget(peer);
-        this.#options.send(peer, group, { channel, ...delivery.report() });
+        this.#pacer.run(`${peer} ${group} ${channel}`, () =>
+          this.#options.send(peer, group, { channel, ...delivery.report() }),
+        );
       }
     }
   }
@@ -130,13 +144,14 @@ class Deliveries implements Notifier {
   async close(): Promise<void> {
     const { file } = this.#options;
     this.#stopListening();
+    this.#pacer.close();
     for (const group of this.#all.keys()) this.#of(group).forEach((delivery) => delivery.close());
     if (this.#channels.length > 0) file.save(() => this.#done());
     await file.close();
   }
 
   #start(group: string, progress: AllDone): ReadonlyMap<string, Delivery> {
-    const started = this.#channels.map((channel) => {
+    const started = this.#limited.map((channel) => {
       const done = progress[group]?.[channel.name] ?? null;
       const onAttempt = (): void => this.#onAttempt(group, channel.name, delivery.report());
       const delivery: Delivery = new Delivery({ ...this.#options, group, channel, done, onAttempt });
@@ -163,6 +178,11 @@ class Deliveries implements Notifier {
   #done(): AllDone {
     return objectOf(this.#all, (ofGroup) => objectOf(ofGroup, (delivery) => delivery.report().done));
   }
+}
+
+function limited(channel: Channel): Channel {
+  const whenFree = createSemaphore(MAX_CONCURRENT_SENDS);
+  return { ...channel, send: (messages) => whenFree(() => channel.send(messages)) };
 }
 
 function objectOf<T, U>(map: ReadonlyMap<string, T>, valueOf: (item: T) => U): Readonly<Record<string, U>> {

@@ -27,6 +27,14 @@ describe('event-log', () => {
     expect(lines[0]).to.include({ group: 'telemetry', id, atUnixMs: NOW_UNIX_MS, master: MASTER, server: REPLICA });
   });
 
+  it('counts verbose events beyond a limit, and still logs the others', () => {
+    const { lines, supervisor, timers, emit } = setUp();
+    for (let n = 0; n < 1005; n += 1) supervisor.emitEvent('telemetry', { kind: 'epochPromised', epoch: epoch(n) });
+    emit('serverUp');
+    timers.advance(10_000);
+    expect([lines.length, lines.at(-2)?.['event'], lines.at(-1)]).to.deep.equal([1002, 'server-up', { count: 5 }]);
+  });
+
   it('has the data of the event, and distinguishes the monitor in the event from the monitor that writes the log', () => {
     const { lines, supervisor } = setUp();
     const monitor = monitorId('10.0.0.6:26379');

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { createMutex } from '../../../src/platform/mutex.js';
+import { createMutex, createSemaphore } from '../../../src/platform/mutex.js';
 
 describe('a mutex', () => {
   it('runs tasks in order, each after the previous one has settled', async () => {
@@ -24,5 +24,20 @@ describe('a mutex', () => {
     expect(await outcomes[2]).to.equal('c');
     void inOrder(work('d', false));
     expect(begun.at(-1)).to.equal('d');
+  });
+});
+
+describe('a semaphore', () => {
+  it('runs a limited number of tasks at a time, also after failures', async () => {
+    const whenFree = createSemaphore(3);
+    let [running, most] = [0, 0];
+    const task = async (): Promise<void> => {
+      most = Math.max(most, (running += 1));
+      await Promise.resolve();
+      running -= 1;
+      throw new Error('failed');
+    };
+    await Promise.allSettled(Array.from({ length: 10 }, () => whenFree(task)));
+    expect([most, running, await whenFree(async () => 'free')]).to.deep.equal([3, 0, 'free']);
   });
 });

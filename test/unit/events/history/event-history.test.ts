@@ -6,7 +6,7 @@ import { M } from '../../../kit/worlds/lab.js';
 import { entry } from './entries.js';
 
 /** The histories of connected monitors; those in `cut` are partitioned. */
-function createCluster(hosts: readonly number[]) {
+function createCluster(hosts: readonly number[], groups = ['g']) {
   const timers = createManualTimers();
   const histories = new Map<MonitorId, EventHistory>();
   const cut = new Set<number>();
@@ -26,7 +26,7 @@ function createCluster(hosts: readonly number[]) {
     const log = { warn: (_fields: object, text: string) => void logged.push(text) };
     histories.set(
       M(n),
-      new EventHistory({ file, monitor: M(n), groups: ['g'], timers, nowUnixMs: () => timers.nowMs(), log, send }),
+      new EventHistory({ file, monitor: M(n), groups, timers, nowUnixMs: () => timers.nowMs(), log, send }),
     );
   }
   const of = (n: number): EventHistory => {
@@ -48,6 +48,20 @@ function createCluster(hosts: readonly number[]) {
 }
 
 describe('the event history', () => {
+  it('exchanges the events of a thousand groups in small portions, and keeps a share of each', () => {
+    const groups = Array.from({ length: 1000 }, (_, n) => `g${n}`);
+    const { timers, sent, of } = createCluster([5, 6], groups);
+    for (const group of groups) of(5).add({ ...entry(5, 1).event, group });
+    for (let n = 2; n < 100; n++) of(5).add({ ...entry(5, n).event, group: 'g999' });
+    const portions = Array.from({ length: 100 }, () => {
+      timers.advance(50);
+      return sent.splice(0).filter((body) => 'entries' in body).length;
+    });
+    expect(Math.max(...portions)).to.be.at.most(32);
+    expect(groups.filter((group) => of(6).entries(group).length === 0)).to.deep.equal([]);
+    expect(of(6).entries('g999')).to.have.length(48);
+  });
+
   it('converges on all monitors', () => {
     const { timers, of, idsOn, sent } = createCluster([5, 6, 7]);
     for (const n of [5, 6, 7]) of(n).add(entry(n, n).event);
