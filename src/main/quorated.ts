@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { QUORATED_HELP, parseDaemonArguments } from '../monitor/arguments.js';
 import { errorStack, AppError, EXIT } from '../platform/errors.js';
 import { readVersion } from '../platform/files/package-file.js';
+import { stampOf } from '../platform/files/stamp.js';
 import { byGroupName, requireKnownPort, type Records } from '../config/cluster/drift.js';
 import { readHostFile } from '../config/read.js';
 import { createCredentials, type Credentials } from '../monitor/credentials.js';
@@ -40,7 +41,8 @@ export async function runQuorated(argv: readonly string[]): Promise<void> {
 
 async function serve(configFile: string, allowsSimulatedFailures: boolean): Promise<void> {
   const read = () => readHostFile(configFile, { hostName: hostname() });
-  const file = new TrackedFile({ initial: read(), read, timers: systemTimers });
+  const stamp = await stampOf(configFile);
+  const file = new TrackedFile({ initial: read(), stamp, read, timers: systemTimers });
   const { config } = file.started;
   const { log, setLevel, close, lastLines } = createLog({
     level: config.logLevel,

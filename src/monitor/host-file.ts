@@ -7,6 +7,8 @@ import type { Cancel, Timers } from '../platform/timers.js';
 
 export interface TrackedFileOptions {
   readonly initial: HostFile;
+  /** That of the file before `initial` was read. Without it, the first poll reads the file again. */
+  readonly stamp?: string | null;
   /** Throws AppError if the file, or one that it refers to, is invalid. */
   readonly read: () => HostFile;
   readonly timers: Timers;
@@ -14,6 +16,7 @@ export interface TrackedFileOptions {
 
 /** Polling works on every file system, and also when the file is replaced by a rename or a symbolic link. */
 const POLL_MS = 2000;
+const RETRY_FACTOR = 20;
 
 /** The keys under `monitor` that a reload applies. `peers` counts only until the cluster has formed. */
 export const RELOADED_KEYS = [
@@ -34,13 +37,16 @@ export class TrackedFile {
   /** Null if it is invalid. */
   onDisk: HostFile | null;
   readonly #options: TrackedFileOptions;
-  /** Identifies the version in `onDisk`; null before the first poll. */
-  #stamp: string | null = null;
+  /** Identifies the version in `onDisk`. */
+  #stamp: string | null;
+  /** When to try an invalid file again. Reading one with thousands of groups takes long. */
+  #retryAtMs = 0;
   #cancelPoll: Cancel = () => undefined;
   #isClosed = false;
 
   constructor(options: TrackedFileOptions) {
     this.#options = options;
+    this.#stamp = options.stamp ?? null;
     this.started = this.loaded = this.onDisk = options.initial;
   }
 
@@ -80,13 +86,16 @@ export class TrackedFile {
     if (this.#isClosed) return;
     this.watch(onChange);
     // An invalid file may become valid through another one, such as a missing password file.
-    if (stamp === this.#stamp && this.onDisk !== null) return;
+    const { timers } = this.#options;
+    const startMs = timers.nowMs();
+    if (stamp === this.#stamp && (this.onDisk !== null || startMs < this.#retryAtMs)) return;
     this.#stamp = stamp;
     try {
       this.read();
     } catch {
       // Whatever the error, saving a file must not end a monitor that could not start again.
       this.onDisk = null;
+      this.#retryAtMs = startMs + RETRY_FACTOR * (timers.nowMs() - startMs);
     }
     onChange();
   }
