@@ -12,11 +12,13 @@ export const STATUS = defineCommand({
   name: 'status',
   summary: 'show all hosts and groups, and what needs attention',
   example: 'status',
-  options: JSON_OUTPUT,
+  options: { '--all': 'list every group, even if there are many', ...JSON_OUTPUT },
   async run(io, options) {
     const status = await withMonitor(io, options, fetchStatus);
     io.stdout.write(
-      options.json === true ? renderJson(status) : renderStatus(status, styleOf(io, options), Date.now()),
+      options.json === true
+        ? renderJson(status)
+        : renderStatus(status, styleOf(io, options), Date.now(), options.all === true),
     );
     return exitCodeOfSeverity(status.severity);
   },

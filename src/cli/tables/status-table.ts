@@ -3,8 +3,9 @@
 
 import type { Finding } from '../../api/findings.js';
 import type { GroupOverview } from '../../api/overview.js';
-import type { Severity } from '../../api/severity.js';
+import { bySeverity, type Severity } from '../../api/severity.js';
 import type { StatusDocument } from '../../api/status.js';
+import { countText } from '../../platform/values/measure-text.js';
 import { printable } from '../../platform/values/printable.js';
 import { withLocalTimes } from '../../platform/values/times.js';
 import { paint, type Color, type Style } from '../terminal/style.js';
@@ -14,14 +15,29 @@ import { layOutTable, type Cell, type TableLines } from './text-table.js';
 
 const COLORS: Readonly<Record<Severity, Color>> = { critical: 'red', warning: 'yellow', notice: 'gray', ok: 'green' };
 
-export function renderStatus(status: StatusDocument, style: Required<Style>, nowUnixMs: number): string {
-  const { head, rows } = layOutGroups(status, style);
+/** With more groups than this, healthy ones are counted instead of listed. */
+const MAX_ROWS = 30;
+const MAX_FINDINGS = 10;
+
+export function renderStatus(status: StatusDocument, style: Required<Style>, nowUnixMs: number, isAll = false): string {
+  const isShortened = !isAll && status.groups.length > MAX_ROWS;
+  const unhealthy = status.groups.filter(({ severity }) => severity !== 'ok').toSorted(bySeverity);
+  const groups = isShortened ? unhealthy.slice(0, MAX_ROWS) : status.groups;
+  const findings = isShortened ? status.findings.slice(0, MAX_FINDINGS) : status.findings;
+  const { head, rows } = layOutGroups({ ...status, groups }, style);
+  const omitted = [
+    [status.findings.length - findings.length, 'more finding'],
+    [unhealthy.length - groups.length, 'more unhealthy group'],
+    [status.groups.length - unhealthy.length, 'healthy group'],
+  ] as const;
+  const counts = omitted.flatMap(([count, noun]) => (count > 0 ? countText(count, noun) : []));
   const parts = [
     [
       ...(status.severity === 'ok' ? summaryLines(status, style, nowUnixMs) : []),
-      ...status.findings.flatMap((finding) => findingLines(finding, style, nowUnixMs)),
+      ...findings.flatMap((finding) => findingLines(finding, style, nowUnixMs)),
     ],
     rows.length === 0 ? [] : [...head, ...rows.flat()],
+    isShortened ? wrapText(`Not shown: ${counts.join(', ')}. To list them: ts status --all`, style.width) : [],
     [...hostLines(status, style), ...versionLines(status, style)],
   ];
   return parts.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join('\n')}\n`)).join('\n');

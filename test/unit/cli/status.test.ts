@@ -16,6 +16,17 @@ describe('ts status', () => {
   afterEach(() => bed.server.close());
   const status = (...options: string[]) => ts(['status', '--monitor', `127.0.0.1:${bed.server.port}`, ...options]);
 
+  it('lists only the unhealthy groups if there are many, unless --all is given', async () => {
+    bed.supervisor.snapshots = Array.from({ length: 200 }, (_, n) =>
+      sampleSnapshot({ group: `g${n}`, ...(n === 150 && { master: null }) }),
+    );
+    const rows = (text: string) => text.match(/^g\d+(?= +redis)/gm);
+    const { stdout, exitCode } = await status();
+    expect([exitCode, rows(stdout)]).to.deep.equal([2, ['g150']]);
+    expect(stdout).to.contain('Not shown: 199 healthy groups. To list them: ts status --all');
+    expect(rows((await status('--all')).stdout)).to.have.length(200);
+  });
+
   it('shows the cause, each group on each host, and the addresses of the hosts', async () => {
     const fault = (world: World) => world.network.cut(6);
     const settings = { virtualAddresses: [{ address: '10.0.0.100' }] };
