@@ -7,6 +7,8 @@ import type { Cancel, Timers } from '../../platform/timers.js';
 export const SAMPLE_MS = 10_000;
 /** One hour. */
 const MAX_SAMPLES = 360;
+/** If there are more groups, only those that were viewed most recently are sampled. */
+const MAX_GROUPS = 100;
 
 interface LagHistoryOptions {
   readonly supervisor: Pick<Supervisor, 'groupNames' | 'snapshot'>;
@@ -16,7 +18,9 @@ interface LagHistoryOptions {
 export class LagHistory {
   readonly #options: LagHistoryOptions;
   /** A ring buffer for each server of each group. NaN stands for an unknown lag. */
-  readonly #groups = new Map<string, ReadonlyMap<string, Float32Array>>();
+  #groups = new Map<string, ReadonlyMap<string, Float32Array>>();
+  /** Least recent first. */
+  #viewed: readonly string[] = [];
   #count = 0;
   #cancel: Cancel;
 
@@ -27,6 +31,7 @@ export class LagHistory {
 
   /** Each server's lag in bytes, oldest first. Null if unknown, and for a master. */
   lags(group: string): ReadonlyMap<string, readonly (number | null)[]> {
+    this.#viewed = [...this.#viewed.filter((each) => each !== group), group].slice(-MAX_GROUPS);
     const length = Math.min(this.#count, MAX_SAMPLES);
     const slots = Array.from({ length }, (_, index) => (this.#count - length + index) % MAX_SAMPLES);
     const rings = [...(this.#groups.get(group) ?? [])];
@@ -40,9 +45,11 @@ export class LagHistory {
   #sample(): void {
     const { supervisor, timers } = this.#options;
     const slot = this.#count % MAX_SAMPLES;
-    for (const group of supervisor.groupNames()) {
+    const [all, before] = [supervisor.groupNames(), this.#groups];
+    this.#groups = new Map();
+    for (const group of all.length > MAX_GROUPS ? this.#viewed : all) {
       const snapshot = supervisor.snapshot(group);
-      if (snapshot !== undefined) this.#groups.set(group, withSample(this.#groups.get(group), snapshot, slot));
+      if (snapshot !== undefined) this.#groups.set(group, withSample(before.get(group), snapshot, slot));
     }
     this.#count += 1;
     this.#cancel = timers.after(SAMPLE_MS, () => this.#sample());

@@ -8,7 +8,7 @@ import { createGroupDocuments } from '../../api/group.js';
 import { statusDocument } from '../../api/status.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import type { Scheduler } from '../../net/client-limits/scheduler.js';
-import type { Cancel } from '../../platform/timers.js';
+import { SLICE_MS, type Cancel } from '../../platform/timers.js';
 import { isoTime } from '../../platform/values/times.js';
 import { createGroupDetails, type GroupDetailsOptions } from './group-details.js';
 
@@ -31,7 +31,9 @@ const ROUND_MS = 1000;
 /** How many groups a round refreshes. Groups that are being viewed or have an event are refreshed in addition. */
 const GROUPS_PER_ROUND = 200;
 /** The delay from an event to its update. Events within this window are coalesced. */
-const UPDATE_DELAY_MS = 50;
+const UPDATE_DELAY_MS = { min: 50, perGroup: 0.5 };
+/** The pause after each slice of a long update. */
+const REST_MS = 2 * SLICE_MS;
 /** The sender under which updates are scheduled, so that a failover in progress takes priority. */
 const ALL_VIEWERS = 'live pages';
 
@@ -45,12 +47,14 @@ export class LiveStream {
   readonly #messages = new LatestMessages();
   /** The sequence number of the last change that each viewer has received. */
   readonly #viewers = new Map<Viewer, number>();
-  /** Groups that have had an event since the last update. */
-  readonly #changed = new Set<string>();
+  /** The groups to refresh in the next update. */
+  readonly #due = new Set<string>();
   /** The index of the first group of the next round. */
   #cursor = 0;
   #cancelRound: Cancel = () => undefined;
   #cancelUpdate: Cancel | null = null;
+  /** Null unless an update is in progress. */
+  #cancelSlice: Cancel | null = null;
   #stopListening: () => void = () => undefined;
 
   constructor(options: LiveStreamOptions) {
@@ -67,15 +71,17 @@ export class LiveStream {
     viewer.response.once('close', () => this.#remove(viewer));
     if (isFirst) return this.#start();
     if (viewer.group !== null) this.#refresh(viewer.group, true);
-    this.#send(viewer);
+    // An update ends by sending to all viewers.
+    if (this.#cancelSlice === null) this.#send(viewer);
   }
 
   #start(): void {
-    this.#stopListening = this.#options.supervisor.listen((group) => {
-      this.#changed.add(group);
-      this.#cancelUpdate ??= this.#options.timers.after(UPDATE_DELAY_MS, () => this.#scheduleUpdate());
+    const { supervisor } = this.#options;
+    this.#stopListening = supervisor.listen((group) => {
+      this.#due.add(group);
+      this.#planUpdate();
     });
-    for (const group of this.#options.supervisor.groupNames()) this.#refresh(group, false);
+    for (const group of supervisor.groupNames()) this.#due.add(group);
     this.#round();
   }
 
@@ -85,7 +91,8 @@ export class LiveStream {
     this.#stopListening();
     this.#cancelRound();
     this.#cancelUpdate?.();
-    this.#cancelUpdate = null;
+    this.#cancelSlice?.();
+    this.#cancelUpdate = this.#cancelSlice = null;
   }
 
   #round(): void {
@@ -93,26 +100,51 @@ export class LiveStream {
     const end = this.#cursor + GROUPS_PER_ROUND;
     const due = groups.slice(this.#cursor, end);
     this.#cursor = end < groups.length ? end : 0;
-    this.#broadcast(new Set([...due, ...this.#viewedGroups()]));
+    for (const group of [...due, ...this.#viewedGroups()]) this.#due.add(group);
+    this.#update();
     this.#cancelRound = this.#options.timers.after(ROUND_MS, () => this.#round());
   }
 
-  #scheduleUpdate(): void {
-    this.#options.scheduler.schedule(ALL_VIEWERS, () => {
+  #planUpdate(): void {
+    const { supervisor, scheduler, timers } = this.#options;
+    const update = (): boolean => {
       this.#cancelUpdate = null;
-      this.#broadcast(this.#changed);
-      this.#changed.clear();
+      if (this.#viewers.size > 0) this.#update();
       return false;
-    });
+    };
+    this.#cancelUpdate ??= timers.after(
+      Math.max(UPDATE_DELAY_MS.min, UPDATE_DELAY_MS.perGroup * supervisor.groupNames().length),
+      () => scheduler.schedule(ALL_VIEWERS, update),
+    );
   }
 
   #viewedGroups(): ReadonlySet<string> {
     return new Set([...this.#viewers.keys()].flatMap(({ group }) => group ?? []));
   }
 
-  #broadcast(groups: Iterable<string>): void {
-    const viewedGroups = this.#viewedGroups();
-    for (const group of groups) this.#refresh(group, viewedGroups.has(group));
+  #update(): void {
+    if (this.#cancelSlice !== null) return;
+    const groups = [...this.#due];
+    this.#due.clear();
+    this.#refreshInSlices(groups);
+  }
+
+  #refreshInSlices(groups: readonly string[]): void {
+    const { timers } = this.#options;
+    const [viewedGroups, untilMs] = [this.#viewedGroups(), timers.nowMs() + SLICE_MS];
+    for (const [index, group] of groups.entries()) {
+      if (index > 0 && timers.nowMs() >= untilMs) {
+        this.#cancelSlice = timers.after(REST_MS, () => this.#refreshInSlices(groups.slice(index)));
+        return;
+      }
+      this.#refresh(group, viewedGroups.has(group));
+    }
+    this.#cancelSlice = null;
+    this.#broadcast();
+    if (this.#due.size > 0) this.#planUpdate();
+  }
+
+  #broadcast(): void {
     this.#refreshStatus();
     // A viewer that is not reading is skipped, and gets only the latest state once it catches up.
     for (const viewer of this.#viewers.keys()) {

@@ -70,6 +70,18 @@ describe('the live page', () => {
     expect(await page.evaluate('document.documentElement.scrollWidth')).to.equal(390);
   });
 
+  it('shows the unhealthy one of many groups first, and finds any other', async () => {
+    bed.supervisor.snapshots = Array.from({ length: 200 }, (_, n) =>
+      sampleSnapshot({ group: `cache-${n}`, ...(n === 150 && { master: null }) }),
+    );
+    await open();
+    const shown = await page.locator('.grid a').allInnerTexts();
+    expect([shown[0], shown.length]).to.deep.equal(['cache-150', 60]);
+    await page.fill('input[type=search]', 'Cache-199 redis');
+    await page.waitForSelector('text=Showing 1 of 1 matches');
+    expect(await page.locator('.grid a').allInnerTexts()).to.deep.equal(['cache-199']);
+  });
+
   it('shows a network partition', async () => {
     const lost = { evidence: 'silent', isDown: true } as const;
     const { monitors, servers } = sampleSnapshot();

@@ -1,13 +1,15 @@
 // The first page: what needs attention, and a grid with the hosts down the side and the groups across.
 
 import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
 import type { Finding } from '../../../api/findings.js';
 import type { GroupOverview } from '../../../api/overview.js';
-import { bySeverity, type Severity } from '../../../api/severity.js';
+import type { Severity } from '../../../api/severity.js';
 import type { StatusDocument, StatusHost } from '../../../api/status.js';
 import { withLocalTimes } from '../../../platform/values/times.js';
 import { Icon, Banner } from './banner.js';
 import { bandsOf, columnsFor } from './bands.js';
+import { searchGroups } from './search.js';
 
 interface OverviewProps {
   readonly status: StatusDocument;
@@ -57,12 +59,34 @@ function Findings({ findings, nowUnixMs }: { findings: readonly Finding[]; nowUn
   );
 }
 
+/** Above this number there is a search field. */
+const FEW_GROUPS = 20;
+const MAX_SHOWN = 60;
+
 /** Unhealthy groups come first. Groups that do not fit across continue in another table below. */
 export function HostGrid({ status: { hosts, groups } }: { status: StatusDocument }) {
-  const bands = bandsOf(groups.toSorted(bySeverity), columnsFor(document.body.clientWidth));
+  const [query, setQuery] = useState('');
+  const hasSearch = groups.length > FEW_GROUPS;
+  const found = searchGroups(groups, hasSearch ? query : '');
+  const bands = bandsOf(found.slice(0, MAX_SHOWN), columnsFor(document.body.clientWidth));
   const columns = bands[0]?.length ?? 0;
   return (
     <section class="card hosts">
+      {hasSearch && (
+        <div class="search">
+          <input
+            type="search"
+            aria-label="Search groups"
+            placeholder="Search by name, state, master or virtual address"
+            value={query}
+            onInput={(event) => setQuery(event.currentTarget.value)}
+          />
+          <p class="muted">
+            Showing {Math.min(found.length, MAX_SHOWN)} of {found.length} {query.trim() === '' ? 'groups' : 'matches'},
+            unhealthy ones first.
+          </p>
+        </div>
+      )}
       {bands.map((band) => {
         const filler = band.length < columns && <td colSpan={columns - band.length} />;
         return (

@@ -26,6 +26,15 @@ describe('the replication lag history', () => {
     expect(recorded(lags).read()).to.deep.equal(lags.slice(-360));
   });
 
+  it('samples only the groups that were viewed, if there are many', () => {
+    const { timers, supervisor, history } = recorded([]);
+    const servers = [sampleServer({ lagBytes: 5 })];
+    supervisor.snapshots = Array.from({ length: 101 }, (_, n) => sampleSnapshot({ group: `g${n}`, servers }));
+    history.lags('g7');
+    timers.advance(SAMPLE_MS);
+    expect(['g7', 'g8'].map((group) => [...history.lags(group).values()])).to.deep.equal([[[5]], []]);
+  });
+
   it('drops a removed server, and stops sampling when closed', () => {
     const { timers, supervisor, history, read } = recorded([5]);
     supervisor.snapshots = [sampleSnapshot({ servers: [] })];
