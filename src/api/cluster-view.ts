@@ -95,7 +95,7 @@ export function clusterView(supervisor: Supervisor, groups: readonly GroupView[]
   for (const group of groups) {
     const { monitor_hosts, servers } = group.overview;
     for (const host of new Set([...monitor_hosts, ...servers.map((server) => server.host)])) {
-      byHost.set(host, (byHost.get(host) ?? []).concat(group));
+      if (byHost.get(host)?.push(group) === undefined) byHost.set(host, [group]);
     }
   }
   const named = [...byHost]
@@ -107,9 +107,10 @@ export function clusterView(supervisor: Supervisor, groups: readonly GroupView[]
 }
 
 function hostView(supervisor: Supervisor, host: string, groups: readonly GroupView[]): HostView {
-  const isHere = (id: string): boolean => splitAddress(id).host === host;
-  const monitors = groups.flatMap(({ snapshot }) => snapshot.monitors).filter(({ monitor }) => isHere(monitor));
-  const servers = groups.flatMap(({ snapshot }) => snapshot.servers).filter(({ server }) => isHere(server));
+  const prefix = joinAddress(host, '');
+  const isHere = (id: string): boolean => id.startsWith(prefix);
+  const monitors = groups.flatMap(({ snapshot }) => snapshot.monitors.filter(({ monitor }) => isHere(monitor)));
+  const servers = groups.flatMap(({ snapshot }) => snapshot.servers.filter(({ server }) => isHere(server)));
   const monitor = isHere(supervisor.monitor) ? supervisor.monitor : monitors[0]?.monitor;
   const known = { host, name: (monitor && supervisor.nameOf(monitor)) ?? host, groups };
   const isLost =

@@ -10,6 +10,7 @@ export const HOST_FINDING_KINDS = [
   'group-unusable',
   'receiver-unusable',
   'not-allowed',
+  'limit-too-low',
   'name-unresolved',
   'file-invalid',
   'file-differs',
@@ -60,8 +61,8 @@ const hostFindingSchema = documentSchema(() => ({
   /** The difference, and the command that resolves it on that host. */
   text: string,
   /**
-   * `group-unusable`, `receiver-unusable`, `not-allowed`, `file-invalid`, `file-differs`, `file-outdated`,
-   * `reload-pending`, `restart-pending`, `rotation-unfinished` or `release-unfinished`; see
+   * `group-unusable`, `receiver-unusable`, `not-allowed`, `limit-too-low`, `file-invalid`, `file-differs`,
+   * `file-outdated`, `reload-pending`, `restart-pending`, `rotation-unfinished` or `release-unfinished`; see
    * [the guide](../guides/configuration.md#the-file-on-each-host).
    */
   kind: z.enum(HOST_FINDING_KINDS),

@@ -158,8 +158,9 @@ const SYMPTOMS: ReadonlySet<string> = new Set([
   'takeover',
 ]);
 
-function hasLostHost(group: GroupView, hosts: readonly HostView[]): boolean {
-  return hosts.some((host) => isLost(host) && host.groups.includes(group));
+function hasLostHost({ overview: { monitor_hosts, servers } }: GroupView, hosts: readonly HostView[]): boolean {
+  const isUsed = ({ host }: HostView) => monitor_hosts.includes(host) || servers.some((each) => each.host === host);
+  return hosts.some((host) => isLost(host) && isUsed(host));
 }
 
 function isLost({ state }: HostView): boolean {

@@ -192,11 +192,16 @@ export interface GroupStatistics {
   readonly probeMs: ReadonlyMap<string, number | null>;
 }
 
+const MAX_LISTED = 32;
+
 /** For a client-supplied name. Throws AppError E_UNKNOWN_GROUP, or E_STARTING during startup. */
 export function findSnapshot(supervisor: Supervisor, name: string): GroupSnapshot {
-  if (supervisor.groupNames().includes(name)) return snapshotOf(supervisor, name);
+  const names = supervisor.groupNames();
+  if (names.includes(name)) return snapshotOf(supervisor, name);
+  const listed =
+    names.slice(0, MAX_LISTED).join(', ') + (names.length > MAX_LISTED ? ' and others; see ts status --all' : '');
   throw new AppError('E_UNKNOWN_GROUP', `there is no group "${name.slice(0, 256)}"`, {
-    hint: `The groups are ${supervisor.groupNames().join(', ') || 'none yet; see ts add group --help'}.`,
+    hint: `The groups are ${listed || 'none yet; see ts add group --help'}.`,
   });
 }
 

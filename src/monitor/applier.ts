@@ -18,6 +18,7 @@ import { groupKey, type Revision } from '../config/cluster/revision.js';
 import type { GroupConfig, MonitorConfig, ReceiverConfig } from '../config/config.js';
 import { valueAt } from '../config/file/path.js';
 import type { HostFile } from '../config/load.js';
+import { readResourceLimits, resourcesFor, shortages } from '../host/resources.js';
 import type { AddressBook } from '../platform/endpoint/address-book.js';
 import { errorMessage } from '../platform/errors.js';
 import type { Log } from '../platform/log.js';
@@ -68,6 +69,8 @@ export class Applier {
   #effective: Effective;
   /** Combining validates every group, and most causes for applying change nothing in the result. */
   #lastCombined: Combined | null = null;
+  #limits = readResourceLimits();
+  #neededDescriptors: number;
   #hasApplied = false;
   #isScheduled = false;
   #cancelCollecting: Cancel | null = null;
@@ -77,6 +80,12 @@ export class Applier {
     this.#options = options;
     this.#revision = options.cluster.revision();
     this.#effective = this.effectiveWith(this.#revision.document);
+    this.#neededDescriptors = resourcesFor(this.#effective.config.groups).descriptors;
+  }
+
+  /** The file descriptors that the groups leave for clients. */
+  spareDescriptors(): number {
+    return this.#limits.descriptors - this.#neededDescriptors;
   }
 
   /** The configuration in force. Until the groups have started, it lists those that are about to. */
@@ -127,14 +136,20 @@ export class Applier {
     const problemsOf = (each: ClusterDocument) => documentProblems(file, this.#sharing(each));
     const problems = problemsOf(document);
     const invalid = problems.length === 0 ? [] : without(problems, problemsOf(this.#revision.document));
-    const lines = without(unallowedIn(this.effectiveWith(document).config), unallowedIn(this.config()));
+    const { config } = this.effectiveWith(document);
+    const isGrowing = config.groups.length > this.groupNames().length;
+    const lacking = isGrowing ? shortages(config.groups, readResourceLimits()) : [];
+    const lines = without(unallowedIn(config), unallowedIn(this.config()));
     const unallowed = lines.length === 0 ? [] : [unallowedText(lines, file.path)];
-    return { invalid, unallowed: [...unallowed, ...this.#passwordRisks(document)] };
+    return { invalid, unallowed: [...unallowed, ...this.#passwordRisks(document), ...lacking] };
   }
 
   /** Starts the groups. Rejects if one that this host's file lists cannot start. */
   async start(builder: GroupBuilder): Promise<void> {
     this.#builder = builder;
+    // Logged first, because the start may fail for this very reason.
+    for (const warning of shortages(this.#effective.config.groups, this.#limits))
+      this.#options.log.warn({ warning }, 'configuration');
     await this.#inOrder(() => this.#apply(builder));
     const { file, groups } = this.#options;
     for (const { name } of file.started.config.groups) if (groups.failures.has(name)) throw groups.failures.get(name);
@@ -178,7 +193,10 @@ export class Applier {
       unallowed: unallowedIn(this.config()),
       unresolved: this.#options.addresses.failures(),
     });
-    const findings = [...this.#options.rotationFindings(), ...this.#options.releases.findings(), ...ofFile];
+    const lacking = shortages(this.#effective.config.groups, this.#limits).map(
+      (text) => ({ kind: 'limit-too-low', text }) as const,
+    );
+    const findings = [...lacking, ...this.#options.rotationFindings(), ...this.#options.releases.findings(), ...ofFile];
     const admission = valueAt(file.loaded.data, ['monitor', 'admission']);
     const admitted = typeof admission === 'string' ? { admission } : {};
     const isNew = reports.publish({ revision: this.#revision.number, findings, ...admitted });
@@ -223,6 +241,8 @@ export class Applier {
     const revision = cluster.revision();
     const effective = this.effectiveWith(revision.document);
     const names = revision.document.groups.map(({ name }) => name);
+    this.#limits = readResourceLimits();
+    this.#neededDescriptors = resourcesFor(effective.config.groups).descriptors;
     onGroups(names);
     const { notifications } = effective.config;
     if (!isDeepStrictEqual(notifications, this.#effective.config.notifications)) onReceivers(notifications);

@@ -401,6 +401,7 @@ const BLOCKING: readonly HostFinding['kind'][] = [
   'group-unusable',
   'receiver-unusable',
   'not-allowed',
+  'limit-too-low',
   'restart-pending',
 ];
 

@@ -177,6 +177,10 @@ export class Daemon {
     return this.#applier.config();
   }
 
+  spareDescriptors(): number {
+    return this.#applier.spareDescriptors();
+  }
+
   roundTripMs(host: MonitorId): number | null {
     return this.#cores.roundTripMs(host);
   }

@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { createAudit } from '../net/client-limits/audit.js';
 import { boundAddress } from '../platform/endpoint/resolver.js';
 import { RateLimitedLog } from '../platform/rate-limited-log.js';
+import { shareOf } from '../net/client-limits/connection-limits.js';
 import { createClientLimits } from '../net/client-limits/limits.js';
 import { FairScheduler } from '../net/client-limits/scheduler.js';
 import type { Diagnosis } from '../api/diagnosis.js';
@@ -49,7 +50,9 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
   const limitedLog = new RateLimitedLog({ log, timers });
   const limits = createClientLimits(limitedLog);
   const scheduler = new FairScheduler({ timers, processorMs, onThrottled: (sender) => limits.reach('time', sender) });
+  const spareDescriptors = (): number => daemon.spareDescriptors();
   const tls = new TlsAcceptor({
+    room: shareOf(spareDescriptors, 'handshakes'),
     tls: credentials.tls,
     timers,
     processorMs,
@@ -63,6 +66,7 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
     scheduler,
     limits,
     audit: createAudit({ log, limitedLog, onRequest: (entry) => daemon.supervisor.recordRequest(entry) }),
+    spareDescriptors,
     tls,
     log,
     timers,

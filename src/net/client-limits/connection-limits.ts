@@ -16,6 +16,8 @@ interface SenderUsage {
 
 export interface ConnectionLimitsOptions {
   readonly max: number;
+  /** Lowers `max` if file descriptors are scarce. */
+  readonly room?: (() => number) | undefined;
   readonly maxPerSender: number;
   /** Unprocessed input plus unsent output. Above this total, each sender is held to an equal share. */
   readonly maxBufferedBytes?: number;
@@ -26,6 +28,15 @@ export interface ConnectionLimitsOptions {
 const MIB = 1_048_576;
 const MAX_BUFFERED_BYTES_PER_SENDER = 8 * MIB;
 const DEFAULT_MAX_BUFFERED_BYTES = 64 * MIB;
+
+/** How the descriptors that the groups do not need are divided. */
+const SHARES = { resp: 0.7, http: 0.15, handshakes: 0.15 };
+/** An operator must be able to connect, however low the limit is. */
+const MIN_CONNECTIONS = 16;
+
+export function shareOf(spareDescriptors: (() => number) | undefined, use: keyof typeof SHARES): () => number {
+  return () => Math.max(MIN_CONNECTIONS, Math.floor((spareDescriptors?.() ?? Number.POSITIVE_INFINITY) * SHARES[use]));
+}
 
 export class ConnectionLimits {
   readonly #options: ConnectionLimitsOptions;
@@ -39,10 +50,10 @@ export class ConnectionLimits {
 
   /** Evicts another connection if necessary. Returns false if none can be evicted. */
   admit(connection: LimitedConnection): boolean {
-    const { max, maxPerSender, onFull } = this.#options;
+    const { max, room, maxPerSender, onFull } = this.#options;
     const existing = this.#senders.get(connection.sender);
     const isSenderFull = existing !== undefined && existing.connections.size >= maxPerSender;
-    if (isSenderFull || this.#bufferedBy.size >= max) {
+    if (isSenderFull || this.#bufferedBy.size >= Math.min(max, room?.() ?? max)) {
       const [sender, usage] = isSenderFull ? [connection.sender, existing] : this.#busiestSender();
       onFull(isSenderFull ? 'connections_per_sender' : 'connections', sender);
       if (!evictIdlest(usage)) return false;

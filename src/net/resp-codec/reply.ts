@@ -13,13 +13,16 @@ export type Reply =
   | { readonly kind: 'push'; readonly items: readonly Reply[] }
   | { readonly kind: 'set'; readonly items: readonly Reply[] }
   /** `format` has three letters, such as `txt`. */
-  | { readonly kind: 'verbatim'; readonly format: string; readonly text: string };
+  | { readonly kind: 'verbatim'; readonly format: string; readonly text: string }
+  /** In the protocol of its receivers, so that they can share a large reply. */
+  | { readonly kind: 'encoded'; readonly bytes: Buffer };
 
 /** A connection starts with RESP2 and switches with HELLO. */
 export type Proto = 2 | 3;
 
 /** In RESP2, maps, sets and pushes degrade to arrays, and verbatim strings to bulk strings. */
 export function encodeReply(reply: Reply, proto: Proto): Buffer {
+  if (reply.kind === 'encoded') return reply.bytes;
   const parts: string[] = [];
   append(reply, proto, parts);
   return Buffer.from(parts.join(''), 'utf8');
@@ -42,6 +45,9 @@ function append(reply: Reply, proto: Proto, parts: string[]): void {
     case 'verbatim':
       if (proto === 3) appendText('=', `${reply.format}:${reply.text}`, parts);
       else appendText('$', reply.text, parts);
+      return;
+    case 'encoded':
+      parts.push(reply.bytes.toString());
       return;
     case 'null':
       parts.push(proto === 3 ? '_\r\n' : '$-1\r\n');

@@ -17,6 +17,8 @@ export interface TlsAcceptorOptions extends Pick<SchedulerOptions, 'timers' | 'p
   /** Schedules decryption after the handshake. */
   readonly scheduler: Scheduler;
   readonly isPeerHost: (host: string) => boolean;
+  /** Lowers the limit on pending connections if file descriptors are scarce. */
+  readonly room?: () => number;
 }
 
 /** The record type that opens every TLS connection (RFC 8446, 5.1). No plaintext request starts with this byte. */
@@ -108,6 +110,7 @@ function createPool(options: TlsAcceptorOptions): Pool {
   return {
     connectionLimits: new ConnectionLimits({
       max: MAX_PENDING,
+      room: options.room,
       maxPerSender: MAX_PENDING,
       onFull: (_, sender) => limits.reach('handshakes', sender),
     }),

@@ -1,6 +1,7 @@
 // The express application: wires the routes and probes to access control, auditing and error responses.
 
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
+import { Readable } from 'node:stream';
 import express from 'express';
 import type { Express, NextFunction, Request, RequestHandler, Response } from 'express';
 import type { Resolving } from '../../platform/endpoint/resolver.js';
@@ -8,16 +9,17 @@ import { AppError } from '../../platform/errors.js';
 import type { LagHistory } from '../page/lag-history.js';
 import type { Log } from '../../platform/log.js';
 import type { Audit } from '../../net/client-limits/audit.js';
+import { FEW_GROUPS } from '../../net/client-limits/group-scan.js';
 import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
 import { createPageHandlers } from '../page/page-handlers.js';
 import type { Role } from '../../config/cluster/access.js';
+import { isMapping } from '../../config/file/path.js';
 import type { Diagnosis } from '../../api/diagnosis.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { Timers } from '../../platform/timers.js';
 import { Access } from './access.js';
 import { createChangeAudit } from './change-audit.js';
-import { createGroupViews } from '../../api/cluster-view.js';
 import { errorAnswer } from '../../api/error.js';
 import { createGroupDocuments } from '../../api/group.js';
 import { isAllowedHost, requireAllowedHost } from './host-names.js';
@@ -25,6 +27,7 @@ import { PROBES } from './probes.js';
 import { allowQueryKeys, requireText } from './requests.js';
 import { createCaches, type RouteContext } from './route.js';
 import { ROUTES } from './routes.js';
+import { createScans } from './scans.js';
 
 /** The text for a Prometheus scrape. */
 interface MetricsSource {
@@ -120,6 +123,7 @@ function addRoutes(app: Express, options: AppOptions, requireHost: RequestHandle
     access.verifyBody(request, body);
     requireText(body);
   };
+  const send = createDocumentSender();
   const context: RouteContext = {
     supervisor,
     diagnosis,
@@ -129,7 +133,7 @@ function addRoutes(app: Express, options: AppOptions, requireHost: RequestHandle
     page: createPageHandlers(options),
     caches: createCaches(supervisor, nowMs),
     documentOf: createGroupDocuments(options),
-    viewOf: createGroupViews(options),
+    scans: createScans(options),
   };
   for (const { method, path, permission, query = {}, body, handle } of ROUTES) {
     const route = app.route(path);
@@ -146,7 +150,7 @@ function addRoutes(app: Express, options: AppOptions, requireHost: RequestHandle
       const result = handle({ ...context, request, response, next });
       // A synchronous result is sent at once, so that the scheduler charges its serialization to this client.
       const document: unknown = result instanceof Promise ? await result : result;
-      if (document !== undefined) response.json(document);
+      if (document !== undefined) send(response, document);
     });
     route.all(refuseMethod(method));
   }
@@ -154,6 +158,21 @@ function addRoutes(app: Express, options: AppOptions, requireHost: RequestHandle
 
 const METHODS = { GET: 'get', PUT: 'put', POST: 'post' } as const;
 
+/** A document with many groups is not indented, and is serialized once for all clients that have waited for it. */
+function createDocumentSender(): (response: Response, document: unknown) => void {
+  const bodies = new WeakMap<object, Buffer>();
+  return (response, document) => {
+    const isLarge = isMapping(document) && Array.isArray(document['groups']) && document['groups'].length > FEW_GROUPS;
+    if (!isLarge) return void response.json(document);
+    const body = bodies.get(document) ?? Buffer.from(JSON.stringify(document));
+    bodies.set(document, body);
+    response.type('json').send(body);
+  };
+}
+
+/** A larger scrape is sent in chunks as the client reads them, because it may exceed the limit on buffered output. */
+const CHUNK_BYTES = 1_048_576;
+const CHUNKED_TIMEOUT_MS = 30_000;
 /** Scrapes within this interval share one response. */
 const SCRAPE_TTL_MS = 500;
 
@@ -163,7 +182,15 @@ function metricsHandler({ metrics, timers }: AppOptions) {
   return async (_request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const bytes = await scrapes.get('');
     response.writeHead(200, { 'Content-Type': metrics.contentType, 'Content-Length': bytes.length, ...COMMON_HEADERS });
-    response.end(bytes);
+    if (bytes.length <= CHUNK_BYTES) return void response.end(bytes);
+    const chunks = Array.from({ length: Math.ceil(bytes.length / CHUNK_BYTES) }, (_, index) =>
+      bytes.subarray(index * CHUNK_BYTES, (index + 1) * CHUNK_BYTES),
+    );
+    response.once(
+      'close',
+      timers.after(CHUNKED_TIMEOUT_MS, () => response.destroy()),
+    );
+    Readable.from(chunks).pipe(response);
   };
 }
 

@@ -3,7 +3,6 @@
 import type { NextFunction, Request, RequestHandler, Response } from 'express';
 import type * as z from 'zod/mini';
 import { serverId, type GroupSnapshot } from '../../../sentinel/index.js';
-import type { GroupView } from '../../api/cluster-view.js';
 import type { Diagnosis } from '../../api/diagnosis.js';
 import type { GroupDocument } from '../../api/group.js';
 import type { Infer } from '../../api/schema.js';
@@ -18,6 +17,7 @@ import { errorWithGroup, groupToName } from '../../texts/advice.js';
 import type { PageHandlers } from '../page/page-handlers.js';
 import type { Access } from './access.js';
 import { parseBody, type BodySchema } from './requests.js';
+import type { createScans } from './scans.js';
 
 interface Endpoint<Schema> {
   readonly path: string;
@@ -69,7 +69,7 @@ export interface RouteContext {
   readonly scrape: RequestHandler;
   readonly caches: ReturnType<typeof createCaches>;
   readonly documentOf: (snapshot: GroupSnapshot) => GroupDocument;
-  readonly viewOf: (snapshot: GroupSnapshot) => GroupView;
+  readonly scans: ReturnType<typeof createScans>;
   readonly nowUnixMs: () => number;
 }
 

@@ -8,22 +8,23 @@ import { configChangeDocumentSchema, configDocumentSchema, type ConfigChangeDocu
 import { diagnosisDocumentSchema } from '../../api/diagnosis.js';
 import { sampleEvent } from '../../api/event.js';
 import { factDocument, factDocumentSchema, type FactDocument } from '../../api/fact.js';
-import { groupDocumentSchema, groupsDocumentSchema, groupSummary } from '../../api/group.js';
+import { groupDocumentSchema, groupsDocumentSchema } from '../../api/group.js';
 import { eventsDocumentSchema, historyDocumentSchema } from '../../api/history.js';
 import { hostDocumentSchema, withGroupsNamed } from '../../api/host.js';
 import { membersDocumentSchema, offerDocumentSchema } from '../../api/join.js';
 import { keysDocument, keysDocumentSchema } from '../../api/keys.js';
 import { lostDocumentSchema } from '../../api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../api/notifications.js';
-import { healthDocument, healthDocumentSchema } from '../../api/probe.js';
+import { healthDocumentSchema } from '../../api/probe.js';
 import { releaseDocumentSchema } from '../../api/release.js';
 import { rotationDocumentSchema } from '../../api/rotation.js';
-import { statusDocument, statusDocumentSchema } from '../../api/status.js';
-import { findSnapshot, snapshotOf, type Supervisor } from '../../api/supervisor.js';
+import { statusDocumentSchema } from '../../api/status.js';
+import { findSnapshot, type Supervisor } from '../../api/supervisor.js';
 import { upgradeDocumentSchema } from '../../api/upgrade.js';
 import { virtualAddressesDocument, virtualAddressesDocumentSchema } from '../../api/virtual-addresses.js';
 import { whyDocumentSchema } from '../../api/why.js';
 import type { AccessChange } from '../../config/cluster/access.js';
+import { afterScan } from '../../net/client-limits/group-scan.js';
 import { AppError } from '../../platform/errors.js';
 import { previewText } from '../../texts/forecast-text.js';
 import { answerOf, type Answer } from '../../texts/refusals.js';
@@ -82,10 +83,7 @@ export const ROUTES: readonly Route[] = [
     permission: 'read',
     summary: 'All hosts and groups, and what needs attention.',
     response: statusDocumentSchema,
-    handle: ({ supervisor, viewOf, nowUnixMs }) => {
-      const groups = supervisor.groupNames().map((name) => viewOf(snapshotOf(supervisor, name)));
-      return statusDocument(supervisor, groups, nowUnixMs() - supervisor.startedUnixMs);
-    },
+    handle: ({ scans }) => scans.status(),
   }),
   route({
     method: 'GET',
@@ -101,9 +99,7 @@ export const ROUTES: readonly Route[] = [
     permission: 'read',
     summary: 'Lists the groups.',
     response: groupsDocumentSchema,
-    handle: ({ supervisor, documentOf }) => ({
-      groups: supervisor.groupNames().map((name) => groupSummary(documentOf(snapshotOf(supervisor, name)))),
-    }),
+    handle: ({ scans }) => scans.groups(),
   }),
   groupRoute({
     method: 'GET',
@@ -568,11 +564,11 @@ export const ROUTES: readonly Route[] = [
     permission: 'public',
     summary: '200 while this monitor can vote, otherwise 503.',
     response: healthDocumentSchema,
-    handle: ({ supervisor, response }) => {
-      const health = healthDocument(supervisor.groupNames().flatMap((name) => supervisor.snapshot(name) ?? []));
-      response.status(health.status === 'ok' ? 200 : 503);
-      return health;
-    },
+    handle: ({ scans, response }) =>
+      afterScan(scans.health(), (health) => {
+        response.status(health.status === 'ok' ? 200 : 503);
+        return health;
+      }),
   }),
   route({
     method: 'GET',

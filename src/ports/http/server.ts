@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
-import { ConnectionLimits } from '../../net/client-limits/connection-limits.js';
+import { ConnectionLimits, shareOf } from '../../net/client-limits/connection-limits.js';
 import { AppError, errorCode } from '../../platform/errors.js';
 import type { TlsAcceptor } from '../../net/tls/acceptor.js';
 import { errorAnswer } from '../../api/error.js';
@@ -21,6 +21,8 @@ export interface HttpServerOptions extends Omit<AppOptions, 'nowUnixMs'> {
   /** Omit for plain HTTP. */
   readonly tls?: Pick<TlsAcceptor, 'accept'>;
   readonly limits: ClientLimits;
+  /** The file descriptors that the groups do not need. */
+  readonly spareDescriptors?: () => number;
   readonly nowUnixMs?: () => number;
 }
 
@@ -68,10 +70,11 @@ const CONNECTION_LIMITS = { max: 512, maxPerSender: 64, maxBufferedBytes: 16 * 1
 /** Puts the replay cache and the client limits in front of Node's listener. The result closes all connections. */
 function interceptConnections(
   server: Server,
-  { scheduler, limits, timers, tls }: Omit<HttpServerOptions, 'host' | 'port'>,
+  { scheduler, limits, timers, tls, spareDescriptors }: Omit<HttpServerOptions, 'host' | 'port'>,
 ): () => void {
   const connectionLimits = new ConnectionLimits({
     ...CONNECTION_LIMITS,
+    room: shareOf(spareDescriptors, 'http'),
     onFull: (limit, sender) => limits.reach(limit, sender),
   });
   const listeners = server.listeners('connection');

@@ -24,7 +24,7 @@ interface Description {
 }
 
 /** Computed from the current state at each scrape. */
-export interface ScrapedMetric extends Description {
+interface ScrapedMetric extends Description {
   readonly kind: 'gauge' | 'counter';
   readonly read: (scrape: Scrape) => readonly Sample[];
 }
@@ -47,7 +47,7 @@ export interface Sample {
   readonly value: number;
 }
 
-/** Everything that one scrape reads, captured at a single moment. */
+/** What a scrape reads. A metric with the label `group` is read for one group at a time. */
 export interface Scrape {
   readonly monitor: string;
   readonly version: string;

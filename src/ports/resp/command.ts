@@ -4,7 +4,7 @@ import type { Audit } from '../../net/client-limits/audit.js';
 import type { Budgets } from '../../net/client-limits/budgets.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
 import type { CrashPoint, Supervisor } from '../../api/supervisor.js';
-import { array, error, status, type Reply } from '../../net/resp-codec/reply.js';
+import { array, error, status, type Proto, type Reply } from '../../net/resp-codec/reply.js';
 import type { Subscriptions } from './subscriptions.js';
 import type { Client, ClientList } from './clients.js';
 import type { Statistics } from './statistics.js';
@@ -35,6 +35,14 @@ export interface Context {
   readonly nowMs: () => number;
   readonly unixNowMs: () => number;
   readonly sentinelState: SentinelState;
+  /** The replies that cover all groups. */
+  readonly scans: {
+    readonly masters: Readonly<Record<Proto, () => Reply | Promise<Reply>>>;
+    /** The group of each master that this monitor considers down, by its address in lower case. */
+    readonly downMasters: () => ReadonlyMap<string, string> | Promise<ReadonlyMap<string, string>>;
+    /** The lines of INFO. */
+    readonly groupLines: () => string | Promise<string>;
+  };
 }
 
 /** State that is kept only to reproduce Sentinel's replies. */

@@ -1,6 +1,8 @@
 // The INFO command, with the sections and field names of Redis Sentinel.
 
 import { bulk, type Reply } from '../../net/resp-codec/reply.js';
+import { afterScan, createGroupScan } from '../../net/client-limits/group-scan.js';
+import type { Timers } from '../../platform/timers.js';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { Call, Command, Context } from './command.js';
 import { REDIS_VERSION, wireAddress } from './identity.js';
@@ -18,14 +20,30 @@ const SECTIONS = [
 const ALL_SECTIONS = ['default', 'all', 'everything'];
 
 /** Ignores unknown sections. The order of the arguments does not affect the output. */
-function info({ args, context }: Call): Reply {
+function info({ args, context }: Call): Reply | Promise<Reply> {
   const wanted = new Set(args.slice(1).map((name) => name.toLowerCase()));
   const isAll = wanted.size === 0 || ALL_SECTIONS.some((name) => wanted.has(name));
-  const texts = SECTIONS.filter(([title]) => isAll || wanted.has(title.toLowerCase())).map(([title, fieldsOf]) => {
-    const lines = fieldsOf(context).map(([name, value]) => `${name}:${value}\r\n`);
-    return `# ${title}\r\n${lines.join('')}`;
+  const texts = SECTIONS.filter(([title]) => isAll || wanted.has(title.toLowerCase())).map(
+    ([title, fieldsOf]) => `# ${title}\r\n${fieldsOf(context).map(lineOf).join('')}`,
+  );
+  // The lines of the groups continue the last section.
+  const groupLines = isAll || wanted.has('sentinel') ? context.scans.groupLines() : '';
+  return afterScan(groupLines, (lines) => bulk(texts.join('\r\n') + lines));
+}
+
+export function createGroupLinesScan(
+  options: Pick<Context, 'supervisor'> & { timers: Timers },
+): Context['scans']['groupLines'] {
+  return createGroupScan({
+    groupNames: () => options.supervisor.groupNames(),
+    timers: options.timers,
+    each: (group, index) => groupLine(options, group, index).map(lineOf),
+    finish: (lines) => lines.join(''),
   });
-  return bulk(texts.join('\r\n'));
+}
+
+function lineOf([name, value]: InfoField): string {
+  return `${name}:${value}\r\n`;
 }
 
 type InfoField = readonly [name: string, value: string | number];
@@ -81,7 +99,7 @@ function cpuSection(): readonly InfoField[] {
   ];
 }
 
-/** Exporters parse this section. It has one line per group. */
+/** Exporters parse this section. One line per group follows. */
 function sentinelSection(context: Context): readonly InfoField[] {
   const { supervisor, sentinelState, nowMs } = context;
   const groups = supervisor.groupNames();
@@ -94,7 +112,6 @@ function sentinelSection(context: Context): readonly InfoField[] {
     ['sentinel_running_scripts', 0],
     ['sentinel_scripts_queue_length', 0],
     ['sentinel_simulate_failure_flags', crashFlags(context)],
-    ...groups.flatMap((group, index) => groupLine(context, group, index)),
   ];
 }
 
@@ -104,7 +121,7 @@ function crashFlags({ sentinelState }: Context): number {
 }
 
 /** A group without a master is shown as down, with Sentinel's placeholder for an unknown address. */
-function groupLine({ supervisor }: Context, group: string, index: number): InfoField[] {
+function groupLine({ supervisor }: Pick<Context, 'supervisor'>, group: string, index: number): InfoField[] {
   const snapshot = supervisor.snapshot(group);
   if (snapshot === undefined) return [];
   const master = snapshot.servers.find((one) => one.server === snapshot.clientMaster);

@@ -5,6 +5,7 @@ import {
   array,
   bulk,
   bulks,
+  encodeReply,
   map,
   error,
   integer,
@@ -12,9 +13,12 @@ import {
   readInteger,
   status,
   OK,
+  type Proto,
   type Reply,
 } from '../../net/resp-codec/reply.js';
 import type { GroupSnapshot } from '../../../sentinel/index.js';
+import { afterScan, createGroupScan } from '../../net/client-limits/group-scan.js';
+import type { Timers } from '../../platform/timers.js';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { CrashPoint } from '../../api/supervisor.js';
 import { groupToName, withGroup } from '../../texts/advice.js';
@@ -135,14 +139,24 @@ function masterAddress({ args, context }: Call): Reply {
   return bulks([host, port]);
 }
 
-function masters({ context }: Call): Reply {
-  return array(
-    context.supervisor.groupNames().flatMap((name) => {
+function masters({ client, context }: Call): Reply | Promise<Reply> {
+  return context.scans.masters[client.proto]();
+}
+
+export function createMastersScan(context: Viewed, timers: Timers, proto: Proto): () => Reply | Promise<Reply> {
+  return createGroupScan({
+    groupNames: () => context.supervisor.groupNames(),
+    timers,
+    each: (name) => {
       const group = groupView(context, name);
       const view = group === null ? null : withMaster(group);
-      return view === null ? [] : [instance(masterFields(view))];
+      return view === null ? [] : [encodeReply(instance(masterFields(view)), proto)];
+    },
+    finish: (items): Reply => ({
+      kind: 'encoded',
+      bytes: Buffer.concat([Buffer.from(`*${items.length}\r\n`), ...items]),
     }),
-  );
+  });
 }
 
 function master(call: Call): Reply {
@@ -202,22 +216,28 @@ function quorumProblems({ quorum, majority }: GroupSnapshot, usable: number): st
 }
 
 /** A real Redis Sentinel learns whether this monitor considers the master down, but never gets its vote. */
-function isMasterDown({ args, context }: Call): Reply {
+function isMasterDown({ args, context }: Call): Reply | Promise<Reply> {
   const [, , host = '', portText = '', epochText = ''] = args;
   const port = readInteger(portText);
   if (port === null || readInteger(epochText) === null) return NOT_AN_INTEGER;
-  const isDown = isSdownAt(context, joinAddress(host, port));
-  return array([integer(isDown ? 1 : 0), bulk('*'), integer(0)]);
+  return afterScan(context.scans.downMasters(), (groups) => {
+    const group = groups.get(joinAddress(host, port).toLowerCase());
+    const isDown = group !== undefined && !context.sentinelState.tiltSinceMs.has(group);
+    return array([integer(isDown ? 1 : 0), bulk('*'), integer(0)]);
+  });
 }
 
-function isSdownAt({ supervisor, sentinelState }: Context, address: string): boolean {
-  for (const group of supervisor.groupNames()) {
-    const snapshot = supervisor.snapshot(group);
-    if (snapshot?.master?.toLowerCase() !== address.toLowerCase()) continue;
-    const master = snapshot.servers.find((server) => server.server === snapshot.master);
-    return master?.isSdown === true && !sentinelState.tiltSinceMs.has(group);
-  }
-  return false;
+export function createDownMastersScan({ supervisor }: Viewed, timers: Timers): Context['scans']['downMasters'] {
+  return createGroupScan({
+    groupNames: () => supervisor.groupNames(),
+    timers,
+    each: (group) => {
+      const { master, servers = [] } = supervisor.snapshot(group) ?? {};
+      const down = servers.filter(({ server, isSdown }) => server === master && isSdown);
+      return down.map(({ server }) => [server.toLowerCase(), group] as const);
+    },
+    finish: (entries) => new Map(entries),
+  });
 }
 
 async function failover({ args, context }: Call): Promise<Reply> {
@@ -277,8 +297,10 @@ const NO_MASTER_YET: Reply = error(
   'ERR This group has no known master yet: a majority of the monitors must be running and able to reach a server that is a master',
 );
 
+type Viewed = Pick<Context, 'supervisor' | 'unixNowMs'>;
+
 /** Null for an unknown group. */
-function groupView({ supervisor, unixNowMs }: Context, group: string): GroupView | null {
+function groupView({ supervisor, unixNowMs }: Viewed, group: string): GroupView | null {
   const snapshot = supervisor.snapshot(group);
   const settings = supervisor.settings(group);
   if (snapshot === undefined || settings === undefined) return null;

@@ -8,7 +8,7 @@ import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { Audit } from '../../net/client-limits/audit.js';
 import { Budgets } from '../../net/client-limits/budgets.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
-import { ConnectionLimits } from '../../net/client-limits/connection-limits.js';
+import { ConnectionLimits, shareOf } from '../../net/client-limits/connection-limits.js';
 import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import { AppError } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
@@ -25,9 +25,9 @@ import { runIdOf } from './identity.js';
 import { Statistics } from './statistics.js';
 import { AUTH_COMMANDS } from './auth-commands.js';
 import { CLIENT_COMMANDS } from './client-commands.js';
-import { INFO_COMMANDS } from './info-command.js';
+import { createGroupLinesScan, INFO_COMMANDS } from './info-command.js';
 import { PUBSUB_COMMANDS } from './pubsub-commands.js';
-import { SENTINEL_COMMANDS } from './sentinel-commands.js';
+import { createDownMastersScan, createMastersScan, SENTINEL_COMMANDS } from './sentinel-commands.js';
 import { SERVER_COMMANDS } from './server-commands.js';
 
 export interface RespServerOptions {
@@ -51,6 +51,8 @@ export interface RespServerOptions {
   /** Concurrent connections, in total and per sender. */
   readonly maxClients?: number;
   readonly maxClientsPerSender?: number;
+  /** The file descriptors that the groups do not need. */
+  readonly spareDescriptors?: () => number;
 }
 
 const COMMANDS = [
@@ -82,6 +84,7 @@ export class RespServer {
     this.#context = createContext(options, () => this.port);
     this.#connectionLimits = new ConnectionLimits({
       max: this.#context.maxClients,
+      room: shareOf(options.spareDescriptors, 'resp'),
       maxPerSender: maxClientsPerSender,
       onFull: (limit, sender) => limits.reach(limit, sender),
     });
@@ -144,6 +147,7 @@ export class RespServer {
 function createContext(options: RespServerOptions, port: () => number): Context {
   const { timers, maxClients = DEFAULT_MAX_CLIENTS.all } = options;
   const nowMs = (): number => timers.nowMs();
+  const viewed = { supervisor: options.supervisor, unixNowMs: () => Date.now() };
   return {
     ...options,
     authFailures: new Budgets({ ...AUTH_FAILURES, nowMs }),
@@ -155,7 +159,12 @@ function createContext(options: RespServerOptions, port: () => number): Context 
     processRunId: randomBytes(20).toString('hex'),
     port,
     nowMs,
-    unixNowMs: () => Date.now(),
+    unixNowMs: viewed.unixNowMs,
+    scans: {
+      masters: { 2: createMastersScan(viewed, timers, 2), 3: createMastersScan(viewed, timers, 3) },
+      downMasters: createDownMastersScan(viewed, timers),
+      groupLines: createGroupLinesScan(options),
+    },
     sentinelState: { crashPoints: [], tiltSinceMs: new Map() },
   };
 }

@@ -53,10 +53,10 @@ describe('the snapshot cache', () => {
     expect(readAgain(100)).to.equal(3);
   });
 
-  it('is cached longer when there are many groups', () => {
+  it('is just as fresh when there are many groups', () => {
     const { timers, readAgain } = setUp(500);
     readAgain();
-    timers.advance(499);
+    timers.advance(9);
     expect(readAgain()).to.equal(1);
     timers.advance(1);
     expect(readAgain()).to.equal(2);

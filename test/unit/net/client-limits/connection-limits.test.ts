@@ -1,5 +1,9 @@
 import { expect } from 'chai';
-import { ConnectionLimits, type LimitedConnection } from '../../../../src/net/client-limits/connection-limits.js';
+import {
+  ConnectionLimits,
+  shareOf,
+  type LimitedConnection,
+} from '../../../../src/net/client-limits/connection-limits.js';
 
 const MIB = 1_048_576;
 
@@ -30,6 +34,13 @@ describe('connection limits', () => {
     return one;
   };
   const enter = (sender: string, usefulAtMs: number | null) => connectionLimits.admit(connection(sender, usefulAtMs));
+
+  it('admits fewer if the groups leave few file descriptors', () => {
+    const room = shareOf(() => 100, 'resp');
+    connectionLimits = new ConnectionLimits({ max: 1000, room, maxPerSender: 1000, onFull: () => undefined });
+    for (let n = 0; n < 71; n += 1) connectionLimits.admit(connection('a', n));
+    expect(gone).to.deep.equal(['a 0']);
+  });
 
   it('admit every client while there is capacity', () => {
     for (const sender of ['a', 'a', 'a', 'b', 'b']) expect(enter(sender, 1)).to.equal(true);

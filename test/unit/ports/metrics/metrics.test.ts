@@ -53,6 +53,17 @@ describe('the metrics', () => {
     }
   });
 
+  it('have histograms without the group, if there are many', async () => {
+    const [first] = supervisor.snapshots;
+    supervisor.snapshots = Array.from({ length: 101 }, (_, n) => ({ ...first!, group: `g${n}` }));
+    const failover = { cause: 'master-down', outcome: 'done', phases: [{ phase: 'election', durationMs: 20 }] };
+    for (const group of ['g1', 'g2']) supervisor.emitEvent(group, { kind: 'failoverEnded', failover } as never);
+    const text = await metrics.text();
+    expect(text).to.contain('quorate_failover_phase_duration_seconds_count{phase="election"} 2\n');
+    expect(text).to.contain('quorate_failovers_total{group="g2",cause="master-down",outcome="done"} 1\n');
+    expect(text.match(/^quorate_epoch\{/gm)).to.have.length(101);
+  });
+
   it('describe each group', async () => {
     const group = { group: 'telemetry' };
     expect(await valueOf('quorate_epoch', group)).to.equal(7);

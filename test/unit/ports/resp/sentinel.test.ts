@@ -36,6 +36,17 @@ describe('resp/sentinel-commands', () => {
   });
   afterEach(() => bed.close());
 
+  it('MASTERS and INFO list hundreds of groups', async () => {
+    const names = Array.from({ length: 300 }, (_, n) => `g${n}`);
+    const settings = bed.supervisor.settings('telemetry');
+    bed.supervisor.settings = () => settings;
+    bed.supervisor.snapshots = names.map((group) => groupSnapshot({ group }));
+    const reply = await client.ask('SENTINEL', 'MASTERS');
+    expect(reply).to.match(/^\*300\r\n\*40\r\n/);
+    expect([...reply.matchAll(/\nname\r\n\$\d+\r\n(\w+)/g)].map(([, name]) => name)).to.deep.equal(names);
+    expect(await client.ask('INFO')).to.match(/sentinel_masters:300\r\n[^]*\r\nmaster299:name=g299,status=ok,/);
+  });
+
   it('a healthy master has 20 fields, and the number of other Sentinels is the 17th', async () => {
     const reply = await client.ask('SENTINEL', 'MASTER', 'telemetry');
     expect(reply.startsWith('*40\r\n')).to.equal(true);
