@@ -98,7 +98,10 @@ export type ProgramAnswer =
 
 /** A coprocess that answers each request line with one response line, in order. */
 export interface LineCoprocess {
-  /** Never rejects. A program that times out is replaced. */
+  /**
+   * Never rejects. A program that times out is replaced, unless it is still starting. Either way, it may yet execute the
+   * request.
+   */
   ask(line: string, timeoutMs: number): Promise<ProgramAnswer>;
   /** Lets the program finish its outstanding work and exit. */
   close(): Promise<void>;
@@ -107,17 +110,24 @@ export interface LineCoprocess {
 export interface LineCoprocessOptions {
   readonly launcher: Launcher;
   readonly timers: Timers;
+  /** For this long, a program that has not answered yet counts as starting. Default: 0. */
+  readonly startTimeoutMs?: number;
   readonly onEnd?: (reason: string) => void;
 }
 
+/** A reply may list every local server. */
+const MAX_REPLY_CHARS = 1024 * 1024;
+
 /** Starts the program eagerly: by the time it is needed, time and memory may be short. */
-export function openLineCoprocess({ launcher, timers, onEnd }: LineCoprocessOptions): LineCoprocess {
+export function openLineCoprocess(options: LineCoprocessOptions): LineCoprocess {
+  const { launcher, timers, startTimeoutMs = 0, onEnd } = options;
   const { name } = launcher;
   let waiting: ((answer: ProgramAnswer) => void)[] = [];
   let lines: Writable;
   let problem = `${name} is not running`;
   let isClosed = false;
   let hasTimedOut = false;
+  let startingUntilMs = 0;
   const refuseAll = (reason: string): void => {
     const all = waiting;
     waiting = [];
@@ -128,9 +138,11 @@ export function openLineCoprocess({ launcher, timers, onEnd }: LineCoprocessOpti
     timers,
     onStart: () => {
       hasTimedOut = false;
-      lines = lineSplitter(() => program.kill()).on('data', (line: string) =>
-        waiting.shift()?.({ isAnswered: true, line }),
-      );
+      startingUntilMs = timers.nowMs() + startTimeoutMs;
+      lines = lineSplitter(() => program.kill(), MAX_REPLY_CHARS).on('data', (line: string) => {
+        startingUntilMs = Number.NEGATIVE_INFINITY;
+        waiting.shift()?.({ isAnswered: true, line });
+      });
     },
     onOutput: (chunk) => void lines.write(chunk),
     onEnd: (reason) => {
@@ -144,8 +156,10 @@ export function openLineCoprocess({ launcher, timers, onEnd }: LineCoprocessOpti
       if (!program.send(`${line}\n`)) return Promise.resolve({ isAnswered: false, reason: problem });
       const work = new Promise<ProgramAnswer>((resolve) => void waiting.push(resolve));
       const onTimeout = (): ProgramAnswer => {
-        hasTimedOut = true;
-        program.kill();
+        if (timers.nowMs() >= startingUntilMs) {
+          hasTimedOut = true;
+          program.kill();
+        }
         return { isAnswered: false, reason: `${name} does not answer` };
       };
       return within({ timers, timeoutMs, work, onTimeout });
@@ -160,11 +174,16 @@ export function openLineCoprocess({ launcher, timers, onEnd }: LineCoprocessOpti
 /** One shared instance of each privileged program, which starts on first use and exits with the monitor. */
 export type CoprocessPool = (name: ProgramName) => LineCoprocess;
 
+/** An overloaded host can take this long to start a program. A replacement would only start from the beginning. */
+const START_TIMEOUT_MS = 10_000;
+
 export function createCoprocessPool({ timers, log }: { readonly timers: Timers; readonly log: Log }): CoprocessPool {
   const opened = new Map<ProgramName, LineCoprocess>();
   return (name) => {
     const onEnd = (reason: string): void => log.warn({ program: name, reason }, 'privileged program exited');
-    const program = opened.get(name) ?? openLineCoprocess({ launcher: launcherFor(name), timers, onEnd });
+    const program =
+      opened.get(name) ??
+      openLineCoprocess({ launcher: launcherFor(name), timers, startTimeoutMs: START_TIMEOUT_MS, onEnd });
     opened.set(name, program);
     return program;
   };

@@ -40,7 +40,12 @@ describe('a socket-activated coprocess', () => {
     const timers = createManualTimers();
     const ends: string[] = [];
     const launcher = { name: 'quorate-x', command: ['/nothing'], socket: path } as const;
-    program = openLineCoprocess({ launcher, timers, onEnd: (reason) => void ends.push(reason) });
+    program = openLineCoprocess({
+      launcher,
+      timers,
+      startTimeoutMs: 10_000,
+      onEnd: (reason) => void ends.push(reason),
+    });
     return { timers, ends };
   };
 
@@ -68,6 +73,24 @@ describe('a socket-activated coprocess', () => {
     connections[1]?.destroy();
     await waitFor('the second end', () => ends.length === 2);
     expect(ends.join('\n')).to.match(/^it did not respond in time.*\nit closed the connection/);
+  });
+
+  it('is not replaced while it starts, and its late reply is not taken for the next one', async () => {
+    await listen();
+    const { timers, ends } = open();
+    const early = program.ask('one', TIMEOUT_MS);
+    timers.advance(TIMEOUT_MS);
+    expect((await early).isAnswered).to.equal(false);
+    expect(await program.ask('two', TIMEOUT_MS)).to.deep.equal({ isAnswered: true, line: 'two' });
+    expect([ends, connections.length]).to.deep.equal([[], 1]);
+  });
+
+  it('is replaced if it never finishes starting', async () => {
+    await listen();
+    const { timers, ends } = open();
+    void program.ask('one', 10_000);
+    timers.advance(10_000);
+    await waitFor('the end', () => ends.length === 1);
   });
 
   it('reports why it is unreachable', async () => {
