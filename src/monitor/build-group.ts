@@ -15,13 +15,8 @@ import { createFencer, type Fencer } from '../host/fence/fencer.js';
 import { createPortBlock, type PortBlock } from '../host/fence/port-block.js';
 import { PowerFence } from '../host/fence/power-fence.js';
 import type { FenceAttempt } from '../host/fence/method.js';
-import {
-  admitMonitor,
-  disarmWatchdog,
-  prepareWatchdogs,
-  Watchdog,
-  type WatchdogOptions,
-} from '../host/fence/watchdog.js';
+import { Watchdog } from '../host/fence/watchdog.js';
+import { STARTUP_REQUEST_MS, WatchdogProgram } from '../host/fence/watchdog-program.js';
 import type { Log } from '../platform/log.js';
 import { createLostStore, type LostStore } from '../host/lost-and-found/lost-store.js';
 import { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
@@ -64,9 +59,6 @@ export interface BuildGroupOptions {
   readonly onVirtualAddressWarning: (group: string, text: string | null) => void;
 }
 
-/** Timeout for finding the ports that a previous run left blocked. */
-const RETAIN_TIMEOUT_MS = 1000;
-
 const PROBE_TIMEOUT_MS = 2000;
 
 export class GroupBuilder {
@@ -77,7 +69,8 @@ export class GroupBuilder {
   readonly #shared = new Map<string, unknown>();
   readonly #lostStore: Promise<LostStore>;
   /** Null until the first led group is built. */
-  #watchdogOptions: Promise<WatchdogOptions | null> | null = null;
+  #packetFilter: Promise<WatchdogProgram | null> | null = null;
+  readonly #devices = new Map<string, WatchdogProgram>();
 
   constructor(options: BuildGroupOptions) {
     this.#options = options;
@@ -92,7 +85,7 @@ export class GroupBuilder {
     const kind = engineOf(group.engine);
     if (group.isWatched || kind.elects === 'servers')
       return { watched: watchedEngineOf(config, group, this.#caller(config)) };
-    const forWatchdogs = await (this.#watchdogOptions ??= this.#adoptFences(config));
+    const packetFilter = await (this.#packetFilter ??= this.#adoptFences(config));
     const home = this.#home(config, group);
     const engine = kind.open(group, {
       ...this.#caller(config),
@@ -103,9 +96,9 @@ export class GroupBuilder {
     const programs = this.#programs;
     const { hasWatchdog, watchdogDevice: device } = group;
     const watchdogs = [
-      ...(hasWatchdog === true && forWatchdogs !== null ? [new Watchdog(forWatchdogs)] : []),
-      ...(device === undefined ? [] : [new Watchdog({ program: programs('quorate-watchdog'), device, timers, log })]),
-    ];
+      ...(hasWatchdog === true && packetFilter !== null ? [packetFilter] : []),
+      ...(device === undefined ? [] : [this.#deviceProgram(device)]),
+    ].map((program) => new Watchdog({ program, timers, log }));
     const powerFence =
       group.powerFence &&
       new PowerFence({ ...group.powerFence, address: config.address, run: createRunCommand({ timers }), timers, log });
@@ -142,16 +135,16 @@ export class GroupBuilder {
     const engine = kind.open(group, { ...this.#caller(config), home });
     await engine.start?.();
     const isFiltered = splitAddress(server).host === config.address;
-    const filter = () => ({ program: this.#programs('quorate-block'), self: resolver.self, timers, log });
+    const filter = new WatchdogProgram({ open: () => this.#programs('quorate-block'), self: resolver.self, timers });
     const hasWatchdog = isFiltered && !isLoopback(resolver.localAddress() ?? '');
     const result = await releaseServer({
       server,
       master,
       engine,
       probe: () => this.#probe(config, group),
-      admit: async () => hasWatchdog && (await admitMonitor(filter(), server)),
+      admit: async () => hasWatchdog && (await filter.send({ kind: 'expire', server })),
       open: async () => [
-        ...(hasWatchdog ? [await disarmWatchdog(filter(), server)] : []),
+        ...(hasWatchdog ? [await filter.send({ kind: 'disarm', server })] : []),
         ...(isFiltered ? [await this.#portBlock.clear(server, PROBE_TIMEOUT_MS)] : []),
       ],
     });
@@ -180,22 +173,30 @@ export class GroupBuilder {
     return { address, directory: dirname(stateFile), group, log: this.#options.log, shared };
   }
 
+  #deviceProgram(device: string): WatchdogProgram {
+    const program = this.#programs('quorate-watchdog');
+    const { timers } = this.#options;
+    const shared = this.#devices.get(device) ?? new WatchdogProgram({ open: () => program, device, timers });
+    this.#devices.set(device, shared);
+    return shared;
+  }
+
   #caller({ name, address }: MonitorConfig): Caller {
     return { clientName: `quorate-${name}`, timers: this.#options.timers, resolver: this.#options.resolver, address };
   }
 
   /** Retains the port blocks and watchdogs that a previous run left for these groups, and removes all others. */
-  async #adoptFences(config: MonitorConfig): Promise<WatchdogOptions | null> {
+  async #adoptFences(config: MonitorConfig): Promise<WatchdogProgram | null> {
+    const running = new Set(config.groups.map(({ name }) => name));
     const guarded = config.groups.filter(({ lease }) => lease !== null);
     // The other hosts may have replaced the master of a group that cannot run here.
-    const names = new Set(config.groups.map(({ name }) => name));
     const stalled = [...this.#options.members()].flatMap(([name, servers]) =>
-      names.has(name) ? [] : servers.map(serverId),
+      running.has(name) ? [] : servers.map(serverId),
     );
-    const preparing = watchdogOptionsOf({ ...this.#options, config }, guarded, stalled);
+    const preparing = packetFilterOf({ ...this.#options, config }, guarded, stalled);
     const left = await this.#portBlock.retain(
       [...guarded.flatMap(({ servers }) => servers), ...stalled],
-      RETAIN_TIMEOUT_MS,
+      STARTUP_REQUEST_MS,
     );
     this.#options.log.debug({ ...left }, 'port block');
     return preparing;
@@ -205,14 +206,19 @@ export class GroupBuilder {
 type WithConfig = BuildGroupOptions & { readonly config: MonitorConfig };
 
 /** Null if this host cannot run a watchdog. A loopback cluster needs none, because it cannot be partitioned. */
-async function watchdogOptionsOf(
+async function packetFilterOf(
   options: WithConfig,
   guarded: readonly GroupConfig[],
   stalled: readonly ServerId[],
-): Promise<WatchdogOptions | null> {
+): Promise<WatchdogProgram | null> {
   const { config, log, timers, resolver } = options;
   if (isLoopback(resolver.localAddress() ?? '')) return null;
-  const found = { program: createCoprocessPool(options)('quorate-block'), self: resolver.self, timers, log };
+  const instance = () => {
+    const pool = createCoprocessPool(options);
+    return () => pool('quorate-block');
+  };
+  // Neither shares the instance of the port block, where a fence that times out replaces the program.
+  const program = new WatchdogProgram({ open: instance(), openForRenewals: instance(), self: resolver.self, timers });
   // A watchdog that the monitor may not renew would block its server for good.
   const unallowed = new Set(unallowedIn(config));
   const local = guarded
@@ -220,7 +226,7 @@ async function watchdogOptionsOf(
     .filter((server) => !unallowed.has(`server ${listenerOf(server, resolver.self)}`))
     .concat(stalled)
     .filter((server) => splitAddress(server).host === config.address);
-  return (await prepareWatchdogs(found, local)) ? found : null;
+  return (await program.prepare(local, log)) ? program : null;
 }
 
 function watchedEngineOf({ groups }: MonitorConfig, group: GroupConfig, caller: Caller): WatchedEngine {

@@ -176,21 +176,23 @@ export interface ServerProcess {
 /** The program enforces the timeout itself; its reply may arrive this much later. */
 const REPLY_GRACE_MS = 20;
 
-/** Starts `quorate-process` only if the server is local. */
+/** Starts `quorate-process` ahead of time only for this host's own server. `open` always returns the same program. */
 export function createServerProcess(
   server: ServerId,
   open: (() => LineCoprocess) | null,
   resolver?: Resolver,
 ): ServerProcess {
   const { host } = splitAddress(server);
-  const program = isThisHost(host, resolver) ? (open?.() ?? null) : null;
+  // `isThisHost` lists the network interfaces, which is too slow to do for every server at startup.
+  const isOwn = resolver === undefined ? isThisHost(host, resolver) : host === resolver.self.address;
+  if (isOwn) open?.();
   let known = 0;
   return {
     learn: (processId) => void (known = processId > 1 ? processId : 0),
     stop: async (timeoutMs) => {
-      if (program === null) return skipped('it is not on this host');
+      if (open === null || !(isOwn || isThisHost(host, resolver))) return skipped('it is not on this host');
       return outcomeOf(
-        await program.ask(
+        await open().ask(
           `stop ${listenerOf(server, resolver?.self)} ${known} ${uptimeAfter(timeoutMs)}`,
           timeoutMs + REPLY_GRACE_MS,
         ),

@@ -12,6 +12,17 @@ export function outcomeOf(answer: ProgramAnswer): FenceOutcome {
   return word === 'skipped' || word === 'refused' ? skipped(detail) : failed(detail || answer.line);
 }
 
+/** Parses the reply to a request for several servers. An empty or missing result repeats the previous one. */
+export function outcomesOf(answer: ProgramAnswer, count: number): readonly FenceOutcome[] {
+  const lines = answer.isAnswered ? answer.line.split('\t') : [];
+  let outcome = outcomeOf(answer);
+  return Array.from({ length: count }, (_, index) => {
+    const line = lines[index] ?? '';
+    if (line !== '') outcome = outcomeOf({ isAnswered: true, line });
+    return outcome;
+  });
+}
+
 /** In order of increasing force. */
 export type FenceMethod = 'refuse' | 'disconnect' | 'block' | 'stop';
 

@@ -4,7 +4,8 @@ import { serverId, type ServerId } from '../../../sentinel/index.js';
 import { listenerOf, type ThisHost } from '../../platform/endpoint/resolver.js';
 import { createMutex } from '../../platform/mutex.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
-import { outcomeOf, done, failed, type FenceOutcome } from './method.js';
+import { BatchQueue, MAX_BATCH } from './batch-queue.js';
+import { outcomeOf, outcomesOf, done, failed, type FenceOutcome } from './method.js';
 
 export interface PortBlock {
   /** Drops all packets, including replies in flight. */
@@ -22,76 +23,114 @@ export interface PortBlock {
   retain(servers: readonly ServerId[], timeoutMs: number): Promise<FenceOutcome>;
 }
 
-/** Requests are serialized, so changes take effect in order. */
+interface BlockRequest {
+  readonly kind: 'block' | 'renew' | 'unblock' | 'clear';
+  readonly server: ServerId;
+  readonly timeoutMs: number;
+}
+
+/** The requests for one server take effect in order. Concurrent requests for many servers share one run of nft. */
 export function createPortBlock(open: () => LineCoprocess, self?: ThisHost): PortBlock {
-  const listeners = createListenerBlock(open);
+  const blocks = new ListenerBlocks(open);
+  const inOrder = createMutex();
+  const queue = new BatchQueue<BlockRequest>('block', (kind, requests) => {
+    const servers = requests.map(({ server }) => server);
+    return inOrder(() => blocks[kind](servers, Math.max(...requests.map(({ timeoutMs }) => timeoutMs))));
+  });
   const listener = (server: ServerId): ServerId => listenerOf(server, self);
+  const request = (kind: BlockRequest['kind']) => (server: ServerId, timeoutMs: number) =>
+    queue.add({ kind, server: listener(server), timeoutMs });
   return {
-    block: (server, timeoutMs) => listeners.block(listener(server), timeoutMs),
-    renew: (server, timeoutMs) => listeners.renew(listener(server), timeoutMs),
-    unblock: (server, timeoutMs) => listeners.unblock(listener(server), timeoutMs),
-    clear: (server, timeoutMs) => listeners.clear(listener(server), timeoutMs),
-    isBlocked: (server) => listeners.isBlocked(listener(server)),
-    mayBeBlocked: (server) => listeners.mayBeBlocked(listener(server)),
-    retain: (servers, timeoutMs) => listeners.retain(servers.map(listener), timeoutMs),
+    block: request('block'),
+    renew: request('renew'),
+    unblock: request('unblock'),
+    clear: request('clear'),
+    isBlocked: (server) => blocks.isBlocked(listener(server)),
+    mayBeBlocked: (server) => blocks.mayBeBlocked(listener(server)),
+    retain: (servers, timeoutMs) => inOrder(() => blocks.retain(servers.map(listener), timeoutMs)),
   };
 }
 
-/** Takes the servers as `quorate-block` knows them. */
-function createListenerBlock(open: () => LineCoprocess): PortBlock {
-  const blocked = new Set<ServerId>();
+/** Takes the servers as `quorate-block` knows them, and returns an outcome for each. Calls must not overlap. */
+class ListenerBlocks {
+  readonly #open: () => LineCoprocess;
+  readonly #blocked = new Set<ServerId>();
   /** Servers whose request timed out. The block may be in place, or may still take effect. */
-  const uncertain = new Set<ServerId>();
-  const inOrder = createMutex();
-  const ask = async (line: string, timeoutMs: number): Promise<FenceOutcome> => {
-    return outcomeOf(await open().ask(line, timeoutMs));
-  };
-  const unblock = async (server: ServerId, timeoutMs: number): Promise<FenceOutcome> => {
-    if (!blocked.has(server) && !uncertain.has(server)) return done('was not blocked');
-    const outcome = await ask(`unblock ${server}`, timeoutMs);
-    // The program may never have worked, in which case nothing is blocked. That must not prevent unfencing.
-    if (outcome.result !== 'done' && !blocked.has(server)) return done(`may still be blocked: ${outcome.detail}`);
-    if (outcome.result === 'done') blocked.delete(server);
-    return outcome;
-  };
+  readonly #uncertain = new Set<ServerId>();
+
+  constructor(open: () => LineCoprocess) {
+    this.#open = open;
+  }
+
+  isBlocked(server: ServerId): boolean {
+    return this.#blocked.has(server);
+  }
+
+  mayBeBlocked(server: ServerId): boolean {
+    return this.#blocked.has(server) || this.#uncertain.has(server);
+  }
+
+  async block(servers: readonly ServerId[], timeoutMs: number): Promise<readonly FenceOutcome[]> {
+    const outcomes = await this.#ask('block', servers, timeoutMs);
+    for (const [server, { result }] of outcomes) {
+      if (result === 'done') this.#blocked.add(server);
+      if (result === 'failed') this.#uncertain.add(server);
+    }
+    return servers.flatMap((server) => outcomes.get(server) ?? []);
+  }
+
+  async renew(servers: readonly ServerId[], timeoutMs: number): Promise<readonly FenceOutcome[]> {
+    const uncertain = servers.filter((server) => this.#uncertain.has(server));
+    if (uncertain.length > 0) await this.#list(uncertain, timeoutMs);
+    const blocked = servers.filter((server) => this.isBlocked(server));
+    const outcomes = await this.#ask('block', blocked, timeoutMs);
+    return servers.map((server) => outcomes.get(server) ?? done('is not known to be blocked'));
+  }
+
+  async unblock(servers: readonly ServerId[], timeoutMs: number): Promise<readonly FenceOutcome[]> {
+    const suspects = servers.filter((server) => this.mayBeBlocked(server));
+    const outcomes = await this.#ask('unblock', suspects, timeoutMs);
+    return servers.map((server) => {
+      const outcome = outcomes.get(server) ?? done('was not blocked');
+      if (outcome.result === 'done') this.#blocked.delete(server);
+      // The program may never have worked, in which case nothing is blocked. That must not prevent unfencing.
+      else if (!this.isBlocked(server)) return done(`may still be blocked: ${outcome.detail}`);
+      return outcome;
+    });
+  }
+
+  async clear(servers: readonly ServerId[], timeoutMs: number): Promise<readonly FenceOutcome[]> {
+    const listed = await this.#list(servers, timeoutMs);
+    return listed.result === 'done' ? this.unblock(servers, timeoutMs) : servers.map(() => listed);
+  }
+
+  async retain(servers: readonly ServerId[], timeoutMs: number): Promise<FenceOutcome> {
+    const listed = await this.#list(servers, timeoutMs);
+    if (listed.result !== 'done') return listed;
+    const kept = new Set(servers);
+    const others = [...this.#blocked].filter((server) => !kept.has(server));
+    const outcomes = await this.unblock(others, timeoutMs);
+    const index = outcomes.findIndex(({ result }) => result !== 'done');
+    if (index >= 0) return failed(`${others[index]}: ${outcomes[index]?.detail}`);
+    return done(this.#blocked.size === 0 ? 'no server is blocked' : `still blocked: ${[...this.#blocked].join(', ')}`);
+  }
+
+  async #ask(verb: 'block' | 'unblock', servers: readonly ServerId[], timeoutMs: number) {
+    const outcomes = new Map<ServerId, FenceOutcome>();
+    for (let start = 0; start < servers.length; start += MAX_BATCH) {
+      const batch = servers.slice(start, start + MAX_BATCH);
+      const results = outcomesOf(await this.#open().ask(`${verb} ${batch.join(' ')}`, timeoutMs), batch.length);
+      for (const [index, server] of batch.entries()) outcomes.set(server, results[index] ?? failed('no result'));
+    }
+    return outcomes;
+  }
+
   /** Reads the blocked servers. On failure, the state of `servers` becomes uncertain. */
-  const list = async (servers: readonly ServerId[], timeoutMs: number): Promise<FenceOutcome> => {
-    const outcome = await ask('list', timeoutMs);
+  async #list(servers: readonly ServerId[], timeoutMs: number): Promise<FenceOutcome> {
+    const outcome = outcomeOf(await this.#open().ask('list', timeoutMs));
     const listed = outcome.result === 'done' ? outcome.detail.split(' ').filter((each) => each !== '') : [];
-    for (const server of listed) blocked.add(serverId(server));
-    for (const server of servers) uncertain[outcome.result === 'failed' ? 'add' : 'delete'](server);
+    for (const server of listed) this.#blocked.add(serverId(server));
+    for (const server of servers) this.#uncertain[outcome.result === 'failed' ? 'add' : 'delete'](server);
     return outcome;
-  };
-  return {
-    block: (server, timeoutMs) =>
-      inOrder(async () => {
-        const outcome = await ask(`block ${server}`, timeoutMs);
-        if (outcome.result === 'done') blocked.add(server);
-        if (outcome.result === 'failed') uncertain.add(server);
-        return outcome;
-      }),
-    renew: (server, timeoutMs) =>
-      inOrder(async () => {
-        if (uncertain.has(server)) await list([server], timeoutMs);
-        return blocked.has(server) ? await ask(`block ${server}`, timeoutMs) : done('is not known to be blocked');
-      }),
-    unblock: (server, timeoutMs) => inOrder(() => unblock(server, timeoutMs)),
-    clear: (server, timeoutMs) =>
-      inOrder(async () => {
-        const listed = await list([server], timeoutMs);
-        return listed.result === 'done' ? unblock(server, timeoutMs) : listed;
-      }),
-    isBlocked: (server) => blocked.has(server),
-    mayBeBlocked: (server) => blocked.has(server) || uncertain.has(server),
-    retain: (servers, timeoutMs) =>
-      inOrder(async () => {
-        const { result, detail } = await list(servers, timeoutMs);
-        if (result !== 'done') return { result, detail };
-        for (const server of [...blocked].filter((each) => !servers.includes(each))) {
-          const freed = await unblock(server, timeoutMs);
-          if (freed.result !== 'done') return failed(`${server}: ${freed.detail}`);
-        }
-        return done(blocked.size === 0 ? 'no server is blocked' : `still blocked: ${[...blocked].join(', ')}`);
-      }),
-  };
+  }
 }

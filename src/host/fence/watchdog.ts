@@ -2,55 +2,19 @@
 // its traffic, and the device (bin/quorate-watchdog) resets the host. Both take the same commands, which come from
 // sentinel/fencing/guard.ts.
 import type { Concern, ServerId, WatchdogCommand } from '../../../sentinel/index.js';
-import { listenerOf, type ThisHost } from '../../platform/endpoint/resolver.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
-import type { LineCoprocess } from '../../platform/processes/coprocess.js';
-import { uptimeAfter } from '../../platform/processes/uptime.js';
-import { outcomeOf, type FenceOutcome } from './method.js';
+import type { FenceOutcome } from './method.js';
+import { ADMISSION_MS, REQUEST_MS, type WatchdogProgram } from './watchdog-program.js';
 
 export interface WatchdogOptions {
-  /** `quorate-watchdog`, or a dedicated `quorate-block`, so that a renewal never queues behind a block. */
-  readonly program: Pick<LineCoprocess, 'ask'>;
-  /** Only for `quorate-block`, which resolves no names. */
-  readonly self?: ThisHost;
-  /** Only for `quorate-watchdog`. */
-  readonly device?: string;
+  /** Shared by all groups. */
+  readonly program: WatchdogProgram;
   readonly timers: Timers;
   readonly log: Log;
 }
 
-const REQUEST_MS = 2000;
-/** How long one `admit` lets a monitor without a lease reach its server. Repeated after half this time. */
-const ADMISSION_MS = 2000;
 const RETRY_MS = 500;
-
-/**
- * Called at startup. Of the ports armed by a previous run, retains those of `servers` and disarms the rest.
- * @returns false if nftables, or the privilege to use it, is missing on this host
- */
-export async function prepareWatchdogs(
-  { program, log, self }: WatchdogOptions,
-  servers: readonly ServerId[],
-): Promise<boolean> {
-  const listeners = servers.map((server) => listenerOf(server, self));
-  const { result, detail } = outcomeOf(await program.ask(['retain', ...listeners].join(' '), REQUEST_MS));
-  if (result === 'skipped' && servers.length > 0) {
-    log.warn({ reason: detail }, 'no watchdog: a master will keep accepting writes if this monitor dies');
-  }
-  // Otherwise the first probe of an expired port would time out.
-  for (const server of result === 'done' ? listeners : []) await program.ask(admissionOf(server), REQUEST_MS);
-  return result !== 'skipped';
-}
-
-/** For a server whose group has stopped, and has no `Watchdog` any more. */
-export async function admitMonitor({ program, self }: WatchdogOptions, server: ServerId): Promise<FenceOutcome> {
-  return outcomeOf(await program.ask(admissionOf(listenerOf(server, self)), REQUEST_MS));
-}
-
-export async function disarmWatchdog({ program, self }: WatchdogOptions, server: ServerId): Promise<FenceOutcome> {
-  return outcomeOf(await program.ask(`disarm ${listenerOf(server, self)}`, REQUEST_MS));
-}
 
 /** The watchdog of one group's local server. Sends one request at a time; the latest command wins. */
 export class Watchdog {
@@ -77,7 +41,9 @@ export class Watchdog {
   /** Sends the final command at shutdown. A device is always disarmed, because a clean stop must not reset the host. */
   end(command: WatchdogCommand | null): void {
     this.follow(
-      command === null || this.#options.device === undefined ? command : { kind: 'disarm', server: command.server },
+      command === null || this.#options.program.device === undefined
+        ? command
+        : { kind: 'disarm', server: command.server },
     );
   }
 
@@ -101,7 +67,7 @@ export class Watchdog {
   concerns(server: ServerId): readonly Concern[] {
     if (this.#failure === null || this.#sent?.server !== server) return [];
     const text =
-      this.#options.device === undefined
+      this.#options.program.device === undefined
         ? `The watchdog of ${server} does not work (${this.#failure}), so nothing stops this server if its monitor dies. ` +
           'Fix nftables on that host, or set watchdog: false for this group.'
         : `The watchdog device on the host of ${server} does not work (${this.#failure}), so it cannot reset that host. ` +
@@ -116,12 +82,9 @@ export class Watchdog {
   }
 
   async #sendAll(): Promise<void> {
-    const { program, device, self, timers } = this.#options;
-    const suffix = device === undefined ? '' : ` ${device}`;
     for (let command = this.#due(); command !== null; command = this.#due()) {
       this.#sent = command;
-      const request = requestOf({ ...command, server: listenerOf(command.server, self) }, timers.nowMs());
-      this.#record(command, outcomeOf(await program.ask(request + suffix, REQUEST_MS)));
+      this.#record(command, await this.#options.program.send(command));
     }
     this.#sending = null;
   }
@@ -145,14 +108,4 @@ export class Watchdog {
 
 function untilOf(command: WatchdogCommand | null): number {
   return command?.kind === 'renew' ? command.untilMs : Number.POSITIVE_INFINITY;
-}
-
-/** Times are absolute, so a delayed request cannot extend the lease. */
-function requestOf(command: WatchdogCommand, nowMs: number): string {
-  if (command.kind === 'renew') return `renew ${command.server} ${uptimeAfter(command.untilMs - nowMs)}`;
-  return command.kind === 'expire' ? admissionOf(command.server) : `disarm ${command.server}`;
-}
-
-function admissionOf(server: ServerId): string {
-  return `admit ${server} ${uptimeAfter(ADMISSION_MS)}`;
 }

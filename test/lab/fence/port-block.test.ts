@@ -1,10 +1,11 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { serverId, type WatchdogCommand } from '../../../sentinel/index.js';
+import { serverId, type ServerId, type WatchdogCommand } from '../../../sentinel/index.js';
 import { createPortBlock, type PortBlock } from '../../../src/host/fence/port-block.js';
-import { prepareWatchdogs, Watchdog } from '../../../src/host/fence/watchdog.js';
+import { Watchdog } from '../../../src/host/fence/watchdog.js';
+import { WatchdogProgram } from '../../../src/host/fence/watchdog-program.js';
 import { openLineCoprocess, type LineCoprocess } from '../../../src/platform/processes/coprocess.js';
 import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
@@ -46,10 +47,10 @@ describe('a port block', function () {
     await rm(directory, { recursive: true });
   });
 
-  const openOn = (host: string): LineCoprocess => {
+  const openOn = (host: string, ...args: string[]): LineCoprocess => {
     const launcher = launcherFor('quorate-block');
     const program = openLineCoprocess({
-      launcher: { ...launcher, command: ['ip', 'netns', 'exec', host, ...launcher.command] },
+      launcher: { ...launcher, command: ['ip', 'netns', 'exec', host, ...launcher.command, ...args] },
       timers,
     });
     opened.push(program);
@@ -141,6 +142,17 @@ describe('a port block', function () {
     expect(await wire.run(wire.near, ['nft', 'list', 'ruleset'])).to.equal('');
   });
 
+  it('works for 1,500 servers at once, and the next monitor finds them all', async () => {
+    const many = Array.from({ length: 1500 }, (_, index) => serverId(`10.99.0.1:${10_000 + index}`));
+    const outcomes = await Promise.all([...many, SERVER4].map((server) => portBlock.block(server, TIMEOUT_MS)));
+    expect(outcomes.filter(({ result }) => result !== 'done')).to.deep.equal([]);
+    const next = createPortBlockOn(wire.near);
+    expect((await next.retain([SERVER4], TIMEOUT_MS)).detail).to.equal(`still blocked: ${SERVER4}`);
+    expect(await reaches(wire.far, '10.99.0.1')).to.equal(false);
+    await next.unblock(SERVER4, TIMEOUT_MS);
+    expect(await wire.run(wire.near, ['nft', 'list', 'ruleset'])).to.equal('');
+  });
+
   it('does not change other tables', async () => {
     await wire.run(wire.near, ['nft', 'add', 'table', 'inet', 'of-the-operator']);
     await portBlock.block(SERVER4, TIMEOUT_MS);
@@ -153,9 +165,17 @@ describe('a port block', function () {
   describe('by the watchdog', () => {
     const server = SERVER4;
     const forMs = (ms: number): WatchdogCommand => ({ kind: 'renew', server, untilMs: timers.nowMs() + ms });
+    const programOn = (...args: string[]): WatchdogProgram => {
+      const instance = () => {
+        const program = openOn(wire.near, ...args);
+        // A loaded machine may need longer than a monitor would wait.
+        return () => ({ ask: (line: string) => program.ask(line, 20_000) });
+      };
+      return new WatchdogProgram({ open: instance(), openForRenewals: instance(), timers });
+    };
     const start = async (servers = [server]) => {
-      const options = { program: openOn(wire.near), timers, log: listLog([]) };
-      expect(await prepareWatchdogs(options, servers)).to.equal(true);
+      const options = { program: programOn(), timers, log: listLog([]) };
+      expect(await options.program.prepare(servers, options.log)).to.equal(true);
       const watchdog = new Watchdog(options);
       return async (order: WatchdogCommand): Promise<Watchdog> => {
         watchdog.follow(order);
@@ -198,6 +218,40 @@ describe('a port block', function () {
       await follow({ kind: 'disarm', server });
       await ask('LPUSH', 'list', 'late');
       expect((await client.ended).output).to.include('Connection reset by peer');
+    });
+
+    it('treats each of 1,500 servers by its own lease, and only those that root allows', async () => {
+      const many = Array.from({ length: 1500 }, (_, index) => serverId(`10.99.0.1:${10_000 + index}`));
+      const allowlist = join(directory, 'allowed');
+      await writeFile(allowlist, [server, ...many].map((each) => `server ${each}\n`).join(''));
+      const program = programOn(allowlist);
+      const all = [server, serverId('10.99.0.1:22'), ...many];
+      const sendAll = (commandOf: (each: ServerId) => WatchdogCommand) =>
+        Promise.all(all.map((each) => program.send(commandOf(each))));
+      const portsIn = async (set: string) =>
+        (await wire.run(wire.near, ['nft', 'list', 'set', 'inet', 'quorate_watchdog', set])).match(
+          /\b(?:1\d{4}|6379|22)\b/g,
+        ) ?? [];
+      await program.prepare([server, ...many], listLog([]));
+      const untilMs = timers.nowMs() + 60_000;
+      const renewed = await sendAll((each) => ({
+        kind: 'renew',
+        server: each,
+        untilMs: each === server ? 0 : untilMs,
+      }));
+      expect(all.filter((_, index) => renewed[index]?.result !== 'done')).to.deep.equal(['10.99.0.1:22']);
+      expect(await portsIn('armed'))
+        .to.have.length(1501)
+        .and.not.include('22');
+      expect(await portsIn('leased'))
+        .to.have.length(1500)
+        .and.not.include('6379');
+      expect(await reaches(wire.far, '10.99.0.1')).to.equal(false);
+      const admitted = await sendAll((each) => ({ kind: 'expire', server: each }));
+      expect(all.filter((_, index) => admitted[index]?.detail === 'expired')).to.deep.equal([server]);
+      await sendAll((each) => ({ kind: 'disarm', server: each }));
+      expect(await portsIn('armed')).to.deep.equal([]);
+      expect(await reaches(wire.far, '10.99.0.1')).to.equal(true);
     });
 
     it('outlives its monitor; the next one lifts it only if the server no longer has a watchdog', async () => {

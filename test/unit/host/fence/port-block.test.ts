@@ -46,6 +46,18 @@ describe('the list of blocked servers', () => {
     expect(portBlock.isBlocked(SERVER4)).to.equal(true);
   });
 
+  it('changes for many servers in one request, and for each server in order', async () => {
+    const { asked, portBlock } = blockWith('done is blocked', 'done is unblocked', 'done is blocked');
+    await Promise.all([
+      portBlock.block(SERVER4, TIMEOUT_MS),
+      portBlock.unblock(SERVER4, TIMEOUT_MS),
+      portBlock.block(SERVER4, TIMEOUT_MS),
+      portBlock.block(SERVER6, TIMEOUT_MS),
+    ]);
+    expect(asked).to.deep.equal([`block ${SERVER4} ${SERVER6}`, `unblock ${SERVER4}`, `block ${SERVER4}`]);
+    expect([portBlock.isBlocked(SERVER4), portBlock.isBlocked(SERVER6)]).to.deep.equal([true, true]);
+  });
+
   it('is reread until it succeeds if it could not be read at startup', async () => {
     const { asked, portBlock } = blockWith('failed late', 'failed late', 'done ');
     await portBlock.retain([SERVER4], TIMEOUT_MS);

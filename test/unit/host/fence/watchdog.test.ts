@@ -2,8 +2,11 @@ import { expect } from 'chai';
 
 import { serverId, type WatchdogCommand } from '../../../../sentinel/index.js';
 import { Watchdog } from '../../../../src/host/fence/watchdog.js';
-import { openLineCoprocess } from '../../../../src/platform/processes/coprocess.js';
+import { WatchdogProgram } from '../../../../src/host/fence/watchdog-program.js';
+import { openLineCoprocess, type ProgramAnswer } from '../../../../src/platform/processes/coprocess.js';
 import { launcherFor } from '../../../../src/platform/processes/launcher.js';
+import { uptimeAfter } from '../../../../src/platform/processes/uptime.js';
+import { waitFor } from '../../../kit/wait-for.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { listLog } from '../../../kit/list-log.js';
 
@@ -21,7 +24,8 @@ describe('a watchdog device that two groups share', () => {
   it('is reported as missing to each group, even while the other does not know its role yet', async () => {
     const timers = createManualTimers();
     const program = openLineCoprocess({ launcher: { ...launcherFor('quorate-watchdog'), socket: null }, timers });
-    const options = { program, device, timers, log: listLog([]) };
+    const shared = new WatchdogProgram({ open: () => program, device, timers });
+    const options = { program: shared, timers, log: listLog([]) };
     const ofVolume = await concernsAfter(new Watchdog(options), { kind: 'expire', server: VOLUME });
     const ofRedis = await concernsAfter(new Watchdog(options), { kind: 'disarm', server: REDIS });
     await program.close();
@@ -32,10 +36,66 @@ describe('a watchdog device that two groups share', () => {
     const timers = createManualTimers();
     const answers = ['done untried', 'failed busy', 'done', 'failed asked once too often'];
     const ask = () => Promise.resolve({ isAnswered: true, line: answers.shift() ?? '' } as const);
-    const watchdog = new Watchdog({ program: { ask }, device, timers, log: listLog([]) });
+    const program = new WatchdogProgram({ open: () => ({ ask }), device, timers });
+    const watchdog = new Watchdog({ program, timers, log: listLog([]) });
     for (const expected of ['none', '(busy)', 'none', 'none']) {
       expect(await concernsAfter(watchdog, { kind: 'disarm', server: REDIS })).to.include(expected);
       timers.advance(1000);
     }
+  });
+});
+
+describe('the watchdogs of many groups', () => {
+  const serverAt = (port: number) => serverId(`10.0.0.6:${port}`);
+  /** A program that answers only when the test says so. */
+  const heldProgram = () => {
+    const asked: { words: string[]; answer: (line: string) => void }[] = [];
+    const ask = (request: string) =>
+      new Promise<ProgramAnswer>((resolve) => {
+        asked.push({ words: request.split(' '), answer: (line) => resolve({ isAnswered: true, line }) });
+      });
+    const request = async (index: number) => {
+      await waitFor(`request ${index}`, () => asked.length > index);
+      return asked[index] as (typeof asked)[number];
+    };
+    return { asked, request, open: () => ({ ask }) };
+  };
+
+  it('share a request, in which each server has its own deadline and result', async () => {
+    const [timers, held] = [createManualTimers(), heldProgram()];
+    const program = new WatchdogProgram({ open: held.open, timers });
+    const sent = [5000, 5000, 5000, 3000].map((untilMs, index) =>
+      program.send({ kind: 'renew', server: serverAt(index + 1), untilMs }),
+    );
+    const { words, answer } = await held.request(0);
+    expect(words.join(' ')).to.match(/^renew \S+:1 \S+:2 \S+:3 [\d.]+ \S+:4 [\d.]+$/);
+    expect(Number(words[4]) - Number(words[6])).to.be.closeTo(2, 0.002);
+    answer('done \trefused not here\t\tdone ');
+    expect((await Promise.all(sent)).map(({ result }) => result)).to.deep.equal(['done', 'skipped', 'skipped', 'done']);
+    expect(held.asked).to.have.length(1);
+  });
+
+  it('renew while another request is unanswered', async () => {
+    const [timers, others, renewals] = [createManualTimers(), heldProgram(), heldProgram()];
+    const program = new WatchdogProgram({ open: others.open, openForRenewals: renewals.open, timers });
+    void program.send({ kind: 'disarm', server: VOLUME });
+    await others.request(0);
+    const renewed = program.send({ kind: 'renew', server: REDIS, untilMs: 5000 });
+    (await renewals.request(0)).answer('done');
+    expect((await renewed).result).to.equal('done');
+  });
+
+  it('put renewals first on a device, and do not extend a lease by the time that it waited', async () => {
+    const [timers, held] = [createManualTimers(), heldProgram()];
+    const program = new WatchdogProgram({ open: held.open, device, timers });
+    void program.send({ kind: 'disarm', server: serverAt(1) });
+    const first = await held.request(0);
+    void program.send({ kind: 'disarm', server: serverAt(2) });
+    void program.send({ kind: 'renew', server: REDIS, untilMs: 3_600_000 });
+    timers.advance(3_600_000);
+    first.answer('done');
+    const [verb, server, time, path] = (await held.request(1)).words;
+    expect([verb, server, path]).to.deep.equal(['renew', REDIS, device]);
+    expect(Number(time)).to.be.at.most(Number(uptimeAfter(0)));
   });
 });
