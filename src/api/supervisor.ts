@@ -148,8 +148,8 @@ export interface HostControl {
   check(): HostDocument;
   /** Sets or clears the drain mark in all groups. Resolves once it is persisted. */
   mark(isDrained: boolean, claim: DrainClaim): Promise<void>;
-  /** Moves what this host leads in the group to other hosts. */
-  drain(group: string, claim: DrainClaim): Promise<Answer>;
+  /** Moves what this host leads in the group to other hosts. In a led group, `order` selects the successor. */
+  drain(group: string, claim: DrainClaim, order?: readonly ServerId[] | null): Promise<Answer>;
   undrain(group: string, claim: DrainClaim): Promise<Answer>;
   /** Asks a watched cluster to spread its leaders across its nodes. */
   rebalance(group: string): Promise<Answer>;

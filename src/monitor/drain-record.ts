@@ -33,6 +33,8 @@ type Stored = z.output<typeof recordSchema>;
 export class DrainRecord {
   readonly #file: string;
   readonly #inOrder = createMutex();
+  /** By group: the reorders that wait for a write. The next one stores them all. */
+  readonly #unsaved = new Map<string, Reorder>();
   #stored: Stored | null;
 
   constructor(file: string) {
@@ -80,10 +82,14 @@ export class DrainRecord {
 
   /** Rejects with AppError E_UNSAFE outside a drain, because nothing would undo the change. */
   noteReorder(reorder: Reorder): Promise<void> {
+    this.#unsaved.set(reorder.group, reorder);
     return this.#inOrder(async () => {
+      if (this.reorderOf(reorder.group) === reorder) return;
+      const batch = new Map(this.#unsaved).set(reorder.group, reorder);
+      this.#unsaved.clear();
       if (this.#stored === null) throw new AppError('E_UNSAFE', 'mark the host as drained first');
-      const others = this.#stored.reorders.filter(({ group }) => group !== reorder.group);
-      await this.#store({ ...this.#stored, reorders: [...others, reorder] });
+      const others = this.#stored.reorders.filter(({ group }) => !batch.has(group));
+      await this.#store({ ...this.#stored, reorders: [...others, ...batch.values()] });
     });
   }
 

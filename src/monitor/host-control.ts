@@ -65,18 +65,19 @@ export class HostController implements HostControl {
     for (const group of this.#options.groups.values()) this.notify(group);
   }
 
-  async drain(name: string, claim: DrainClaim): Promise<Answer> {
+  async drain(name: string, claim: DrainClaim, wanted: readonly ServerId[] | null = null): Promise<Answer> {
     this.#record.requireOwner(claim);
-    const { needs_drain = false, blocker = null } = this.check().groups.find(({ group }) => group === name) ?? {};
+    const config = this.#options.config().groups.find((each) => each.name === name);
+    const { needs_drain = false, blocker = null } = config === undefined ? {} : this.#evaluate(config);
     if (blocker !== null) return { isDone: false, code: 'E_UNSAFE', text: blocker };
     const group = this.#options.groups.get(name);
     // A member that leads nothing now could be elected at any moment.
     if (group?.steering !== undefined) return this.#steerLocal(name, 'drain');
-    const isManual = this.#options.config().groups.some((each) => each.name === name && each.rejoin === 'manual');
-    const snapshot = isManual ? group?.snapshot() : undefined;
+    const snapshot = config?.rejoin === 'manual' ? group?.snapshot() : undefined;
     const order = snapshot === undefined ? null : localLast(snapshot);
     if (snapshot === undefined || order === null) {
-      return needs_drain ? this.#options.submitToCore(name, SWITCHOVER) : { isDone: true, text: NOTHING };
+      const change: Change = wanted === null ? SWITCHOVER : { kind: 'order', order: wanted };
+      return needs_drain ? this.#options.submitToCore(name, change) : { isDone: true, text: NOTHING };
     }
     await this.#record.noteReorder({ group: name, before: [...snapshot.order], during: order });
     return this.#options.submitToCore(name, { kind: 'order', order });

@@ -33,9 +33,9 @@ export interface HttpResponse {
 const RESPONSE_TIMEOUT_MS = 2000;
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
 
-/** Reuses one connection. TLS is loaded on demand because it slows down startup. */
-export async function createAgent(tls: Exchange['tls']): Promise<Agent> {
-  const options = { keepAlive: true, maxSockets: 1 };
+/** Reuses its connections. TLS is loaded on demand because it slows down startup. */
+export async function createAgent(tls: Exchange['tls'], maxSockets: number): Promise<Agent> {
+  const options = { keepAlive: true, maxSockets };
   if (tls === null) return new Agent(options);
   const https = await import('node:https');
   return new https.Agent({ ...options, ca: tls.ca ?? undefined, rejectUnauthorized: tls.isVerified !== false });

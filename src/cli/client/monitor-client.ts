@@ -36,18 +36,30 @@ export interface MonitorClientOptions {
   readonly monitor: Address;
   readonly operator: Operator;
   readonly timers: Timers;
+  /** For work on all groups: requests run concurrently, and may wait for this sender's share of the monitor's time. */
+  readonly isBulk?: boolean;
 }
+
+/** Half of what a monitor allows one sender. */
+export const BULK_CONNECTIONS = 32;
+const BULK_READ_TIMEOUT_MS = 10_000;
 
 /** A change may have to wait for a switchover. */
 const CHANGE_TIMEOUT_MS = 60_000;
 
 /** Connects lazily, on the first request. */
-export function createMonitorClient({ monitor, operator, timers }: MonitorClientOptions): MonitorClient {
-  const agent = createAgent(operator.tls);
+export function createMonitorClient({
+  monitor,
+  operator,
+  timers,
+  isBulk = false,
+}: MonitorClientOptions): MonitorClient {
+  const agent = createAgent(operator.tls, isBulk ? BULK_CONNECTIONS : 1);
+  const readTimeoutMs = isBulk ? BULK_READ_TIMEOUT_MS : null;
   const target = monitor.host === operator.local?.host ? targetAt(monitor, operator.local.address) : monitor;
   const send = async (request: Omit<Exchange, 'monitor' | 'tls' | 'agent' | 'timers'>): Promise<HttpResponse> =>
     await exchange({ monitor: target, tls: operator.tls, agent: await agent, timers, ...request });
-  const get = (path: string, headers = {}, timeoutMs: number | null = null): Promise<HttpResponse> =>
+  const get = (path: string, headers = {}, timeoutMs = readTimeoutMs): Promise<HttpResponse> =>
     send({ method: 'GET', path, headers, payload: null, timeoutMs });
   const canSign = operator.key !== null || operator.secrets.length > 0;
   /** Reads are signed only after the monitor has refused an unsigned one, because signing costs a round trip. */

@@ -11,12 +11,14 @@ export interface RetryPolicy {
   readonly timeoutMs: number;
   /** Delay between attempts. */
   readonly everyMs?: number;
+  /** Precedes each reason, to tell concurrent requests apart. */
+  readonly prefix?: string;
 }
 
 /** Prints each new reason for waiting, and throws the last error on timeout. */
 export async function retry<T>(
   io: Io,
-  { codes, timeoutMs, everyMs = 500 }: RetryPolicy,
+  { codes, timeoutMs, everyMs = 500, prefix = '' }: RetryPolicy,
   request: () => Promise<T>,
 ): Promise<T> {
   const timers = io.timers ?? systemTimers;
@@ -26,7 +28,8 @@ export async function retry<T>(
       return await request();
     } catch (error) {
       if (!(error instanceof AppError) || !codes.includes(error.code) || timers.nowMs() >= untilMs) throw error;
-      if (error.message !== printed) io.stderr.write(`waiting: ${printable(error.message.replace(/\s+/g, ' '))}\n`);
+      if (error.message !== printed)
+        io.stderr.write(`waiting: ${printable(prefix + error.message.replace(/\s+/g, ' '))}\n`);
       printed = error.message;
     }
   }

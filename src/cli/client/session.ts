@@ -6,7 +6,7 @@ import { systemTimers } from '../../platform/timers.js';
 import { DEFAULT_CONFIG_FILE, readCa, readHostConfig, readSecrets, type HostConfig } from './host-config.js';
 import type { Io } from '../terminal/io.js';
 import type { ColorChoice } from '../terminal/style.js';
-import { createMonitorClient, type MonitorClient } from './monitor-client.js';
+import { createMonitorClient, type MonitorClient, type MonitorClientOptions } from './monitor-client.js';
 import { operatorName, readKey, type Operator } from './operator.js';
 import { parseMonitorAddress } from './monitor-address.js';
 
@@ -35,7 +35,7 @@ export interface ChangeOptions extends ShowOptions {
  */
 export async function withMonitor<T>(
   io: Io,
-  options: CommonOptions,
+  options: CommonOptions & Pick<MonitorClientOptions, 'isBulk'>,
   run: (client: MonitorClient) => Promise<T>,
 ): Promise<T> {
   const config = await readNamedConfig(io, options);
@@ -43,7 +43,12 @@ export async function withMonitor<T>(
   const failures: string[] = [];
   let refusal: AppError | null = null;
   for (const monitor of findMonitors(io, options, config)) {
-    const client = createMonitorClient({ monitor, operator, timers: io.timers ?? systemTimers });
+    const client = createMonitorClient({
+      monitor,
+      operator,
+      timers: io.timers ?? systemTimers,
+      isBulk: options.isBulk ?? false,
+    });
     try {
       return await run(client);
     } catch (error) {

@@ -6,6 +6,8 @@ import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, YES, type Entry } 
 import { changeGroup } from './group-change.js';
 import { LOST } from './lost.js';
 
+const PARALLEL = { '--parallel <count>': 'number of groups to change at a time (default: 16)' };
+
 export const MAINTENANCE_COMMANDS: readonly Entry[] = [
   defineCommand({
     name: 'drain',
@@ -16,6 +18,8 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
       '--check': 'only report whether the host is safe to restart now',
       '--owner <name>': 'owner of the drain (default: your user name)',
       '--reason <text>': 'reason, shown in the status output',
+      '--spread': 'spread its masters evenly over the other hosts',
+      ...PARALLEL,
       ...DRY_RUN,
       ...JSON_OUTPUT,
     },
@@ -30,6 +34,8 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
     options: {
       '--owner <name>': 'owner of the drain (default: your user name)',
       '--force': "end another owner's drain, and skip steps that fail",
+      '--spread': 'then even out the masters over all hosts',
+      ...PARALLEL,
       ...DRY_RUN,
       ...JSON_OUTPUT,
     },
@@ -44,6 +50,8 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
     options: {
       ...TIMEOUT,
       '--resume <hosts>': 'resume a stopped run on these comma-separated hosts',
+      '--spread': 'keep the masters spread evenly over the hosts',
+      ...PARALLEL,
       ...DRY_RUN,
       ...JSON_OUTPUT,
     },
@@ -52,11 +60,18 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
   }),
   defineCommand({
     name: 'rebalance',
-    summary: 'spread RabbitMQ queue leaders across the nodes',
+    summary: 'spread masters or RabbitMQ queue leaders over the hosts',
     example: 'rebalance --group broker',
-    options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },
+    options: {
+      ...GROUP,
+      '--masters': 'even out the masters of all led groups',
+      ...PARALLEL,
+      ...DRY_RUN,
+      ...JSON_OUTPUT,
+    },
     isChange: true,
     async run(io, options) {
+      if (options.masters === true) return (await import('./drain/spread.js')).rebalanceMasters(io, options);
       const { post } = await import('./drain/drain.js');
       return changeGroup(io, options, {
         describe({ group, engine }) {

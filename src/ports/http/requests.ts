@@ -114,6 +114,28 @@ export const drainBody = {
   example: '{"owner": "alice", "reason": "new kernel", "force": false}',
 };
 
+export const groupDrainBody = {
+  schema: z.strictObject({
+    /** Who is draining the host. One line of at most 128 characters. */
+    owner: z.prefault(lineField(1, 128), 'api'),
+    /** One line of at most 4096 characters. */
+    reason: z.prefault(lineField(0, 4096), ''),
+    /** Overrides a drain by another owner. */
+    force: z.prefault(z.boolean('must be true or false'), false),
+    /** The preferred successor. Ignored unless it is a [candidate](#placement). */
+    to: z.optional(addressField),
+  }),
+  example: '{"owner": "alice", "to": "10.0.0.6"}',
+};
+
+export const rebalanceBody = {
+  schema: z.strictObject({
+    /** For a led group: the [candidate](#placement) to switch over to. Omit it for RabbitMQ. */
+    to: z.optional(addressField),
+  }),
+  example: '{"to": "10.0.0.6"}',
+};
+
 const ORDER_ERROR = `must be a list of 1 to ${MAX_MEMBERS} addresses`;
 
 export const orderBody = {

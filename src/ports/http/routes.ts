@@ -15,6 +15,7 @@ import { membersDocumentSchema, offerDocumentSchema } from '../../api/join.js';
 import { keysDocument, keysDocumentSchema } from '../../api/keys.js';
 import { lostDocumentSchema } from '../../api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../api/notifications.js';
+import { orderWithMaster, placementDocument, placementDocumentSchema } from '../../api/placement.js';
 import { healthDocumentSchema } from '../../api/probe.js';
 import { releaseDocumentSchema } from '../../api/release.js';
 import { rotationDocumentSchema } from '../../api/rotation.js';
@@ -40,6 +41,7 @@ import {
   failoverBody,
   failoverChange,
   finishBody,
+  groupDrainBody,
   hostBody,
   hostChange,
   invitationBody,
@@ -54,6 +56,7 @@ import {
   removeChange,
   resolveServer,
   revokeKeyBody,
+  rebalanceBody,
   releaseBody,
   rotateBody,
   serverBody,
@@ -316,9 +319,12 @@ export const ROUTES: readonly Route[] = [
     path: '/drain',
     permission: 'operate',
     summary: 'Moves whatever this host leads in the group to other hosts.',
-    body: drainBody,
+    body: groupDrainBody,
     response: doneDocumentSchema,
-    handle: async ({ supervisor, group }, claim) => resultOf(await supervisor.host.drain(group, claim)),
+    handle: async ({ supervisor, group, snapshot }, { owner, reason, force, to }) => {
+      const order = to === undefined ? null : orderWithMaster(supervisor, snapshot, resolveServer(to, snapshot.order));
+      return resultOf(await supervisor.host.drain(group, { owner, reason, isForced: force }, order));
+    },
   }),
   groupRoute({
     method: 'POST',
@@ -333,10 +339,24 @@ export const ROUTES: readonly Route[] = [
     method: 'POST',
     path: '/rebalance',
     permission: 'operate',
-    summary: 'Rebalances the queue leaders of RabbitMQ.',
-    body: emptyBody,
+    summary: 'Rebalances the queue leaders of RabbitMQ, or moves a master to one of its candidates.',
+    body: rebalanceBody,
     response: doneDocumentSchema,
-    handle: async ({ supervisor, group }) => resultOf(await supervisor.host.rebalance(group)),
+    handle: async (call, { to }) => {
+      const { supervisor, group, snapshot } = call;
+      if (to === undefined) return resultOf(await supervisor.host.rebalance(group));
+      const order = orderWithMaster(supervisor, snapshot, resolveServer(to, snapshot.order));
+      if (order !== null) return submit(call, { kind: 'order', order });
+      throw new AppError('E_NOT_ELIGIBLE', `${to} is not a candidate now`, { hint: 'See ts show server.' });
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/api/v1/placement',
+    permission: 'read',
+    summary: 'Where the masters are, and where each could move.',
+    response: placementDocumentSchema,
+    handle: ({ supervisor }) => placementDocument(supervisor),
   }),
   route({
     method: 'GET',

@@ -37,6 +37,17 @@ describe('the drain record', () => {
     expect(await outcomes(record.end(by('alice')))).to.deep.equal(['rejected']);
   });
 
+  it('has each of many concurrent reorders on disk when it confirms that one', async () => {
+    const record = new DrainRecord(file);
+    await record.begin(by('alice'));
+    const reorders = Array.from({ length: 20 }, (_, n) => ({ group: `g${n}`, before: [S(5)], during: [S(6)] }));
+    const stored = reorders.map(async (reorder) => {
+      await record.noteReorder(reorder);
+      return new DrainRecord(file).reorderOf(reorder.group);
+    });
+    expect(await Promise.all(stored)).to.deep.equal(reorders);
+  });
+
   it('ends only by force if its file is damaged', async () => {
     writeFileSync(file, '{');
     const record = new DrainRecord(file);

@@ -7,7 +7,7 @@ import { AppError } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import { printable } from '../../../platform/values/printable.js';
 import { withMonitor, type ChangeOptions } from '../../client/session.js';
-import { fetchGroups } from '../../client/requests.js';
+import { fetchGroup, fetchGroups } from '../../client/requests.js';
 import type { Io } from '../../terminal/io.js';
 
 export interface WaitOptions extends ChangeOptions {
@@ -22,8 +22,28 @@ export function readTimeoutMs({ timeout = '600' }: WaitOptions): number {
   });
 }
 
+/**
+ * The result returns the first fault, or null if one pass over all groups has found none. While a group of the last
+ * pass is still faulty, it reads only that one.
+ */
+export function watchFaults(io: Io, options: WaitOptions, drained: string | null): () => Promise<string | null> {
+  let suspects: string[] = [];
+  return async () => {
+    for (let group = suspects.shift(); group !== undefined; group = suspects.shift()) {
+      const name = group;
+      const fault = faultOf(await withMonitor(io, options, (client) => fetchGroup(client, name)), drained);
+      if (fault === null) continue;
+      suspects.unshift(group);
+      return fault;
+    }
+    const faulty = (await readGroups(io, options)).filter((each) => faultOf(each, drained) !== null);
+    suspects = faulty.map(({ group }) => group);
+    return faulty[0] === undefined ? null : faultOf(faulty[0], drained);
+  };
+}
+
 /** A short description of the group's fault, or null if it is healthy. Ignores the drain of the host `drained`. */
-export function faultOf(document: GroupDocument, drained: string | null): string | null {
+function faultOf(document: GroupDocument, drained: string | null): string | null {
   const { group, state, phase, servers } = document;
   // A failing notification channel does not endanger the service.
   const isHarmless = ({ kind, monitor }: FactDocument): boolean =>

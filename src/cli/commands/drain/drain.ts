@@ -1,7 +1,7 @@
 // Takes a host out of service for maintenance, and returns it afterwards.
 
 import { hostDocumentSchema, type HostDocument, type HostGroupDocument } from '../../../api/host.js';
-import { joinAddress, parseAddress } from '../../../platform/endpoint/host-port.js';
+import { joinAddress, parseAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import { drainText } from '../../../texts/maintenance-text.js';
@@ -15,14 +15,21 @@ import { retry } from '../../client/retry.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson, renderDone } from '../../terminal/json-output.js';
 import { doneDocumentSchema } from '../../../api/change.js';
+import { abridged, mapInParallel, MAX_LISTED, readParallel, type ParallelOptions } from './parallel.js';
+import { countsText, fetchPlacement, printSpread, spreadMasters } from './spread.js';
+import { planDrain, type Plan } from './spread-plan.js';
 
-interface DrainOptions extends ChangeOptions {
+export interface MoveOptions extends ParallelOptions {
+  readonly spread: boolean | undefined;
+}
+
+interface DrainOptions extends ChangeOptions, MoveOptions {
   readonly check: boolean | undefined;
   readonly owner: string | undefined;
   readonly reason: string | undefined;
 }
 
-interface UndrainOptions extends ChangeOptions {
+interface UndrainOptions extends ChangeOptions, MoveOptions {
   readonly owner: string | undefined;
   readonly force: boolean | undefined;
 }
@@ -44,13 +51,16 @@ const TIMEOUT_MS = { before: 2000, step: 10_000, after: 30_000 };
 export interface Draining {
   readonly host: string;
   readonly claim: { readonly owner: string; readonly reason: string; readonly force: boolean };
+  /** How many groups change at a time. */
+  readonly parallel: number;
+  readonly spreads: boolean;
   readonly log: (line: string) => void;
 }
 
 /** Proceeds only if every group can tolerate the loss of the host. */
 export async function drain(io: Io, host: string, options: DrainOptions): Promise<number> {
-  if (options.dryRun === true && options.check !== true) return previewDrain(io, host, options);
   const draining = drainingOf(io, host, options);
+  if (options.dryRun === true && options.check !== true) return previewDrain(io, host, options);
   const found = await withHostMonitor(io, host, options, (client) =>
     options.check === true ? checkHost(client) : drainHost(io, client, draining),
   );
@@ -62,22 +72,30 @@ export async function drain(io: Io, host: string, options: DrainOptions): Promis
 /** The host stays drained if any group fails to readmit it. */
 export async function undrain(io: Io, host: string, options: UndrainOptions): Promise<number> {
   const draining = drainingOf(io, host, options);
-  const result = await withHostMonitor(io, host, options, async (client) => {
-    if (options.dryRun === true) return previewUndrain(await checkHost(client), draining);
-    await undrainHost(io, client, draining);
-    return `${host} is back in service.`;
+  return withHostMonitor(io, host, options, async (client) => {
+    const isDryRun = options.dryRun === true;
+    if (!isDryRun) await undrainHost(io, client, draining);
+    const text = isDryRun ? previewUndrain(await checkHost(client), draining) : `${host} is back in service.`;
+    // A drained host is no candidate, so there is no plan to show yet.
+    if (draining.spreads && !isDryRun) {
+      draining.log(text);
+      return printSpread(io, options, await spreadMasters(io, client, options));
+    }
+    io.stdout.write(renderDone(draining.spreads ? `${text} The masters would be evened out.` : text, options));
+    return EXIT.ok;
   });
-  io.stdout.write(renderDone(result, options));
-  return EXIT.ok;
 }
 
-async function previewDrain(io: Io, host: string, options: ChangeOptions): Promise<number> {
+async function previewDrain(io: Io, host: string, options: DrainOptions): Promise<number> {
   const found = await withHostMonitor(io, host, options, checkHost);
+  const placement = options.spread === true ? await withHostMonitor(io, host, options, fetchPlacement) : null;
+  const plan = planDrain(placement ?? [], splitAddress(found.monitor).host);
   const moves = found.groups
     .filter(({ needs_drain }) => needs_drain)
-    .map(({ group }) => `${group} would move to another host.`);
+    .map(({ group }) => `${group} would move to ${plan.get(group) ?? 'another host'}.`);
+  const counts = placement === null ? [] : [countsText(placement, plan, 'would be')];
   const mark = found.drain === null ? `${host} would be drained.` : `${host} is already ${drainText(found.drain)}.`;
-  const lines = hasNoBlocker(found) ? [...moves, mark] : verdictOf(host, found);
+  const lines = hasNoBlocker(found) ? [...abridged(moves), ...counts, mark] : verdictOf(host, found);
   io.stdout.write(options.json === true ? renderJson(found) : `${lines.map(printable).join('\n')}\n`);
   return hasNoBlocker(found) ? EXIT.ok : EXIT.failed;
 }
@@ -88,13 +106,11 @@ function previewUndrain(found: HostDocument, { host, claim }: Draining): string 
   throw new AppError('E_NOT_OWNER', `${host} is ${drainText(found.drain)}`, { hint: 'Use --force to override.' });
 }
 
-function drainingOf(
-  io: Io,
-  host: string,
-  { owner, reason = '', force = false, json }: Partial<DrainOptions & UndrainOptions>,
-): Draining {
+function drainingOf(io: Io, host: string, options: Partial<DrainOptions & UndrainOptions>): Draining {
+  const { owner, reason = '', force = false, json, spread = false } = options;
   const log = (line: string): void => void (json === true ? io.stderr : io.stdout).write(`${printable(line)}\n`);
-  return { host, claim: { owner: owner ?? operatorName(io.env), reason, force }, log };
+  const claim = { owner: owner ?? operatorName(io.env), reason, force };
+  return { host, claim, parallel: readParallel(options), spreads: spread, log };
 }
 
 /** Rolls back a drain that this call started if the host does not become safe to restart. */
@@ -110,7 +126,7 @@ export async function drainHost(io: Io, client: MonitorClient, draining: Drainin
     await undrainHost(io, client, owned);
     return true;
   };
-  const found = await drainGroups(io, client, owned, before.groups).catch(async (error: unknown) => {
+  const found = await drainGroups(io, client, owned, before).catch(async (error: unknown) => {
     await undo();
     throw error;
   });
@@ -130,18 +146,20 @@ async function undrainHost(io: Io, client: MonitorClient, draining: Draining): P
 }
 
 /** Reverts each group but leaves the host marked as drained. Rejects with E_ENGINE_OPERATION if a group refuses. */
-export async function undrainGroups(io: Io, client: MonitorClient, { claim, log }: Draining): Promise<void> {
+export async function undrainGroups(io: Io, client: MonitorClient, { claim, parallel, log }: Draining): Promise<void> {
   const failures: string[] = [];
-  for (const { group } of (await checkHost(client)).groups) {
-    const done = await postInGroup(io, client, `${groupPath(group)}/undrain`, claim).catch((error: unknown) => {
-      if (!(error instanceof AppError) || ['E_NOT_OWNER', 'E_UNAUTHORIZED', 'E_USAGE'].includes(error.code))
-        throw error;
-      failures.push(error.message);
-      return null;
-    });
+  await mapInParallel((await checkHost(client)).groups, parallel, async ({ group }) => {
+    const done = await retryInGroup(io, group, () => post(client, `${groupPath(group)}/undrain`, claim)).catch(
+      (error: unknown) => {
+        if (!(error instanceof AppError) || ['E_NOT_OWNER', 'E_UNAUTHORIZED', 'E_USAGE'].includes(error.code))
+          throw error;
+        failures.push(error.message);
+        return null;
+      },
+    );
     if (done?.startsWith('Nothing') === false) log(`${group}: ${done}`);
-  }
-  if (failures.length > 0) throw new AppError('E_ENGINE_OPERATION', failures.join('; '));
+  });
+  if (failures.length > 0) throw new AppError('E_ENGINE_OPERATION', abridged(failures).join('; '));
 }
 
 /** Connects to the monitor on `host`. The port defaults to that of the configured monitors. */
@@ -155,7 +173,7 @@ export async function withHostMonitor<T>(
   const [known = ''] = await listMonitors(io, options);
   return withMonitor(
     io,
-    { ...options, monitor: [joinAddress(given.host, given.port ?? parseMonitorAddress(known).port)] },
+    { ...options, monitor: [joinAddress(given.host, given.port ?? parseMonitorAddress(known).port)], isBulk: true },
     request,
   );
 }
@@ -170,28 +188,55 @@ export async function post(client: MonitorClient, path: string, body: object = {
   return (await client.change('POST', path, { body, read: doneDocumentSchema })).text;
 }
 
-function postInGroup(io: Io, client: MonitorClient, path: string, claim: Draining['claim']): Promise<string> {
-  return retry(io, { codes: TRANSIENT_CODES, timeoutMs: TIMEOUT_MS.step }, () => post(client, path, claim));
+function retryInGroup(io: Io, group: string, request: () => Promise<string>): Promise<string> {
+  return retry(io, { codes: TRANSIENT_CODES, timeoutMs: TIMEOUT_MS.step, prefix: `${group}: ` }, request);
 }
 
 async function drainGroups(
   io: Io,
   client: MonitorClient,
-  { host, claim, log }: Draining,
-  groups: readonly HostGroupDocument[],
+  draining: Draining,
+  { monitor, groups }: HostDocument,
 ): Promise<HostDocument> {
+  const { host, claim, parallel, spreads, log } = draining;
   const timers = io.timers ?? systemTimers;
-  for (const [index, { group, engine, needs_drain }] of groups.entries()) {
-    const [step, startedAtMs] = [`[${index + 1}/${groups.length}] ${group} (${engine})`, timers.nowMs()];
-    if (needs_drain) log(`${step}: draining ...`);
-    const done = await postInGroup(io, client, `${groupPath(group)}/drain`, claim).catch((cause: unknown) => {
+  const plan: Plan = spreads ? planDrain(await fetchPlacement(client), splitAddress(monitor).host) : new Map();
+  const progress = progressOf(groups.length, log);
+  await mapInParallel(groups, parallel, async (each, index) => {
+    const { group, needs_drain } = each;
+    const startedAtMs = timers.nowMs();
+    if (needs_drain) progress.begin(each, index);
+    // Only the first attempt names a successor: leaving the host matters more than an even spread.
+    const targets = [plan.get(group)];
+    const request = () => post(client, `${groupPath(group)}/drain`, { ...claim, to: targets.shift() });
+    const done = await retryInGroup(io, group, request).catch((cause: unknown) => {
       if (!(cause instanceof AppError)) throw cause;
       const hint = `${host} is NOT safe to restart. Fix that, and run ts drain ${host} again.`;
       throw new AppError(cause.code, `${group} is not drained: ${cause.message}`, { hint, cause });
     });
-    log(`${step}: ${done}${needs_drain ? ` (${Math.round(timers.nowMs() - startedAtMs)} ms)` : ''}`);
-  }
-  return awaitHost(io, client, TIMEOUT_MS.after, ({ is_safe }) => is_safe);
+    progress.end(each, index, `${done}${needs_drain ? ` (${Math.round(timers.nowMs() - startedAtMs)} ms)` : ''}`);
+  });
+  const found = await awaitHost(io, client, TIMEOUT_MS.after, ({ is_safe }) => is_safe);
+  if (spreads) log(countsText(await fetchPlacement(client), new Map(), 'are'));
+  return found;
+}
+
+/** A few groups are numbered by position. Of many, only those that have changed get a line, which counts the finished. */
+function progressOf(total: number, log: Draining['log']) {
+  const isBrief = total > MAX_LISTED;
+  let finished = 0;
+  const line = ({ group, engine }: HostGroupDocument, number: number, text: string): void =>
+    log(`[${number}/${total}] ${group} (${engine}): ${text}`);
+  return {
+    begin: (group: HostGroupDocument, index: number): void => {
+      if (!isBrief) line(group, index + 1, 'draining ...');
+    },
+    end: (group: HostGroupDocument, index: number, text: string): void => {
+      finished += 1;
+      if (!isBrief) line(group, index + 1, text);
+      else if (!text.startsWith('Nothing')) line(group, finished, text);
+    },
+  };
 }
 
 /** On timeout, returns the last response. */
@@ -205,7 +250,8 @@ async function awaitHost(
   for (;;) {
     const found = await checkHost(client);
     if (isWanted(found) || timers.nowMs() >= untilMs) return found;
-    await pause(timers, 100);
+    // Each check costs the monitor time for every group.
+    await pause(timers, Math.max(100, found.groups.length));
   }
 }
 
@@ -224,5 +270,5 @@ export function verdictOf(host: string, found: HostDocument): readonly string[] 
   const advice = hasNoBlocker(found)
     ? `Run ts drain ${host} first.`
     : 'Fix the problems that ts show server reports first.';
-  return [...owner, ...lines, `${host} is NOT safe to restart. ${advice}`];
+  return [...owner, ...abridged(lines), `${host} is NOT safe to restart. ${advice}`];
 }

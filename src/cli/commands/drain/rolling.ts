@@ -13,7 +13,7 @@ import { operatorName } from '../../client/operator.js';
 import { retry } from '../../client/retry.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
-import { awaitAll, readGroups, readTimeoutMs, faultOf, type WaitOptions } from './await-groups.js';
+import { awaitAll, readGroups, readTimeoutMs, watchFaults, type WaitOptions } from './await-groups.js';
 import {
   withHostMonitor,
   checkHost,
@@ -23,9 +23,12 @@ import {
   undrainGroups,
   verdictOf,
   type Draining,
+  type MoveOptions,
 } from './drain.js';
+import { readParallel } from './parallel.js';
+import { spreadMasters } from './spread.js';
 
-interface RollingOptions extends WaitOptions {
+interface RollingOptions extends WaitOptions, MoveOptions {
   readonly resume: string | undefined;
 }
 
@@ -37,6 +40,7 @@ const SHORT_FAULT_MS = 30_000;
 
 export async function rolling(io: Io, command: readonly string[], options: RollingOptions): Promise<number> {
   readTimeoutMs(options);
+  const pace = { parallel: readParallel(options), spreads: options.spread === true };
   const groups = await readGroups(io, options);
   const hosts = hostsOf(groups, options);
   const [first = ''] = hosts;
@@ -52,7 +56,7 @@ export async function rolling(io: Io, command: readonly string[], options: Rolli
     if (options.dryRun === true) continue;
     const resume = `--resume ${hosts.slice(index).join(',')}`;
     const reason = `if that ts rolling has exited, repeat it with ${resume}`;
-    const draining = { host, claim: { owner, reason, force: isTakeover && index === 0 }, log };
+    const draining = { host, claim: { owner, reason, force: isTakeover && index === 0 }, ...pace, log };
     const advice = `To continue, repeat the command with ${resume}. To abort: ts undrain ${host} --force.`;
     io.setInterruptMessage?.(
       `\nts: interrupted. ${host} may still be drained, and its command may still be running. ${advice}\n`,
@@ -66,9 +70,21 @@ export async function rolling(io: Io, command: readonly string[], options: Rolli
     });
   }
   const done = options.dryRun !== true;
+  if (done && pace.spreads) log(await spreadAtEnd(io, options, hosts.at(-1) ?? first));
   const text = done ? `All ${hosts.length} hosts are done, and all groups are healthy.` : 'Nothing was changed.';
   io.stdout.write(options.json === true ? renderJson({ done, text, hosts }) : `${text}\n`);
   return EXIT.ok;
+}
+
+/** Asks the last host, because the others may not know yet that it is back. The run succeeds even if this fails. */
+async function spreadAtEnd(io: Io, options: RollingOptions, last: string): Promise<string> {
+  io.setInterruptMessage?.('\nts: interrupted. All hosts are done. To even out the masters: ts rebalance --masters\n');
+  try {
+    return (await withHostMonitor(io, last, options, (client) => spreadMasters(io, client, options))).text;
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    return `warning: cannot even out the masters: ${error.message}. To try again: ts rebalance --masters`;
+  }
 }
 
 /** The hosts given to `--resume`, or all hosts in ascending order of their number of masters. */
@@ -107,17 +123,14 @@ async function mayTakeOver(
 }
 
 function requireHealthy(io: Io, options: RollingOptions): Promise<void> {
+  const firstFault = watchFaults(io, options, null);
   return retry(io, { codes: ['E_UNSAFE'], timeoutMs: Math.min(5000, readTimeoutMs(options)) }, async () => {
-    const fault = await firstFault(io, options, null);
+    const fault = await firstFault();
     if (fault === null) return;
     throw new AppError('E_UNSAFE', `the cluster is not healthy: ${fault}`, {
       hint: 'Fix the problems that ts show server reports first.',
     });
   });
-}
-
-async function firstFault(io: Io, options: RollingOptions, drained: string | null): Promise<string | null> {
-  return (await readGroups(io, options)).flatMap((group) => faultOf(group, drained) ?? [])[0] ?? null;
 }
 
 /** The drain is released last, so that nobody drains another host before all groups have recovered. */
@@ -136,7 +149,7 @@ async function rollHost(io: Io, options: RollingOptions, given: Draining, args: 
   });
   await runFor(io, options, host, args);
   await persist(Number.POSITIVE_INFINITY, (client) => undrainGroups(io, client, owned));
-  await awaitAll(io, options, () => firstFault(io, options, host));
+  await awaitAll(io, options, watchFaults(io, options, host));
   await persist(SHORT_FAULT_MS, (client) => post(client, '/api/v1/host/undrain', owned.claim));
   log(`${host} is back in service.`);
 }

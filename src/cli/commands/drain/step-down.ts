@@ -5,6 +5,7 @@ import { printable } from '../../../platform/values/printable.js';
 import { withMonitor, findLocalMonitor, type ChangeOptions } from '../../client/session.js';
 import { requestFailover, previewFailover, fetchGroups } from '../../client/requests.js';
 import { checkHost } from './drain.js';
+import { mapInParallel, readParallel } from './parallel.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 
@@ -17,14 +18,14 @@ export async function stepDown(io: Io, options: ChangeOptions): Promise<number> 
   const progress = options.json === true ? io.stderr : io.stdout;
   // Falling back to another monitor would switch over the wrong host's masters.
   const monitor = [await findLocalMonitor(io, options)];
-  return withMonitor(io, { ...options, monitor }, async (client) => {
+  return withMonitor(io, { ...options, monitor, isBulk: true }, async (client) => {
     const host = await checkHost(client);
     const leading = host.groups.filter(({ needs_drain }) => needs_drain).map(({ group }) => group);
     // Only led groups have leases; the master of a watched group does not depend on its monitor.
     const all = await fetchGroups(client, options.group);
     const groups = all.filter(({ group, lease }) => leading.includes(group) && lease.is_enabled);
     if (groups.length === 0) progress.write(`No master is on the host of ${host.monitor}.\n`);
-    const switchovers = groups.map(async ({ group, notes }) => {
+    const results = await mapInParallel(groups, readParallel({}), async ({ group, notes }) => {
       try {
         const isPaused = notes.some(({ kind }) => kind === 'paused');
         const text = isPaused
@@ -38,7 +39,6 @@ export async function stepDown(io: Io, options: ChangeOptions): Promise<number> 
         return { group, done: false, text: error.message, error: error.code };
       }
     });
-    const results = await Promise.all(switchovers);
     if (options.json === true) io.stdout.write(renderJson({ groups: results }));
     return results.every(({ error }) => error === null) ? EXIT.ok : EXIT.failed;
   });

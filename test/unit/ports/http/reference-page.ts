@@ -17,6 +17,7 @@ import { keysDocumentSchema } from '../../../../src/api/keys.js';
 import { lostDocumentSchema } from '../../../../src/api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../../../src/api/notifications.js';
 import { groupOverviewSchema } from '../../../../src/api/overview.js';
+import { placementDocumentSchema } from '../../../../src/api/placement.js';
 import { healthDocumentSchema, probeDocumentSchema } from '../../../../src/api/probe.js';
 import { releaseDocumentSchema } from '../../../../src/api/release.js';
 import { rotationDocumentSchema } from '../../../../src/api/rotation.js';
@@ -47,6 +48,7 @@ const DOCUMENTS: Readonly<Record<string, Schema>> = {
   event: eventDocumentSchema,
   forecast: whyDocumentSchema,
   host: hostDocumentSchema,
+  placement: placementDocumentSchema,
   configuration: configDocumentSchema,
   'configuration change': configChangeDocumentSchema,
   keys: keysDocumentSchema,

@@ -1,0 +1,73 @@
+// The placement resource: where the masters are, and where each could move in order to spread them over the hosts.
+
+import * as z from 'zod/mini';
+import { hostOf, type GroupSnapshot, type ServerId, type ServerSnapshot } from '../../sentinel/index.js';
+import { isDrained } from './group-status.js';
+import { boolean, documentSchema, string, type Infer } from './schema.js';
+import type { Supervisor } from './supervisor.js';
+
+export const placementDocumentSchema = documentSchema(() => ({
+  /** The responding monitor. */
+  monitor: string,
+  /** One entry for each led group that has a master. */
+  masters: z.array(groupPlacementSchema),
+}));
+export type PlacementDocument = Infer<typeof placementDocumentSchema>;
+
+const groupPlacementSchema = documentSchema(() => ({
+  /** The name of the group. */
+  group: string,
+  /** The master, with its port. */
+  master: string,
+  /**
+   * The healthy replicas that could take over, are not drained, and have the best priority among those. Empty during a
+   * pause or a change, and with `rejoin: manual`.
+   */
+  candidates: z.array(string),
+  /** Whether the master has a better priority than the candidates. */
+  is_preferred: boolean,
+}));
+export type GroupPlacement = Infer<typeof groupPlacementSchema>;
+
+type PlacementSource = Pick<Supervisor, 'monitor' | 'groupNames' | 'snapshot' | 'forecast' | 'settings'>;
+
+export function placementDocument(source: PlacementSource): PlacementDocument {
+  const masters = source.groupNames().flatMap((group) => {
+    const snapshot = source.snapshot(group);
+    if (snapshot === undefined || snapshot.master === null || snapshot.leadership === 'watching') return [];
+    const { master, servers } = snapshot;
+    const candidates = candidatesOf(source, snapshot);
+    const [own, best] = [servers.find(({ server }) => server === master), candidates[0]];
+    const is_preferred = own !== undefined && best !== undefined && priorityOf(own) < priorityOf(best);
+    return [{ group, master, candidates: candidates.map(({ server }) => server), is_preferred }];
+  });
+  return { monitor: source.monitor, masters };
+}
+
+/** The order that makes `to` the master; null if it is not a candidate now, because a plan may be out of date. */
+export function orderWithMaster(source: PlacementSource, snapshot: GroupSnapshot, to: ServerId): ServerId[] | null {
+  const isCandidate = candidatesOf(source, snapshot).some(({ server }) => server === to);
+  return isCandidate ? [to, ...snapshot.order.filter((server) => server !== to)] : null;
+}
+
+function candidatesOf(source: PlacementSource, snapshot: GroupSnapshot): readonly ServerSnapshot[] {
+  const { group, phase, notes, monitors, servers } = snapshot;
+  const isPinned = source.settings(group)?.rejoin === 'manual' || notes.some(({ kind }) => kind === 'paused');
+  if (isPinned || phase !== 'stable') return [];
+  const unusable = monitors
+    .filter(({ monitor, isLive }) => !isLive || isDrained(snapshot, monitor))
+    .map(({ monitor }) => hostOf(monitor));
+  const successors = (source.forecast(group)?.servers ?? [])
+    .filter((each) => each.kind === 'successor' && each.pastFailure === undefined)
+    .map(({ server }) => server);
+  const fit = servers.filter(
+    ({ server, status }) => successors.includes(server) && status.kind === 'ok' && !unusable.includes(hostOf(server)),
+  );
+  const best = Math.min(...fit.map(priorityOf));
+  return fit.filter((each) => priorityOf(each) === best);
+}
+
+/** Lower is better. */
+function priorityOf({ priority }: ServerSnapshot): number {
+  return priority === null || priority === 0 ? Number.POSITIVE_INFINITY : priority;
+}
