@@ -1,6 +1,6 @@
 // The CPU time and memory of a process, from /proc.
 
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { readProcStat } from '../local-hosts/proc-stat.js';
 import { pause, type Timers } from '../../src/platform/timers.js';
 import type { Sample } from './report.js';
@@ -12,6 +12,44 @@ export function cpuMs(pid: number): number {
   const stat = readProcStat(pid);
   if (stat === null) throw new Error(`process ${pid} has exited`);
   return stat.cpuTicks * MS_PER_TICK;
+}
+
+/** Like `cpuMs`, to the nanosecond, but without threads that have ended. */
+export function exactCpuMs(pid: number): number {
+  const threads = readdirSync(`/proc/${pid}/task`);
+  return (
+    threads.reduce((sum, id) => sum + Number(readOrEmpty(`/proc/${pid}/task/${id}/schedstat`).split(' ')[0]), 0) / 1e6
+  );
+}
+
+/** The CPU time of all that a process has started, whether it is still running or not. */
+export function descendantsCpuMs(pid: number): number {
+  const processes = readdirSync('/proc').flatMap((id) => {
+    const stat = /^\d+$/.test(id) ? readOrEmpty(`/proc/${id}/stat`) : '';
+    const fields = stat
+      .slice(stat.lastIndexOf(')') + 2)
+      .split(' ')
+      .map(Number);
+    const ticksAt = (place: number): number => (fields[place] ?? 0) + (fields[place + 1] ?? 0);
+    return { id: Number(id), parent: fields[1], ownTicks: ticksAt(11), reapedTicks: ticksAt(13) };
+  });
+  const ticksBelow = (top: number): number =>
+    processes
+      .filter(({ parent }) => parent === top)
+      .reduce(
+        (sum, { id, ownTicks }) => sum + ownTicks + ticksBelow(id),
+        processes.find(({ id }) => id === top)?.reapedTicks ?? 0,
+      );
+  return ticksBelow(pid) * MS_PER_TICK;
+}
+
+function readOrEmpty(file: string): string {
+  try {
+    return readFileSync(file, 'latin1');
+  } catch {
+    // The file disappears with its process.
+    return '';
+  }
 }
 
 export function residentMb(pid: number): number {

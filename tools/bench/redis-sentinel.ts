@@ -73,11 +73,11 @@ function isLinkedReplica(replica: ReadonlyMap<string, string>): boolean {
 }
 
 /** Sentinel encodes a map as a flat list of names and values. */
-function mapOf(reply: unknown): ReadonlyMap<string, string> {
+export function mapOf(reply: unknown): ReadonlyMap<string, string> {
   const words = listOf(reply).map(String);
   return new Map(words.flatMap((word, index) => (index % 2 === 0 ? [[word, words[index + 1] ?? ''] as const] : [])));
 }
 
-function listOf(reply: unknown): readonly unknown[] {
+export function listOf(reply: unknown): readonly unknown[] {
   return Array.isArray(reply) ? reply : [];
 }

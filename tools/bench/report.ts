@@ -64,7 +64,7 @@ function shown(series: Series | undefined): string {
   return `${middle} ${unit} (${min} - ${max}, n=${values.length})`;
 }
 
-function digits(value: number): string {
+export function digits(value: number): string {
   return Math.abs(value) < 10 && !Number.isInteger(value) ? value.toFixed(2) : value.toFixed(0);
 }
 
