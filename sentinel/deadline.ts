@@ -1,6 +1,6 @@
 // Computes when the next tick is due, so that an idle monitor can sleep.
 
-import { patienceMs } from './detection/probe.js';
+import { isProbedBetweenRounds, patienceMs } from './detection/probe.js';
 import { catchUpByMs } from './failover/switchover.js';
 import { suspicionMs, type ServerHealth } from './state/detector.js';
 import { livenessMs } from './members/members.js';
@@ -33,9 +33,10 @@ function considerAsleep(state: State, consider: (atMs: number) => void): void {
   consider(state.sleep.untilMs);
   for (const peer of state.peers.values())
     if (peer.heardAtMs !== null) consider(peer.heardAtMs + livenessMs(state, peer));
-  for (const { askedAtMs, isDown, isReportWanted, nextProbeAtMs } of state.serverHealth.values()) {
+  for (const health of state.serverHealth.values()) {
+    const { askedAtMs, isDown, nextProbeAtMs } = health;
     if (askedAtMs !== null && !isDown) consider(askedAtMs + patienceMs(state) + 1);
-    if (askedAtMs === null && isReportWanted) consider(nextProbeAtMs);
+    if (askedAtMs === null && isProbedBetweenRounds(state, health)) consider(nextProbeAtMs);
   }
 }
 

@@ -102,9 +102,14 @@ function wantReport(state: State, health: ServerHealth): void {
  * is being unfenced, when back-to-back probes would slow its local monitor.
  */
 function isDue(state: State, health: ServerHealth): boolean {
-  if (state.sleep.phase === 'asleep' && !health.isReportWanted) return false;
+  if (state.sleep.phase === 'asleep' && !isProbedBetweenRounds(state, health)) return false;
   const isExact = health.unansweredSinceMs !== null || state.leadership.state === 'activating';
   return state.now >= health.nextProbeAtMs - (isExact ? 0 : state.periods.slackMs);
+}
+
+/** For a sleeping group. A local server that is down may return as a writable master, and must then be fenced at once. */
+export function isProbedBetweenRounds(state: State, { isReportWanted, isDown, server }: ServerHealth): boolean {
+  return isReportWanted || (isDown && isLocalServer(state, server));
 }
 
 /** The rounds of a monitor's groups are spread over this many wake-ups per interval. */
