@@ -128,7 +128,7 @@ export class GroupBuilder {
     group: GroupConfig,
     { server, master }: { readonly server: ServerId; readonly master: ServerId | null },
   ): Promise<ReleaseResult> {
-    const { log, resolver, timers } = this.#options;
+    const { resolver, timers } = this.#options;
     const kind = engineOf(group.engine);
     if (kind.elects === 'servers') return { isDone: true, warning: null };
     const home = this.#home(config, group);
