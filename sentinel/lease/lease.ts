@@ -10,7 +10,7 @@ import { electorates, isEnough, isMember, isPresent, localMonitorOf, neededOf, v
 import type { Heartbeat, LeaseRequest, Message } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
 import { standingOf, withdraw } from '../members/liveness.js';
-import { linkTo } from '../state/liveness-state.js';
+import { linkTo, spacingMs } from '../state/liveness-state.js';
 import { maxLateMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { healthOf, viewOf } from '../state/server-health.js';
@@ -45,8 +45,10 @@ export function leaseEndMs(state: State): number {
  * Whether this monitor is in the grace period after its start or the first group state, during which a writable server
  * is not fenced.
  */
-export function isAcquiringLease({ now, periods, groupStateSinceMs }: State): boolean {
-  return now - groupStateSinceMs < periods.acquireLeaseMs;
+export function isAcquiringLease({ now, periods, groupStateSinceMs, liveness, config }: State): boolean {
+  // A monitor of many groups needs longer to ask for all of their leases.
+  const manyMs = Math.min(config.lease?.lengthMs ?? 0, spacingMs(liveness));
+  return now - groupStateSinceMs < Math.max(periods.acquireLeaseMs, manyMs);
 }
 
 /**

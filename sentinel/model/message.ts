@@ -40,8 +40,7 @@ export type Message =
 /** A message that concerns the link, not one group. `withdrawals` counts those that the sender has sent on it. */
 export type LinkMessage = {
   readonly withdrawals: number;
-} & /** Repeats the sender's latest heartbeat in every group. */
-(
+} /** Repeats the sender's latest heartbeat in every group. */ & (
   | { readonly kind: 'linkHeartbeat'; readonly seq: number; readonly load: Load }
   /** Renews every lease that the sender has granted to the receiver. */
   | { readonly kind: 'linkAck'; readonly seq: number }

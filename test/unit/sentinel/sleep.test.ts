@@ -1,0 +1,135 @@
+import { expect } from 'chai';
+import { inspect, priorityOf, type Effect, type Input } from '../../../sentinel/index.js';
+import { agreedMaster, isHealthy, writableServers } from '../../../src/simulator/model/group-health.js';
+import { World } from '../../../src/simulator/world/world.js';
+import { M, S, heartbeatOf, viewOf } from '../../kit/worlds/lab.js';
+
+const settings = { downAfterMs: 5000, lease: { lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 } };
+const HOSTS = [5, 6, 7];
+
+/** A healthy group that sleeps on all monitors. Each has `others` more groups. */
+function asleep(others = 0): { world: World; count: (ms: number) => Readonly<Record<string, number>> } {
+  const counts = new Map<string, number>();
+  const nameOf = (effect: Effect): string =>
+    effect.kind === 'send' ? effect.message.kind : effect.kind === 'probe' ? effect.depth : effect.kind;
+  const onEffect = (_: unknown, effect: Effect): boolean =>
+    Boolean(counts.set(nameOf(effect), (counts.get(nameOf(effect)) ?? 0) + 1));
+  const world = new World({ settings, onEffect });
+  for (const { groups } of HOSTS.map((n) => world.state(n).liveness))
+    for (let n = 0; n < others; n++) groups.set(`other ${n}`, { heartbeatMs: 1000, tiltTriggerMs: 2000 });
+  world.run(12_000);
+  expect(phases(world)).to.deep.equal(['asleep', 'asleep', 'asleep']);
+  const count = (ms: number) => {
+    counts.clear();
+    world.run(ms);
+    return Object.fromEntries(counts);
+  };
+  return { world, count };
+}
+
+function phases(world: World, hosts = HOSTS): readonly string[] {
+  return hosts.map((n) => world.state(n).sleep.phase);
+}
+
+describe('a group in which nothing changes', () => {
+  it('sends no message, writes nothing and takes no full step, and keeps its lease', () => {
+    const { world, count } = asleep();
+    const lastSteps = (): readonly number[] => HOSTS.map((n) => world.state(n).lasting.checkedAtMs);
+    const before = lastSteps();
+    expect(count(60_000)).to.deep.equal({ linkHeartbeat: 360, linkAck: 360, report: 432 });
+    expect(lastSteps()).to.deep.equal(before);
+    expect(isHealthy(world)).to.equal(true);
+  });
+
+  it('pings only its local server and the master, and asks for few reports, beside many other groups', () => {
+    const { world, count } = asleep(999);
+    // Three monitors, 48 rounds, and a report in every eighth.
+    expect(count(60_000)).to.include({ report: 3 * 3 * 6, ping: 5 * 42 });
+    expect(isHealthy(world)).to.equal(true);
+  });
+
+  it('saves the position of a master that takes writes, but not the few bytes of an idle one', () => {
+    const { world, count } = asleep();
+    world.write(world.server(5), 14);
+    expect(count(10_000)).not.to.have.property('persist');
+    world.write(world.server(5), 500);
+    expect(count(10_000)).to.include({ persist: 3 });
+    expect(phases(world)).to.deep.equal(['asleep', 'asleep', 'asleep']);
+  });
+
+  it('sleeps again while a host stays away, and wakes when it returns', () => {
+    const { world, count } = asleep(999);
+    world.network.cut(5);
+    world.run(50_000);
+    expect(phases(world, [6, 7])).to.deep.equal(['asleep', 'asleep']);
+    expect(writableServers(world)).to.deep.equal([S(6)]);
+    world.heal();
+    world.runUntil('a healthy group', () => isHealthy(world), 12_000);
+    world.run(12_000);
+    expect(count(5000)).not.to.have.property('heartbeat');
+  });
+
+  for (const [what, withinMs, fail] of [
+    ['exits', 50, (world: World) => world.killServer(5)],
+    ['hangs', 5000 + 1250 + 100, (world: World) => void (world.server(5).isHung = true)],
+    ['is cut off with its host', 5000 + 1250 + 100, (world: World) => world.network.cut(5)],
+    ['is reachable only from its own host', 5000 + 1250 + 100, (world: World) => world.network.closePort(5)],
+  ] as const) {
+    it(`replaces a master that ${what}, beside many other groups`, () => {
+      const { world } = asleep(999);
+      fail(world);
+      expect(world.runUntil('a new master', () => world.server(6).role === 'master')).to.be.at.most(withinMs);
+    });
+  }
+
+  it('shows a change of a remote replica as soon as its local monitor has seen it', () => {
+    const { world } = asleep(999);
+    world.killServer(7);
+    world.run(30_000);
+    world.server(7).restart();
+    world.run(1500);
+    expect(inspect(world.state(6)).servers.map(({ isSdown }) => isSdown)).to.deep.equal([false, false, false]);
+  });
+
+  it('ends a pause on time', () => {
+    const { world } = asleep(999);
+    world.request(5, 'p', { kind: 'pause', pause: { forMs: 25_000, untilUnixMs: world.now + 25_000, reason: null } });
+    world.run(20_000);
+    expect(phases(world)).to.deep.equal(['asleep', 'asleep', 'asleep']);
+    world.run(5500);
+    expect(world.log.filter((line) => line.includes('pause-ended'))).to.have.length(3);
+    expect(agreedMaster(world)).to.equal(S(5));
+  });
+});
+
+describe('the priority of a step', () => {
+  const from5 = (message: Extract<Input, { kind: 'received' }>['message']): Input => ({
+    kind: 'received',
+    from: M(5),
+    message,
+  });
+  const granted = { lease: { lengthMs: 5000, grantedBy: [M(6)] } };
+  let world: World;
+  before(() => void ({ world } = asleep()));
+
+  for (const [priority, what, n, input, laterMs] of [
+    ['routine', 'a round of probes', 6, null, 0],
+    ['routine', 'a heartbeat about a working master', 6, from5(heartbeatOf(granted)), 0],
+    ['news', 'a response', 6, { kind: 'probed', server: S(5), result: { kind: 'alive' } }, 0],
+    ['news', 'a silent peer', 6, null, 4000],
+    ['news', 'a suspected master', 6, from5(heartbeatOf({ views: [viewOf(S(5), { evidence: 'silent' })] })), 0],
+    ['change', 'a request for a lease', 6, from5(heartbeatOf({ lease: { lengthMs: 5000 } })), 0],
+    [
+      'change',
+      'a vote request',
+      6,
+      from5({ kind: 'voteRequest', epoch: heartbeatOf().promised, purpose: 'failover', groupState: null }),
+      0,
+    ],
+    ['fence', 'the end of the lease', 5, null, 4000],
+  ] as const) {
+    it(`is "${priority}" for ${what}`, () => {
+      expect(priorityOf(world.state(n), input, world.now + laterMs)).to.equal(priority);
+    });
+  }
+});
