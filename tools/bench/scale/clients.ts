@@ -17,7 +17,7 @@ export interface Target {
 }
 
 /** Writes to one server, one write at a time. */
-export class Writer {
+class Writer {
   readonly target: Target;
   /** When the first and the latest write were acknowledged, on the shared clock. */
   accepted: { readonly fromMs: number; toMs: number } | null = null;

@@ -2,6 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { buildSync } from 'esbuild';
 import { stringify } from 'yaml';
 import { LAB_SECRET } from '../../../test/kit/lab/hosts/monitor-program.js';
 import { ROOT } from '../../../test/kit/source/source-tree.js';
@@ -31,10 +32,14 @@ function prepareQuorate(plan: RunPlan, host: number, dir: string): readonly stri
   const file = join(dir, 'quorate.yaml');
   writeFileSync(join(dir, 'secret'), `${LAB_SECRET}\n`, { mode: 0o600 });
   writeFileSync(file, stringify({ monitor, groups }));
-  const profiler = plan.isProfiled
-    ? ['env', `NODE_OPTIONS=--import=${new URL('profiler.js', import.meta.url).href}`]
-    : [];
-  return [...profiler, join(ROOT, 'bin/quorated'), '--config', file];
+  return [...(plan.isProfiled ? withProfiler(dir) : []), join(ROOT, 'bin/quorated'), '--config', file];
+}
+
+/** The words that precede the monitor's command. */
+function withProfiler(dir: string): readonly string[] {
+  const outfile = join(dir, 'profiler.mjs');
+  buildSync({ entryPoints: [join(ROOT, 'tools/bench/scale/profiler.ts')], outfile });
+  return ['env', `NODE_OPTIONS=--import=${outfile}`];
 }
 
 function prepareSentinel(plan: RunPlan, host: number, dir: string): readonly string[] {

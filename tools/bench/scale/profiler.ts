@@ -4,7 +4,7 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { Session } from 'node:inspector';
 
 // The monitor's helper programs are not profiled.
-delete process.env.NODE_OPTIONS;
+delete process.env['NODE_OPTIONS'];
 
 const session = new Session();
 let isRunning = false;
