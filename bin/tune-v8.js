@@ -7,8 +7,8 @@ import v8 from 'node:v8';
 const REQUEST = 'http.server.request.start';
 /** Per second. */
 const MANY_REQUESTS = 50;
-/** The share of a core above which the process is busy. Loading the program does not count. */
-const [BUSY, STARTUP_MS] = [0.2, 5000];
+/** The share of a core, averaged over about ten seconds, above which the process is busy. Loading does not count. */
+const [BUSY, STARTUP_MS] = [0.04, 5000];
 
 export function tuneV8() {
   // By default V8 lets garbage grow to three times the live heap, which would dominate memory after a connection flood.
@@ -32,32 +32,42 @@ function shareSocketShapes() {
 }
 
 /**
- * An idle monitor runs so little code that optimizing it costs more than it saves. Normal optimization resumes under
- * frequent requests, as from load balancers. Only Node 20 has this flag.
+ * An idle monitor runs so little code that optimizing it costs more than it saves. Normal optimization resumes when it
+ * is busy, as with many groups, or under frequent requests, as from load balancers. Only Node 20 has this flag.
  */
 function optimizeLate() {
   v8.setFlagsFromString('--interrupt-budget=3000000');
   let [requests, sinceMs] = [0, 0];
   const count = () => {
     if (performance.now() - sinceMs > 1000) [requests, sinceMs] = [0, performance.now()];
-    if (++requests < MANY_REQUESTS) return;
+    if (++requests >= MANY_REQUESTS) resume();
+  };
+  const resume = () => {
     unsubscribe(REQUEST, count);
     // The default of Node 20.
     v8.setFlagsFromString('--interrupt-budget=67584');
   };
   subscribe(REQUEST, count);
+  onceBusy(resume);
 }
 
 /** V8's compilers and their output take about 13 MB, and save an idle monitor no time. They are off until it is busy. */
 function compileWhenBusy(compilers) {
   for (const compiler of compilers) v8.setFlagsFromString(`--no-${compiler}`);
-  const watch = () => {
+  onceBusy(() => {
+    for (const compiler of compilers) v8.setFlagsFromString(`--${compiler}`);
+  });
+}
+
+function onceBusy(run) {
+  const watch = (average) => {
     const [before, sinceMs] = [process.cpuUsage(), performance.now()];
     setTimeout(() => {
       const { user, system } = process.cpuUsage(before);
-      if ((user + system) / 1000 < BUSY * (performance.now() - sinceMs)) return watch();
-      for (const compiler of compilers) v8.setFlagsFromString(`--${compiler}`);
+      const next = 0.9 * average + (0.1 * (user + system)) / 1000 / (performance.now() - sinceMs);
+      if (next < BUSY) watch(next);
+      else run();
     }, 1000).unref();
   };
-  setTimeout(watch, STARTUP_MS).unref();
+  setTimeout(watch, STARTUP_MS, 0).unref();
 }
