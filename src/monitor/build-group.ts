@@ -25,6 +25,7 @@ import type { Timers } from '../platform/timers.js';
 import type { Caller, EngineSettings, Home, Identity, Relay } from '../engines/contract/engine-kind.js';
 import { serverId, type ProbeResult, type ServerId } from '../../sentinel/index.js';
 import { withDependency } from './dependent-engine.js';
+import { AuditPace } from '../engines/contract/audit-pace.js';
 import { releaseServer } from './release-server.js';
 
 export interface GroupDependencies {
@@ -71,6 +72,7 @@ export class GroupBuilder {
   /** Null until the first led group is built. */
   #packetFilter: Promise<WatchdogProgram | null> | null = null;
   readonly #devices = new Map<string, WatchdogProgram>();
+  readonly #auditPace = new AuditPace();
 
   constructor(options: BuildGroupOptions) {
     this.#options = options;
@@ -182,7 +184,8 @@ export class GroupBuilder {
   }
 
   #caller({ name, address }: MonitorConfig): Caller {
-    return { clientName: `quorate-${name}`, timers: this.#options.timers, resolver: this.#options.resolver, address };
+    const { timers, resolver } = this.#options;
+    return { clientName: `quorate-${name}`, timers, resolver, address, auditPace: this.#auditPace };
   }
 
   /** Retains the port blocks and watchdogs that a previous run left for these groups, and removes all others. */

@@ -5,6 +5,7 @@ import type * as z from 'zod/mini';
 import type { Resolving } from '../../platform/endpoint/resolver.js';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
+import type { AuditPace } from './audit-pace.js';
 import type { Engine, WatchedEngine } from './engine.js';
 import type { EngineSetup } from './setup.js';
 import type { MonitorId, ServerId } from '../../../sentinel/index.js';
@@ -177,5 +178,7 @@ export interface Caller extends Resolving {
   readonly localAddress?: string | undefined;
   /** The connection name that the servers display. */
   readonly clientName: string;
+  /** Shared by all groups. */
+  readonly auditPace?: AuditPace;
   readonly timers: Timers;
 }

@@ -2,6 +2,7 @@
 
 import type { Resolving } from '../../platform/endpoint/resolver.js';
 import { AppError } from '../../platform/errors.js';
+import type { AuditPace } from '../contract/audit-pace.js';
 import type { Engine } from '../contract/engine.js';
 import type { EngineSettings } from '../contract/engine-kind.js';
 import type { Profiles } from './audit/fit.js';
@@ -23,6 +24,8 @@ export interface RedisEngineOptions extends MasterLimitsOptions, Resolving {
   readonly hasLeases?: boolean;
   /** Whether to check periodically that the servers could fail over. Default: false. */
   readonly isAudited?: boolean;
+  /** Default: no audit waits for another. */
+  readonly auditPace?: AuditPace;
   /** Default: every server is accepted. */
   readonly identities?: IdentityCheck;
 }
@@ -48,6 +51,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
         resolver: options.resolver,
         timers: options.timers,
         isAudited: options.isAudited === true,
+        auditPace: options.auditPace,
         hasLeases: options.hasLeases === true,
       }),
     requireReplicas: (minReplicas) => void (limits.minReplicas = minReplicas),

@@ -21,6 +21,7 @@ import { changePassword } from './actions/password.js';
 import { promote } from './actions/promote.js';
 import { release, type ReleaseRequest } from './actions/release.js';
 import { createSession, sightingOf, type RedisPeer, type Session, type SessionOptions } from './session/session.js';
+import type { AuditPace } from '../contract/audit-pace.js';
 import type { IdentityCheck, Sighting } from '../contract/identity-check.js';
 
 export interface RedisServerOptions extends Omit<SessionOptions, 'address'>, Resolving {
@@ -29,6 +30,7 @@ export interface RedisServerOptions extends Omit<SessionOptions, 'address'>, Res
   readonly server: ServerId;
   /** Whether reports include audit findings. */
   readonly isAudited: boolean;
+  readonly auditPace: AuditPace | undefined;
   readonly profiles: Profiles;
   readonly limits: MasterLimits;
   readonly identities: IdentityCheck;
@@ -38,23 +40,20 @@ export interface RedisServerOptions extends Omit<SessionOptions, 'address'>, Res
 const SAVE_FRACTION = 0.1;
 
 export function createRedisServer(options: RedisServerOptions): EngineServer {
-  const { server, isAudited, limits, identities } = options;
+  const { server, limits, identities } = options;
   const access = accessTo(options);
   const session = createSession(access);
   const login = { auth: options.auth, usedPasswords: passwordsUsedBy(session) };
-  const withFindings = createAuditor({ server, timers: options.timers, audit: (request) => audit(access, request) });
-  const query = async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
-    const result = await session.run({ kind: 'query', timeoutMs, task, otherwise: (failure) => failure.result });
-    return isAudited ? withFindings(result) : result;
-  };
+  const report = reporter(options, access);
+  const pingOrReport = (peer: RedisPeer) => ping(peer, report);
   const act = async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ActionResult>): Promise<ActionResult> => {
     const result = await session.run({ kind: 'action', timeoutMs, task, otherwise: ({ why }) => notDone(why) });
     return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
   };
   return {
     server,
-    probe: (timeoutMs) => query(timeoutMs, noting(options, probe)),
-    ping: (timeoutMs) => query(timeoutMs, noting(options, ping)),
+    probe: (timeoutMs) => session.run({ kind: 'query', timeoutMs, task: report, otherwise: resultOf }),
+    ping: (timeoutMs) => session.run({ kind: 'query', timeoutMs, task: pingOrReport, otherwise: resultOf }),
     promote: ({ timeoutMs, ...request }) => {
       const target = {
         ...request,
@@ -109,21 +108,39 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
 }
 
 /** Also offers the server to the other monitors' identity checks. */
-function accessTo({ identities, localAddress, resolver, ...options }: RedisServerOptions): AuditOptions {
-  const { server } = options;
-  const access = { ...options, address: { ...splitAddress(server), localAddress, resolver } };
-  identities.offer(server, (timeoutMs) => observe(access, timeoutMs));
+function accessTo(options: RedisServerOptions): AuditOptions {
+  const { server, profiles, identities, auth, tls, renamed, clientName, timers, hasLeases = false } = options;
+  const { host, port } = splitAddress(server);
+  const address = { host, port, localAddress: options.localAddress, resolver: options.resolver };
+  identities.offer(server, (timeoutMs) => observe({ address, auth, tls, renamed, clientName, timers }, timeoutMs));
+  // Spelled out, because V8 would give the result of each spread a hidden class of its own.
   return {
-    ...access,
+    server,
+    address,
+    profiles,
+    auth,
+    tls,
+    renamed,
+    clientName,
+    timers,
+    hasLeases,
     confirm: (sighting, address) => identities.confirm(server, sighting, address),
     onClosed: () => identities.noteClosed(server),
     memberAt: (id) => identities.memberAt(id),
   };
 }
 
-/** Also records the server's original settings, in the same round trip. */
-function noting({ server, limits }: RedisServerOptions, task: (peer: RedisPeer) => Promise<ProbeResult>) {
-  return async (peer: RedisPeer) => (await Promise.all([task(peer), limits.found?.note(server, peer.link)]))[0];
+/** A probe that adds the audit's findings, and records the server's original settings in the same round trip. */
+function reporter({ server, limits, timers, isAudited, auditPace }: RedisServerOptions, access: AuditOptions) {
+  const withFindings = createAuditor({ server, timers, auditPace, audit: (request) => audit(access, request) });
+  return async (peer: RedisPeer): Promise<ProbeResult> => {
+    const [result] = await Promise.all([probe(peer), limits.found?.note(server, peer.link)]);
+    return isAudited ? withFindings(result) : result;
+  };
+}
+
+function resultOf({ result }: Failure): ProbeResult {
+  return result;
 }
 
 async function releaseServer(

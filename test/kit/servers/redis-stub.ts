@@ -19,7 +19,7 @@ export function startRedisStub({ replies, write = writeWhole }: RedisStubOptions
       const { commands, rest } = takeCommands(unread + bytes.toString('latin1'));
       unread = rest;
       for (const command of commands) {
-        const reply = replies(command);
+        const reply = /^INFO \w+ /.test(command) ? joinedInfo(command, replies) : replies(command);
         if (reply !== undefined) write(socket, reply);
       }
     });
@@ -48,6 +48,16 @@ export function masterReplies(changes: Readonly<Record<string, string | undefine
     ...changes,
   };
   return (command) => (command in replies ? replies[command] : '+OK\r\n');
+}
+
+/** Answers an INFO with several sections from the replies for each. */
+function joinedInfo(command: string, replies: StubReplies): string | undefined {
+  const parts = command
+    .split(' ')
+    .slice(1)
+    .map((section) => replies(`INFO ${section}`));
+  if (parts.includes(undefined)) return undefined;
+  return bulk(parts.map((part) => /^\$\d+\r\n(.*)$/s.exec(part ?? '')?.[1] ?? '').join(''));
 }
 
 function writeWhole(socket: Socket, reply: string): void {

@@ -1,6 +1,7 @@
 // Periodically checks that a Redis server has the settings and permissions that a failover needs.
 
 import type { ServerId, Concern, ProbeResult, ServerReport } from '../../../../sentinel/index.js';
+import type { AuditPace } from '../../contract/audit-pace.js';
 import type { Failure } from '../connection/failure.js';
 import { settingOf } from '../connection/reply.js';
 import { createSession, type RedisPeer, type Session, type SessionOptions } from '../session/session.js';
@@ -92,10 +93,11 @@ const PAUSED: Finding = {
 export interface AuditorOptions {
   readonly server: ServerId;
   readonly timers: Timers;
+  readonly auditPace: AuditPace | undefined;
   readonly audit: (request: { triesWrite: boolean }) => Promise<Audit>;
 }
 
-/** The interval between audits, and the delay before a new finding is rechecked. */
+/** The minimum interval between audits, and the delay before a new finding is rechecked. */
 const PERIOD_MS = 10_000;
 const CONFIRM_MS = 1000;
 
@@ -103,22 +105,28 @@ const CONFIRM_MS = 1000;
  * Adds the latest findings to each report, and starts audits in the background when they are due. A finding must appear
  * in two consecutive audits, because a switchover also pauses writes.
  */
-export function createAuditor({ server, timers, audit }: AuditorOptions): (result: ProbeResult) => ProbeResult {
-  let known = newAuditState('');
+export function createAuditor(options: AuditorOptions): (result: ProbeResult) => ProbeResult {
+  const { server, timers, auditPace, audit } = options;
+  let known = newAuditState('', false);
   const run = async (of: AuditState, { role, isFenced }: ServerReport): Promise<void> => {
     of.dueAtMs = Number.POSITIVE_INFINITY;
+    of.turnAtMs = null;
     const { setup, access } = await audit({ triesWrite: role === 'master' && isFenced !== true });
     of.setup = setup ?? of.setup;
     const found = [...access, ...of.setup];
     of.confirmed = found.filter(({ problem }) => of.latest.some((each) => each.problem === problem));
     of.latest = found;
-    const isUrgent = access.length > 0 || of.confirmed.length < found.length;
-    of.dueAtMs = timers.nowMs() + (isUrgent ? CONFIRM_MS : PERIOD_MS);
+    of.isUrgent = access.length > 0 || of.confirmed.length < found.length;
+    of.dueAtMs = timers.nowMs() + (of.isUrgent ? CONFIRM_MS : PERIOD_MS);
   };
   return (result) => {
     if (result.kind !== 'answered') return result;
-    if (known.instance !== result.instance) known = newAuditState(result.instance);
-    if (timers.nowMs() >= known.dueAtMs) void run(known, result);
+    if (known.instance !== result.instance) known = newAuditState(result.instance, known.instance !== '');
+    const nowMs = timers.nowMs();
+    if (nowMs >= known.dueAtMs) {
+      known.turnAtMs ??= auditPace?.reserve(nowMs, known.isUrgent) ?? nowMs;
+      if (nowMs >= known.turnAtMs) void run(known, result);
+    }
     const { confirmed } = known;
     if (confirmed.length === 0) return result;
     const concerns = confirmed.map((finding) => concernOf(server, finding, result));
@@ -133,14 +141,26 @@ export function createAuditor({ server, timers, audit }: AuditorOptions): (resul
 interface AuditState {
   readonly instance: string;
   dueAtMs: number;
+  /** The turn that was reserved when the audit became due. */
+  turnAtMs: number | null;
+  /** After a restart, and while a finding may be new or brief. */
+  isUrgent: boolean;
   /** From the last audit that could log in. */
   setup: readonly Finding[];
   latest: readonly Finding[];
   confirmed: readonly Finding[];
 }
 
-function newAuditState(instance: string): AuditState {
-  return { instance, dueAtMs: Number.NEGATIVE_INFINITY, setup: [], latest: [], confirmed: [] };
+function newAuditState(instance: string, isUrgent: boolean): AuditState {
+  return {
+    instance,
+    dueAtMs: Number.NEGATIVE_INFINITY,
+    turnAtMs: null,
+    isUrgent,
+    setup: [],
+    latest: [],
+    confirmed: [],
+  };
 }
 
 /** Omits the cause, so that all monitors report the same text. */

@@ -2,7 +2,7 @@
 
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { parseInfo, parsePairs, type InfoFields } from '../connection/info.js';
+import { findField, parsePairs } from '../connection/info.js';
 import { textOf } from '../connection/reply.js';
 import type { RedisPeer } from '../session/session.js';
 import type { Finding } from './finding.js';
@@ -16,9 +16,9 @@ export async function checkConfigFile(
   isOnThisHost: boolean,
 ): Promise<readonly Finding[]> {
   const replies = await Promise.all(['server', 'commandstats', 'replication'].map((part) => link.call('INFO', part)));
-  const info = parseInfo(replies.map(textOf).join('\n'));
-  const file = info.get('config_file') ?? '';
-  const rewrites = parsePairs(info.get('cmdstat_config|rewrite') ?? '');
+  const info = replies.map(textOf).join('\n');
+  const file = findField(info, 'config_file') ?? '';
+  const rewrites = parsePairs(findField(info, 'cmdstat_config|rewrite') ?? '');
   const hasFailed = Number(rewrites.get('calls')) > 0 && rewrites.get('calls') === rewrites.get('failed_calls');
   if (file === '') return hasFailed ? [NO_FILE] : [];
   const process = isOnThisHost ? await readProcess(identity.processId) : null;
@@ -82,9 +82,10 @@ export function whyMountForbids(file: string, mountinfo: string): string | null 
 }
 
 /** A tool such as Ansible may have written its template over the role that Redis had saved. */
-function checkRole(file: string, text: string, info: InfoFields): readonly Finding[] {
+function checkRole(file: string, text: string, info: string): readonly Finding[] {
   const [, host, port] = [...text.matchAll(/^\s*(?:replicaof|slaveof)\s+"?([^\s"]+)"?\s+(\d+)/gim)].at(-1) ?? [];
-  const master = info.get('role') === 'slave' ? `${info.get('master_host')} ${info.get('master_port')}` : null;
+  const master =
+    findField(info, 'role') === 'slave' ? `${findField(info, 'master_host')} ${findField(info, 'master_port')}` : null;
   if (host === undefined || `${host} ${port}` === master) return [];
   const change = master === null ? 'remove that line' : `change that line to "replicaof ${master}"`;
   return [

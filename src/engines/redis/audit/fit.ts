@@ -2,7 +2,7 @@
 // have no effect while it is a replica, so the audits of a group compare what they have read.
 import type { ServerId } from '../../../../sentinel/index.js';
 import { authArguments, type RedisAuth } from '../connection/greeting.js';
-import { parseInfo, parseWhole } from '../connection/info.js';
+import { findField, parseWhole } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf, textOf } from '../connection/reply.js';
 import { createSession, type RedisPeer, type SessionOptions } from '../session/session.js';
@@ -28,8 +28,8 @@ export async function readProfile(link: RedisLink, auth: RedisAuth): Promise<Pro
     setting('masteruser'),
     setting('masterauth'),
   ]);
-  const fields = parseInfo(textOf(memory));
-  const bytes = (name: string): number => parseWhole(fields.get(name)) ?? 0;
+  const info = textOf(memory);
+  const bytes = (name: string): number => parseWhole(findField(info, name)) ?? 0;
   const limitBytes = bytes('maxmemory') || Number.POSITIVE_INFINITY;
   const isOver = bytes('used_memory') - bytes('mem_not_counted_for_evict') > limitBytes;
   const isOwn =
@@ -37,7 +37,7 @@ export async function readProfile(link: RedisLink, auth: RedisAuth): Promise<Pro
     (auth.passwords ?? [auth.password]).some((own) => own === password);
   return {
     limitBytes,
-    wouldEvict: isOver && fields.get('maxmemory_policy') !== 'noeviction',
+    wouldEvict: isOver && findField(info, 'maxmemory_policy') !== 'noeviction',
     login: password === null || isOwn ? null : authArguments({ user, password }),
   };
 }

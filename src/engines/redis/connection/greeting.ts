@@ -14,6 +14,8 @@ export interface RedisIdentity {
   readonly processId: number | null;
   /** The password that AUTH accepted; null if the server requires none. */
   readonly password: string | null;
+  /** Since Redis 7, one INFO can ask for several sections. */
+  readonly joinsInfo: boolean;
 }
 
 export interface Greeting {
@@ -56,7 +58,8 @@ function identify(fields: InfoFields, password: string | null): RedisIdentity | 
   if (mode === 'sentinel') return faultyFailure('other-engine', 'is a Redis Sentinel or a monitor, not a Redis server');
   if (mode === 'cluster') return faultyFailure('other-engine', 'is a Redis Cluster node, which elects masters itself');
   if (isTooOld(version)) return faultyFailure('too-old', `is Redis ${version}; 6.2.7 or later is required`);
-  return { kind: 'identity', runId, processId: parseWhole(fields.get('process_id')), password };
+  const processId = parseWhole(fields.get('process_id'));
+  return { kind: 'identity', runId, processId, password, joinsInfo: Number.parseInt(version, 10) >= 7 };
 }
 
 /** Up to 6.2.6, scripts can write to a fenced server. Before 6.2, refusing writes also meant refusing reads. */

@@ -1,10 +1,11 @@
 // One connection to a Redis server.
 
 import type { Socket } from 'node:net';
-import { Redis, AbstractConnector } from 'ioredis';
+import { Redis, AbstractConnector, type RedisOptions } from 'ioredis';
 import { failureOfConnect, isResetByPeer, type Failure } from './failure.js';
 import { nameOnServer, type RenamedCommands } from './renamed.js';
 import { errorReplyOf, type RedisReply } from './reply.js';
+import { ReplyGuard } from './reply-guard.js';
 import { openSocket, type PreparedTls } from './socket.js';
 import type { Endpoint } from '../../../platform/endpoint/resolver.js';
 
@@ -51,93 +52,136 @@ export interface RedisLinkOptions {
   readonly onEnd: (end: LinkEnd, isOrderly: boolean) => void;
 }
 
-/** Far larger than any expected reply, yet small enough to parse without delay. */
-const MAX_REPLY_BYTES = 256 * 1024;
 const KEEP_ALIVE_MS = 5000;
 
 /** Starts connecting; `connected` reports the outcome. */
-export function openRedisLink({ address, tls, renamed, onEnd }: RedisLinkOptions): RedisLink {
-  const { socket, connected } = openSocket(address, tls);
-  let end: LinkEnd | null = null;
-  let client: Redis | null = null;
-  let socketError: Error | null = null;
-  let unreadBytes = 0;
+export function openRedisLink(options: RedisLinkOptions): RedisLink {
+  return new Link(options);
+}
 
-  const finish = (how: LinkEnd): void => {
-    if (end !== null) return;
-    end = how;
-    socket.destroy();
-    onEnd(how, how === 'closed' && socket.readableEnded);
-  };
-  const gone = watchEnd(socket, (error) => {
-    socketError ??= error;
-    finish('closed');
-  });
+/** A class, because a monitor may have thousands, which then share their methods. */
+class Link implements RedisLink {
+  readonly connected: Promise<Failure | null>;
+  readonly gone: Promise<void>;
+  readonly #options: RedisLinkOptions;
+  readonly #socket: Socket;
+  readonly #guard = new ReplyGuard();
+  #client: Redis | null = null;
+  #end: LinkEnd | null = null;
+  #socketError: Error | null = null;
+  #remote: string | null = null;
 
-  const start = async (): Promise<Failure | null> => {
+  constructor(options: RedisLinkOptions) {
+    const { socket, connected } = openSocket(options.address, options.tls);
+    this.#options = options;
+    this.#socket = socket;
+    this.gone = watchEnd(socket, (error) => {
+      this.#socketError ??= error;
+      this.#finish('closed');
+    });
+    socket.once('connect', () => void (this.#remote = socket.remoteAddress ?? null));
+    this.connected = this.#start(connected);
+  }
+
+  address(): string | null {
+    return this.#remote;
+  }
+
+  call(command: string, ...args: readonly string[]): Promise<RedisReply> {
+    // Batch the commands of one event loop turn into one packet.
+    if (this.#socket.writableCorked === 0) {
+      this.#socket.cork();
+      process.nextTick(uncork, this.#socket);
+    }
+    return this.#send(command, args);
+  }
+
+  ping(): Promise<RedisReply> {
+    return this.#send('PING', []);
+  }
+
+  drop(): void {
+    this.#finish('dropped');
+  }
+
+  async #start(connected: Promise<Error | null>): Promise<Failure | null> {
     const error = await connected;
-    if (end === 'dropped' || (end !== null && error === null)) throw new LinkLost(end, socketError);
+    if (this.#end === 'dropped' || (this.#end !== null && error === null)) throw this.#loss(null);
     if (error !== null && isResetByPeer(error)) throw new LinkLost('closed', error);
     if (error !== null) return failureOfConnect(error);
-    client = clientOver(socket, () => finish('garbage'));
-    await client
-      .connect()
-      .catch((cause: unknown) => Promise.reject(new LinkLost(end ?? 'closed', socketError ?? cause)));
-    socket.on('data', (bytes: Buffer) => {
-      unreadBytes += bytes.length;
-      if (unreadBytes > MAX_REPLY_BYTES) finish('garbage');
-    });
+    this.#client = clientOver({ socket: this.#socket, onGarbage: () => this.#finish('garbage') });
+    await this.#client.connect().catch((cause: unknown) => Promise.reject(this.#loss(cause)));
+    this.#guardParser();
     return null;
+  }
+
+  /** Takes the library's parser off the socket, and passes it only what the guard admits. */
+  #guardParser(): void {
+    const parsers = this.#socket.listeners('data');
+    this.#socket.removeAllListeners('data').on('data', (chunk: Buffer) => {
+      if (this.#end !== null) return;
+      const length = this.#guard.admit(chunk);
+      const admitted = length === chunk.length ? chunk : chunk.subarray(0, length);
+      if (length > 0) for (const parse of parsers) parse.call(this.#socket, admitted);
+      if (admitted !== chunk) this.#finish('garbage');
+    });
+  }
+
+  #send(command: string, args: readonly string[]): Promise<RedisReply> {
+    if (this.#end !== null || this.#client === null) return Promise.reject(new LinkLost(this.#end ?? 'dropped'));
+    this.#guard.expect();
+    return this.#client.call(nameOnServer(command, this.#options.renamed), ...args).then(valueReply, this.#failed);
+  }
+
+  readonly #failed = (error: unknown): RedisReply => {
+    const reply = errorReplyOf(error);
+    if (reply === null) throw this.#loss(error);
+    return reply;
   };
 
-  const call = (command: string, ...args: readonly string[]): Promise<RedisReply> => {
-    // Batch the commands of one event loop turn into one packet.
-    socket.cork();
-    process.nextTick(() => socket.uncork());
-    return send(command, ...args);
-  };
+  #loss(cause: unknown): LinkLost {
+    return new LinkLost(this.#end ?? 'closed', this.#socketError ?? cause);
+  }
 
-  const send = async (command: string, ...args: readonly string[]): Promise<RedisReply> => {
-    if (end !== null || client === null) throw new LinkLost(end ?? 'dropped');
-    try {
-      return { kind: 'value', value: await client.call(nameOnServer(command, renamed), ...args) };
-    } catch (error) {
-      const reply = errorReplyOf(error);
-      if (reply === null) throw new LinkLost(end ?? 'closed', socketError ?? error);
-      return reply;
-    } finally {
-      unreadBytes = 0;
-    }
-  };
+  #finish(how: LinkEnd): void {
+    if (this.#end !== null) return;
+    this.#end = how;
+    this.#socket.destroy();
+    this.#options.onEnd(how, how === 'closed' && this.#socket.readableEnded);
+  }
+}
 
-  let remote: string | null = null;
-  socket.once('connect', () => void (remote = socket.remoteAddress ?? null));
-  return {
-    connected: start(),
-    address: () => remote,
-    call,
-    ping: () => send('PING'),
-    drop: () => finish('dropped'),
-    gone,
-  };
+function uncork(socket: Socket): void {
+  socket.uncork();
+}
+
+function valueReply(value: unknown): RedisReply {
+  return { kind: 'value', value };
 }
 
 /** `end` fires before `close`, and is the earliest sign that the server has disconnected. */
 function watchEnd(socket: Socket, onEnd: (error: Error | null) => void): Promise<void> {
-  socket.once('end', () => onEnd(null));
+  socket.on('end', () => onEnd(null));
   socket.on('error', onEnd);
   return new Promise((resolve) => {
-    socket.once('close', () => {
+    socket.on('close', () => {
       onEnd(null);
       resolve();
     });
   });
 }
 
+interface Wire {
+  readonly socket: Socket;
+  /** The client library wants the connection closed, because it could not parse the bytes. */
+  readonly onGarbage: () => void;
+}
+
 /** Disables reconnects, queuing and the ready check, each of which would hide the server's state. */
-function clientOver(socket: Socket, onGarbage: () => void): Redis {
-  const client = new Redis({
-    Connector: connectorOver({ socket, onDisconnect: onGarbage }),
+function clientOver(wire: Wire): Redis {
+  const options = {
+    Connector: WireConnector,
+    wire,
     lazyConnect: true,
     protocol: 2,
     retryStrategy: null,
@@ -148,34 +192,29 @@ function clientOver(socket: Socket, onGarbage: () => void): Redis {
     disableClientInfo: true,
     noDelay: true,
     keepAlive: KEEP_ALIVE_MS,
-  });
+  } as const satisfies RedisOptions & { wire: Wire };
   // Socket errors are handled at the socket first. What remains are bytes that the library could not parse.
-  client.on('error', onGarbage);
-  return client;
-}
-
-export interface ConnectorOptions {
-  readonly socket: Socket;
-  /** The client library wants the connection closed, because it could not parse the bytes. */
-  readonly onDisconnect: () => void;
+  return new Redis(options).on('error', wire.onGarbage);
 }
 
 /**
  * Hands ioredis a connected socket. Quorate manages the socket itself, because ioredis would hide the cause of a
  * failure and delay destroying a dead connection.
  */
-function connectorOver({ socket, onDisconnect }: ConnectorOptions): new () => AbstractConnector {
-  return class extends AbstractConnector {
-    constructor() {
-      super(0);
-    }
+class WireConnector extends AbstractConnector {
+  readonly #wire: Wire;
 
-    override connect(): Promise<Socket> {
-      return Promise.resolve(socket);
-    }
+  /** Receives the options of its client. */
+  constructor(options: unknown) {
+    super(0);
+    this.#wire = (options as { readonly wire: Wire }).wire;
+  }
 
-    override disconnect(): void {
-      onDisconnect();
-    }
-  };
+  override connect(): Promise<Socket> {
+    return Promise.resolve(this.#wire.socket);
+  }
+
+  override disconnect(): void {
+    this.#wire.onGarbage();
+  }
 }

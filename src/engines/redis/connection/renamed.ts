@@ -20,6 +20,7 @@ export function renamedIn({ renamed_commands: listed }: Readonly<Record<string, 
 }
 
 /** `command` is in upper case. */
-export function nameOnServer(command: string, renamed: RenamedCommands = []): string {
+export function nameOnServer(command: string, renamed?: RenamedCommands): string {
+  if (renamed === undefined || renamed.length === 0) return command;
   return renamed.find((entry) => entry.startsWith(`${command}=`))?.slice(command.length + 1) ?? command;
 }

@@ -25,17 +25,18 @@ export async function probe(peer: RedisPeer): Promise<ProbeResult> {
 }
 
 /** Sends only PING if the last probe on this connection succeeded: PONG proves that it is still the same process. */
-export async function ping(peer: RedisPeer): Promise<ProbeResult> {
-  if (!peer.latestProbe.hasReported) return probe(peer);
-  const ping = await peer.link.ping();
-  return ping.kind === 'value' ? { kind: 'alive' } : probe(peer);
+export function ping(peer: RedisPeer, otherwise: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> {
+  if (!peer.latestProbe.hasReported) return otherwise(peer);
+  return peer.link.ping().then((reply) => (reply.kind === 'value' ? ALIVE : otherwise(peer)));
 }
+
+const ALIVE: ProbeResult = { kind: 'alive' };
 
 /** Reads the current role, position and fence state. */
 export async function readReport(peer: RedisPeer): Promise<ServerReport | Failure> {
   const [info, priority, vitals, prefetched] = await Promise.all([
     peer.link.call('INFO', 'replication'),
-    peer.readPriority(),
+    peer.latestProbe.replicaPriority ?? peer.readPriority(),
     peer.readVitals(),
     peer.limitsReader.prefetch(),
   ]);
@@ -43,15 +44,25 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
   const fields = parseInfo(textOf(info));
   const report = reportOf(fields, { instance: peer.identity.runId, priority });
   if (report.kind === 'failure') return report;
-  const limits = await peer.limitsReader.settle(report.role, prefetched);
-  const isFenced = limits === null ? null : isFence(limits);
+  const { role, instance, position } = report;
+  peer.latestProbe.replicaPriority = role === 'replica' ? report.priority : null;
+  const limits = await peer.limitsReader.settle(role, prefetched);
   const shortage = shortageOf(fields, limits);
-  const refusal = ownRefusal(report, vitals) ?? (shortage === null ? null : 'few-replicas');
-  const countedReplicas = limits === null ? [] : countedReplicasOf(fields, limits.min_replicas_max_lag);
-  const counted = countedReplicas.length === 0 ? {} : { countedReplicas: countedReplicas.map(peer.memberAt) };
-  const upstream = report.upstream && { ...report.upstream, master: peer.memberAt(report.upstream.master) };
-  const members = { upstream, replicas: report.replicas.map(peer.memberAt), ...counted };
-  return peer.lineages({ ...report, ...members, isFenced, refusal, shortage, hasData: vitals.hasData });
+  const whole: ServerReport = {
+    kind: 'answered',
+    role,
+    instance,
+    position,
+    priority: report.priority,
+    upstream: report.upstream && { ...report.upstream, master: peer.memberAt(report.upstream.master) },
+    replicas: report.replicas.map(peer.memberAt),
+    isFenced: limits === null ? null : isFence(limits),
+    refusal: ownRefusal(report, vitals) ?? (shortage === null ? null : 'few-replicas'),
+    shortage,
+    hasData: vitals.hasData,
+  };
+  const counted = limits === null ? [] : countedReplicasOf(fields, limits.min_replicas_max_lag);
+  return peer.lineages(counted.length === 0 ? whole : { ...whole, countedReplicas: counted.map(peer.memberAt) });
 }
 
 /** PING shows whether a master can save its data at present. In Redis 6.2 it does not show this for a replica. */

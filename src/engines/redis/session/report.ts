@@ -122,7 +122,7 @@ export function countedReplicasOf(fields: InfoFields, maxLagSeconds: number): re
 function replicasOf(fields: InfoFields, isWanted: (pairs: InfoFields) => boolean = () => true): readonly ServerId[] {
   const replicas = new Set<ServerId>();
   for (const [name, value] of fields) {
-    if (!/^slave\d+$/.test(name)) continue;
+    if (!name.startsWith('slave') || !/^slave\d+$/.test(name)) continue;
     const pairs = parsePairs(value);
     const replica = serverOf(pairs.get('ip'), pairs.get('port'));
     if (replica !== null && isWanted(pairs) && replicas.size < MAX_MEMBERS) replicas.add(replica);

@@ -1,7 +1,7 @@
 // Runs probes and actions over one persistent connection to a Redis server, with timeouts and reconnects.
 
 import type { Endpoint } from '../../../platform/endpoint/resolver.js';
-import { within, type Timers } from '../../../platform/timers.js';
+import type { Cancel, Timers } from '../../../platform/timers.js';
 import { greet, type RedisAuth, type RedisIdentity } from '../connection/greeting.js';
 import { isTlsError } from '../../../net/tls/tls-error.js';
 import { failureOfConnect, faultyFailure, silence, type Failure } from '../connection/failure.js';
@@ -9,6 +9,7 @@ import { FullSyncGuard } from './full-sync.js';
 import { createLineage, type Lineage } from './lineage.js';
 import type { RenamedCommands } from '../connection/renamed.js';
 import { LinkLost, openRedisLink, type RedisLink } from '../connection/link.js';
+import type { RedisReply } from '../connection/reply.js';
 import { LimitsReader } from '../limits/write-limits.js';
 import { createPriorityReader } from './priority.js';
 import { createVitalsReader, type Vitals } from './vitals.js';
@@ -26,8 +27,12 @@ export interface RedisPeer {
   /** May be cached. */
   readVitals(): Promise<Vitals>;
   readonly limitsReader: LimitsReader;
-  /** Whether the latest probe on this connection produced a report. */
-  readonly latestProbe: { hasReported: boolean };
+  readonly latestProbe: {
+    /** Whether the latest probe on this connection produced a report. */
+    hasReported: boolean;
+    /** Null unless the server was last a replica, whose priority is part of INFO and need not be asked for. */
+    replicaPriority: number | null;
+  };
   /** Must be given every report. */
   readonly lineages: Lineage;
   /** The member that the server means by `address:port`. */
@@ -132,54 +137,84 @@ export function createSession(options: SessionOptions): Session {
   };
 }
 
-async function runJob<T>(state: State, options: SessionOptions, job: Job<T>): Promise<T> {
+/** Runs for every ping of every server, and therefore avoids the closures and promises of `within`. */
+function runJob<T>(state: State, options: SessionOptions, job: Job<T>): Promise<T> {
   const { inFlight } = state;
   if (inFlight.query + inFlight.action >= MAX_JOBS)
-    return job.otherwise(silence('has not responded to earlier commands'));
+    return Promise.resolve(job.otherwise(silence('has not responded to earlier commands')));
   inFlight[job.kind] += 1;
   if (job.kind === 'action') state.actionsBegun += 1;
-  const { timers } = options;
-  const { timeoutMs, mayBeLate = false } = job;
-  const endMs = timers.nowMs() + timeoutMs;
-  const isExpired = (): boolean => !mayBeLate && timers.nowMs() >= endMs;
-  const abandon = (): T => {
-    if (job.kind === 'action' || inFlight.action === 0) state.current?.link.drop();
-    return job.otherwise(silence(`did not respond within ${timeoutMs} ms`));
-  };
-  try {
-    const work = tryJob({ state, options, job, isExpired });
-    // If this process was paused, the reply may have arrived without being read yet.
-    const onTimeout = (): T | Promise<T> =>
-      mayBeLate && timers.nowMs() - endMs > PAUSE_FRACTION * timeoutMs
-        ? within({ timers, timeoutMs, work, onTimeout: abandon })
-        : abandon();
-    return await within({ timers, timeoutMs, work, onTimeout });
-  } finally {
-    inFlight[job.kind] -= 1;
-  }
+  return new Promise((resolve, reject) => void new Trial({ state, options, job, resolve }).run().catch(reject));
 }
 
-interface Trial<T> {
+interface TrialParts<T> {
   readonly state: State;
   readonly options: SessionOptions;
   readonly job: Job<T>;
-  readonly isExpired: () => boolean;
+  readonly resolve: (result: T) => void;
 }
 
-async function tryJob<T>({ state, options, job, isExpired }: Trial<T>): Promise<T> {
-  for (let tries = 1; ; tries += 1) {
-    if (state.isClosed) return job.otherwise(failureOfLoss(new LinkLost('dropped')));
+/** One job in progress. */
+class Trial<T> {
+  readonly #parts: TrialParts<T>;
+  readonly #endMs: number;
+  /** Null once the job has a result. */
+  #cancel: Cancel | null;
+
+  constructor(parts: TrialParts<T>) {
+    const { timers } = parts.options;
+    this.#parts = parts;
+    this.#endMs = timers.nowMs() + parts.job.timeoutMs;
+    this.#cancel = timers.after(parts.job.timeoutMs, () => this.#onTimeout());
+  }
+
+  isExpired(): boolean {
+    return this.#parts.job.mayBeLate !== true && this.#parts.options.timers.nowMs() >= this.#endMs;
+  }
+
+  async run(): Promise<void> {
+    const { state, options, job, resolve } = this.#parts;
     try {
-      state.current ??= connect(state, options);
-      const peer = await state.current.peer;
-      return peer.kind === 'failure' ? job.otherwise(peer) : await job.task(bounded(peer, isExpired));
-    } catch (error) {
-      if (!(error instanceof LinkLost)) throw error;
-      const failure = failureOfLoss(error);
-      const isWorthwhile =
-        error.end === 'closed' && failure.result.kind === 'silent' && tries < MAX_TRIES && !isExpired();
-      if (!isWorthwhile) return job.otherwise(await unlessForeign(options, failure));
+      for (let tries = 1; ; tries += 1) {
+        if (state.isClosed) return resolve(job.otherwise(failureOfLoss(new LinkLost('dropped'))));
+        try {
+          state.current ??= connect(state, options);
+          const peer = await state.current.peer;
+          if (peer.kind === 'failure') return resolve(job.otherwise(peer));
+          return resolve(await job.task({ ...peer, link: new BoundedLink(peer.link, this) }));
+        } catch (error) {
+          if (!(error instanceof LinkLost)) throw error;
+          const failure = failureOfLoss(error);
+          const isWorthwhile =
+            error.end === 'closed' && failure.result.kind === 'silent' && tries < MAX_TRIES && !this.isExpired();
+          if (!isWorthwhile) return resolve(job.otherwise(await unlessForeign(options, failure)));
+        }
+      }
+    } finally {
+      this.#leave();
     }
+  }
+
+  /** If this process was paused, the reply may have arrived without being read yet. */
+  #onTimeout(): void {
+    const { options, job } = this.#parts;
+    const wasPaused = options.timers.nowMs() - this.#endMs > PAUSE_FRACTION * job.timeoutMs;
+    if (job.mayBeLate === true && wasPaused) this.#cancel = options.timers.after(job.timeoutMs, () => this.#abandon());
+    else this.#abandon();
+  }
+
+  #abandon(): void {
+    const { state, job, resolve } = this.#parts;
+    if (job.kind === 'action' || state.inFlight.action === 0) state.current?.link.drop();
+    resolve(job.otherwise(silence(`did not respond within ${job.timeoutMs} ms`)));
+    this.#leave();
+  }
+
+  #leave(): void {
+    if (this.#cancel === null) return;
+    this.#cancel();
+    this.#cancel = null;
+    this.#parts.state.inFlight[this.#parts.job.kind] -= 1;
   }
 }
 
@@ -187,11 +222,34 @@ async function tryJob<T>({ state, options, job, isExpired }: Trial<T>): Promise<
  * After a pause, this process may read old replies before its timers fire. Commands based on them could be stale, so
  * none are sent after the deadline.
  */
-function bounded(peer: RedisPeer, isExpired: () => boolean): RedisPeer {
-  const { link } = peer;
-  const call: RedisLink['call'] = (command, ...args) =>
-    isExpired() ? Promise.reject(new LinkLost('dropped')) : link.call(command, ...args);
-  return { ...peer, link: { ...link, call } };
+class BoundedLink implements RedisLink {
+  readonly connected: RedisLink['connected'];
+  readonly gone: RedisLink['gone'];
+  readonly #link: RedisLink;
+  readonly #deadline: { isExpired(): boolean };
+
+  constructor(link: RedisLink, deadline: { isExpired(): boolean }) {
+    this.connected = link.connected;
+    this.gone = link.gone;
+    this.#link = link;
+    this.#deadline = deadline;
+  }
+
+  call(command: string, ...args: readonly string[]): Promise<RedisReply> {
+    return this.#deadline.isExpired() ? Promise.reject(new LinkLost('dropped')) : this.#link.call(command, ...args);
+  }
+
+  ping(): Promise<RedisReply> {
+    return this.#link.ping();
+  }
+
+  address(): string | null {
+    return this.#link.address();
+  }
+
+  drop(): void {
+    this.#link.drop();
+  }
 }
 
 /** An error of TLS or of the protocol may come from a foreign server, and end the handshake before it is checked. */
@@ -214,24 +272,21 @@ function connect(state: State, options: SessionOptions): Connection {
     },
   });
   const handshake = async (): Promise<RedisPeer | Failure> => {
-    const found = (await link.connected) ?? (await greet({ link, ...options }));
+    const found = (await link.connected) ?? (await greet({ link, auth: options.auth, clientName: options.clientName }));
     const sighting = sightingOf(found);
     const isForeign = sighting !== null && (await options.confirm?.(sighting, link.address())) === false;
     const identity = isForeign ? UNCONFIRMED : found;
     isUp = identity.kind === 'identity';
     if (identity.kind === 'identity') {
       for (const listener of state.identityListeners) listener(identity);
-      const readPriority = createPriorityReader(link, options.timers);
-      const readVitals = createVitalsReader(link, options.timers);
-      const limitsReader = new LimitsReader(link);
-      const latestProbe = { hasReported: false };
-      const readers = { readPriority, readVitals, limitsReader };
       return {
         kind: 'peer',
         link,
         identity,
-        ...readers,
-        latestProbe,
+        readPriority: createPriorityReader(link, options.timers),
+        readVitals: createVitalsReader(link, options.timers, identity.joinsInfo),
+        limitsReader: new LimitsReader(link),
+        latestProbe: { hasReported: false, replicaPriority: null },
         lineages: state.lineages,
         memberAt: options.memberAt ?? ((id) => id),
         fullSync: state.fullSync,

@@ -1,7 +1,7 @@
 // Checks whether a Redis server is out of memory, unable to save, or empty.
 
 import type { Timers } from '../../../platform/timers.js';
-import { parseInfo, parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
+import { findField, parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf, textOf } from '../connection/reply.js';
 
@@ -17,42 +17,44 @@ export interface Vitals {
 /** How long a reading is cached. During a change of master, a server is probed hundreds of times a second. */
 const FRESH_MS = 1000;
 
+const SECTIONS = ['memory', 'persistence', 'keyspace'];
+
 /** Its commands are batched with the rest of the probe. Unreadable values count as healthy. */
-export function createVitalsReader(link: RedisLink, timers: Timers): () => Promise<Vitals> {
+export function createVitalsReader(link: RedisLink, timers: Timers, joinsInfo: boolean): () => Promise<Vitals> {
   let vitals: Vitals = { isMemoryFull: false, isUnableToSave: false, hasData: null };
   let nextReadMs = Number.NEGATIVE_INFINITY;
   return async () => {
-    if (timers.nowMs() < nextReadMs) return vitals;
-    nextReadMs = timers.nowMs() + FRESH_MS;
-    const [memory, persistence, keyspace] = await Promise.all([
-      link.call('INFO', 'memory'),
-      link.call('INFO', 'persistence'),
-      link.call('INFO', 'keyspace'),
-    ]);
-    const databases = keyspace.kind === 'value' ? databasesOf(parseInfo(textOf(keyspace))) : null;
+    const nowMs = timers.nowMs();
+    if (nowMs < nextReadMs) return vitals;
+    nextReadMs = nowMs + FRESH_MS;
+    const replies = joinsInfo
+      ? [await link.call('INFO', ...SECTIONS)]
+      : await Promise.all(SECTIONS.map((section) => link.call('INFO', section)));
+    const info = replies.map(textOf).join('\n');
+    const databases = replies.at(-1)?.kind === 'value' ? databasesOf(info) : null;
     vitals = {
-      isMemoryFull: isFull(parseInfo(textOf(memory)), databases),
-      isUnableToSave: await isUnableToSave(link, parseInfo(textOf(persistence))),
+      isMemoryFull: isFull(info, databases),
+      isUnableToSave: hasAofFailed(info) || (hasSnapshotFailed(info) && (await stopsWrites(link))),
       hasData: databases === null ? null : databases.length > 0,
     };
     return vitals;
   };
 }
 
-/** The counts of each database that holds keys. */
-function databasesOf(fields: InfoFields): readonly InfoFields[] {
-  return [...fields].filter(([name]) => /^db\d+$/.test(name)).map(([, counts]) => parsePairs(counts));
+/** The counts of each database that holds keys, unparsed. */
+function databasesOf(info: string): readonly string[] {
+  return (info.match(/^db\d+:.*/gm) ?? []).map((line) => line.slice(line.indexOf(':') + 1));
 }
 
 /**
  * Whether the limit is exceeded and no key may be evicted. Like Redis, this does not count the memory for replicas and
  * the append-only file.
  */
-function isFull(fields: InfoFields, databases: readonly InfoFields[] | null): boolean {
-  const limit = parseWhole(fields.get('maxmemory')) ?? 0;
-  const used =
-    (parseWhole(fields.get('used_memory')) ?? 0) - (parseWhole(fields.get('mem_not_counted_for_evict')) ?? 0);
-  return limit > 0 && used > limit && !canEvict(fields.get('maxmemory_policy') ?? '', databases);
+function isFull(info: string, databases: readonly string[] | null): boolean {
+  const bytes = (name: string): number => parseWhole(findField(info, name)) ?? 0;
+  const limit = bytes('maxmemory');
+  if (limit <= 0 || bytes('used_memory') - bytes('mem_not_counted_for_evict') <= limit) return false;
+  return !canEvict(findField(info, 'maxmemory_policy') ?? '', databases?.map(parsePairs) ?? null);
 }
 
 /**
@@ -65,13 +67,19 @@ function canEvict(policy: string, databases: readonly InfoFields[] | null): bool
   return databases === null || databases.some((counts) => counts.get(evictable) !== '0');
 }
 
-/** Mirrors Redis's own rule. The settings are read only after an RDB snapshot has failed. */
-async function isUnableToSave(link: RedisLink, fields: InfoFields): Promise<boolean> {
-  if (fields.get('aof_enabled') === '1' && fields.get('aof_last_write_status') === 'err') return true;
-  if (fields.get('rdb_last_bgsave_status') !== 'err') return false;
-  const [stopsWrites, snapshots] = await Promise.all([
+function hasAofFailed(info: string): boolean {
+  return findField(info, 'aof_enabled') === '1' && findField(info, 'aof_last_write_status') === 'err';
+}
+
+function hasSnapshotFailed(info: string): boolean {
+  return findField(info, 'rdb_last_bgsave_status') === 'err';
+}
+
+/** Whether a failed snapshot stops writes, by Redis's own rule. */
+async function stopsWrites(link: RedisLink): Promise<boolean> {
+  const [stops, snapshots] = await Promise.all([
     link.call('CONFIG', 'GET', 'stop-writes-on-bgsave-error'),
     link.call('CONFIG', 'GET', 'save'),
   ]);
-  return settingOf(stopsWrites) === 'yes' && (settingOf(snapshots) ?? '') !== '';
+  return settingOf(stops) === 'yes' && (settingOf(snapshots) ?? '') !== '';
 }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { parseInfo, parsePairs, parseWhole } from '../../../../../src/engines/redis/connection/info.js';
+import { findField, parseInfo, parsePairs, parseWhole } from '../../../../../src/engines/redis/connection/info.js';
 
 describe('INFO fields', () => {
   const cases: readonly (readonly [what: string, text: string, fields: Record<string, string>])[] = [
@@ -14,6 +14,12 @@ describe('INFO fields', () => {
   for (const [what, text, fields] of cases) {
     it(what, () => expect(Object.fromEntries(parseInfo(text))).to.deep.equal(fields));
   }
+
+  it('finds a field only by its whole name', () => {
+    const text = 'maxmemory_human:1K\r\nnot_maxmemory:2\r\nmaxmemory:3\r\nlast:4';
+    const names = ['maxmemory', 'maxmemory_human', 'last', 'memory'];
+    expect(names.map((name) => findField(text, name))).to.deep.equal(['3', '1K', '4', undefined]);
+  });
 
   it('splits the pairs of a value', () => {
     expect(Object.fromEntries(parsePairs('ip=10.0.0.6,port=6379,=x,state'))).to.deep.equal({

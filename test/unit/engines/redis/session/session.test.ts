@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Socket } from 'node:net';
 import { serverId } from '../../../../../sentinel/index.js';
-import { masterReplies, startRedisStub } from '../../../../kit/servers/redis-stub.js';
+import { bulk, masterReplies, serverInfo, startRedisStub } from '../../../../kit/servers/redis-stub.js';
 import { listenAs, type TcpStub } from '../../../../kit/servers/tcp-stub.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { systemTimers } from '../../../../../src/platform/timers.js';
@@ -24,6 +24,24 @@ describe('Redis session', () => {
     expect(results.map(({ kind }) => kind)).to.deep.equal(['answered', 'answered', 'answered']);
     expect(names.filter((name) => name === 'CLIENT SETNAME quorate-test')).to.have.length(1);
   });
+
+  for (const [version, requests] of [
+    ['6.2.7', 3],
+    ['7.0.0', 1],
+  ] as const) {
+    it(`reads memory, disk and keys of Redis ${version} with ${requests} INFO`, async () => {
+      const sent: string[] = [];
+      const changes = {
+        'INFO server': serverInfo({ redis_version: version }),
+        'INFO keyspace': bulk('db0:keys=1\r\n'),
+      };
+      const write = (socket: Socket, reply: string) => void (sent.push(reply), socket.write(reply));
+      stub = await startRedisStub({ replies: masterReplies(changes), write });
+      expect(await attach(stub.id).probe(TIMEOUT_MS)).to.include({ hasData: true });
+      // The others: two for the greeting, PING, INFO replication, the priority and the limits.
+      expect(sent).to.have.length(6 + requests);
+    });
+  }
 
   it('reconnects after a probe that took too long', async () => {
     const names: string[] = [];
