@@ -10,7 +10,13 @@ const MANY_REQUESTS = 50;
 /** The share of a core, averaged over about ten seconds, above which the process is busy. Loading does not count. */
 const [BUSY, STARTUP_MS] = [0.04, 5000];
 
+/** With this many groups a monitor is busy from its start. */
+const MANY_GROUPS = 20;
+
+/** @returns a function to be called with the number of groups, whenever that changes */
 export function tuneV8() {
+  // The young generation keeps its initial size.
+  v8.setFlagsFromString('--semi-space-growth-factor=1');
   // By default V8 lets garbage grow to three times the live heap, which would dominate memory after a connection flood.
   v8.setFlagsFromString('--heap-growing-percent=50');
   // The young generation is so small that waking other threads costs more than collecting it.
@@ -18,9 +24,16 @@ export function tuneV8() {
   // Failover code runs rarely, and must not wait to be recompiled.
   v8.setFlagsFromString('--no-flush-bytecode');
   const major = Number.parseInt(process.versions.node, 10);
-  if (major <= 20) optimizeLate();
-  else compileWhenBusy(['sparkplug', 'turbofan', ...(major >= 24 ? ['maglev'] : [])]);
+  const optimize = major <= 20 ? optimizeLate() : compileWhenBusy(['sparkplug', 'turbofan', ...(major >= 24 ? ['maglev'] : [])]);
+  onceBusy(optimize);
   shareSocketShapes();
+  let hasMany = false;
+  return (groups) => {
+    if (hasMany || groups < MANY_GROUPS) return;
+    hasMany = true;
+    optimize();
+    v8.setFlagsFromString('--semi-space-growth-factor=2');
+  };
 }
 
 /**
@@ -48,15 +61,15 @@ function optimizeLate() {
     v8.setFlagsFromString('--interrupt-budget=67584');
   };
   subscribe(REQUEST, count);
-  onceBusy(resume);
+  return resume;
 }
 
 /** V8's compilers and their output take about 13 MB, and save an idle monitor no time. They are off until it is busy. */
 function compileWhenBusy(compilers) {
   for (const compiler of compilers) v8.setFlagsFromString(`--no-${compiler}`);
-  onceBusy(() => {
+  return () => {
     for (const compiler of compilers) v8.setFlagsFromString(`--${compiler}`);
-  });
+  };
 }
 
 function onceBusy(run) {

@@ -25,12 +25,13 @@ import { systemTimers } from '../platform/timers.js';
 /** The service manager does not restart the monitor after these. */
 const NEEDS_OPERATOR = ['E_CONFIG', 'E_CONFIG_FILE', 'E_USAGE', 'E_STATE_LEVEL'];
 
-export async function runQuorated(argv: readonly string[]): Promise<void> {
+/** `onGroups` is told how many groups the monitor is about to run. */
+export async function runQuorated(argv: readonly string[], onGroups: (count: number) => void): Promise<void> {
   try {
     const args = parseDaemonArguments(argv);
     if (args.kind === 'help') process.stdout.write(QUORATED_HELP);
     else if (args.kind === 'version') process.stdout.write(`quorated ${await readVersion()}\n`);
-    else await serve(args.configFile, args.allowsSimulatedFailures);
+    else await serve(args.configFile, args.allowsSimulatedFailures, onGroups);
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     const hint = error.hint === '' ? '' : `quorated: ${error.hint}\n`;
@@ -39,7 +40,7 @@ export async function runQuorated(argv: readonly string[]): Promise<void> {
   }
 }
 
-async function serve(configFile: string, allowsSimulatedFailures: boolean): Promise<void> {
+async function serve(configFile: string, allowsSimulatedFailures: boolean, onGroups: (count: number) => void): Promise<void> {
   const read = () => readHostFile(configFile, { hostName: hostname() });
   const stamp = await stampOf(configFile);
   const file = new TrackedFile({ initial: read(), stamp, read, timers: systemTimers });
@@ -49,12 +50,16 @@ async function serve(configFile: string, allowsSimulatedFailures: boolean): Prom
     name: config.name,
     onFault: reportLogFailure,
   });
+  onGroups(config.groups.length);
   const credentials = createCredentials(config);
   const opening = openDaemon(file, credentials, log);
   const reload = ({ daemon }: Awaited<typeof opening>) => daemon.reload() && setLevel(file.loaded.config.logLevel);
   // The file has been read, so a reload that arrives while the data directory is being opened must not be lost.
   process.on('SIGHUP', () => void opening.then(reload, () => undefined));
   const { daemon, records } = await opening;
+  const noteGroups = (): void => onGroups(daemon.config().groups.length);
+  noteGroups();
+  daemon.supervisor.listenToSettings(noteGroups);
   const ports = createMonitorPorts({
     config,
     daemon,
