@@ -24,7 +24,8 @@ export function tuneV8() {
   // Failover code runs rarely, and must not wait to be recompiled.
   v8.setFlagsFromString('--no-flush-bytecode');
   const major = Number.parseInt(process.versions.node, 10);
-  const optimize = major <= 20 ? optimizeLate() : compileWhenBusy(['sparkplug', 'turbofan', ...(major >= 24 ? ['maglev'] : [])]);
+  const optimize =
+    major <= 20 ? optimizeLate() : compileWhenBusy(['sparkplug', 'turbofan', ...(major >= 24 ? ['maglev'] : [])]);
   onceBusy(optimize);
   shareSocketShapes();
   let hasMany = false;

@@ -67,7 +67,7 @@ export { mayHaveUnfenced } from './lease/token.js';
 export { finalWatchdogCommand, watchdogCommand } from './fencing/guard.js';
 export type { WatchdogCommand } from './fencing/guard.js';
 export { actionTimeoutMs, isOverloaded } from './members/pace.js';
-export { endWrite, newPipeline, pushEffects } from './pipeline.js';
+export { endWrite, newPipeline, pushEffects, withoutSuperseded } from './pipeline.js';
 export type { OutgoingEffect, Performer, Pipeline } from './pipeline.js';
 export type { WriteStop } from './fencing/write-stop.js';
 export { isLinkMessage } from './model/message.js';

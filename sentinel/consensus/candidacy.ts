@@ -19,7 +19,14 @@ import {
   usableVoters,
 } from '../members/members.js';
 import { countAgreeing, isAboutToAnswer, isReachableByMajority } from '../detection/verdict.js';
-import { agreementMs, candidateStepMs, isBackoffOver, leaderTimeoutMs, voteDelayMs } from '../members/pace.js';
+import {
+  agreementMs,
+  backPressureMs,
+  candidateStepMs,
+  isBackoffOver,
+  leaderTimeoutMs,
+  voteDelayMs,
+} from '../members/pace.js';
 import { roll } from '../state/random.js';
 import { shouldAbandon, soleObserver } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -174,7 +181,9 @@ export function isCampaignDue(state: State, leadership: Looking): boolean {
   }
   if (leadership.campaignAtMs === null && isPartitionHealing(state, leadership)) return false;
   leadership.campaignAtMs ??= state.now + waitMs(state, leadership.cause);
-  return state.now >= leadership.campaignAtMs;
+  const lateMs = state.now - leadership.campaignAtMs;
+  // The first candidate may not have got to this group yet.
+  return lateMs >= backPressureMs(state) || (lateMs >= 0 && placeInLine(state, leadership.cause) <= 0);
 }
 
 /**
@@ -252,9 +261,12 @@ export function promisesLeftMs(state: State, { votes }: Campaigning): number {
 }
 
 function waitMs(state: State, cause: Cause): number {
-  if (cause === 'confirm' || cause === 'amend') return 0;
-  const index = line(state, cause).indexOf(state.config.self);
+  const index = placeInLine(state, cause);
   return index <= 0 ? 0 : index * candidateStepMs(state) + roll(state.random, JITTER_MS);
+}
+
+function placeInLine(state: State, cause: Cause): number {
+  return cause === 'confirm' || cause === 'amend' ? 0 : line(state, cause).indexOf(state.config.self);
 }
 
 /** The campaign order: the local monitors of the best servers, then the other voters. */

@@ -12,10 +12,18 @@ import {
   promiseLeft,
   requestLease,
 } from '../lease/lease.js';
-import { isLive, isMember, isPresent, localMonitorOf, whyCannotPromise, serversOf } from '../members/members.js';
+import {
+  isLive,
+  isMember,
+  isPresent,
+  liveVoters,
+  localMonitorOf,
+  whyCannotPromise,
+  serversOf,
+} from '../members/members.js';
 import type { Heartbeat, View } from '../model/message.js';
 import { checkForStaleState } from './persistence.js';
-import { diskMs, echoesOf, leaderTimeoutMs } from '../members/pace.js';
+import { backPressureMs, diskMs, echoesOf, leaderTimeoutMs } from '../members/pace.js';
 import { probeSoon } from '../detection/probe.js';
 import { standingOf } from '../members/liveness.js';
 import { linkTo } from '../state/liveness-state.js';
@@ -33,18 +41,22 @@ import { localUnfenceDenial } from '../fencing/write-stop.js';
 
 /** Whether something has changed, or the group is awake and its interval has passed. */
 export function isHeartbeatDue(state: State): boolean {
-  const isPeriodic = state.sleep.phase !== 'asleep';
-  return state.isHeartbeatDue || (isPeriodic && state.now >= state.nextHeartbeatAtMs - state.periods.slackMs);
+  const { lease, sleep, periods } = state;
+  const lateMs = state.now - state.nextHeartbeatAtMs + periods.slackMs;
+  if (state.isHeartbeatDue || sleep.phase === 'asleep' || lateMs < 0) return state.isHeartbeatDue;
+  const isAsking = lease.request !== null && lease.grants.size < liveVoters(state).length - 1;
+  return isAsking || 'task' in state.leadership || lateMs >= backPressureMs(state);
 }
 
 /** Sends this monitor's whole view to every peer. */
 export function sendHeartbeat(state: State): void {
   const { pace, periods, sleep } = state;
   const isLeading = leadsEpoch(state) !== null && state.leadership.state !== 'leading';
+  const busyMs = Math.min(periods.heartbeatMs, periods.busyHeartbeatMs + state.liveness.load.backlogMs);
   const seq = (pace.seq += 1);
   const lease = wantsLease(state) ? requestLease(state, seq) : null;
   state.isHeartbeatDue = false;
-  state.nextHeartbeatAtMs = state.now + (isLeading ? periods.busyHeartbeatMs : periods.heartbeatMs);
+  state.nextHeartbeatAtMs = state.now + (isLeading ? busyMs : periods.heartbeatMs);
   const beat = { ...contentOf(state), seq, lease, ...(sleep.phase !== 'awake' && { rest: sleep.phase }) };
   for (const [to, peer] of state.peers) {
     if (peer.isLinked) send(state, to, { ...beat, withdrawals: linkTo(state.liveness, to).withdrawals });

@@ -3,7 +3,7 @@
 import { isAbandoned, shouldAbandon } from '../detection/reach.js';
 import { applyRenewals, mayGrant, mayRequest, stopRenewing, stopRequesting } from '../lease/lease.js';
 import { isLive } from '../members/members.js';
-import { isTooLate } from '../members/pace.js';
+import { isTooLate, waitMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { linkTo } from '../state/liveness-state.js';
 import type { State } from '../state/state.js';
@@ -13,7 +13,10 @@ export function followLinks(state: State): void {
   const { liveness, pace } = state;
   for (const [monitor, peer] of state.peers) {
     if (peer.standing === null || peer.heardAtMs === null) continue;
-    peer.heardAtMs = Math.max(peer.heardAtMs, (peer.standing.end ?? linkTo(liveness, monitor)).heardAtMs);
+    const link = linkTo(liveness, monitor);
+    // A heartbeat follows every withdrawal of a running group, but may wait for its turn on both monitors.
+    const untilMs = (peer.standing.end ?? link).heardAtMs + waitMs(liveness.load) + waitMs(link.load);
+    peer.heardAtMs = Math.max(peer.heardAtMs, Math.min(link.heardAtMs, untilMs));
   }
   applyRenewals(state);
   pace.lateSinceMs = isTooLate(state, liveness.load.lateMs) ? (pace.lateSinceMs ?? state.now) : null;

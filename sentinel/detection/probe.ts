@@ -19,8 +19,8 @@ import { watchedServers } from '../members/connections.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js';
 import { holdsLease, localMaster } from '../lease/lease.js';
-import { firstLeaseMs, probePeriodMs, spacedMs, usualMs } from '../members/pace.js';
-import { spacingMs } from '../state/liveness-state.js';
+import { backPressureMs, firstLeaseMs, probePeriodMs, spacedMs, usualMs } from '../members/pace.js';
+import { reportSpacingMs } from '../state/liveness-state.js';
 import { healthyReport, isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
 import { emit, emitEvent, sendAll, type State } from '../state/state.js';
@@ -104,7 +104,9 @@ function wantReport(state: State, health: ServerHealth): void {
 function isDue(state: State, health: ServerHealth): boolean {
   if (state.sleep.phase === 'asleep' && !isProbedBetweenRounds(state, health)) return false;
   const isExact = health.unansweredSinceMs !== null || state.leadership.state === 'activating';
-  return state.now >= health.nextProbeAtMs - (isExact ? 0 : state.periods.slackMs);
+  if (isExact) return state.now >= health.nextProbeAtMs;
+  const canWait = !health.isReportWanted && health.evidence === null;
+  return state.now >= health.nextProbeAtMs - state.periods.slackMs + (canWait ? backPressureMs(state) : 0);
 }
 
 /** For a sleeping group. A local server that is down may return as a writable master, and must then be fenced at once. */
@@ -112,8 +114,8 @@ export function isProbedBetweenRounds(state: State, { isReportWanted, isDown, se
   return isReportWanted || (isDown && isLocalServer(state, server));
 }
 
-/** The rounds of a monitor's groups are spread over this many wake-ups per interval. */
-const SLOTS = 25;
+/** Waking up costs more than a ping, so groups share their rounds. The batches are spread over the probe interval. */
+const BATCH = { groups: 25, slots: 25, stride: 7 };
 
 /**
  * A sleeping group probes in rounds. Each round pings the servers whose failure only this monitor might notice in time.
@@ -122,11 +124,11 @@ const SLOTS = 25;
 function maybeProbeRound(state: State): void {
   const { sleep, periods, now } = state;
   if (now < sleep.roundAtMs - periods.slackMs) return;
-  const phase = (sleep.slot % SLOTS) / SLOTS;
+  const phase = ((Math.floor(sleep.slot / BATCH.groups) * BATCH.stride) % BATCH.slots) / BATCH.slots;
   const round = Math.floor((now + periods.slackMs) / periods.probeMs - phase);
   sleep.roundAtMs = (round + 1 + phase) * periods.probeMs;
-  const rounds = Math.round(Math.max(periods.reportMs, spacingMs(state.liveness)) / periods.probeMs);
-  const interval = Math.floor((round + Math.floor(sleep.slot / SLOTS)) / rounds);
+  const rounds = Math.round(reportPeriodMs(state) / periods.probeMs);
+  const interval = Math.floor((round + sleep.slot) / rounds);
   const isReportDue = interval !== sleep.reportInterval;
   sleep.reportInterval = interval;
   for (const health of state.serverHealth.values()) {
@@ -169,7 +171,11 @@ function isPingEnough(state: State, health: ServerHealth): boolean {
   if (health.isReportWanted || health.reportedAtMs === null || !isAtRest(state) || !isHealthy(state, health))
     return false;
   if (state.sleep.phase === 'asleep') return true;
-  return state.now - health.reportedAtMs < state.periods.reportMs - state.periods.slackMs;
+  return state.now - health.reportedAtMs < reportPeriodMs(state) - state.periods.slackMs;
+}
+
+function reportPeriodMs({ periods, liveness }: State): number {
+  return Math.max(periods.reportMs, reportSpacingMs(liveness));
 }
 
 /** Whether the server responds, and matches the group state. */

@@ -17,7 +17,7 @@ import {
 } from '../members/members.js';
 import { isUnusable } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
-import { isTooLate, loadOf, positionWaitMs, probePeriodMs, usualMs } from '../members/pace.js';
+import { backPressureMs, isTooLate, loadOf, positionWaitMs, probePeriodMs, usualMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import {
   exclusion,
@@ -209,8 +209,9 @@ export function isAnswering(state: State, server: ServerId): boolean {
   const health = healthOf(state, server);
   if (health.unansweredSinceMs !== null || health.fault !== null || health.loadingSinceMs !== null) return false;
   if (health.report === null || health.answeredAtMs === null) return false;
-  // A sleeping group leaves some servers to their local monitors.
-  const sinceMs = Math.max(health.answeredAtMs, state.sleep.roundAtMs) + state.liveness.load.postponedMs;
+  // A sleeping group leaves some servers to their local monitors, and a backlog puts probes off.
+  const delayMs = backPressureMs(state) + state.liveness.load.postponedMs;
+  const sinceMs = Math.max(health.answeredAtMs, state.sleep.roundAtMs) + delayMs;
   return state.now - sinceMs <= 5 * probePeriodMs(state, server) + 2 * usualMs(state, server);
 }
 

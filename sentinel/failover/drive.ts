@@ -178,11 +178,12 @@ function recordingMs(state: State, { task }: Underway): number {
   return 3 * writeMs(state) + boundMs;
 }
 
-/** Probes the servers back to back. */
+/** Probes the servers back to back, unless other work is waiting. */
 function hurry(state: State, servers: readonly ServerId[]): void {
+  const gapMs = state.periods.catchUpProbeMs + state.liveness.load.backlogMs / 4;
   for (const server of servers) {
     const health = healthOf(state, server);
-    health.nextProbeAtMs = Math.min(health.nextProbeAtMs, state.now + state.periods.catchUpProbeMs);
+    health.nextProbeAtMs = Math.min(health.nextProbeAtMs, state.now + gapMs);
   }
 }
 

@@ -2,6 +2,7 @@
 
 import type { CoreConfig, LeaseLength } from '../model/config.js';
 import { majorityTripMs, maxLateMs } from '../members/pace.js';
+import { hasManyGroups } from '../state/liveness-state.js';
 import { save, type State } from '../state/state.js';
 
 /** The factor by which a lease grows. It grows in steps because voters must persist each new length. */
@@ -13,7 +14,8 @@ const ALWAYS_MS = 60_000;
 
 /** The configured length, extended if network or scheduling delays would make renewals late. */
 export function requestedLengthMs(state: State, { lengthMs }: LeaseLength): number {
-  const lateMs = Math.max(maxLateMs(state), state.liveness.peak.ms);
+  // A new length costs every group a request and a disk write, so many groups follow only lasting delays.
+  const lateMs = hasManyGroups(state.liveness) ? state.liveness.peak.ms : maxLateMs(state);
   const neededMs = 0.75 * lengthMs + 2.5 * majorityTripMs(state) + Math.min(lengthMs, 4 * lateMs);
   let askedMs = lengthMs;
   while (askedMs < neededMs) askedMs *= STEP;

@@ -7,7 +7,6 @@ import type { LinkMessage } from '../model/message.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import {
   linkTo,
-  spacingMs,
   type Cadence,
   type Link,
   type Liveness,
@@ -183,8 +182,7 @@ function noteRenewal(liveness: Liveness): void {
   liveness.effects.push({ kind: 'renewed' });
 }
 
-/** A longer lease costs every group a request and a disk write, so many groups keep it for longer. */
-const PEAK_SPACINGS = 3;
+const PEAK_MS = 30_000;
 
 /** Measures the scheduling delay. A monitor that is consistently late is starved of CPU. */
 function passTime(liveness: Liveness, now: number): void {
@@ -198,9 +196,9 @@ function passTime(liveness: Liveness, now: number): void {
   // A suspension is over by the time it is noticed, and does not predict the next delay.
   if (ms >= tiltTriggerMs) return;
   liveness.late = measured(liveness.late, ms);
-  liveness.load = { ...liveness.load, lateMs: Math.round(medianOf(liveness.late)) };
-  const { peak } = liveness;
-  if (ms >= peak.ms || now - peak.atMs > PEAK_SPACINGS * spacingMs(liveness)) liveness.peak = { ms, atMs: now };
+  const lateMs = Math.round(medianOf(liveness.late));
+  liveness.load = { ...liveness.load, lateMs };
+  if (lateMs >= liveness.peak.ms || now - liveness.peak.atMs > PEAK_MS) liveness.peak = { ms: lateMs, atMs: now };
 }
 
 const LONGEST: Cadence = { heartbeatMs: 1000, tiltTriggerMs: 2000 };

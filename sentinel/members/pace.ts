@@ -31,8 +31,13 @@ export function loadOf({ liveness, config }: State, monitor: MonitorId): Load {
 /** Steps that wait longer than this are reported. */
 const OVERLOAD_MS = 1000;
 
-export function isOverloaded({ backlogMs, postponedMs }: Omit<Load, 'lateMs'>): boolean {
-  return Math.max(backlogMs, postponedMs) >= OVERLOAD_MS;
+export function isOverloaded(load: Omit<Load, 'lateMs'>): boolean {
+  return waitMs(load) >= OVERLOAD_MS;
+}
+
+/** The longest that any step waits for its turn. */
+export function waitMs({ backlogMs, postponedMs }: Omit<Load, 'lateMs'>): number {
+  return Math.max(backlogMs, postponedMs);
 }
 
 /**
@@ -136,7 +141,7 @@ function queuedMs(state: State, monitor: MonitorId): number {
  * length.
  */
 export function firstLeaseMs(state: State): number {
-  return 2 * agreementMs(state);
+  return 2 * agreementMs(state) + backPressureMs(state);
 }
 
 /** The election timeout. */
@@ -162,7 +167,7 @@ export function writeMs(state: State): number {
 /** The stagger between candidates, long enough for each to learn of its predecessor's campaign. */
 export function candidateStepMs(state: State): number {
   const tripsMs = majorityMs(state, (voter) => (voter === state.config.self ? 0 : presentTripMs(state, voter)));
-  return state.periods.candidateStepMs + tripsMs + Math.max(0, ...liveVoters(state).map((v) => queuedMs(state, v)));
+  return state.periods.candidateStepMs + tripsMs;
 }
 
 /** Usual response time of a server, or of its local monitor if that is longer. */
@@ -223,6 +228,13 @@ function majorityMs(state: State, ofVoter: (voter: MonitorId) => number): number
 /** The probe interval while the group is awake. */
 export function probePeriodMs(state: State, server: ServerId): number {
   return isLocalServer(state, server) ? spacedMs(state, state.periods.localProbeMs) : state.periods.probeMs;
+}
+
+/** What to add to the interval of work that merely repeats itself, so that a backlog is not made of such work. */
+export function backPressureMs({ liveness }: State): number {
+  let { backlogMs } = liveness.load;
+  for (const { isUp, load } of liveness.links.values()) if (isUp) backlogMs = Math.max(backlogMs, load.backlogMs);
+  return 3 * backlogMs;
 }
 
 /** Stretches a short interval, up to the normal probe interval, so that a monitor of many groups can keep it. */

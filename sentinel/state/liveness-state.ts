@@ -26,7 +26,7 @@ export interface Liveness {
   /** When the next tick is due, and how late the latest ticks came. */
   dueAtMs: number;
   late: Recent;
-  /** The longest recent delay. With many groups it is remembered for longer than `late`. */
+  /** The highest median delay of the last half minute or so. */
   peak: { readonly ms: number; readonly atMs: number };
   /** The latest suspension of this process; null if there was none. */
   stall: { readonly endMs: number; readonly ms: number } | null;
@@ -131,4 +131,14 @@ const SPACING_MS = { perGroup: 50, max: 10_000 };
 /** The minimum interval between costly probes of one server that are not urgent. */
 export function spacingMs({ groups }: Liveness): number {
   return Math.min(SPACING_MS.max, SPACING_MS.perGroup * groups.size);
+}
+
+/** The minimum interval between reports of one server whose group is at rest. */
+export function reportSpacingMs(liveness: Liveness): number {
+  return Math.min(SPACING_MS.max, 5 * spacingMs(liveness));
+}
+
+/** Whether waking all groups at once would keep this monitor busy for a noticeable time. */
+export function hasManyGroups({ groups }: Liveness): boolean {
+  return groups.size >= 20;
 }

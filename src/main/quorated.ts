@@ -40,7 +40,11 @@ export async function runQuorated(argv: readonly string[], onGroups: (count: num
   }
 }
 
-async function serve(configFile: string, allowsSimulatedFailures: boolean, onGroups: (count: number) => void): Promise<void> {
+async function serve(
+  configFile: string,
+  allowsSimulatedFailures: boolean,
+  onGroups: (count: number) => void,
+): Promise<void> {
   const read = () => readHostFile(configFile, { hostName: hostname() });
   const stamp = await stampOf(configFile);
   const file = new TrackedFile({ initial: read(), stamp, read, timers: systemTimers });

@@ -14,6 +14,7 @@ import {
   step,
   takeEffects,
   tick,
+  withoutSuperseded,
   type CoreConfig,
   type DurableRecord,
   type GroupEvent,
@@ -160,7 +161,8 @@ export class CoreLoop {
   #startEffects(): void {
     this.#heldUntilMs = this.state.lease.heldUntilMs;
     this.#hooks.afterSteps(this.state);
-    pushEffects(this.#pipeline, takeEffects(this.state), this.#performer);
+    const effects = takeEffects(this.state);
+    if (effects.length > 0) pushEffects(this.#pipeline, withoutSuperseded(effects), this.#performer);
   }
 
   #noteClock(): void {

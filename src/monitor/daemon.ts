@@ -25,7 +25,7 @@ import { PeerLinks, type PeerInfo } from '../net/peers/links.js';
 import { Machines } from '../net/peers/machines.js';
 import { createWantedPeers } from '../net/peers/wanted-peers.js';
 import type { Log } from '../platform/log.js';
-import type { Timers } from '../platform/timers.js';
+import type { Cancel, Timers } from '../platform/timers.js';
 import { LEVELS } from '../platform/version.js';
 import type { Store } from '../store/store.js';
 import { remarkOn } from '../texts/events.js';
@@ -72,6 +72,9 @@ export interface DaemonOptions {
 
 type FenceListener = Parameters<Supervisor['listenToFenceAttempts']>[0];
 
+/** If starting the groups takes longer than this, peers are admitted meanwhile: the first groups need their leases. */
+const ADMISSION_MS = 250;
+
 /** Runs no group and dials no peer before `start`. */
 export class Daemon {
   readonly supervisor: Supervisor;
@@ -103,6 +106,7 @@ export class Daemon {
   readonly #wanted;
   #builder: GroupBuilder | null = null;
   #hasStarted = false;
+  #cancelAdmission: Cancel | null = null;
 
   constructor(options: DaemonOptions) {
     this.#options = options;
@@ -232,6 +236,7 @@ export class Daemon {
   }
 
   async close(stop?: Stop): Promise<void> {
+    this.#cancelAdmission?.();
     this.#options.file.close();
     this.#rotation.close();
     this.#controller.close();
@@ -303,6 +308,7 @@ export class Daemon {
   /** The link may exist already, for another group. */
   #link(key: string, peer: MonitorId, isFormer: boolean): void {
     this.#wanted.want(key, peer, isFormer);
+    this.#cancelAdmission ??= this.#options.timers.after(ADMISSION_MS, () => this.links.admit());
     this.#options.timers.after(0, () => {
       if (this.links.isLinked(peer)) this.#feed(key, { kind: 'linked', peer });
     });

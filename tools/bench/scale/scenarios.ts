@@ -27,7 +27,7 @@ export const MEASUREMENTS: Readonly<Record<Scenario, (cluster: Cluster) => Promi
 const OTHER_HOSTS = HOSTS.filter((host) => host !== FIRST_HOST);
 const BUSY_LOOPS = 16;
 /** redis-sentinel must have read each replica's INFO before it can promote one, and Quorate's start must be over. */
-export const SETTLE_MS = 3000;
+export const SETTLE_MS = 15_000;
 const [LOOKUP_EVERY_MS, MAX_LOOKUP_SPAN_MS] = [5, 10_000];
 /** How long old masters are observed after the last promotion. */
 const AFTERMATH_MS = 3000;
