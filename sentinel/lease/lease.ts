@@ -239,7 +239,8 @@ export function applyRenewals(state: State): void {
     notePromise(state, voter, (standing.end ?? linkTo(liveness, voter)).ackedAtMs, lengthMs);
     if (standing.end === null) continue;
     lease.grants.delete(voter);
-    state.isHeartbeatDue = true;
+    // While the requests alternate, each causes a withdrawal, which must not cause the next request.
+    state.isHeartbeatDue ||= lease.shorter === null;
   }
   if (lease.request === null || lease.renewals === liveness.renewals) return;
   lease.renewals = liveness.renewals;
