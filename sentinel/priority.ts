@@ -1,7 +1,7 @@
 // Orders the steps of a monitor's groups when it cannot take them all at once. Renewals need no step, and come first.
 
 import { followLinks } from './consensus/renewal.js';
-import { leaseEndMs } from './lease/lease.js';
+import { leaseEndMs, localMaster } from './lease/lease.js';
 import type { Input } from './model/input.js';
 import type { Heartbeat } from './model/message.js';
 import { isUndisturbed } from './sleep.js';
@@ -25,10 +25,16 @@ export function priorityOf(state: State, input: Input | null, now: number): Prio
   return isCalm && !isReported ? 'routine' : 'news';
 }
 
-/** When the local server must be fenced unless its lease is renewed; Infinity if it accepts no writes. */
+/**
+ * When the local server must be fenced unless its lease is renewed; Infinity if it accepts no writes. A master may
+ * accept them before its unfence is confirmed, and from an earlier run of this monitor.
+ */
 export function fenceDeadline(state: State): number {
   followLinks(state);
-  return state.guard.state === 'unfenced' ? leaseEndMs(state) : Number.POSITIVE_INFINITY;
+  const { guard, groupStateSinceMs, periods } = state;
+  if (guard.state === 'unfenced' || guard.state === 'unfencing') return leaseEndMs(state);
+  if (guard.state !== 'unknown' || localMaster(state) === null) return Number.POSITIVE_INFINITY;
+  return Math.max(leaseEndMs(state), groupStateSinceMs + periods.acquireLeaseMs + 1);
 }
 
 function isChanging({ leadership, record: { groupState, promised }, guard, unreportedSwitch }: State): boolean {
