@@ -4,10 +4,10 @@ import { isProbedBetweenRounds, patienceMs } from './detection/probe.js';
 import { catchUpByMs } from './failover/switchover.js';
 import { suspicionMs, type ServerHealth } from './state/detector.js';
 import { livenessMs } from './members/members.js';
-import { firstLeaseMs } from './members/pace.js';
+import { firstLeaseMs, spacedMs } from './members/pace.js';
 import { GUARD_RETRY_MS } from './fencing/guard.js';
 import { ANNOUNCE_TIMEOUT_MS } from './fencing/master-writable.js';
-import { freeAtMs, leaseEndMs } from './lease/lease.js';
+import { acquireByMs, freeAtMs, leaseEndMs } from './lease/lease.js';
 import type { State } from './state/state.js';
 
 /** Minimum interval between ticks. */
@@ -19,7 +19,8 @@ const SHORTEST_MS = 2;
  */
 export function nextDeadline(state: State): number {
   const isAsleep = state.sleep.phase === 'asleep';
-  let next = isAsleep ? state.sleep.roundAtMs : state.now + state.periods.tickMs;
+  const tickMs = 'task' in state.leadership ? state.periods.tickMs : spacedMs(state, state.periods.tickMs);
+  let next = isAsleep ? state.sleep.roundAtMs : state.now + tickMs;
   const consider = (atMs: number): void => {
     if (atMs > state.now && atMs < next) next = atMs;
   };
@@ -49,7 +50,7 @@ function considerAwake(state: State, consider: (atMs: number) => void): void {
   if (state.unreportedSwitch !== null) consider(state.unreportedSwitch.sinceMs + ANNOUNCE_TIMEOUT_MS);
   consider(state.guard.sinceMs + GUARD_RETRY_MS + 1);
   consider(state.virtualAddress.retryAtMs);
-  consider(state.groupStateSinceMs + state.periods.acquireLeaseMs + 1);
+  consider(acquireByMs(state) + 1);
   for (const health of state.serverHealth.values()) considerServer(state, health, consider);
   for (const { untilMs } of state.asked.open.values()) consider(untilMs);
   for (const { evaluateAfterMs } of state.requests.values()) {

@@ -1,7 +1,7 @@
 // Orders the steps of a monitor's groups when it cannot take them all at once. Renewals need no step, and come first.
 
 import { followLinks } from './consensus/renewal.js';
-import { leaseEndMs, localMaster } from './lease/lease.js';
+import { acquireByMs, leaseEndMs, localMaster } from './lease/lease.js';
 import type { Input } from './model/input.js';
 import type { Heartbeat } from './model/message.js';
 import { isUndisturbed } from './sleep.js';
@@ -31,10 +31,10 @@ export function priorityOf(state: State, input: Input | null, now: number): Prio
  */
 export function fenceDeadline(state: State): number {
   followLinks(state);
-  const { guard, groupStateSinceMs, periods } = state;
+  const { guard } = state;
   if (guard.state === 'unfenced' || guard.state === 'unfencing') return leaseEndMs(state);
   if (guard.state !== 'unknown' || localMaster(state) === null) return Number.POSITIVE_INFINITY;
-  return Math.max(leaseEndMs(state), groupStateSinceMs + periods.acquireLeaseMs + 1);
+  return Math.max(leaseEndMs(state), acquireByMs(state) + 1);
 }
 
 function isChanging({ leadership, record: { groupState, promised }, guard, unreportedSwitch }: State): boolean {

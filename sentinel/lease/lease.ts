@@ -45,10 +45,14 @@ export function leaseEndMs(state: State): number {
  * Whether this monitor is in the grace period after its start or the first group state, during which a writable server
  * is not fenced.
  */
-export function isAcquiringLease({ now, periods, groupStateSinceMs, liveness, config }: State): boolean {
-  // A monitor of many groups needs longer to ask for all of their leases.
+export function isAcquiringLease(state: State): boolean {
+  return state.now < acquireByMs(state);
+}
+
+/** The end of that grace period. A monitor of many groups needs longer to ask for all of their leases. */
+export function acquireByMs({ periods, groupStateSinceMs, liveness, config }: State): number {
   const manyMs = Math.min(config.lease?.lengthMs ?? 0, spacingMs(liveness));
-  return now - groupStateSinceMs < Math.max(periods.acquireLeaseMs, manyMs);
+  return groupStateSinceMs + Math.max(periods.acquireLeaseMs, manyMs);
 }
 
 /**
