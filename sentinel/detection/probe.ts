@@ -20,7 +20,8 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js';
 import { holdsLease, localMaster } from '../lease/lease.js';
 import { backPressureMs, firstLeaseMs, probePeriodMs, spacedMs, usualMs } from '../members/pace.js';
-import { reportSpacingMs } from '../state/liveness-state.js';
+import { heartbeatMsOf } from '../members/liveness.js';
+import { hasManyGroups, linkTo, reportSpacingMs } from '../state/liveness-state.js';
 import { healthyReport, isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
 import { emit, emitEvent, sendAll, type State } from '../state/state.js';
@@ -133,17 +134,22 @@ function maybeProbeRound(state: State): void {
   sleep.reportInterval = interval;
   for (const health of state.serverHealth.values()) {
     health.isReportWanted ||= isReportDue;
-    if (health.askedAtMs === null && (isReportDue || needsPings(state, health))) probe(state, health);
+    if (health.askedAtMs === null && (isReportDue || needsPing(state, health, round))) probe(state, health);
   }
 }
 
-/** A remote replica is left to its local monitor. If that is absent too, its host is unlikely to return unnoticed. */
-function needsPings(state: State, { server, isDown }: ServerHealth): boolean {
+/** Remote servers are left to their local monitors, apart from a master that only other hosts may be unable to reach. */
+function needsPing(state: State, { server, isDown }: ServerHealth, round: number): boolean {
+  const { liveness, config, record, periods, now } = state;
   const localMonitor = localMonitorOf(state, server);
-  if (localMonitor === null || localMonitor === state.config.self || server === state.record.groupState?.master)
-    return true;
-  return !isDown && !isPresent(state, localMonitor);
+  if (localMonitor === null || localMonitor === config.self) return true;
+  if (server !== record.groupState?.master) return !isDown && !isPresent(state, localMonitor);
+  const isHostLate = now - linkTo(liveness, localMonitor).heardAtMs > heartbeatMsOf(liveness) + 4 * periods.slackMs;
+  return isHostLate || !hasManyGroups(liveness) || (round + state.sleep.slot) % MASTER_ROUNDS === 0;
 }
+
+/** With many groups, a remote master whose host is heard is pinged once in this many rounds. */
+const MASTER_ROUNDS = 4;
 
 /** How long a sleeping group waits for a response before it wakes. Waking many groups would delay the response more. */
 export function patienceMs(state: State): number {

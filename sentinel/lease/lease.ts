@@ -50,9 +50,11 @@ export function isAcquiringLease(state: State): boolean {
 }
 
 /** The end of that grace period. A monitor of many groups needs longer to ask for all of their leases. */
-export function acquireByMs({ periods, groupStateSinceMs, liveness, config }: State): number {
+export function acquireByMs({ periods, groupStateSinceMs, liveness, config, record }: State): number {
+  // Before the first group state there is no lease, and the probes that would spare the server may be waiting.
+  const waitMs = record.groupState === null ? 2 * liveness.load.backlogMs : 0;
   const manyMs = Math.min(config.lease?.lengthMs ?? 0, spacingMs(liveness));
-  return groupStateSinceMs + Math.max(periods.acquireLeaseMs, manyMs);
+  return groupStateSinceMs + Math.max(periods.acquireLeaseMs, manyMs) + waitMs;
 }
 
 /**

@@ -30,7 +30,7 @@ export function stepLiveness(liveness: Liveness, input: LivenessInput | null, no
   passTime(liveness, now);
   if (input?.kind === 'received') onMessage(liveness, input.from, input.message);
   else if (input !== null) onLinkChanged(liveness, linkTo(liveness, input.peer), input.kind === 'linked');
-  const isDue = liveness.now >= liveness.sentAtMs + cadenceOf(liveness).heartbeatMs - SLACK_MS;
+  const isDue = liveness.now >= liveness.sentAtMs + heartbeatMsOf(liveness) - SLACK_MS;
   if (isDue || (input === null ? liveness.isHurried : input.kind === 'linked')) sendHeartbeat(liveness);
   const { effects } = liveness;
   liveness.effects = [];
@@ -44,7 +44,7 @@ const MAX_TICK_MS = 250;
 
 /** When `stepLiveness` is due. A new group or new settings can bring that forward. */
 export function livenessDeadline(liveness: Liveness): number {
-  const { heartbeatMs } = cadenceOf(liveness);
+  const heartbeatMs = heartbeatMsOf(liveness);
   const { now, sentAtMs, dueAtMs } = liveness;
   const nextMs = Math.min(now + Math.min(MAX_TICK_MS, heartbeatMs / 2), Math.max(now, sentAtMs + heartbeatMs));
   liveness.dueAtMs = Math.min(dueAtMs, nextMs);
@@ -199,6 +199,11 @@ function passTime(liveness: Liveness, now: number): void {
   const lateMs = Math.round(medianOf(liveness.late));
   liveness.load = { ...liveness.load, lateMs };
   if (lateMs >= liveness.peak.ms || now - liveness.peak.atMs > PEAK_MS) liveness.peak = { ms: lateMs, atMs: now };
+}
+
+/** The interval of the link heartbeats. */
+export function heartbeatMsOf(liveness: Liveness): number {
+  return cadenceOf(liveness).heartbeatMs;
 }
 
 const LONGEST: Cadence = { heartbeatMs: 1000, tiltTriggerMs: 2000 };

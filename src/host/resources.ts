@@ -15,7 +15,7 @@ const MIB = 1_048_576;
 /** The base covers files, peer links, helper programs and notifications. */
 const DESCRIPTORS = { base: 256, perServer: 2 };
 /** An estimate. */
-const MEMORY_BYTES = { base: 100 * MIB, perGroup: 100 * 1024 };
+const MEMORY_BYTES = { base: 100 * MIB, perGroup: 256 * 1024 };
 /** Suggested in addition to what the groups need. */
 const FOR_CLIENTS: Resources = { descriptors: 16_384, memoryBytes: 128 * MIB };
 

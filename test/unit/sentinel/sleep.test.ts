@@ -43,8 +43,8 @@ describe('a group in which nothing changes', () => {
 
   it('pings only its local server and the master, and asks for few reports, beside many other groups', () => {
     const { world, count } = asleep(999);
-    // Three monitors, 48 rounds, and a report in every eighth.
-    expect(count(60_000)).to.include({ report: 3 * 3 * 6, ping: 5 * 42 });
+    // Three monitors, 48 rounds, and a report in every eighth. The two remote monitors ping the master in between.
+    expect(count(60_000)).to.include({ report: 3 * 3 * 6, ping: 3 * 42 + 2 * 6 });
     expect(isHealthy(world)).to.equal(true);
   });
 
@@ -71,9 +71,9 @@ describe('a group in which nothing changes', () => {
 
   for (const [what, withinMs, fail] of [
     ['exits', 50, (world: World) => world.killServer(5)],
-    ['hangs', 5000 + 1250 + 100, (world: World) => void (world.server(5).isHung = true)],
-    ['is cut off with its host', 5000 + 1250 + 100, (world: World) => world.network.cut(5)],
-    ['is reachable only from its own host', 5000 + 1250 + 100, (world: World) => world.network.closePort(5)],
+    ['hangs', 5000 + 1250 + 1250 + 100, (world: World) => void (world.server(5).isHung = true)],
+    ['is cut off with its host', 5000 + 1100 + 1250 + 100, (world: World) => world.network.cut(5)],
+    ['is reachable only from its own host', 5000 + 5000 + 100, (world: World) => world.network.closePort(5)],
   ] as const) {
     it(`replaces a master that ${what}, beside many other groups`, () => {
       const { world } = asleep(999);
