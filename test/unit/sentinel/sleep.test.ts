@@ -93,7 +93,7 @@ describe('a group in which nothing changes', () => {
 
   it('ends a pause on time', () => {
     const { world } = asleep(999);
-    world.request(5, 'p', { kind: 'pause', pause: { forMs: 25_000, untilUnixMs: world.now + 25_000, reason: null } });
+    world.request(5, 'p', { kind: 'pause', pause: { forMs: 25_000, untilUnixMs: world.now + 25_000, reason: 'test' } });
     world.run(20_000);
     expect(phases(world)).to.deep.equal(['asleep', 'asleep', 'asleep']);
     world.run(5500);
