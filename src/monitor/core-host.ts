@@ -11,7 +11,7 @@ import {
   type MonitorId,
 } from '../../sentinel/index.js';
 import type { Log } from '../platform/log.js';
-import type { Cancel, Timers } from '../platform/timers.js';
+import { afterPoll, type Cancel, type Timers } from '../platform/timers.js';
 import { RunQueue, type Waits } from './run-queue.js';
 
 export interface CoreHostOptions {
@@ -42,7 +42,7 @@ export class CoreHost {
     this.#options = options;
     const { timers, unixOffsetMs } = options;
     this.liveness = createLiveness({ now: timers.nowMs(), unixOffsetMs: unixOffsetMs() });
-    this.queue = new RunQueue({ timers, defer: setImmediate, onWaits: (waits) => this.#noteWaits(waits) });
+    this.queue = new RunQueue({ timers, defer: afterPoll, onWaits: (waits) => this.#noteWaits(waits) });
   }
 
   add(core: HostedCore): void {

@@ -40,6 +40,11 @@ export async function mapInSlices<T, U>(
   return results;
 }
 
+/** Runs the callback once the event loop has served its timers and sockets. It involves no clock. */
+export function afterPoll(run: () => void): void {
+  setImmediate(run);
+}
+
 /** Polls until `isDone`, or until the time is up. */
 export async function pollUntil(
   timers: Timers,
