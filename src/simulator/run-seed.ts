@@ -23,7 +23,7 @@ import { startClients } from './world/clients.js';
 import { injectFault, repair, restartServers, rejoinFailed } from './scenario/faults.js';
 import { runPersistentFault, type PersistentFault } from './scenario/persistent-faults.js';
 import { summaryOf } from './model/group-health.js';
-import type { Excused } from './model/excuses.js';
+import { addExcused, type Excused } from './model/excuses.js';
 import type { ModelServer } from './model/model-server.js';
 import type { Scenario } from './scenario/scenario.js';
 import { UNIVERSAL } from './scenario/upgrades.js';
@@ -59,34 +59,35 @@ const POLL_MS = 100;
 
 export function runSeed(scenario: Scenario, options: SeedOptions = {}): SeedResult {
   if (scenario.settings.isCluster === true) return runUpgrade(scenario, options);
-  const run = newRun(scenario, options);
+  const first = newRun(scenario, options);
+  const { world } = first;
+  const { seed, clocks, others = [], persistentFault } = scenario;
+  const runs = [first, ...others.map((other) => newRun({ ...other, clocks }, { ...options, beside: world }))];
   let violation: SeedResult['violation'] = null;
-  let master: ModelServer | null = null;
+  let [faultsEndMs, outageMs] = [0, 0];
   try {
-    runFaults(run, scenario);
-    master = awaitRecovery(run);
-    if (scenario.persistentFault !== null && canReplace(run.world)) {
-      run.counts.outageMs = runPersistentFault(run.world, scenario.persistentFault);
-      repair(run.world);
-      master = awaitRecovery(run, slowProbeMs(scenario.persistentFault));
+    runFaults(world, runs, scenario.faults);
+    faultsEndMs = world.now;
+    awaitRecovery(world, runs);
+    if (persistentFault !== null && canReplace(world)) {
+      outageMs = runPersistentFault(world, persistentFault);
+      for (const run of runs) repair(run.world);
+      awaitRecovery(world, runs, slowProbeMs(persistentFault));
     }
   } catch (error) {
     violation = violationOf(error);
   }
-  const { world, ledger, counts } = run;
-  const writes = master !== null ? ledger.count(master) : { acknowledged: 0, lost: 0 };
-  const recoveryMs = Math.max(0, world.now - counts.faultsEndMs);
-  const { failovers, outageMs } = counts;
-  const { seed } = scenario;
+  const sum = (key: keyof Run['counts']): number => runs.reduce((total, { counts }) => total + counts[key], 0);
   return {
     seed,
     violation,
-    failovers,
+    failovers: sum('failovers'),
     outageMs,
-    ...writes,
-    excused: world.excused.counts,
+    acknowledged: sum('acknowledged'),
+    lost: sum('lost'),
+    excused: runs.map((run) => run.world.excused.counts).reduce(addExcused),
     virtualMs: world.now,
-    recoveryMs,
+    recoveryMs: world.now - faultsEndMs,
     log: world.log,
   };
 }
@@ -128,14 +129,17 @@ function runUpgrade(scenario: Scenario, options: SeedOptions): SeedResult {
   return { seed: scenario.seed, violation, ...counts, ...times, log: world.log };
 }
 
+/** One group. */
 interface Run {
+  readonly scenario: Scenario;
   readonly world: World;
   readonly ledger: Ledger;
-  readonly counts: { failovers: number; faultsEndMs: number; outageMs: number };
+  /** The writes are counted when the group has recovered. */
+  readonly counts: { failovers: number; acknowledged: number; lost: number };
 }
 
-function newRun(scenario: Scenario, options: SeedOptions): Run {
-  const counts = { failovers: 0, faultsEndMs: 0, outageMs: 0 };
+function newRun(scenario: Scenario, options: SeedOptions & { readonly beside?: World }): Run {
+  const counts = { failovers: 0, acknowledged: 0, lost: 0 };
   let ledger: Ledger | null = null;
   const createLedger = (cluster: Cluster): Observer => {
     ledger = new Ledger(cluster);
@@ -169,7 +173,7 @@ function newRun(scenario: Scenario, options: SeedOptions): Run {
     prepare: (created) => prepareServers(created, scenario),
   });
   if (ledger === null) throw new TypeError('the world has no ledger');
-  return { world, ledger, counts };
+  return { scenario, world, ledger, counts };
 }
 
 function prepareServers(world: World, { replicaRule, streamMs, reportsAncestor, neverPromoted }: Scenario): void {
@@ -180,21 +184,22 @@ function prepareServers(world: World, { replicaRule, streamMs, reportsAncestor, 
   }
 }
 
-function runFaults(
-  { world, ledger, counts }: Run,
-  { faults, writeEveryMs, settings: { acknowledgements = 0 } }: Scenario,
-): void {
-  if (acknowledgements > 0) startAgents(world, acknowledgements);
-  startClients(world, writeEveryMs);
-  world.run(world.random.between(200, 2500));
-  for (const [index, { fault, thenMs }] of faults.entries()) {
-    injectFault(world, fault, index);
-    if (fault.kind === 'restartEmpty')
-      for (const server of emptyServers(world, fault.n)) ledger.noteEmptyRestart(server);
-    world.run(thenMs);
+function runFaults(first: World, runs: readonly Run[], faults: Scenario['faults']): void {
+  for (const { world, scenario } of runs) {
+    const { acknowledgements = 0 } = scenario.settings;
+    if (acknowledgements > 0) startAgents(world, acknowledgements);
+    startClients(world, scenario.writeEveryMs);
   }
-  repair(world);
-  counts.faultsEndMs = world.now;
+  first.run(first.random.between(200, 2500));
+  for (const [index, { fault, thenMs, group = 0 }] of faults.entries()) {
+    const run = runs[group];
+    if (run === undefined) throw new RangeError(`no group ${group}`);
+    injectFault(run.world, fault, index);
+    if (fault.kind === 'restartEmpty')
+      for (const server of emptyServers(run.world, fault.n)) run.ledger.noteEmptyRestart(server);
+    first.run(thenMs);
+  }
+  for (const { world } of runs) repair(world);
 }
 
 /** The servers on host `n` that restarted without data. One that was still running has kept its data. */
@@ -212,24 +217,37 @@ function slowProbeMs({ conditions: { delayMs, jitterMs } }: PersistentFault): nu
   return 8 * (delayMs + jitterMs);
 }
 
-/** Waits for the group to recover, and returns its master. `lateAnswerMs` extends the timeout. */
-function awaitRecovery({ world, ledger }: Run, lateAnswerMs = 0): ModelServer {
+/** Waits for all groups to recover, each within its own timeout. `lateAnswerMs` extends the timeouts. */
+function awaitRecovery(first: World, runs: readonly Run[], lateAnswerMs = 0): void {
+  let waiting = runs.map((run) => ({ run, hasRecovered: watchRecovery(run, lateAnswerMs) }));
+  for (;;) {
+    waiting = waiting.filter(({ hasRecovered }) => !hasRecovered());
+    if (waiting.length === 0) return;
+    first.run(POLL_MS);
+    for (const { run } of waiting) {
+      restartServers(run.world);
+      rejoinFailed(run.world);
+    }
+  }
+}
+
+/** The returned function throws once the timeout has passed. */
+function watchRecovery({ world, ledger, counts }: Run, lateAnswerMs: number): () => boolean {
   const beganMs = world.now;
   const baseMs = baseTimeoutMs(world);
   let timeoutMs = 0;
-  let master = recoveredMaster(world);
-  while (master === null) {
-    timeoutMs = Math.max(timeoutMs, recoveryTimeoutMs(world, ledger.hasEmptyRestart) + lateAnswerMs);
-    if (world.now - beganMs >= timeoutMs) break;
-    world.run(POLL_MS);
-    restartServers(world);
-    rejoinFailed(world);
-    master = recoveredMaster(world);
-  }
-  if (master === null) throw new Violation('recovery', `not recovered within ${timeoutMs} ms\n${summaryOf(world)}`);
-  if (world.now - beganMs - POLL_MS >= baseMs) world.excuse('recovery/extended-timeout');
-  ledger.check(master);
-  return master;
+  return () => {
+    const master = recoveredMaster(world);
+    if (master === null) {
+      timeoutMs = Math.max(timeoutMs, recoveryTimeoutMs(world, ledger.hasEmptyRestart) + lateAnswerMs);
+      if (world.now - beganMs < timeoutMs) return false;
+      throw new Violation('recovery', `not recovered within ${timeoutMs} ms\n${summaryOf(world)}`);
+    }
+    if (world.now - beganMs - POLL_MS >= baseMs) world.excuse('recovery/extended-timeout');
+    ledger.check(master);
+    Object.assign(counts, ledger.count(master));
+    return true;
+  };
 }
 
 function countFailovers(counts: Run['counts']): Observer {

@@ -41,9 +41,6 @@ export function watchLeases(cluster: Cluster): Observer {
         requests.set(`${to.monitor} ${from} ${message.seq}`, { atMs: cluster.scheduler.now, lengthMs });
       } else if (message.kind === 'release' && promises.get(to.monitor)?.localMonitor === from)
         promises.delete(to.monitor);
-      const promise = message.kind === 'linkHeartbeat' ? promises.get(to.monitor) : undefined;
-      if (promise?.localMonitor === from && promise.renewsMs !== undefined)
-        promise.untilMs = Math.max(promise.untilMs, cluster.scheduler.now + promise.renewsMs);
     },
     onEffect: (host, effect) => {
       if (effect.kind === 'claimVirtualAddress')
@@ -59,6 +56,8 @@ export function watchLeases(cluster: Cluster): Observer {
       if (votedFor !== null && promises.get(host.monitor)?.localMonitor !== votedFor)
         promises.set(host.monitor, { localMonitor: votedFor, untilMs: Number.NEGATIVE_INFINITY });
       const before = promises.get(host.monitor);
+      if (effect.message.kind === 'linkAck' && before?.localMonitor === effect.to && before.renewsMs !== undefined)
+        before.untilMs = Math.max(before.untilMs, cluster.scheduler.now + before.renewsMs);
       if (effect.message.kind === 'withdrawal' && before?.localMonitor === effect.to) delete before.renewsMs;
       if (effect.message.kind !== 'leased') return;
       const request = requests.get(`${host.monitor} ${effect.to} ${effect.message.seq}`);
@@ -124,7 +123,7 @@ function voteIn({ monitor, state }: Host, { to, message }: Extract<Effect, { kin
 interface LeasePromise {
   readonly localMonitor: MonitorId;
   untilMs: number;
-  /** By how much each heartbeat on the link extends it; absent once it is withdrawn. */
+  /** By how much each acknowledgement on the link extends it; absent once it is withdrawn. */
   renewsMs?: number;
 }
 

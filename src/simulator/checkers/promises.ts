@@ -71,26 +71,39 @@ export function watchPromises(cluster: Cluster): Observer {
 }
 
 /**
- * A voter grants no vote, confirms no group state and promises no lease in an epoch below its promised one. A response
+ * A voter grants no vote, confirms no group state and promises or renews no lease in an epoch below its promised one. A response
  * may wait for the disk, so what counts is the promised epoch when the request arrived.
  */
 export function watchStaleEpochs(): Observer {
   const timely = new Set<string>();
   /** The epoch of the latest lease request to each voter. Voters answer these immediately or not at all. */
   const leaseEpochs = new Map<MonitorId, number>();
+  /** The grant of each voter that its acknowledgements renew. */
+  const renewed = new Map<MonitorId, { readonly to: MonitorId; readonly epoch: number }>();
+  const epochOf = (voter: MonitorId, to: MonitorId, message: Message): number | null => {
+    const grant = renewed.get(voter);
+    if (message.kind === 'withdrawal' && grant?.to === to) renewed.delete(voter);
+    if (message.kind !== 'leased') return message.kind === 'linkAck' && grant?.to === to ? grant.epoch : null;
+    const epoch = leaseEpochs.get(voter) ?? 0;
+    if (message.withdrawals !== undefined) renewed.set(voter, { to, epoch });
+    return epoch;
+  };
   return {
+    onStart: ({ monitor }) => void renewed.delete(monitor),
     onDelivered: ({ monitor, disk }, _from, message) => {
       if (message.kind === 'heartbeat') leaseEpochs.set(monitor, message.version?.epoch ?? 0);
       const isRequest = message.kind === 'voteRequest' || message.kind === 'write';
       if (isRequest && message.epoch >= (disk?.promised ?? 0)) timely.add(`${monitor} ${requestName(message)}`);
     },
     onEffect: ({ monitor, disk }, effect) => {
-      if (effect.kind !== 'send' || disk === null) return;
+      if (effect.kind !== 'send') return;
       const { message, to } = effect;
+      const leaseEpoch = epochOf(monitor, to, message);
+      if (disk === null) return;
       const isStale =
-        message.kind === 'leased'
-          ? (leaseEpochs.get(monitor) ?? 0) < disk.promised
-          : isGrant(message) && !timely.has(`${monitor} ${requestName(message)}`);
+        leaseEpoch === null
+          ? isGrant(message) && !timely.has(`${monitor} ${requestName(message)}`)
+          : leaseEpoch < disk.promised;
       if (!isStale) return;
       const text = `${monitor} has promised epoch ${disk.promised}, but sends ${to} "${message.kind}" for an earlier one`;
       throw new Violation('stale-epoch', text);

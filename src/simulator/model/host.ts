@@ -1,4 +1,4 @@
-// The state of a simulated host: its monitor's process, its clock and its disk.
+// The state of a simulated host as one group sees it: its monitor's process, its clock and its disk.
 
 import {
   newPipeline,
@@ -43,6 +43,10 @@ export interface Host {
   busyUntilMs: number;
   /** Work that has queued up while the process is paused (SIGSTOP); null while it runs. */
   inbox: (() => void)[] | null;
+  /** The group's steps that wait for their turn, while the links are served; null if there is no backlog. */
+  backlog: (() => void)[] | null;
+  /** When the latest backlog began, and when it ends or ended. */
+  wait: { readonly sinceMs: number; readonly untilMs: number };
   /** When the next ticks of the group and of the links are due. Ticks scheduled for any other time are ignored. */
   tickAtMs: { group: number; links: number };
   /** Increases when the process starts or exits, so that work begun by an earlier process can be ignored. */
@@ -94,6 +98,8 @@ export function newHost({ monitor, n, clock }: Pick<Host, 'monitor' | 'n' | 'clo
     busyMs: 0,
     busyUntilMs: 0,
     inbox: null,
+    backlog: null,
+    wait: { sinceMs: 0, untilMs: 0 },
     tickAtMs: { group: 0, links: 0 },
     incarnation: 0,
     startedAtMs: 0,
@@ -112,6 +118,14 @@ export function newHost({ monitor, n, clock }: Pick<Host, 'monitor' | 'n' | 'clo
 /** Whether the process is running and not paused. */
 export function isAwake(host: Host): boolean {
   return host.state !== null && host.inbox === null;
+}
+
+/** As in src/monitor/run-queue.ts. */
+const WAIT_MEMORY_MS = 1000;
+
+/** How long the group's steps have recently had to wait, on the host's clock. */
+export function waitedMs({ wait: { sinceMs, untilMs }, clock }: Host, now: number): number {
+  return now > untilMs + WAIT_MEMORY_MS ? 0 : Math.round((Math.min(now, untilMs) - sinceMs) * clock.rate);
 }
 
 export function localTime(host: Host, now: number): number {

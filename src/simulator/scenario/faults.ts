@@ -24,6 +24,8 @@ export type Fault =
   | { readonly kind: 'partition'; readonly side: readonly number[] }
   | { readonly kind: 'crashAt'; readonly n: number; readonly effects: number }
   | { readonly kind: 'slowDisk' | 'slowServer' | 'busyMonitor'; readonly n: number; readonly ms: number }
+  /** The group's inputs and ticks wait, while the links of its monitor are served. */
+  | { readonly kind: 'backlog'; readonly n: number; readonly ms: number }
   | { readonly kind: 'slowDisks'; readonly ms: number; readonly jitterMs: number }
   | { readonly kind: 'order'; readonly n: number; readonly order: readonly number[] }
   | { readonly kind: 'add' | 'remove'; readonly n: number; readonly m: number }
@@ -109,13 +111,13 @@ export function injectFault(world: World, fault: Fault, index: number): void {
     case 'partition':
       return world.network.partition(fault.side);
     case 'crashAt':
-      world.host(fault.n).effectsUntilCrash = fault.effects;
-      return;
+      return void Object.assign(world.host(fault.n), { effectsUntilCrash: fault.effects });
     case 'slowDisk':
-      world.host(fault.n).diskMs = fault.ms;
-      return;
+      return void Object.assign(world.host(fault.n), { diskMs: fault.ms });
     case 'busyMonitor':
       return keepBusy(world.host(fault.n), fault.ms, world.now);
+    case 'backlog':
+      return world.processes.postpone(world.host(fault.n), fault.ms);
     case 'backUpDisk':
       world.host(fault.n).backup = world.host(fault.n).disk;
       return;
@@ -168,6 +170,7 @@ export function repair(world: World): void {
   for (const host of world.hosts.values()) {
     Object.assign(host, { isDiskFull: false, diskMs: 1, diskJitterMs: 0, effectsUntilCrash: null });
     keepBusy(host, 0, world.now);
+    world.processes.endBacklog(host);
     world.processes.wake(host);
     world.processes.start(host);
   }

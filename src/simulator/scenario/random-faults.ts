@@ -7,6 +7,8 @@ import { HOST_FAULTS, type Fault } from './faults.js';
 export interface PlannedFault {
   readonly fault: Fault;
   readonly thenMs: number;
+  /** The index of its group, if the monitors run several. Default: the first. */
+  readonly group?: number;
 }
 
 /** The size of a group, its lease length and its `down_after`. */

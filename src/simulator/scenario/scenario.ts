@@ -14,6 +14,7 @@ import {
   withTokens,
   type Fence,
 } from './variants.js';
+import { withGroups } from './groups.js';
 import { withSettingsChanges } from './settings-changes.js';
 import { drawTargetedFaults } from './targeted-faults.js';
 import { withUpgrades } from './upgrades.js';
@@ -41,6 +42,8 @@ export interface ScenarioOptions {
   readonly hasTokens?: boolean;
   /** The hosts run different builds, and the feature level rises. There are no servers, so no other kind applies. */
   readonly hasUpgrades?: boolean;
+  /** How many groups each monitor runs. Default: one. More exclude `fence`. */
+  readonly groups?: number;
   /** What stops a master whose monitor is dead; requires leases. Default: only its replica rule. */
   readonly fence?: Fence;
   /** Clock drift may exceed the lease margin. */
@@ -72,6 +75,8 @@ export interface Scenario {
   readonly faults: readonly PlannedFault[];
   /** Begins after all other faults have ended; null for none. */
   readonly persistentFault: PersistentFault | null;
+  /** Further groups of the same monitors. They take their clocks and their faults from this scenario. */
+  readonly others?: readonly Scenario[];
 }
 
 /**
@@ -110,9 +115,30 @@ const MIXED_FENCES: readonly Fence[] = ['watchdog', 'none', 'watchdog', 'power']
 /** Once in each cycle, an upgrade takes the place of a plain world with a watchdog. */
 const UPGRADE_TURN = 3;
 
+/** So do these, of plain worlds with other fences. */
+const GROUP_TURNS: Readonly<Record<number, Partial<ScenarioOptions>>> = {
+  15: { groups: 3 },
+  33: { groups: 2, hasMemberChanges: true },
+  48: { groups: 2, hasSettingsChanges: true },
+};
+
+/** The distance between the seeds of a world's groups. */
+const GROUP_SALT = 141_650_939;
+
 export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
   const options = given.isMixed === true ? { ...given, ...mixedOptions(seed) } : given;
   if (options.hasUpgrades === true) return withUpgrades(drawWorld(seed, options));
+  const { groups = 1 } = options;
+  if (groups === 1) return drawGroup(seed, options);
+  // The first group keeps the links, so all hosts stay its members.
+  const first = drawGroup(seed, { ...options, hasMemberChanges: false });
+  const others = Array.from({ length: groups - 1 }, (_, index) =>
+    drawGroup(seed + (index + 1) * GROUP_SALT, { ...options, monitors: first.monitors }),
+  );
+  return withGroups(first, others);
+}
+
+function drawGroup(seed: number, options: ScenarioOptions): Scenario {
   const { isSynchronous = false, hasPolicies = false, hasTokens = false, hasLocalActions = false } = options;
   let scenario = drawPlain(seed, { ...options, hasLocalActions: hasLocalActions || isSynchronous || hasTokens });
   if (isSynchronous) scenario = withSynchronousCommits(scenario);
@@ -122,9 +148,10 @@ export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
 }
 
 function mixedOptions(seed: number): Partial<ScenarioOptions> {
-  if (seed % (KINDS.length * MIXED_FENCES.length) === UPGRADE_TURN) return { hasUpgrades: true };
+  const turn = seed % (KINDS.length * MIXED_FENCES.length);
+  if (turn === UPGRADE_TURN) return { hasUpgrades: true };
   const fence = MIXED_FENCES[Math.floor(seed / KINDS.length) % MIXED_FENCES.length] ?? 'none';
-  return { ...KINDS[seed % KINDS.length], fence };
+  return GROUP_TURNS[turn] ?? { ...KINDS[seed % KINDS.length], fence };
 }
 
 function drawPlain(seed: number, options: ScenarioOptions): Scenario {

@@ -21,6 +21,7 @@ import { gatherWrites, prepareSuccessor, type WitnessCheck } from './synchronous
 export interface EffectContext {
   readonly cluster: Cluster;
   readonly feed: (host: Host, input: Input) => void;
+  readonly receive: (host: Host, from: MonitorId, message: Message) => void;
   /** Schedules `run`, which is dropped if the monitor's process exits first. */
   readonly later: (host: Host, ms: number, run: () => void) => void;
   readonly killServer: (server: ModelServer) => void;
@@ -150,7 +151,7 @@ export function sendMessage(host: Host, { to, message }: Envelope, context: Effe
   const { incarnation } = receiver;
   const arrive = (): void => {
     if (receiver.incarnation === incarnation && network.carries(host.n, receiver.n))
-      deliver(receiver, host, message, context);
+      context.later(receiver, 0, () => context.receive(receiver, host.monitor, message));
   };
   scheduler.later(atMs - scheduler.now, arrive);
   if (network.isDuplicated()) scheduler.later(atMs - scheduler.now, arrive);
@@ -247,15 +248,7 @@ function serverOf(cluster: Cluster, id: ServerId): ModelServer {
   return found;
 }
 
-/** A message to a paused process waits in its socket. */
-function deliver(to: Host, from: Host, message: Message, context: EffectContext): void {
-  context.later(to, 0, () => {
-    context.cluster.observers.onDelivered(to, from.monitor, message);
-    context.feed(to, { kind: 'received', from: from.monitor, message });
-  });
-}
-
-function hostOfMonitor(cluster: Cluster, monitor: MonitorId): Host {
+export function hostOfMonitor(cluster: Cluster, monitor: MonitorId): Host {
   const found = cluster.hosts.get(monitor);
   if (found === undefined) throw new RangeError(`no monitor ${monitor}`);
   return found;

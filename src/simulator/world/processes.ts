@@ -4,8 +4,10 @@ import {
   create,
   deadline,
   endWrite,
+  fenceDeadline,
   hostOf,
   isLinkMessage,
+  leave,
   livenessDeadline,
   newPipeline,
   pushEffects,
@@ -20,14 +22,16 @@ import {
   type Effect,
   type Input,
   type LivenessInput,
+  type Message,
   type MonitorId,
   type OutgoingEffect,
   type Performer,
   type ServerId,
+  type State,
 } from '../../../sentinel/index.js';
-import { moveVirtualAddress, act, probe, sendMessage, type EffectContext } from './effects.js';
+import { moveVirtualAddress, act, hostOfMonitor, probe, sendMessage, type EffectContext } from './effects.js';
 import { eventLine } from './trace.js';
-import { localTime, delayUntilHandled, worldTime, type Host } from '../model/host.js';
+import { isAwake, localTime, delayUntilHandled, waitedMs, worldTime, type Host } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Cluster } from '../model/cluster.js';
 import { answerOf } from '../../texts/refusals.js';
@@ -40,22 +44,34 @@ const POWER_OFF_MS = 600;
 const BOOT_MS = 2000;
 const POWER_FAILURES_PER_MILLE = 100;
 
+/**
+ * The cores of one group. Several groups can share the processes. The first one then stands for the process itself, as
+ * the cluster instance does in `quorated`: it keeps the links, and the others run only while it does.
+ */
 export class Processes {
   readonly #cluster: Cluster;
   readonly #context: EffectContext;
+  readonly #first: Processes;
+  /** Empty unless this is the first group. */
+  readonly #others: Processes[] = [];
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, first?: Processes) {
     this.#cluster = cluster;
+    this.#first = first ?? this;
+    if (first !== undefined) first.#others.push(this);
     this.#context = {
       cluster,
       feed: (host, input) => this.feed(host, input),
+      receive: (host, from, message) => this.#receive(host, from, message),
       later: (host, ms, run) => this.#later(host, ms, run),
       killServer: (server) => this.killServer(server),
     };
   }
 
+  /** The first group starts the process, and with it all others. */
   start(host: Host): void {
-    if (host.state !== null) return;
+    const process = this.#first.#own(host);
+    if (host.state !== null || (process !== host && !isAwake(process))) return;
     const { scheduler, seed, observers } = this.#cluster;
     host.wantedLinks.clear();
     Object.assign(host, {
@@ -64,22 +80,50 @@ export class Processes {
       startedAtMs: scheduler.now,
       awakeSinceMs: scheduler.now,
     });
-    const initial = { seed: seed * 31 + host.n, now: localTime(host, scheduler.now), record: host.disk };
+    const shared = process.state === null ? {} : { liveness: process.state.liveness };
+    const initial = { seed: seed * 31 + host.n, now: localTime(host, scheduler.now), record: host.disk, ...shared };
     const config = this.#cluster.configOf(host.monitor);
     host.state = create({ ...config, unixOffsetMs: config.unixOffsetMs + host.unixOffsetMs }, initial);
     observers.onStart(host);
     this.#afterStep(host);
     if (host.drainedSinceMs !== null) this.feed(host, { kind: 'drained', isDrained: true });
+    for (const group of this.#others) group.start(group.#own(host));
   }
 
-  /** Records being written may or may not survive. Peers see their links close. */
+  /** Peers see their links close. Any group but the first only stops, on a monitor that keeps running. */
   kill(host: Host): void {
+    if (host.state === null) return;
+    if (this.#first !== this) {
+      leave(host.state);
+      for (const effect of takeEffects(host.state)) if (effect.kind === 'send') this.#perform(host, effect);
+      return this.#end(host);
+    }
+    for (const group of [this, ...this.#others]) group.#end(group.#own(host));
+    for (const other of this.#cluster.hosts.values()) {
+      if (other !== host && this.#cluster.network.isOpen(host.n, other.n)) this.unlink(other, host, true);
+    }
+  }
+
+  /** Records being written may or may not survive. */
+  #end(host: Host): void {
     if (host.state === null) return;
     const ended = { state: null, incarnation: host.incarnation + 1, inbox: null, effectsUntilCrash: null };
     Object.assign(host, { ...ended, pipeline: newPipeline(), stoppedAtMs: this.#cluster.scheduler.now });
+    Object.assign(host, { backlog: null, wait: { sinceMs: 0, untilMs: 0 } });
     loseUnsynced(host, this.#cluster);
-    for (const other of this.#cluster.hosts.values()) {
-      if (other !== host && this.#cluster.network.isOpen(host.n, other.n)) this.unlink(other, host, true);
+  }
+
+  /** The same host as this group sees it. */
+  #own(host: Host): Host {
+    return hostOfMonitor(this.#cluster, host.monitor);
+  }
+
+  /** Visits every group that runs in the process. */
+  #eachGroup(host: Host, visit: (group: Processes, own: Host) => void): void {
+    if (host.state !== null) visit(this, host);
+    for (const group of this.#others) {
+      const own = group.#own(host);
+      if (own.state !== null) visit(group, own);
     }
   }
 
@@ -92,17 +136,33 @@ export class Processes {
 
   /** Like SIGSTOP. */
   pause(host: Host): void {
-    if (host.state === null || host.inbox !== null) return;
-    Object.assign(host, { inbox: [], stoppedAtMs: this.#cluster.scheduler.now });
+    if (this.#first !== this || !isAwake(host)) return;
+    const paused = { inbox: [], stoppedAtMs: this.#cluster.scheduler.now };
+    this.#eachGroup(host, (_group, own) => Object.assign(own, paused));
   }
 
   /** Like SIGCONT. The process first handles everything that arrived while it was paused. */
   wake(host: Host): void {
     const missed = host.inbox;
-    if (host.state === null || missed === null) return;
+    if (this.#first !== this || missed === null) return;
     const { incarnation } = host;
-    Object.assign(host, { inbox: null, tickAtMs: { group: 0, links: 0 }, awakeSinceMs: this.#cluster.scheduler.now });
+    const awake = { inbox: null, awakeSinceMs: this.#cluster.scheduler.now };
+    this.#eachGroup(host, (_group, own) => Object.assign(own, awake, { tickAtMs: { group: 0, links: 0 } }));
     for (const run of missed) if (host.incarnation === incarnation) run();
+    this.#eachGroup(host, (group, own) => group.#scheduleTicks(own));
+  }
+
+  /** The group takes no step for `ms`, unless its server must be fenced. The links are served as usual. */
+  postpone(host: Host, ms: number): void {
+    if (!isAwake(host) || host.backlog !== null) return;
+    const { now } = this.#cluster.scheduler;
+    Object.assign(host, { backlog: [], wait: { sinceMs: now, untilMs: now + ms } });
+    this.#scheduleTicks(host);
+  }
+
+  endBacklog(host: Host): void {
+    if (host.backlog === null) return;
+    host.wait = { ...host.wait, untilMs: this.#cluster.scheduler.now };
     this.#scheduleTicks(host);
   }
 
@@ -116,7 +176,8 @@ export class Processes {
 
   /** Opens a link between two monitors, if both want one and the network allows it. */
   link(a: Host, b: Host): void {
-    if (a === b || a.state === null || b.state === null || !this.#cluster.network.isOpen(a.n, b.n)) return;
+    if (this.#first !== this || a === b) return;
+    if (a.state === null || b.state === null || !this.#cluster.network.isOpen(a.n, b.n)) return;
     if (!a.wantedLinks.has(b.monitor) || !b.wantedLinks.has(a.monitor)) return;
     this.#later(a, NOTICE_MS, () => this.feed(a, { kind: 'linked', peer: b.monitor }));
     this.#later(b, NOTICE_MS, () => this.feed(b, { kind: 'linked', peer: a.monitor }));
@@ -128,7 +189,10 @@ export class Processes {
     if (kind === 'unlink' && host.wantedLinks.delete(peer)) return this.unlink(other, host, true);
     if (host.wantedLinks.has(peer)) return;
     host.wantedLinks.add(peer);
-    this.link(host, other);
+    if (this.#first === this) return this.link(host, other);
+    this.#later(host, 0, () => {
+      if (host.state?.liveness.links.get(peer)?.isUp === true) this.#step(host, { kind: 'linked', peer });
+    });
   }
 
   #contact(host: Host, peer: MonitorId): void {
@@ -140,20 +204,55 @@ export class Processes {
 
   /** Reports a lost link to `host`. `isClosed` means that the peer closed it, as when its process exits. */
   unlink(host: Host, peer: Host, isClosed: boolean): void {
+    if (this.#first !== this) return;
     this.#later(host, NOTICE_MS, () => this.feed(host, { kind: 'unlinked', peer: peer.monitor, isClosed }));
   }
 
   feed(host: Host, input: Input): void {
     if (host.state === null) return;
     if (host.inbox !== null) return void host.inbox.push(() => this.feed(host, input));
-    if (input.kind === 'received' && isLinkMessage(input.message)) {
-      this.#stepLinks(host, { ...input, message: input.message });
-      return this.#afterStep(host);
-    }
-    const { state } = host;
-    if (input.kind === 'linked' || input.kind === 'unlinked') this.#stepLinks(host, input);
-    step(state, input, localTime(host, this.#cluster.scheduler.now));
+    if (input.kind === 'received' && isLinkMessage(input.message))
+      return this.#stepLinks(host, { ...input, message: input.message });
+    if (input.kind !== 'linked' && input.kind !== 'unlinked') return this.#step(host, input);
+    this.#stepLinks(host, input);
+    this.#eachGroup(host, (group, own) => group.#step(own, input));
+  }
+
+  /** The checkers see a message when the core does. */
+  #receive(host: Host, from: MonitorId, message: Message): void {
+    if (host.backlog !== null && !isLinkMessage(message))
+      return void host.backlog.push(() => this.#receive(host, from, message));
+    this.#cluster.observers.onDelivered(host, from, message);
+    this.feed(host, { kind: 'received', from, message });
+  }
+
+  #step(host: Host, input: Input): void {
+    if (host.state === null) return;
+    if (host.backlog !== null) return void host.backlog.push(() => this.#step(host, input));
+    step(host.state, input, localTime(host, this.#cluster.scheduler.now));
     this.#afterStep(host);
+  }
+
+  /** Works through the backlog first, if its time has come. */
+  #tick(host: Host): void {
+    const { state, backlog } = host;
+    const { now } = this.#cluster.scheduler;
+    if (state === null || (backlog !== null && now < turnAtMs(host, state))) return;
+    if (backlog !== null) {
+      Object.assign(host, { backlog: null, wait: { ...host.wait, untilMs: now } });
+      this.#first.#noteLoad(this.#first.#own(host));
+      for (const run of backlog) if (host.state === state) run();
+    }
+    if (host.state === state) tick(state, localTime(host, now));
+  }
+
+  #noteLoad(host: Host): void {
+    let backlogMs = 0;
+    const { now } = this.#cluster.scheduler;
+    this.#eachGroup(host, (_group, own) => (backlogMs = Math.max(backlogMs, waitedMs(own, now))));
+    const liveness = host.state?.liveness;
+    if (liveness !== undefined && liveness.load.backlogMs !== backlogMs)
+      liveness.load = { ...liveness.load, backlogMs };
   }
 
   #afterStep(host: Host): void {
@@ -231,47 +330,63 @@ export class Processes {
   }
 
   #scheduleTicks(host: Host): void {
-    if (host.state === null || host.inbox !== null) return;
-    this.#scheduleTick(host, 'links', livenessDeadline(host.state.liveness));
-    this.#scheduleTick(host, 'group', deadline(host.state));
+    const { state } = host;
+    if (state === null || host.inbox !== null) return;
+    this.#first.#scheduleTick(this.#first.#own(host), 'links', worldTime(host, livenessDeadline(state.liveness)));
+    this.#scheduleTick(host, 'group', host.backlog === null ? worldTime(host, deadline(state)) : turnAtMs(host, state));
   }
 
   #scheduleTick(host: Host, kind: keyof Host['tickAtMs'], dueAtMs: number): void {
     const { scheduler } = this.#cluster;
-    const atMs = Math.max(scheduler.now, worldTime(host, dueAtMs));
+    const atMs = Math.max(scheduler.now, dueAtMs);
     const { incarnation, tickAtMs } = host;
     if (tickAtMs[kind] > scheduler.now && tickAtMs[kind] <= atMs) return;
     tickAtMs[kind] = atMs;
-    scheduler.later(delayUntilHandled(host, scheduler.now, atMs - scheduler.now), () => {
+    scheduler.later(delayUntilHandled(this.#first.#own(host), scheduler.now, atMs - scheduler.now), () => {
       if (host.incarnation !== incarnation || host.tickAtMs[kind] !== atMs || host.inbox !== null) return;
       host.tickAtMs[kind] = 0;
-      if (kind === 'links') this.#stepLinks(host, null);
-      else if (host.state !== null) tick(host.state, localTime(host, scheduler.now));
+      if (kind === 'links') return this.#stepLinks(host, null);
+      this.#tick(host);
       this.#afterStep(host);
     });
   }
 
+  /** Like src/monitor/core-host.ts. */
   #stepLinks(host: Host, input: LivenessInput | null): void {
     const { state } = host;
     if (state === null) return;
-    const now = localTime(host, this.#cluster.scheduler.now);
-    for (const effect of stepLiveness(state.liveness, input, now)) {
+    if (input === null) this.#noteLoad(host);
+    for (const effect of stepLiveness(state.liveness, input, localTime(host, this.#cluster.scheduler.now))) {
       if (effect.kind === 'send') this.#performerOf(host).perform(effect);
-      else if (effect.kind === 'renewed') renew(state);
-      else tick(state, now);
+      this.#eachGroup(host, (group, own) => group.#onLinkEffect(own, effect));
       if (host.state !== state) return;
     }
+    this.#scheduleTick(host, 'links', worldTime(host, livenessDeadline(state.liveness)));
+  }
+
+  #onLinkEffect(host: Host, effect: ReturnType<typeof stepLiveness>[number]): void {
+    if (effect.kind === 'send')
+      return this.#first === this ? undefined : this.#cluster.observers.onEffect(host, effect);
+    const { state } = host;
+    if (state === null || (effect.kind === 'renewed' && state.lease.request === null)) return;
+    if (effect.kind === 'renewed') renew(state);
+    else this.#tick(host);
+    this.#afterStep(host);
   }
 
   /** Schedules `run`. It is dropped if the process exits first, and deferred while the process is paused. */
   #later(host: Host, ms: number, run: () => void): void {
     const { incarnation } = host;
     const { scheduler } = this.#cluster;
-    scheduler.later(delayUntilHandled(host, scheduler.now, ms), () => {
+    scheduler.later(delayUntilHandled(this.#first.#own(host), scheduler.now, ms), () => {
       if (host.incarnation !== incarnation) return;
       if (host.inbox === null) run();
       else host.inbox.push(run);
     });
+  }
+
+  #send(host: Host, effect: Extract<Effect, { kind: 'send' }>): void {
+    sendMessage(host, effect, this.#context);
   }
 
   #perform(host: Host, effect: OutgoingEffect): void {
@@ -279,7 +394,7 @@ export class Processes {
     cluster.observers.onEffect(host, effect);
     switch (effect.kind) {
       case 'send':
-        return sendMessage(host, effect, this.#context);
+        return (isLinkMessage(effect.message) ? this.#first : this).#send(host, effect);
       case 'probe':
         return probe(host, effect, this.#context);
       case 'event':
@@ -310,6 +425,11 @@ export class Processes {
         return act(host, effect, this.#context);
     }
   }
+}
+
+/** When a backlog ends. As in src/monitor/run-queue.ts, the end of the lease moves the group to the front. */
+function turnAtMs(host: Host, state: State): number {
+  return Math.min(host.wait.untilMs, worldTime(host, fenceDeadline(state)));
 }
 
 /** A random prefix of the unsynced records survives a crash. */

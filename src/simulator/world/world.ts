@@ -36,6 +36,8 @@ export interface WorldOptions {
   readonly clockOf?: (n: number) => Clock;
   readonly sabotage?: ReadonlySet<BreakableRule>;
   readonly hasWatchdog?: boolean;
+  /** Makes this another group of that world's monitors, on its network. Neither can have a watchdog. */
+  readonly beside?: World;
   /** Creates the observers, before the first monitor starts. */
   readonly watch?: readonly ((cluster: Cluster) => Observer)[];
   /** Whether lines are written to `log`. */
@@ -53,7 +55,7 @@ const FIRST_HOST = 5;
 
 export class World implements Cluster {
   readonly seed: number;
-  readonly scheduler = new Scheduler();
+  readonly scheduler: Scheduler;
   readonly network: Network;
   readonly random: SeededRandom;
   readonly servers: ReadonlyMap<ServerId, ModelServer>;
@@ -61,23 +63,30 @@ export class World implements Cluster {
   readonly sabotage: ReadonlySet<BreakableRule>;
   readonly hasWatchdog: boolean;
   readonly answers = new Map<string, Answer>();
-  readonly log: string[] = [];
+  /** Shared by all groups. */
+  readonly log: string[];
   readonly excused = new ExcuseCounter();
   readonly observers: Observers;
   readonly processes: Processes;
   /** One line per effect of every monitor; null if disabled. */
   trace: string[] | null = null;
   readonly #options: WorldOptions;
+  /** All groups that share the hosts. */
+  readonly #groups: World[];
   readonly #configs = new Map<MonitorId, CoreConfig>();
 
   constructor(options: WorldOptions = {}) {
-    const { monitors = 3, servers = 3, seed = 1 } = options;
+    const { monitors = 3, servers = 3, seed = 1, beside } = options;
+    this.scheduler = beside?.scheduler ?? new Scheduler();
+    this.log = beside?.log ?? [];
+    this.#groups = beside === undefined ? [] : beside.#groups;
+    this.#groups.push(this);
     this.#options = options;
     this.seed = seed;
     this.sabotage = options.sabotage ?? new Set();
     this.hasWatchdog = options.hasWatchdog ?? false;
     this.random = new SeededRandom(seed);
-    this.network = new Network(numbers(Math.max(monitors, servers)), new SeededRandom(seed + 1));
+    this.network = beside?.network ?? new Network(numbers(Math.max(monitors, servers)), new SeededRandom(seed + 1));
     this.servers = new Map(
       numbers(servers)
         .map((n) => new ModelServer(n))
@@ -94,7 +103,7 @@ export class World implements Cluster {
       }),
     );
     this.observers = combineObservers((options.watch ?? []).map((watch) => watch(this)));
-    this.processes = new Processes(this);
+    this.processes = new Processes(this, beside?.processes);
     const [master, ...replicas] = this.servers.values();
     if (master !== undefined) for (const server of replicas) server.follow(master.id);
     master?.restart('master');
@@ -169,7 +178,8 @@ export class World implements Cluster {
   /** Changes a host's settings. A stopped monitor reads them when it starts, and a paused one when it resumes. */
   reconfigure(n: number, settings: Partial<CoreConfig>): void {
     const host = this.host(n);
-    if (host.inbox !== null) return void host.inbox.push(() => this.reconfigure(n, settings));
+    const waiting = host.inbox ?? host.backlog;
+    if (waiting !== null) return void waiting.push(() => this.reconfigure(n, settings));
     const before = this.configOf(host.monitor);
     const config = { ...before, ...settings };
     host.formerConfigs.push({ config: before, untilMs: this.now });
@@ -185,9 +195,9 @@ export class World implements Cluster {
 
   run(ms: number): void {
     const untilMs = this.now + ms;
-    do this.#afterEvent();
+    do for (const group of this.#groups) group.#afterEvent();
     while (this.scheduler.runNext(untilMs));
-    this.#replicate();
+    for (const group of this.#groups) group.#replicate();
   }
 
   /** Runs until the condition holds, and returns the elapsed time. Throws on timeout. */
@@ -240,7 +250,8 @@ export class World implements Cluster {
 
   note(host: Host | null, text: () => string): void {
     if (this.#options.isLogged === false) return;
-    this.log.push(`${Math.round(this.now)} ${host === null ? '-' : hostOf(host.monitor)} ${text()}`);
+    const group = this.#options.beside === undefined ? '' : `[${this.#options.settings?.group}] `;
+    this.log.push(`${Math.round(this.now)} ${host === null ? '-' : hostOf(host.monitor)} ${group}${text()}`);
   }
 
   #afterEvent(): void {

@@ -18,6 +18,7 @@ describe('a simulated world', () => {
     ['the watchdog', { monitors: 3, fence: 'watchdog' }, 3],
     ['power fencing', { monitors: 3, fence: 'power' }, 3],
     ['upgrades and downgrades', { hasUpgrades: true }, 8],
+    ['two groups', { monitors: 3, groups: 2 }, 3],
     ['seven monitors', { monitors: 7 }, 3],
   ] as const) {
     it(`violates no rule in ${seeds} seeds with ${name}, and recovers`, () => {

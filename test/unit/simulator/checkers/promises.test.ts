@@ -25,6 +25,17 @@ describe('the stale epoch checker', () => {
       expect(() => voter(watchStaleEpochs, 2).hears(request).says(answer)).to.throw('for an earlier one');
     });
   }
+
+  it('detects an acknowledgement that renews a grant below the promised epoch, unless it was withdrawn', () => {
+    const granted = () =>
+      voter(watchStaleEpochs, 1)
+        .hears(ASK_LEASE)
+        .says({ ...LEASED, withdrawals: 0 });
+    const ack = { kind: 'linkAck', seq: 1, withdrawals: 0 } as const;
+    granted().says(ack);
+    expect(() => granted().promises(2).says(ack)).to.throw('"linkAck" for an earlier one');
+    granted().promises(2).says({ kind: 'withdrawal', group: 'telemetry', withdrawals: 1 }).says(ack);
+  });
 });
 
 describe('the lease promise checker', () => {
@@ -58,6 +69,10 @@ function voter(watch: (cluster: Cluster) => Observer, promised: number) {
   const checker = watch(world);
   const host = { ...world.host(6), disk: recordOf({ promised: E(promised) }) };
   const talk = {
+    promises: (epoch: number) => {
+      host.disk = recordOf({ promised: E(epoch) });
+      return talk;
+    },
     hears: (message: Message) => {
       checker.onDelivered?.(host, M(5), message);
       return talk;
