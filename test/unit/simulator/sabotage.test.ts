@@ -59,7 +59,7 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'replicate-before-guarantee': {
     shows: 'lost-commit',
     within: 150,
-    from: 33,
+    from: 89,
     worlds: { isSynchronous: true, hasSettingsChanges: true },
   },
   'counted-pause': { shows: 'pause', within: 30, from: 2, worlds: { hasPolicies: true } },
