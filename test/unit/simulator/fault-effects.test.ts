@@ -8,42 +8,49 @@ import { ANY_WORLD } from '../../kit/worlds/any-world.js';
 /** Longer than any message takes on a healthy network. */
 const LATE_MS = 10;
 
-describe('the faults of eighty seeds', () => {
-  const { counts, log } = play(80);
+const EFFECTS = [
+  ['monitors that die before a record is on disk', / dies before persist/],
+  ['monitors that die before a message is sent', / dies before send (?:vote|write|leased)/],
+  ['monitors that die before a server gets a command', / dies before (?:promote|follow|fence|unfence|hold)/],
+  ['records that a crash removes from the disk', / loses \d+ of \d+ records/],
+  ['monitors that were paused', / monitor-paused /],
+  ['disks that fail', / monitor-muted /],
+  ['servers that are stopped because they hang', / stops server /],
+  ['switchovers', / switchover-rolled-back | hold /],
+  ['impossible epochs', / epoch-ignored /],
+] as const;
 
-  for (const [what, line] of [
-    ['monitors that die before a record is on disk', / dies before persist/],
-    ['monitors that die before a message is sent', / dies before send (?:vote|write|leased)/],
-    ['monitors that die before a server gets a command', / dies before (?:promote|follow|fence|unfence|hold)/],
-    ['records that a crash removes from the disk', / loses \d+ of \d+ records/],
-    ['monitors that were paused', / monitor-paused /],
-    ['disks that fail', / monitor-muted /],
-    ['servers that are stopped because they hang', / stops server /],
-    ['switchovers', / switchover-rolled-back | hold /],
-    ['impossible epochs', / epoch-ignored /],
-  ] as const) {
-    it(`cause ${what}`, () => expect(log.filter((each) => line.test(each)).length).to.be.above(0));
-  }
+/** The counts of messages that must be exceeded. */
+const MESSAGES = [
+  ['lost', 100],
+  ['late', 100],
+  ['doubled', 10],
+  ['overtaken', 10],
+] as const;
+
+describe('the faults of at most eighty seeds', () => {
+  const { counts, missing } = play(80);
+
+  for (const [what, line] of EFFECTS) it(`cause ${what}`, () => expect([...missing]).not.to.include(line));
 
   it('lose, delay, repeat and reorder messages', () => {
-    expect(counts.lost).to.be.above(100);
-    expect(counts.late).to.be.above(100);
-    expect(counts.doubled).to.be.above(10);
-    expect(counts.overtaken).to.be.above(10);
+    for (const [kind, count] of MESSAGES) expect(counts[kind], kind).to.be.above(count);
   });
 });
 
+/** Stops as soon as every effect has occurred. */
 function play(seeds: number) {
   const counts = { lost: 0, late: 0, doubled: 0, overtaken: 0 };
-  const log: string[] = [];
+  const missing = new Set<RegExp>(EFFECTS.map(([, line]) => line));
   for (let seed = 1; seed <= seeds; seed++) {
-    const result = runSeed(drawScenario(seed, ANY_WORLD), {
+    const { log } = runSeed(drawScenario(seed, ANY_WORLD), {
       isLogged: true,
       watch: [(cluster) => follow(counts, cluster)],
     });
-    log.push(...result.log);
+    for (const line of missing) if (log.some((each) => line.test(each))) missing.delete(line);
+    if (missing.size === 0 && MESSAGES.every(([kind, count]) => counts[kind] > count)) break;
   }
-  return { counts, log };
+  return { counts, missing };
 }
 
 /**
