@@ -1,7 +1,13 @@
 // Checks the choice of a new master (`best-successor`, `high-water-mark` and `drain`). It must have every write of any
 // replica that the leader could reach, and be within `max_lag` of the high-water mark that the leader knew.
 
-import type { MonitorId, Position, ServerId, GroupState } from '../../../sentinel/index.js';
+import {
+  isLinkMessage,
+  type MonitorId,
+  type Position,
+  type ServerId,
+  type GroupState,
+} from '../../../sentinel/index.js';
 import type { Excuse } from '../model/excuses.js';
 import { isAwake, type Host } from '../model/host.js';
 import { commonOffset, missingBytes, type Segments } from '../model/lineage.js';
@@ -58,7 +64,8 @@ export function watchSuccessors(cluster: Cluster): Observer {
     onWrite: ({ id, lineages, position }) => void tenures.set(id, { lineages, offset: position.offset }),
     onDelivered: (to, from, message) => {
       decisions.onDelivered?.(to, from, message);
-      heardAtMs.get(to)?.set(from, cluster.scheduler.now);
+      const isStillAbsent = isLinkMessage(message) && isAbsent(cluster, to, heardAtMs.get(to)?.get(from) ?? 0);
+      heardAtMs.get(to)?.set(from, isStillAbsent ? Number.NEGATIVE_INFINITY : cluster.scheduler.now);
       if (message.kind !== 'vote' || !message.isGranted) return;
       const key = `${message.epoch} ${to.monitor}`;
       const known = highWaterMarks.get(key) ?? { voters: new Set([to.monitor]), highWaterMarks: [] };
@@ -74,6 +81,15 @@ export function watchSuccessors(cluster: Cluster): Observer {
       });
     },
   };
+}
+
+/**
+ * Whether the host has missed three heartbeats of a peer, at four per lease. The link then no longer repeats what the
+ * peer last said, so only a message of the group ends its absence.
+ */
+function isAbsent(cluster: Cluster, host: Host, heardAtMs: number): boolean {
+  const { lease } = cluster.configOf(host.monitor);
+  return cluster.scheduler.now - heardAtMs > Math.max(STABLE_MS, 0.75 * (lease?.lengthMs ?? 0));
 }
 
 /** The leader's own high-water mark and those of its voters. */
