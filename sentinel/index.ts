@@ -76,6 +76,7 @@ export { createLiveness } from './state/liveness-state.js';
 export type { Liveness } from './state/liveness-state.js';
 export { leave, livenessDeadline, stepLiveness } from './members/liveness.js';
 export type { LivenessInput } from './members/liveness.js';
+export { followLinks } from './consensus/renewal.js';
 export { fenceDeadline, PRIORITIES, priorityOf } from './priority.js';
 export type { Priority } from './priority.js';
 export { create, deadline, inspect, renew, step, takeEffects, tick } from './core.js';

@@ -121,6 +121,8 @@ function checkCount(liveness: Liveness, link: Link, message: LinkMessage): void 
   if (received?.last !== count) {
     if (link.standings.size > 0) liveness.effects.push({ kind: 'interrupted' });
     endStandings(link);
+    // The count may even have fallen, if a replaced connection still delivers messages.
+    link.ackedAtMs = Number.NEGATIVE_INFINITY;
     link.received = { first: count, last: count, byGroup: new Map() };
   }
   if (message.kind === 'withdrawal') link.received?.byGroup.set(message.group, count);

@@ -5,6 +5,7 @@ import {
   deadline,
   endWrite,
   fenceDeadline,
+  followLinks,
   inspect,
   leave,
   newPipeline,
@@ -116,6 +117,7 @@ export class CoreLoop {
 
   /** Uses the current time: after the process was suspended, a query may arrive before the core's next step. */
   snapshot(): GroupSnapshot {
+    followLinks(this.state);
     return inspect({ ...this.state, now: this.#options.timers.nowMs() });
   }
 

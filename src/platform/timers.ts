@@ -32,7 +32,7 @@ export async function mapInSlices<T, U>(
   for (const item of items) {
     if (timers.nowMs() >= untilMs) {
       const yieldedMs = timers.nowMs();
-      await new Promise((resolve) => void setImmediate(resolve));
+      await new Promise<void>(afterPoll);
       untilMs = timers.nowMs() + Math.min(MAX_SLICE_MS, Math.max(SLICE_MS, (timers.nowMs() - yieldedMs) / 2));
     }
     results.push(await map(item));

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { inspect, priorityOf, type Effect, type Input } from '../../../sentinel/index.js';
 import { agreedMaster, isHealthy, writableServers } from '../../../src/simulator/model/group-health.js';
 import { World } from '../../../src/simulator/world/world.js';
-import { M, S, heartbeatOf, viewOf } from '../../kit/worlds/lab.js';
+import { Lab, M, S, heartbeatOf, viewOf } from '../../kit/worlds/lab.js';
 
 const settings = { downAfterMs: 5000, lease: { lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 } };
 const HOSTS = [5, 6, 7];
@@ -132,4 +132,9 @@ describe('the priority of a step', () => {
       expect(priorityOf(world.state(n), input, world.now + laterMs)).to.equal(priority);
     });
   }
+
+  it('is "fence" for a master of an earlier run once the time for its first lease is over', () => {
+    const { state } = Lab.healthy({ self: 5, settings });
+    expect([100, 600].map((now) => priorityOf(state, null, now))).to.deep.equal(['news', 'fence']);
+  });
 });

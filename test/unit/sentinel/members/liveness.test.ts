@@ -166,6 +166,21 @@ describe('the local monitor of several masters', () => {
     expect(ends(new Monitor(5, 6, 1).beat(5).grant(0, 3).pass(250).ack(5))).to.deep.equal([900]);
   });
 
+  it('does not count an acknowledgement that has overtaken a grant and its withdrawal', () => {
+    const monitor = new Monitor(5, 6, 1).pass(250).ack(1).beat(0).grant(0, 0);
+    expect(ends(monitor.tick(0))).to.deep.equal([900]);
+  });
+
+  it('does not answer each withdrawal with a request while it asks for two lengths in turn', () => {
+    const monitor = holder(1);
+    const state = monitor.group(0);
+    const config = { ...state.config, lease: { ...lease, lengthMs: 2000 } };
+    step(state, { kind: 'reconfigured', config }, monitor.now);
+    monitor.grant(0).kinds();
+    monitor.sent.length = 0;
+    expect(monitor.withdrawal('g0', 1).tick(0).kinds()).to.deep.equal([]);
+  });
+
   it('asks again at once for a grant that was withdrawn', () => {
     const monitor = holder().pass(10).withdrawal('g0', 1).tick(0).tick(1);
     expect(monitor.sent.map((message) => message.kind === 'heartbeat' && message.lease)).to.deep.equal([ASKS.lease]);
