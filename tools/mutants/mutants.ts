@@ -108,8 +108,14 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a gap in the withdrawals ends all standings',
     'members/liveness.ts',
-    '    endStandings(link);\n    link.received = {',
-    '    link.received = {',
+    '    endStandings(link);\n    // The count',
+    '    // The count',
+  ),
+  mutant(
+    'no acknowledgement from before a gap counts for a later grant',
+    'members/liveness.ts',
+    '    link.ackedAtMs = Number.NEGATIVE_INFINITY;\n',
+    '',
   ),
   mutant(
     'a withdrawal after a lost one does not hide the gap',
