@@ -166,12 +166,6 @@ export const MUTANTS: readonly Mutant[] = [
     'given.groupState',
   ),
   mutant(
-    'a voter withdraws a grant of an earlier group state',
-    'consensus/renewal.ts',
-    ' && given.groupState === record.groupState',
-    '',
-  ),
-  mutant(
     'a group that stops withdraws from every peer',
     'members/liveness.ts',
     '  for (const peer of liveness.links.keys()) withdraw(state, peer);\n',

@@ -127,7 +127,7 @@ describe('the local monitor of several masters', () => {
   });
 
   it('counts a renewal from when it sent the heartbeat', () => {
-    expect(ends(holder().pass(400).ack(0))).to.deep.equal([250 + 900, 250 + 900]);
+    expect(ends(holder().pass(400).ack(0).pass(100))).to.deep.equal([250 + 900, 250 + 900]);
   });
 
   it('counts no acknowledgement of a heartbeat that it did not send', () => {
@@ -168,7 +168,7 @@ describe('the local monitor of several masters', () => {
 
   it('does not count an acknowledgement that has overtaken a grant and its withdrawal', () => {
     const monitor = new Monitor(5, 6, 1).pass(250).ack(1).beat(0).grant(0, 0);
-    expect(ends(monitor.tick(0))).to.deep.equal([900]);
+    expect(ends(monitor.pass(250))).to.deep.equal([900]);
   });
 
   it('does not answer each withdrawal with a request while it asks for two lengths in turn', () => {
@@ -249,6 +249,12 @@ describe('a voter of several groups', () => {
     for (let n = 0; n < 11; n++) monitor.pass(100).tick(0);
     expect(monitor.beat(0).tick(0).group(0).lease.given?.untilMs).to.equal(1000);
     expect(withdrawn(monitor)).to.deep.equal(['g0']);
+  });
+
+  it('withdraws an expired grant, even from a peer that is present', () => {
+    const [monitor, asks] = [voter(), beat({ lease: { lengthMs: 1000, grantedBy: [M(6)] } })];
+    for (let n = 0; n < 9; n++) monitor.pass(100).hear(0, asks);
+    expect(withdrawn(monitor.pass(100).tick(0))).to.deep.equal(['g0']);
   });
 
   it('sees a group end on a peer that keeps running', () => {
