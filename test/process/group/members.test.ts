@@ -13,7 +13,8 @@ describe('the members of a group', function () {
   const settingsOf = (n: number, members: readonly number[]): QuorateSettings => {
     const hosts = members.map((m) => site.address(m));
     const peers = hosts.filter((host) => host !== site.address(n));
-    return { monitor: { peers }, group: { servers: hosts } };
+    // A fence may take a fifth of the lease, and five monitors that connect at once can use up that of a shorter one.
+    return { monitor: { peers }, group: { servers: hosts, lease: '3s' } };
   };
   const start = (n: number, members: readonly number[]) => site.startMonitor(n, settingsOf(n, members));
   /** `ts add host` waits only a few seconds for a monitor that is still starting. */
