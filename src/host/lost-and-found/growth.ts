@@ -12,8 +12,11 @@ export interface PastFork {
 
 /** Probes within this interval are merged into one step. */
 const STEP_MS = 500;
-/** Per server; covers several minutes of writes. */
-const MAX_STEPS = 600;
+/** Per server. The age bounds the memory of a monitor with many groups, whose probes are far apart. */
+const KEPT = { steps: 600, ms: 600_000 };
+
+/** These stay however old they are: a server may return long after it diverged. */
+const MIN_STEPS = 60;
 
 interface Step {
   /** Time of the first probe in this step. `toMs` is the time of the last one. */
@@ -38,13 +41,17 @@ export class Growth {
     const isSame = last?.position.lineage === position.lineage;
     if (isSame && last.position.offset >= position.offset) return;
     const now = this.#nowUnixMs();
+    // The strings of a position may be slices of a whole reply, and would keep it in memory.
+    const isContinued = isSame && last.position.ancestors.length >= position.ancestors.length;
+    const kept = isContinued ? { ...last.position, offset: position.offset } : position;
     if (isSame && now - last.fromMs < STEP_MS) {
-      last.position = position;
+      last.position = kept;
       last.toMs = now;
       return;
     }
-    steps.push({ fromMs: now, toMs: now, position });
-    if (steps.length > MAX_STEPS) steps.shift();
+    steps.push({ fromMs: now, toMs: now, position: kept });
+    if (steps.length > KEPT.steps || (steps.length > MIN_STEPS && now - (steps[0]?.toMs ?? now) > KEPT.ms))
+      steps.shift();
   }
 
   /** Null if no probe saw the server grow past its fork from `reference`. */

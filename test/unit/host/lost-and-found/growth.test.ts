@@ -25,6 +25,11 @@ describe('the writes of a server after a fork', () => {
     expect(growth.pastFork(S(5), PROMOTED)).to.deep.equal({ bytes: 200, seconds: 2 });
   });
 
+  it('are counted for the last ten minutes of growth, however far apart the probes are', () => {
+    const growth = watch(Array.from({ length: 500 }, (_, n) => [10_000 * n, 1001 + n] as const));
+    expect(growth.pastFork(S(5), PROMOTED)).to.deep.equal({ bytes: 500, seconds: 600 });
+  });
+
   it('are still known after the process restarted', () => {
     const growth = watch([
       [0, 1100],
