@@ -3,13 +3,14 @@
 import type { ActionResult, ServerId, ServerReport } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { authArguments, type RedisAuth } from '../connection/greeting.js';
+import { changeRole } from './change-role.js';
 import { KILL_CLIENTS } from './fence.js';
 import type { Failure } from '../connection/failure.js';
 import { WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
 import { readReport } from '../session/probe.js';
 import { settingOf } from '../connection/reply.js';
 import type { RedisPeer } from '../session/session.js';
-import { transact, type Command } from '../connection/transaction.js';
+import type { Command, Transaction } from '../connection/transaction.js';
 
 export interface FollowRequest {
   readonly master: ServerId;
@@ -31,11 +32,11 @@ export async function follow(peer: RedisPeer, request: FollowRequest): Promise<A
   const { port } = splitAddress(master);
   // Replicas may be waiting for its stale data. Full syncs resume once it has the master's data.
   const withholding = peer.fullSync === null ? [] : [WITHHOLD_FULL_SYNC];
-  const refusal = await transact(peer.link, {
+  const change: Transaction = {
     essential: [['REPLICAOF', address, String(port)]],
     optional: [...withholding, ['CONFIG', 'REWRITE'], ...(keepsClients ? [] : KILL_CLIENTS)],
-  });
-  const after = await readReport(peer);
+  };
+  const [refusal, after] = await changeRole(peer, change, (report) => isFollowing(report, master));
   if (isFollowing(after, master)) return { isDone: true, position: after.position };
   return { isDone: false, reason: whyNotFollowing(master, refusal?.text) };
 }

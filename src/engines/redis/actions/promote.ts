@@ -2,13 +2,14 @@
 
 import type { ActionResult, ServerReport } from '../../../../sentinel/index.js';
 import type { PromoteOptions } from '../../contract/engine.js';
+import { changeRole } from './change-role.js';
 import { fence, unfence } from './fence.js';
 import { ALLOW_FULL_SYNC, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
 import type { SaveLimits } from '../limits/master-limits.js';
 import { readReport } from '../session/probe.js';
 import { isForbidding, refusalText, type ErrorReply } from '../connection/reply.js';
 import type { RedisPeer } from '../session/session.js';
-import { transact, type Transaction, type Command } from '../connection/transaction.js';
+import type { Transaction, Command } from '../connection/transaction.js';
 import { fenceOver, isFence, limitsIn, READ_LIMITS, commandsToSet, type WriteLimits } from '../limits/write-limits.js';
 
 export interface PromoteRequest extends Omit<PromoteOptions, 'timeoutMs'> {
@@ -27,8 +28,8 @@ export async function promote(peer: RedisPeer, request: PromoteRequest): Promise
     return { isDone: false, reason: refusalText('CONFIG GET', limitsReply), isForbidden: isForbidding(limitsReply) };
   const former = limitsIn(limitsReply);
   if (former !== null && !isFence(former)) await request.saveLimits?.(former);
-  const refusal = await transact(peer.link, changeOf(peer, request, former));
-  const after = await readReport(peer);
+  peer.limitsReader.expect('master');
+  const [refusal, after] = await changeRole(peer, changeOf(peer, request, former), ({ role }) => role === 'master');
   const result = confirm(after, request, refusal);
   return !result.isDone && isForbidding(refusal) ? { ...result, isForbidden: true } : result;
 }

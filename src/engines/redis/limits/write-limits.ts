@@ -77,6 +77,11 @@ export class LimitsReader {
     this.#link = link;
   }
 
+  /** Call before a change of the role. */
+  expect(role: 'master' | 'replica'): void {
+    this.#role = role;
+  }
+
   /** Must be called together with INFO, so that both go in one packet. */
   async prefetch(): Promise<WriteLimits | null> {
     return this.#role === 'master' ? this.#read() : null;
