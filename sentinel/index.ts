@@ -81,7 +81,7 @@ export { fenceDeadline, PRIORITIES, priorityOf } from './priority.js';
 export type { Priority } from './priority.js';
 export { create, deadline, inspect, renew, step, takeEffects, tick } from './core.js';
 export type { Start } from './core.js';
-export { createWatch, stepWatch, watchDeadline } from './watching/watch.js';
+export { createWatch, leaveWatch, stepWatch, watchDeadline } from './watching/watch.js';
 export { watchSnapshot } from './watching/watch-snapshot.js';
 export type { WatchEffect } from './watching/watch-state.js';
 export { leavingServer } from './failover/data-quorum.js';

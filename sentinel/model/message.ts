@@ -203,13 +203,16 @@ export type SaveProgress =
 
 export type Evidence = 'refused' | 'silent' | 'loading' | 'fenced' | 'unfence-failed' | 'role-mismatch' | 'crash-loop';
 
-/** What a monitor sees of a watched group: sent immediately when it changes, and once a second. */
+/** What a monitor sees of a watched group. It is sent when it changes, and holds while the sender's link is heard. */
 export interface Observation {
   readonly kind: 'observation';
+  /** Empty when the sender stops watching the group. */
   readonly views: readonly View[];
   /** The master according to all observations that the sender has; null until one is found. */
   readonly master: ElectedMaster | null;
   readonly isDrained?: true | undefined;
+  /** The sender has no observation of the receiver. */
+  readonly wantsReply?: true | undefined;
 }
 
 /** The master of a group whose servers elect it themselves. */

@@ -9,7 +9,7 @@ import type { GroupSnapshot, MonitorSnapshot, ServerSnapshot } from '../show/sna
 import { concernStatus, mostFrequent, type PlainStatus, type Status } from '../show/status.js';
 import type { ServerHealth } from '../state/detector.js';
 import { claimants, isAgreedDown, isReached } from './merge.js';
-import { freshObservations, type HeardObservation, type Watch } from './watch-state.js';
+import { freshObservations, heardAtMs, type HeardObservation, type Watch } from './watch-state.js';
 
 export function watchSnapshot(known: Watch): GroupSnapshot {
   const watch: SeenWatch = { ...known, observations: freshObservations(known) };
@@ -157,12 +157,12 @@ function writeStop(watch: SeenWatch): WriteStop | null {
 }
 
 function monitorSnapshot(watch: SeenWatch, monitor: MonitorId): MonitorSnapshot {
-  const heardAtMs = watch.peers.get(monitor)?.heardAtMs ?? null;
+  const atMs = heardAtMs(watch, monitor);
   return {
     monitor,
     isSelf: monitor === watch.config.self,
     isLive: watch.observations.some((heard) => heard.monitor === monitor),
-    heardAgoMs: heardAtMs === null ? null : watch.now - heardAtMs,
+    heardAgoMs: atMs === null ? null : Math.max(0, watch.now - atMs),
     promised: null,
     votedFor: null,
     muted: null,

@@ -5,12 +5,15 @@ import type { Effect } from '../model/effect.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { ElectedMaster, Observation } from '../model/message.js';
 import type { ServerHealth } from '../state/detector.js';
+import type { Liveness } from '../state/liveness-state.js';
 import { viewOf } from '../state/server-health.js';
 
 /** Times are monotonic ms. */
 export interface Watch {
   readonly config: WatchConfig;
   readonly periods: Periods;
+  /** Shared with the other groups, and only read. */
+  readonly liveness: Liveness;
   now: number;
   unixOffsetMs: number;
   /** In the order of the configuration. */
@@ -26,7 +29,6 @@ export interface Watch {
   problems: readonly string[];
   /** The last observation sent to the peers. */
   reported: Observation | null;
-  reportedAtMs: number;
   effects: WatchEffect[];
 }
 
@@ -39,13 +41,13 @@ export type WatchConfig = CoreConfig & { readonly lease: null };
 /** Another monitor that watches the group. */
 export interface WatchingPeer {
   isLinked: boolean;
+  /** When its latest observation arrived. */
   heardAtMs: number | null;
   observation: Observation | null;
 }
 
-/** Interval at which an unchanged observation is resent. */
-export const BROADCAST_PERIOD_MS = 1000;
-const FRESH_MS = 3 * BROADCAST_PERIOD_MS;
+/** Three of the longest intervals between link heartbeats. */
+const FRESH_MS = 3000;
 
 /** What one monitor sees, and the id of that monitor. */
 export interface HeardObservation extends Observation {
@@ -55,7 +57,7 @@ export interface HeardObservation extends Observation {
 /** What this monitor sees, and what the others see that were heard recently; in the order of their ids. */
 export function freshObservations(watch: Watch): readonly HeardObservation[] {
   const heard = [...watch.peers].flatMap(([monitor, peer]) =>
-    peer.observation !== null && isFresh(watch, peer) ? [{ monitor, ...peer.observation }] : [],
+    peer.observation !== null && isFresh(watch, monitor, peer) ? [{ monitor, ...peer.observation }] : [],
   );
   const own = { monitor: watch.config.self, ...ownObservation(watch) };
   return [own, ...heard].toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
@@ -66,6 +68,13 @@ export function ownObservation({ master, now, serverHealth, isDrained }: Watch):
   return { kind: 'observation', views, master, ...(isDrained ? { isDrained } : {}) };
 }
 
-function isFresh({ now }: Watch, { heardAtMs, isLinked }: WatchingPeer): boolean {
-  return isLinked && heardAtMs !== null && now - heardAtMs <= FRESH_MS;
+/** When the peer last sent its observation, or repeated it by a link heartbeat; null if it never has. */
+export function heardAtMs({ peers, liveness }: Watch, monitor: MonitorId): number | null {
+  const { heardAtMs: sentMs = null, observation = null } = peers.get(monitor) ?? {};
+  if (sentMs === null || observation === null) return sentMs;
+  return Math.max(sentMs, liveness.links.get(monitor)?.heardAtMs ?? sentMs);
+}
+
+function isFresh(watch: Watch, monitor: MonitorId, { isLinked }: WatchingPeer): boolean {
+  return isLinked && watch.now - (heardAtMs(watch, monitor) ?? Number.NEGATIVE_INFINITY) <= FRESH_MS;
 }

@@ -4,25 +4,27 @@ import { periodsOf } from '../model/config.js';
 import type { EventData } from '../model/event.js';
 import { epoch, hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
-import type { Message, Observation, View } from '../model/message.js';
+import type { Message, Observation } from '../model/message.js';
 import type { ProbeResult } from '../model/report.js';
 import { forgetSilence, evaluateHealth, newHealth, onProbed, type ServerHealth } from '../state/detector.js';
+import type { Liveness } from '../state/liveness-state.js';
 import { agreementOnDown, electedMaster, isAgreedDown } from './merge.js';
 import {
   freshObservations,
+  heardAtMs,
   ownObservation,
-  BROADCAST_PERIOD_MS,
   type Watch,
   type WatchConfig,
   type WatchEffect,
 } from './watch-state.js';
 import { concernsIn } from '../show/notes.js';
 
-export function createWatch(config: WatchConfig, now: number): Watch {
+export function createWatch(config: WatchConfig, now: number, liveness: Liveness): Watch {
   const others = config.voters.filter((voter) => voter !== config.self);
   return {
     config,
     periods: periodsOf(config),
+    liveness,
     now,
     unixOffsetMs: config.unixOffsetMs,
     serverHealth: new Map(config.servers.map((server) => [server, newHealth(server, now)])),
@@ -33,7 +35,6 @@ export function createWatch(config: WatchConfig, now: number): Watch {
     changedUnixMs: new Map(config.servers.map((server) => [server, Math.round(now + config.unixOffsetMs)])),
     problems: [],
     reported: null,
-    reportedAtMs: now,
     effects: others.map((peer) => ({ kind: 'link', peer, isFormer: false })),
   };
 }
@@ -52,16 +53,22 @@ export function stepWatch(watch: Watch, input: Input | null, clock: WatchClock):
   return effects;
 }
 
+/** Ends the group on a monitor that keeps running. Its peers would otherwise go on counting its last observation. */
+export function leaveWatch({ peers }: Watch): readonly WatchEffect[] {
+  const message: Observation = { kind: 'observation', views: [], master: null };
+  return [...peers].flatMap(([to, { isLinked }]) => (isLinked ? { kind: 'send', to, message } : []));
+}
+
 /** The time on the monotonic clock, and Unix time minus that, in ms. */
 export type WatchClock = Pick<Watch, 'now' | 'unixOffsetMs'>;
 
 /** The latest moment for the next step. */
-export function watchDeadline({ now, periods, serverHealth, reportedAtMs }: Watch): number {
+export function watchDeadline({ now, periods, serverHealth }: Watch): number {
   const probes = [...serverHealth.values()].flatMap(({ askedAtMs, nextProbeAtMs }) =>
     askedAtMs === null ? nextProbeAtMs : [],
   );
   // Half the tilt threshold, so that a slight delay does not trigger it.
-  return Math.min(now + periods.tiltTriggerMs / 2, reportedAtMs + BROADCAST_PERIOD_MS, ...probes);
+  return Math.min(now + periods.tiltTriggerMs / 2, ...probes);
 }
 
 /** After a suspension, responses missed in the meantime do not count against the servers. */
@@ -114,17 +121,22 @@ function onLink(watch: Watch, monitor: MonitorId, isLinked: boolean): void {
   const peer = watch.peers.get(monitor);
   if (peer === undefined) return;
   peer.isLinked = isLinked;
-  // A new peer has heard nothing yet.
-  if (isLinked) watch.reported = null;
+  if (!isLinked) return void (peer.heardAtMs = heardAtMs(watch, monitor));
+  // Either side may have missed a change.
+  peer.observation = null;
+  watch.reported = null;
 }
 
 /** The sender's configuration may name other servers. */
-function onMessage({ now, peers, serverHealth }: Watch, from: MonitorId, message: Message): void {
+function onMessage(watch: Watch, from: MonitorId, message: Message): void {
+  const { now, peers, serverHealth } = watch;
   const peer = peers.get(from);
   if (peer === undefined || message.kind !== 'observation') return;
   const master = message.master !== null && serverHealth.has(message.master.server) ? message.master : null;
   peer.heardAtMs = now;
-  peer.observation = { ...message, master, views: message.views.filter(({ server }) => serverHealth.has(server)) };
+  const views = message.views.filter(({ server }) => serverHealth.has(server));
+  peer.observation = message.views.length === 0 ? null : { ...message, master, views };
+  if (message.wantsReply === true) watch.reported = null;
 }
 
 function evaluateServer(watch: Watch, health: ServerHealth): void {
@@ -190,20 +202,22 @@ const TIMEOUTS_MS = { min: 300, max: 3000 };
 
 function maybeBroadcast(watch: Watch): void {
   const message = ownObservation(watch);
-  if (!isNews(watch.reported, message) && watch.now - watch.reportedAtMs < BROADCAST_PERIOD_MS) return;
+  if (watch.reported !== null && summaryOf(watch.reported) === summaryOf(message)) return;
   watch.reported = message;
-  watch.reportedAtMs = watch.now;
-  for (const [to, { isLinked }] of watch.peers) if (isLinked) watch.effects.push({ kind: 'send', to, message });
+  for (const [to, { isLinked, observation }] of watch.peers) {
+    if (!isLinked) continue;
+    watch.effects.push({
+      kind: 'send',
+      to,
+      message: observation === null ? { ...message, wantsReply: true } : message,
+    });
+  }
 }
 
-/** Whether the observation must be sent immediately. */
-function isNews(reported: Observation | null, { master, views }: Observation): boolean {
-  if (reported === null || reported.master?.version !== master?.version || reported.master?.server !== master?.server)
-    return true;
-  return views.some((view, index) => NEWS.some((key) => view[key] !== reported.views[index]?.[key]));
+/** What the observation says, apart from the numbers that change by themselves. */
+function summaryOf({ views, ...rest }: Observation): string {
+  return JSON.stringify([rest, views.map((view) => ({ ...view, position: null, answeredAgoMs: null }))]);
 }
-
-const NEWS: readonly (keyof View)[] = ['role', 'evidence', 'isDown', 'fault', 'refusal', 'follows', 'isLinked'];
 
 function emitEvent(watch: Watch, data: EventData): void {
   const { master, now, unixOffsetMs } = watch;

@@ -2,6 +2,7 @@
 
 import {
   createWatch,
+  leaveWatch,
   stepWatch,
   watchDeadline,
   watchSnapshot,
@@ -18,7 +19,7 @@ import type { Group, GroupOptions } from './group.js';
 /** The options common to led and watched groups. */
 export type GroupContext = Pick<
   GroupOptions,
-  'config' | 'unixOffsetMs' | 'timers' | 'send' | 'link' | 'emitEvent' | 'answer'
+  'config' | 'host' | 'unixOffsetMs' | 'timers' | 'send' | 'link' | 'emitEvent' | 'answer'
 >;
 
 export interface WatchedGroupOptions extends GroupContext {
@@ -41,8 +42,8 @@ class WatchedGroup implements Group {
   constructor(options: WatchedGroupOptions) {
     this.#options = options;
     this.steering = options.engine.steering;
-    const { config, engine, timers, unixOffsetMs } = options;
-    this.#watch = createWatch({ ...config, lease: null, unixOffsetMs: unixOffsetMs() }, timers.nowMs());
+    const { config, engine, host, timers, unixOffsetMs } = options;
+    this.#watch = createWatch({ ...config, lease: null, unixOffsetMs: unixOffsetMs() }, timers.nowMs(), host.liveness);
     this.#servers = new Map(config.servers.map((server) => [server, engine.attach(server)]));
     for (const [server, attached] of this.#servers) {
       attached.onConnectionLost(() => this.feed({ kind: 'connectionLost', server }));
@@ -75,6 +76,7 @@ class WatchedGroup implements Group {
   }
 
   async close(): Promise<void> {
+    if (!this.#isClosed) for (const effect of leaveWatch(this.#watch)) this.#perform(effect);
     this.#isClosed = true;
     this.#cancelStep();
     await Promise.all([...this.#servers.values()].map((server) => server.close()));

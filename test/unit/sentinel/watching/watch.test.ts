@@ -21,6 +21,22 @@ describe('a watched group', () => {
     expect(site.events).to.deep.equal([]);
   });
 
+  it('sends no message while nothing changes', () => {
+    const before = site.messages;
+    site.run(60_000);
+    expect(site.messages).to.equal(before);
+    expect(states()).to.deep.equal(['ok', 'ok', 'ok']);
+  });
+
+  it('does not count a monitor that has stopped watching it, until that starts again', () => {
+    site.leave(M(7));
+    site.run(10_000);
+    expect(notes(5)).to.deep.equal(['Monitor 10.0.0.7:26379 is unreachable: start quorated on that host.']);
+    site.restart(M(7), { keepsLinks: true });
+    site.run(500);
+    expect([5, 6, 7].flatMap(notes)).to.deep.equal([]);
+  });
+
   it('has no master after the loss of the old one, until the servers have elected another', () => {
     site.servers.set(S(5), 'refused');
     site.run(1500);

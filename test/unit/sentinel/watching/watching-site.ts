@@ -3,9 +3,10 @@ import type { MonitorId, ServerId } from '../../../../sentinel/model/ids.js';
 import type { Input } from '../../../../sentinel/model/input.js';
 import { healthyReport, type ProbeResult } from '../../../../sentinel/model/report.js';
 import type { GroupSnapshot } from '../../../../sentinel/show/snapshot.js';
+import { createLiveness, linkTo } from '../../../../sentinel/state/liveness-state.js';
 import { watchSnapshot } from '../../../../sentinel/watching/watch-snapshot.js';
 import type { Watch, WatchEffect } from '../../../../sentinel/watching/watch-state.js';
-import { createWatch, stepWatch, watchDeadline } from '../../../../sentinel/watching/watch.js';
+import { createWatch, leaveWatch, stepWatch, watchDeadline } from '../../../../sentinel/watching/watch.js';
 import { statusText } from '../../../../src/texts/status-text.js';
 import { smallGroup } from '../../../../sentinel/model/config.js';
 import { M, S } from '../../../kit/worlds/lab.js';
@@ -26,20 +27,28 @@ export class WatchingSite {
   readonly #watches = new Map<MonitorId, Watch>();
   /** Monitors whose process is suspended. */
   readonly paused = new Set<MonitorId>();
+  messages = 0;
   #now = 0;
 
   constructor() {
     for (const n of [5, 6, 7]) this.restart(M(n));
   }
 
-  restart(self: MonitorId): void {
+  /** With `keepsLinks` only the group restarts, and the peers see no new connection. */
+  restart(self: MonitorId, { keepsLinks } = { keepsLinks: false }): void {
     const config = smallGroup({ self, servers: [S(5), S(6), S(7)], voters: [M(5), M(6), M(7)], downAfterMs: 1000 });
-    this.#watches.set(self, createWatch({ ...config, lease: null }, this.#now));
+    const liveness = createLiveness({ now: this.#now, unixOffsetMs: 0 });
+    this.#watches.set(self, createWatch({ ...config, lease: null }, this.#now, liveness));
     const others = [...this.#watches.keys()].filter((monitor) => monitor !== self);
     for (const other of others) {
-      this.feed(other, { kind: 'linked', peer: self });
+      if (!keepsLinks) this.feed(other, { kind: 'linked', peer: self });
       this.feed(self, { kind: 'linked', peer: other });
     }
+  }
+
+  /** Stops the group on a monitor that keeps running. */
+  leave(monitor: MonitorId): void {
+    for (const effect of leaveWatch(this.#watch(monitor))) this.#perform(monitor, effect);
   }
 
   snapshot(n: number): GroupSnapshot {
@@ -57,6 +66,8 @@ export class WatchingSite {
     while (this.#now < end) {
       const awake = [...this.#watches].filter(([monitor]) => !this.paused.has(monitor));
       this.#now = Math.min(end, ...awake.map(([, watch]) => Math.max(watchDeadline(watch), this.#now + 1)));
+      // The heartbeats on the links.
+      for (const [, { liveness }] of awake) for (const [peer] of awake) linkTo(liveness, peer).heardAtMs = this.#now;
       for (const [monitor] of awake) this.feed(monitor, null);
     }
   }
@@ -71,6 +82,7 @@ export class WatchingSite {
     if (effect.kind === 'probe') {
       this.feed(monitor, { kind: 'probed', server: effect.server, result: this.#answer(effect.server) });
     }
+    if (effect.kind === 'send') this.messages += 1;
     if (effect.kind === 'send') this.feed(effect.to, { kind: 'received', from: monitor, message: effect.message });
     if (effect.kind === 'event') this.events.push({ by: monitor, event: effect.event });
     if (effect.kind === 'answer') this.answers.push(effect);
