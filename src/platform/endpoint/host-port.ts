@@ -21,7 +21,9 @@ export function joinAddress(host: string, port: number | string): string {
 /** The inverse of `joinAddress`, for trusted input. */
 export function splitAddress(id: string): Address {
   const colon = id.lastIndexOf(':');
-  return { host: id.slice(0, Math.max(colon, 0)).replace(/^\[(.*)\]$/, '$1'), port: Number(id.slice(colon + 1)) };
+  const isBracketed = id[0] === '[' && id[colon - 1] === ']';
+  const host = isBracketed ? id.slice(1, colon - 1) : id.slice(0, Math.max(colon, 0));
+  return { host, port: Number(id.slice(colon + 1)) };
 }
 
 /** Validates untrusted input. Every ID from a peer, a server or the state file must pass through here. */
@@ -29,6 +31,11 @@ export function readAddress(id: string): Address | null {
   const { host, port } = splitAddress(id);
   const isPort = Number.isInteger(port) && port >= 1 && port <= 65_535;
   return isPort && isHost(host) && joinAddress(host, port) === id ? { host, port } : null;
+}
+
+/** Like `readAddress`, with a shortcut for the common case: a heartbeat contains a dozen IDs. */
+export function isValidAddress(id: string): boolean {
+  return /^\w[\w.-]{0,252}:(?:[1-9]\d{0,3}|[1-5]\d{4})$/.test(id) || readAddress(id) !== null;
 }
 
 /** RFC 1123 host names, plus the underscores that some sites use. */

@@ -10,12 +10,12 @@ import {
   type MonitorId,
   type ServerId,
 } from '../../../sentinel/index.js';
-import { readAddress } from '../endpoint/host-port.js';
+import { isValidAddress } from '../endpoint/host-port.js';
 import { LAST_UNIX_MS } from './times.js';
 
 const MAX_NAME_LENGTH = 256;
 
-const isAddress = (value: unknown): boolean => typeof value === 'string' && readAddress(value) !== null;
+const isAddress = (value: unknown): boolean => typeof value === 'string' && isValidAddress(value);
 const isName = (value: unknown): boolean =>
   typeof value === 'string' && value.length > 0 && value.length <= MAX_NAME_LENGTH;
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import {
   canonicalHost,
+  isValidAddress,
   joinAddress,
   readAddress,
   readPort,
@@ -34,6 +35,14 @@ describe('address', () => {
       expect(readAddress(text)).to.equal(null);
     });
   }
+
+  it('has a shortcut that accepts exactly what the full check accepts', () => {
+    const ids = fc.stringMatching(/^[-.[\w]{0,3}\]?::?(?:0|6553)?\d{0,5}\n?$/);
+    fc.assert(
+      fc.property(ids, (id) => isValidAddress(id) === (readAddress(id) !== null)),
+      { numRuns: 3000 },
+    );
+  });
 
   const GIVEN: readonly [string, string, string | null][] = [
     ['10.0.0.5', '10.0.0.5', null],
