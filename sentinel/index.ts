@@ -70,6 +70,7 @@ export { actionTimeoutMs, isOverloaded } from './members/pace.js';
 export { endWrite, newPipeline, pushEffects, withoutSuperseded } from './pipeline.js';
 export type { OutgoingEffect, Performer, Pipeline } from './pipeline.js';
 export type { WriteStop } from './fencing/write-stop.js';
+export { clientMasterOf } from './show/snapshot.js';
 export { isLinkMessage } from './model/message.js';
 export type { LinkMessage, Load } from './model/message.js';
 export { createLiveness } from './state/liveness-state.js';

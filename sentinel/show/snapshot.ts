@@ -134,7 +134,7 @@ export function snapshot(state: State): GroupSnapshot {
     version: groupState?.version ?? 0,
     phase: groupState?.phase ?? 'unsettled',
     master: groupState?.master ?? null,
-    clientMaster: state.unreportedSwitch?.from ?? groupState?.master ?? interimMaster(state),
+    clientMaster: clientMasterOf(state),
     target: groupState?.target ?? null,
     order: serversOf(state),
     sinceUnixMs: groupState?.sinceUnixMs ?? null,
@@ -154,6 +154,11 @@ export function snapshot(state: State): GroupSnapshot {
     writeStop: writeStop(state),
     notes: notesOf(state),
   };
+}
+
+/** The server to which clients are sent. */
+export function clientMasterOf(state: State): ServerId | null {
+  return state.unreportedSwitch?.from ?? state.record.groupState?.master ?? interimMaster(state);
 }
 
 /** During a takeover, clients keep finding the master that the previous supervisor has chosen. */

@@ -49,6 +49,8 @@ export interface Supervisor {
   groupNames(): readonly string[];
   /** Undefined for an unknown group. The snapshot may be `maxAgeMs` old if the group has had no event since. */
   snapshot(group: string, maxAgeMs?: number): GroupSnapshot | undefined;
+  /** The same as in the snapshot, but far cheaper. Null for an unknown group too. */
+  clientMaster(group: string): ServerId | null;
   settings(group: string): GroupSettings | undefined;
   /** What would happen after a failure now; null for a watched group. */
   forecast(group: string): Forecast | null;

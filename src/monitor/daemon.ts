@@ -516,6 +516,7 @@ export class Daemon {
         const notes = [...this.#withRefusals(snapshot), ...this.#events.notifier.notes(group)];
         return snapshot && this.#duplicates.addTo({ ...snapshot, notes });
       },
+      clientMaster: (group) => this.#groups.get(group)?.clientMaster() ?? null,
       forecast: (group) => this.#groups.get(group)?.forecast() ?? null,
       preview: (group, change) =>
         this.#groups.get(group)?.preview(change) ?? { kind: 'answered', outcome: { kind: 'noMaster' } },

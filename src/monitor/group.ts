@@ -2,6 +2,7 @@
 
 import {
   actionTimeoutMs,
+  clientMasterOf,
   forecast,
   isFenceConfirmed,
   followsFormerGroup,
@@ -58,6 +59,7 @@ export interface Group {
   /** The effects start before this returns, unless the monitor is busy. */
   feed(input: Input): void;
   snapshot(): GroupSnapshot;
+  clientMaster(): GroupSnapshot['clientMaster'];
   /** What a failure would lead to now; null for a watched group. */
   forecast(): Forecast | null;
   /** A dry run of a request. */
@@ -126,6 +128,10 @@ export class LedGroup implements Group {
 
   snapshot(): GroupSnapshot {
     return this.#core.snapshot();
+  }
+
+  clientMaster(): ServerId | null {
+    return clientMasterOf(this.#state);
   }
 
   forecast(): Forecast {

@@ -55,6 +55,10 @@ class WatchedGroup implements Group {
     if (!this.#isClosed) this.#step(input);
   }
 
+  clientMaster(): ServerId | null {
+    return this.#watch.master?.server ?? null;
+  }
+
   snapshot(): GroupSnapshot {
     return watchSnapshot(this.#watch);
   }

@@ -5,6 +5,7 @@ import type { Budgets } from '../../net/client-limits/budgets.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
 import type { CrashPoint, Supervisor } from '../../api/supervisor.js';
 import { array, error, status, type Proto, type Reply } from '../../net/resp-codec/reply.js';
+import type { FailoverWait } from './failover-wait.js';
 import type { Subscriptions } from './subscriptions.js';
 import type { Client, ClientList } from './clients.js';
 import type { Statistics } from './statistics.js';
@@ -35,6 +36,7 @@ export interface Context {
   readonly nowMs: () => number;
   readonly unixNowMs: () => number;
   readonly sentinelState: SentinelState;
+  readonly failoverWait: FailoverWait;
   /** The replies that cover all groups. */
   readonly scans: {
     readonly masters: Readonly<Record<Proto, () => Reply | Promise<Reply>>>;

@@ -132,11 +132,14 @@ export const SENTINEL_COMMANDS: readonly Command[] = [
   ]),
 ];
 
-function masterAddress({ args, context }: Call): Reply {
-  const snapshot = context.supervisor.snapshot(args[2] ?? '');
-  if (snapshot === undefined || snapshot.clientMaster === null) return { kind: 'nullArray' };
-  const { host, port } = wireAddress(snapshot.clientMaster);
-  return bulks([host, port]);
+function masterAddress({ args: [, , group = ''], context }: Call): Reply | Promise<Reply> {
+  const answer = (): Reply => {
+    const master = context.supervisor.clientMaster(group);
+    if (master === null) return { kind: 'nullArray' };
+    const { host, port } = wireAddress(master);
+    return bulks([host, port]);
+  };
+  return context.failoverWait.of(group)?.then(answer) ?? answer();
 }
 
 function masters({ client, context }: Call): Reply | Promise<Reply> {

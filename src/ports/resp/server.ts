@@ -20,6 +20,7 @@ import { Subscriptions } from './subscriptions.js';
 import { ClientList } from './clients.js';
 import { CommandTable, type Context } from './command.js';
 import { Connection, type AcceptPeer } from './connection.js';
+import { FailoverWait } from './failover-wait.js';
 import { eventChannel, eventChannels, eventPayload, SETTINGS_CHANNELS, settingsMessages } from './event-payload.js';
 import { runIdOf } from './identity.js';
 import { Statistics } from './statistics.js';
@@ -107,6 +108,7 @@ export class RespServer {
     this.#server.on('error', (cause) => log.error({ err: cause }, 'RESP port failed'));
     const stops = [
       supervisor.listen((group, event) => publish(this.#context, group, event)),
+      supervisor.listen((group, event) => this.#context.failoverWait.note(group, event)),
       supervisor.listenToSettings((change) => {
         for (const [channel, payload] of settingsMessages(change))
           this.#context.subscriptions.publish(channel, payload);
@@ -165,6 +167,7 @@ function createContext(options: RespServerOptions, port: () => number): Context 
       downMasters: createDownMastersScan(viewed, timers),
       groupLines: createGroupLinesScan(options),
     },
+    failoverWait: new FailoverWait(timers),
     sentinelState: { crashPoints: [], tiltSinceMs: new Map() },
   };
 }

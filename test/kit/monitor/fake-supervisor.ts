@@ -54,6 +54,7 @@ export function createFakeSupervisor(
     startedUnixMs: NOW_UNIX_MS - 3_600_000,
     groupNames: () => fake.snapshots.map(({ group }) => group),
     snapshot: find,
+    clientMaster: (group) => find(group)?.clientMaster ?? null,
     forecast: () => null,
     preview: () => ({ kind: 'answered', outcome: { kind: 'noMaster' } }),
     cautions: async () => [],

@@ -36,6 +36,12 @@ describe('resp/sentinel-commands', () => {
   });
   afterEach(() => bed.close());
 
+  it('GET-MASTER-ADDR-BY-NAME names the old master while a failover has not ended', async () => {
+    bed.supervisor.emitEvent('telemetry', { kind: 'masterDown', server: MASTER, agreeing: 2, quorum: 2 });
+    expect(await client.ask('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'telemetry')).to.include('127.0.0.5');
+    expect(await client.ask('PING')).to.equal('+PONG\r\n');
+  });
+
   it('MASTERS and INFO list hundreds of groups', async () => {
     const names = Array.from({ length: 300 }, (_, n) => `g${n}`);
     const settings = bed.supervisor.settings('telemetry');
