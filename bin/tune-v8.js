@@ -10,10 +10,13 @@ const MANY_REQUESTS = 50;
 /** The share of a core, averaged over about ten seconds, above which the process is busy. Loading does not count. */
 const [BUSY, STARTUP_MS] = [0.04, 5000];
 
-/** With this many groups a monitor is busy from its start. */
-const MANY_GROUPS = 20;
+/**
+ * How much bytecode a function runs before it is optimized. `busy` is the default of Node 20. With that, a start or a
+ * failover of many groups spends nearly half of its CPU time in the compiler.
+ */
+const BUDGETS = { idle: 3_000_000, manyGroups: 500_000, busy: 67_584 };
 
-/** @returns a function to be called with the number of groups, whenever that changes */
+/** @returns a function to be called when the monitor has many groups */
 export function tuneV8() {
   // The young generation keeps its initial size.
   v8.setFlagsFromString('--semi-space-growth-factor=1');
@@ -24,13 +27,15 @@ export function tuneV8() {
   // Failover code runs rarely, and must not wait to be recompiled.
   v8.setFlagsFromString('--no-flush-bytecode');
   const major = Number.parseInt(process.versions.node, 10);
+  let hasMany = false;
   const optimize =
-    major <= 20 ? optimizeLate() : compileWhenBusy(['sparkplug', 'turbofan', ...(major >= 24 ? ['maglev'] : [])]);
+    major <= 20
+      ? optimizeLate(() => (hasMany ? BUDGETS.manyGroups : BUDGETS.busy))
+      : compileWhenBusy(['sparkplug', 'turbofan', ...(major >= 24 ? ['maglev'] : [])]);
   onceBusy(optimize);
   shareSocketShapes();
-  let hasMany = false;
-  return (groups) => {
-    if (hasMany || groups < MANY_GROUPS) return;
+  return () => {
+    if (hasMany) return;
     hasMany = true;
     optimize();
     v8.setFlagsFromString('--semi-space-growth-factor=2');
@@ -49,8 +54,8 @@ function shareSocketShapes() {
  * An idle monitor runs so little code that optimizing it costs more than it saves. Normal optimization resumes when it
  * is busy, as with many groups, or under frequent requests, as from load balancers. Only Node 20 has this flag.
  */
-function optimizeLate() {
-  v8.setFlagsFromString('--interrupt-budget=3000000');
+function optimizeLate(budget) {
+  v8.setFlagsFromString(`--interrupt-budget=${BUDGETS.idle}`);
   let [requests, sinceMs] = [0, 0];
   const count = () => {
     if (performance.now() - sinceMs > 1000) [requests, sinceMs] = [0, performance.now()];
@@ -58,8 +63,7 @@ function optimizeLate() {
   };
   const resume = () => {
     unsubscribe(REQUEST, count);
-    // The default of Node 20.
-    v8.setFlagsFromString('--interrupt-budget=67584');
+    v8.setFlagsFromString(`--interrupt-budget=${budget()}`);
   };
   subscribe(REQUEST, count);
   return resume;

@@ -11,10 +11,10 @@ import { newRemoteActions } from './state/remote-action-state.js';
 import { newVirtualAddressHold } from './state/virtual-address-state.js';
 import { correctServers } from './repair/reconcile.js';
 import { periodsOf, type CoreConfig } from './model/config.js';
-import { nextDeadline } from './deadline.js';
 import { drive, endAction } from './failover/drive.js';
 import type { Effect } from './model/effect.js';
 import { answerDeferredVotes, onVote, onVoteRequest } from './consensus/election.js';
+import { noteChange } from './consensus/admission.js';
 import { evaluateTenure } from './failover/evaluate-tenure.js';
 import { newTenure } from './state/tenure.js';
 import { fire } from './failover/transitions.js';
@@ -30,11 +30,12 @@ import type { MonitorId } from './model/ids.js';
 import { onGuarded, reconcileGuard } from './fencing/guard.js';
 import { maybeAnnounceMaster } from './fencing/master-writable.js';
 import { newGuard } from './state/guard-state.js';
-import type { Input } from './model/input.js';
+import { isObservation, type Input } from './model/input.js';
 import { checkInvariants } from './invariant.js';
 import { snapshot, type GroupSnapshot } from './show/snapshot.js';
 import { evaluateLocalMonitor } from './lease/unfenceable.js';
 import { onLeased, onRelease } from './lease/lease.js';
+import { onRestarting } from './lease/lease-length.js';
 import { noteSpentGroupStates } from './lease/token.js';
 import { newLeaseState } from './state/lease-state.js';
 import { newPeer, onContacted, reconcileConnections, admit } from './members/connections.js';
@@ -135,13 +136,23 @@ export function create(config: CoreConfig, start: Start): State {
   return state;
 }
 
-/** Processes one input. Effects accumulate until `takeEffects` is called. */
-export function step(state: State, input: Input, now: number): void {
+/**
+ * Processes inputs in order. Effects accumulate until `takeEffects` is called. Inputs that arrived together cost less
+ * in one call, because observations share the phases of the input before them.
+ */
+export function step(state: State, inputs: Input | readonly Input[], now: number): void {
   passTime(state, now);
-  const isNews = !isRoutine(state, input);
-  onInput(state, input);
-  if (!isNews && isUndisturbed(state)) probeDue(state);
-  else advance(state);
+  const all = 'kind' in inputs ? [inputs] : inputs;
+  let isNews = false;
+  for (const [index, input] of all.entries()) {
+    isNews ||= !isRoutine(state, input);
+    onInput(state, input);
+    const next = all[index + 1];
+    if (next !== undefined && isObservation(next)) continue;
+    if (!isNews && isUndisturbed(state)) probeDue(state);
+    else advance(state);
+    isNews = false;
+  }
 }
 
 /** Advances time. Must be called no later than `deadline(state)`. */
@@ -165,14 +176,10 @@ export function takeEffects(state: State): readonly Effect[] {
   return effects;
 }
 
-export function inspect(state: State): GroupSnapshot {
+/** `now` may be later than the last step, as after a suspension. */
+export function inspect(state: State, now = state.now): GroupSnapshot {
   followLinks(state);
-  return snapshot(state);
-}
-
-/** The deadline for the next `tick`, on the clock of `now`. */
-export function deadline(state: State): number {
-  return nextDeadline(state);
+  return snapshot(now === state.now ? state : { ...state, now });
 }
 
 function passTime(state: State, now: number): void {
@@ -249,6 +256,7 @@ function communicate(state: State): void {
   reportLastingEvents(state);
   reviewRenewals(state);
   maybeHurry(state);
+  noteChange(state);
   state.isHeartbeatDue = isHeartbeatDue(state);
   reconcileSleep(state);
   probeDue(state);
@@ -294,6 +302,8 @@ function onInput(state: State, input: Input): void {
       state.isDrained = input.isDrained;
       state.isHeartbeatDue = true;
       return;
+    case 'restarting':
+      return onRestarting(state);
     case 'reconfigured':
       return onReconfigured(state, input);
     case 'clockSet':

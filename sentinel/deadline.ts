@@ -14,10 +14,10 @@ import type { State } from './state/state.js';
 const SHORTEST_MS = 2;
 
 /**
- * The earliest time at which a tick can change anything. Past deadlines are ignored, because this step has handled
- * them.
+ * When the next `tick` is due, on the clock of `now`: the earliest time at which it can change anything. Past deadlines
+ * are ignored, because the last step has handled them.
  */
-export function nextDeadline(state: State): number {
+export function deadline(state: State): number {
   const isAsleep = state.sleep.phase === 'asleep';
   const tickMs = 'task' in state.leadership ? state.periods.tickMs : spacedMs(state, state.periods.tickMs);
   let next = isAsleep ? state.sleep.roundAtMs : state.now + tickMs;

@@ -2,8 +2,6 @@
 // effects start immediately, in order.
 
 import type { Effect } from './model/effect.js';
-import type { MonitorId } from './model/ids.js';
-import type { Message } from './model/message.js';
 import type { DurableRecord } from './model/record.js';
 
 export type OutgoingEffect = Exclude<Effect, { readonly kind: 'persist' }>;
@@ -41,18 +39,6 @@ export function pushEffects(pipeline: Pipeline, effects: readonly Effect[], perf
     else if (pipeline.writing !== null) pipeline.afterWriting.push(effect);
     else performer.perform(effect);
   }
-}
-
-/** Omits each heartbeat that the next message to the same peer supersedes, as if the network had lost it. */
-export function withoutSuperseded(effects: readonly Effect[]): readonly Effect[] {
-  const next = new Map<MonitorId, Message['kind']>();
-  const isNeeded = (effect: Effect): boolean => {
-    if (effect.kind !== 'send') return true;
-    const isSuperseded = effect.message.kind === 'heartbeat' && next.get(effect.to) === 'heartbeat';
-    next.set(effect.to, effect.message.kind);
-    return !isSuperseded;
-  };
-  return effects.toReversed().filter(isNeeded).toReversed();
 }
 
 /**

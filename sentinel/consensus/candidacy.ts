@@ -4,6 +4,7 @@ import { acknowledgementsStep } from '../detection/acknowledgements.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
 import { currentPause } from '../state/pause.js';
 import { highestKnown } from './epoch-check.js';
+import { isCrowded } from './admission.js';
 import type { Campaigning, Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { awaitsToken, isFencedHere } from '../fencing/guard.js';
@@ -25,6 +26,7 @@ import {
   candidateStepMs,
   isBackoffOver,
   leaderTimeoutMs,
+  spacedMs,
   voteDelayMs,
 } from '../members/pace.js';
 import { roll } from '../state/random.js';
@@ -183,7 +185,11 @@ export function isCampaignDue(state: State, leadership: Looking): boolean {
   leadership.campaignAtMs ??= state.now + waitMs(state, leadership.cause);
   const lateMs = state.now - leadership.campaignAtMs;
   // The first candidate may not have got to this group yet.
-  return lateMs >= backPressureMs(state) || (lateMs >= 0 && placeInLine(state, leadership.cause) <= 0);
+  const isFirst = (): boolean => placeInLine(state, leadership.cause) <= 0;
+  if (lateMs < 0 || (lateMs < backPressureMs(state) && !isFirst())) return false;
+  if (!isCrowded(state, leadership.cause, isFirst)) return true;
+  leadership.campaignAtMs = state.now + roll(state.random, 2 * spacedMs(state, JITTER_MS));
+  return false;
 }
 
 /**

@@ -26,7 +26,7 @@ import { checkForStaleState } from './persistence.js';
 import { backPressureMs, diskMs, echoesOf, leaderTimeoutMs } from '../members/pace.js';
 import { probeSoon } from '../detection/probe.js';
 import { standingOf } from '../members/liveness.js';
-import { linkTo } from '../state/liveness-state.js';
+import { hasManyGroups, linkTo } from '../state/liveness-state.js';
 import { wantsLease } from './renewal.js';
 import { isAbandoned } from '../detection/reach.js';
 import { onPeerPaused, pausedMs } from '../state/pause.js';
@@ -159,9 +159,13 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   if (groupState !== null && !isAbandoned(state, groupState.master)) onLeaseRequest(state, from, beat);
 }
 
-/** A sleeping group may not probe the server for a long time, so it looks as soon as a peer has seen a change. */
+/**
+ * A server may not be probed for a long time if its group sleeps, or if it is one of many that are lost. So this monitor
+ * looks as soon as a peer has seen a change.
+ */
 function maybeVerify(state: State, { heartbeat }: Peer, view: View): void {
-  if (state.sleep.phase !== 'asleep') return;
+  const isBack = hasManyGroups(state.liveness) && view.evidence === null && state.serverHealth.get(view.server)?.isDown;
+  if (state.sleep.phase !== 'asleep' && isBack !== true) return;
   const before = heartbeat?.views.find(({ server }) => server === view.server);
   if (VERIFIED.some((key) => view[key] !== before?.[key])) probeSoon(state, view.server);
 }

@@ -21,7 +21,7 @@ import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js'
 import { holdsLease, localMaster } from '../lease/lease.js';
 import { backPressureMs, firstLeaseMs, probePeriodMs, spacedMs, usualMs } from '../members/pace.js';
 import { heartbeatMsOf } from '../members/liveness.js';
-import { hasManyGroups, linkTo, reportSpacingMs } from '../state/liveness-state.js';
+import { hasManyGroups, linkTo, reportSpacingMs, spacingMs } from '../state/liveness-state.js';
 import { healthyReport, isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
 import { emit, emitEvent, sendAll, type State } from '../state/state.js';
@@ -39,12 +39,18 @@ export function onProbeResult(state: State, server: ServerId, reported: ProbeRes
   onProbed(health, result, state.now);
   const { refusalGapMs } = state.periods;
   const retryMs = health.isDown ? spacedMs(state, refusalGapMs) : refusalGapMs;
-  const gapMs = result.kind === 'refused' ? retryMs : probePeriodMs(state, server);
+  const gapMs = Math.max(result.kind === 'refused' ? retryMs : probePeriodMs(state, server), restMs(state, health));
   // If a report was requested while a ping was in progress, the next probe follows immediately.
   const isOwed = health.isReportWanted && result.kind === 'alive';
   health.nextProbeAtMs = isOwed ? state.now : askedAtMs + gapMs;
   if ((health.fault?.kind ?? null) !== wasFaulty) state.isHeartbeatDue = true;
   if (result.kind === 'answered') onReport(state, health, before, result);
+}
+
+/** Each attempt costs a connection. Only the local monitor must notice at once that a lost server is back. */
+function restMs(state: State, { server, isDown, unansweredSinceMs }: ServerHealth): number {
+  const isLost = isDown && unansweredSinceMs !== null && !isLocalServer(state, server);
+  return isLost && hasManyGroups(state.liveness) ? spacingMs(state.liveness) + backPressureMs(state) : 0;
 }
 
 /** Whether the local master exited while unfenced. It may restart before any other monitor notices. */
@@ -142,14 +148,17 @@ function maybeProbeRound(state: State): void {
 function needsPing(state: State, { server, isDown }: ServerHealth, round: number): boolean {
   const { liveness, config, record, periods, now } = state;
   const localMonitor = localMonitorOf(state, server);
-  if (localMonitor === null || localMonitor === config.self) return true;
-  if (server !== record.groupState?.master) return !isDown && !isPresent(state, localMonitor);
+  const isMaster = server === record.groupState?.master;
+  const isItsTurn = !hasManyGroups(liveness) || (round + state.sleep.slot) % ROUNDS_PER_TURN === 0;
+  if (localMonitor === null) return true;
+  if (localMonitor === config.self) return isMaster || isItsTurn;
+  if (!isMaster) return !isDown && !isPresent(state, localMonitor);
   const isHostLate = now - linkTo(liveness, localMonitor).heardAtMs > heartbeatMsOf(liveness) + 4 * periods.slackMs;
-  return isHostLate || !hasManyGroups(liveness) || (round + state.sleep.slot) % MASTER_ROUNDS === 0;
+  return isHostLate || isItsTurn;
 }
 
-/** With many groups, a remote master whose host is heard is pinged once in this many rounds. */
-const MASTER_ROUNDS = 4;
+/** With many groups, a local replica, and a remote master whose host is heard, are pinged once in this many rounds. */
+const ROUNDS_PER_TURN = 4;
 
 /** How long a sleeping group waits for a response before it wakes. Waking many groups would delay the response more. */
 export function patienceMs(state: State): number {

@@ -236,12 +236,13 @@ const FIRST_METHOD_FRACTION = 0.45;
  * are no promises, and a harmless server that started fenced and was never unfenced.
  */
 function fenceTimeouts(state: State, mayBeSlow: boolean): { askMs: number; timeoutMs: number } {
-  const { periods, lease, now, config } = state;
+  const { periods, lease, liveness, now, config } = state;
   if (state.record.groupState === null || mayBeSlow) {
     return { askMs: config.downAfterMs, timeoutMs: 2 * config.downAfterMs };
   }
   const leftMs = lease.heldUntilMs > now ? lease.heldUntilMs - now - maxLateMs(state) : periods.fenceLeadMs;
-  const timeoutMs = Math.max(HUNG.askMs, Math.min(periods.fenceLeadMs, leftMs));
+  // A fence that has waited behind many others is late whatever it does, and must not blame its server for that.
+  const timeoutMs = Math.max(HUNG.askMs, Math.min(periods.fenceLeadMs, Math.max(leftMs, liveness.load.backlogMs)));
   return { askMs: FIRST_METHOD_FRACTION * timeoutMs, timeoutMs };
 }
 

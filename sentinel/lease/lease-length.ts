@@ -16,10 +16,31 @@ const ALWAYS_MS = 60_000;
 export function requestedLengthMs(state: State, { lengthMs }: LeaseLength): number {
   // A new length costs every group a request and a disk write, so many groups follow only lasting delays.
   const lateMs = hasManyGroups(state.liveness) ? state.liveness.peak.ms : maxLateMs(state);
-  const neededMs = 0.75 * lengthMs + 2.5 * majorityTripMs(state) + Math.min(lengthMs, 4 * lateMs);
+  const neededMs = 0.75 * lengthMs + 2.5 * majorityTripMs(state) + Math.min(lengthMs, 4 * lateMs) + restartMs(state);
   let askedMs = lengthMs;
   while (askedMs < neededMs) askedMs *= STEP;
   return Math.min(Math.ceil(askedMs), maxLengthMs(state.config));
+}
+
+/** Asks for a lease that outlasts the start of all groups. A voter grants it on a later request, once it is on disk. */
+export function onRestarting(state: State): void {
+  state.lease.isRestarting = true;
+  state.isHeartbeatDue = true;
+}
+
+/** Whether this monitor has no lease to lose by a restart, or one that is long enough. */
+export function isReadyForRestart(state: State): boolean {
+  const { lease, liveness, guard } = state;
+  if (guard.state !== 'unfenced' || !hasManyGroups(liveness)) return true;
+  const neededMs = Math.min(RESTART_MS_PER_GROUP * liveness.groups.size, 0.75 * maxLengthMs(state.config));
+  return lease.isRestarting && lease.heldUntilMs - state.now >= neededMs;
+}
+
+/** Twice what a slow host needs to start a group and to get its lease. */
+const RESTART_MS_PER_GROUP = 100;
+
+function restartMs({ lease, liveness }: State): number {
+  return lease.isRestarting && hasManyGroups(liveness) ? 1.25 * RESTART_MS_PER_GROUP * liveness.groups.size : 0;
 }
 
 /**

@@ -73,6 +73,7 @@ export function leave(state: State): void {
   for (const peer of liveness.links.keys()) withdraw(state, peer);
   for (const { standings } of liveness.links.values()) standings.delete(config.group);
   liveness.groups.delete(config.group);
+  liveness.changes.delete(config.group);
   liveness.cadence = null;
 }
 

@@ -3,7 +3,7 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { electorates, isLocalServer, localMonitorOf, liveVoters, neededOf, localServer } from './members.js';
 import type { Heartbeat, Load } from '../model/message.js';
-import { linkTo, spacingMs } from '../state/liveness-state.js';
+import { linkTo, longestBacklogMs, spacingMs } from '../state/liveness-state.js';
 import { usualOf } from '../state/recent.js';
 import type { DurableRecord } from '../model/record.js';
 import { healthOf } from '../state/server-health.js';
@@ -232,9 +232,7 @@ export function probePeriodMs(state: State, server: ServerId): number {
 
 /** What to add to the interval of work that merely repeats itself, so that a backlog is not made of such work. */
 export function backPressureMs({ liveness }: State): number {
-  let { backlogMs } = liveness.load;
-  for (const { isUp, load } of liveness.links.values()) if (isUp) backlogMs = Math.max(backlogMs, load.backlogMs);
-  return 3 * backlogMs;
+  return 3 * longestBacklogMs(liveness);
 }
 
 /** Stretches a short interval, up to the normal probe interval, so that a monitor of many groups can keep it. */

@@ -54,6 +54,8 @@ export type Input =
   | { readonly kind: 'connectionLost'; readonly server: ServerId }
   /** This host was drained or undrained. */
   | { readonly kind: 'drained'; readonly isDrained: boolean }
+  /** This monitor is about to be restarted. Repeat it until `isReadyForRestart`. */
+  | { readonly kind: 'restarting' }
   /** New settings. `hasNewAddresses`: the previous virtual addresses were released, and the group now has others or none. */
   | {
       readonly kind: 'reconfigured';
@@ -65,3 +67,14 @@ export type Input =
 
 /** `reason` is shown to the operator. */
 export type VirtualAddressResult = { readonly isDone: true } | { readonly isDone: false; readonly reason: string };
+
+/**
+ * Whether handling the input needs no verdict or transition that an earlier input has made due. An observation only
+ * records a fact; at most it grants a lease, by rules that read the record itself.
+ */
+export function isObservation(input: Input): boolean {
+  if (input.kind === 'received') return OBSERVATIONS.has(input.message.kind);
+  return input.kind === 'probed' || input.kind === 'persisted' || input.kind === 'connectionLost';
+}
+
+const OBSERVATIONS = new Set<Message['kind']>(['heartbeat', 'probeRequest', 'leased', 'vote', 'written']);

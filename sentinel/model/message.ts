@@ -38,15 +38,15 @@ export type Message =
   | Observation;
 
 /** A message that concerns the link, not one group. `withdrawals` counts those that the sender has sent on it. */
-export type LinkMessage = {
-  readonly withdrawals: number;
-} /** Repeats the sender's latest heartbeat in every group. */ & (
+export type LinkMessage = LinkContent & { readonly withdrawals: number };
+
+type LinkContent =
+  /** Repeats the sender's latest heartbeat in every group. */
   | { readonly kind: 'linkHeartbeat'; readonly seq: number; readonly load: Load }
   /** Renews every lease that the sender has granted to the receiver. */
   | { readonly kind: 'linkAck'; readonly seq: number }
   /** Ends both for one group. */
-  | { readonly kind: 'withdrawal'; readonly group: string }
-);
+  | { readonly kind: 'withdrawal'; readonly group: string };
 
 export function isLinkMessage(message: Message): message is LinkMessage {
   return message.kind === 'linkHeartbeat' || message.kind === 'linkAck' || message.kind === 'withdrawal';

@@ -37,6 +37,8 @@ export interface LeaseState {
   heldUntilMs: number;
   /** The previous setting, while the configured length has been raised but is not granted yet; otherwise null. */
   shorter: LeaseLength | null;
+  /** Whether the lease must outlast a restart of this monitor. */
+  isRestarting: boolean;
   /** The longest lease that each voter has granted since the settings last changed. */
   readonly grantedMs: Map<MonitorId, number>;
 }
@@ -71,6 +73,7 @@ export function newLeaseState(config: CoreConfig, start: { now: number; record: 
     promisedUntilMs: new Map(),
     heldUntilMs: Number.NEGATIVE_INFINITY,
     shorter: null,
+    isRestarting: false,
     grantedMs: new Map(),
   };
 }

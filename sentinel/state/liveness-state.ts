@@ -12,6 +12,8 @@ export interface Liveness {
   /** The running groups by name, and the shortest of their intervals; null after a change. */
   readonly groups: Map<string, Cadence>;
   cadence: Cadence | null;
+  /** Since when each group has been between an election and a writable master. */
+  readonly changes: Map<string, number>;
   /** The number of the latest heartbeat, and when that was sent. It starts like `Pace.seq`. */
   seq: number;
   sentAtMs: number;
@@ -88,6 +90,7 @@ export function createLiveness({ now, unixOffsetMs }: { now: number; unixOffsetM
     now,
     groups: new Map(),
     cadence: null,
+    changes: new Map(),
     seq: unixMs,
     sentAtMs: Number.NEGATIVE_INFINITY,
     sent: new Map(),
@@ -125,6 +128,13 @@ export function linkTo({ links, firstCount, now }: Liveness, peer: MonitorId): L
   return link;
 }
 
+/** The longest that urgent steps wait, on this monitor or on a connected peer. */
+export function longestBacklogMs({ load: own, links }: Liveness): number {
+  let { backlogMs } = own;
+  for (const { isUp, load } of links.values()) if (isUp) backlogMs = Math.max(backlogMs, load.backlogMs);
+  return backlogMs;
+}
+
 /** The spacing of costly probes grows with the number of groups, so that their total cost stops growing. */
 const SPACING_MS = { perGroup: 50, max: 10_000 };
 
@@ -138,7 +148,9 @@ export function reportSpacingMs(liveness: Liveness): number {
   return Math.min(SPACING_MS.max, 5 * spacingMs(liveness));
 }
 
-/** Whether waking all groups at once would keep this monitor busy for a noticeable time. */
+/** From this number, waking all groups at once would keep a monitor busy for a noticeable time. */
+export const MANY_GROUPS = 20;
+
 export function hasManyGroups({ groups }: Liveness): boolean {
-  return groups.size >= 20;
+  return groups.size >= MANY_GROUPS;
 }

@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
+import { MANY_GROUPS } from '../../sentinel/index.js';
 import { QUORATED_HELP, parseDaemonArguments } from '../monitor/arguments.js';
 import { errorStack, AppError, EXIT } from '../platform/errors.js';
 import { readVersion } from '../platform/files/package-file.js';
@@ -11,6 +12,7 @@ import { byGroupName, requireKnownPort, type Records } from '../config/cluster/d
 import { readHostFile } from '../config/read.js';
 import { createCredentials, type Credentials } from '../monitor/credentials.js';
 import { Daemon } from '../monitor/daemon.js';
+import { RESTART_PREPARATION } from '../monitor/groups.js';
 import { TrackedFile } from '../monitor/host-file.js';
 import { createMonitorPorts } from '../monitor/open-ports.js';
 import { createLog, type Log, type OwnedLog } from '../platform/log.js';
@@ -25,8 +27,9 @@ import { systemTimers } from '../platform/timers.js';
 /** The service manager does not restart the monitor after these. */
 const NEEDS_OPERATOR = ['E_CONFIG', 'E_CONFIG_FILE', 'E_USAGE', 'E_STATE_LEVEL'];
 
-/** `onGroups` is told how many groups the monitor is about to run. */
-export async function runQuorated(argv: readonly string[], onGroups: (count: number) => void): Promise<void> {
+/** `onManyGroups` is called, perhaps repeatedly, before the monitor runs many groups. */
+export async function runQuorated(argv: readonly string[], onManyGroups: () => void): Promise<void> {
+  const onGroups = (count: number): void => (count >= MANY_GROUPS ? onManyGroups() : undefined);
   try {
     const args = parseDaemonArguments(argv);
     if (args.kind === 'help') process.stdout.write(QUORATED_HELP);
@@ -61,7 +64,7 @@ async function serve(
   // The file has been read, so a reload that arrives while the data directory is being opened must not be lost.
   process.on('SIGHUP', () => void opening.then(reload, () => undefined));
   const { daemon, records } = await opening;
-  const noteGroups = (): void => onGroups(daemon.config().groups.length);
+  const noteGroups = (): void => onGroups(daemon.supervisor.groupNames().length);
   noteGroups();
   daemon.supervisor.listenToSettings(noteGroups);
   const ports = createMonitorPorts({
@@ -74,6 +77,7 @@ async function serve(
     timers: systemTimers,
   });
   const stop = async ({ isRestart } = { isRestart: false }): Promise<void> => {
+    if (isRestart) await daemon.prepareRestart();
     await ports.close();
     await daemon.close({ isRestart });
   };
@@ -155,7 +159,8 @@ function stopOnSignal(stop: (signal: string) => Promise<void>): void {
     process.on(signal, () => {
       if (isStopping) process.exit(EXIT.failed);
       isStopping = true;
-      systemTimers.after(STOP_TIMEOUT_MS, () => process.exit(EXIT.failed));
+      const preparationMs = signal === RESTART_SIGNAL ? RESTART_PREPARATION.timeoutMs : 0;
+      systemTimers.after(preparationMs + STOP_TIMEOUT_MS, () => process.exit(EXIT.failed));
       void stop(signal).then(
         () => process.exit(EXIT.ok),
         () => process.exit(EXIT.failed),

@@ -5,7 +5,6 @@ import {
   deadline,
   endWrite,
   fenceDeadline,
-  followLinks,
   inspect,
   leave,
   newPipeline,
@@ -15,7 +14,6 @@ import {
   step,
   takeEffects,
   tick,
-  withoutSuperseded,
   type CoreConfig,
   type DurableRecord,
   type GroupEvent,
@@ -26,6 +24,7 @@ import {
   type Outcome,
   type OutgoingEffect,
   type Performer,
+  type Priority,
   type State,
 } from '../../sentinel/index.js';
 import { errorMessage } from '../platform/errors.js';
@@ -76,7 +75,6 @@ export class CoreLoop {
   };
   #writing: Promise<void> = Promise.resolve();
   readonly #inputs: Input[] = [];
-  #isStepping = false;
   #isStopped = false;
   #cancelTick: Cancel = () => undefined;
   #unixOffsetMs: number;
@@ -99,11 +97,11 @@ export class CoreLoop {
     this.run();
   }
 
-  /** The effects start before this returns, unless the monitor is busy. */
+  /** The effects start before this returns, unless the monitor is busy or more input is likely to follow. */
   feed(input: Input): void {
     if (this.#isStopped) return;
     this.#inputs.push(input);
-    if (!this.#isStepping) this.#submit(input);
+    this.#submit(input);
   }
 
   wake(): void {
@@ -117,8 +115,7 @@ export class CoreLoop {
 
   /** Uses the current time: after the process was suspended, a query may arrive before the core's next step. */
   snapshot(): GroupSnapshot {
-    followLinks(this.state);
-    return inspect({ ...this.state, now: this.#options.timers.nowMs() });
+    return inspect(this.state, this.#options.timers.nowMs());
   }
 
   /** No step and no effect follows. Resolves when the writes in progress have ended. */
@@ -133,17 +130,13 @@ export class CoreLoop {
     while (this.#pipeline.writing !== null) await this.#writing;
   }
 
-  /** For the queue. Runs one step for each input, one at a time, and then the effects of all steps. */
+  /** For the queue. Processes the inputs that are waiting, and then starts their effects. */
   run(): void {
-    this.#isStepping = true;
     const { timers, host } = this.#options;
     const { periods } = this.state;
     this.#noteClock();
     if (this.#inputs.length === 0) tick(this.state, timers.nowMs());
-    for (let input = this.#inputs.shift(); input !== undefined; input = this.#inputs.shift()) {
-      step(this.state, input, timers.nowMs());
-    }
-    this.#isStepping = false;
+    else step(this.state, this.#inputs.splice(0), timers.nowMs());
     if (this.state.periods !== periods) host.plan();
     this.#startEffects();
     this.#planTick(deadline(this.state));
@@ -151,20 +144,23 @@ export class CoreLoop {
 
   #submit(input: Input | null): void {
     const { host, timers } = this.#options;
-    host.queue.submit(this, () => {
-      const nowMs = timers.nowMs();
-      const priority = priorityOf(this.state, input, nowMs);
+    const priority = (): Priority => {
+      const found = priorityOf(this.state, input, timers.nowMs());
       // The tick is used up, but the end of the lease must still move this core to the front.
-      if (input === null && priority !== 'fence') this.#planTick(fenceDeadline(this.state));
-      return priority;
-    });
+      if (input === null && found !== 'fence') this.#planTick(fenceDeadline(this.state));
+      return found;
+    };
+    // During a change, messages and responses come in bursts. One step for a burst also sends only one heartbeat.
+    const isBurst = this.state.sleep.phase !== 'asleep' && (input?.kind === 'received' || input?.kind === 'probed');
+    if (isBurst) host.queue.enqueue(this, priority());
+    else host.queue.submit(this, priority);
   }
 
   #startEffects(): void {
     this.#heldUntilMs = this.state.lease.heldUntilMs;
     this.#hooks.afterSteps(this.state);
     const effects = takeEffects(this.state);
-    if (effects.length > 0) pushEffects(this.#pipeline, withoutSuperseded(effects), this.#performer);
+    if (effects.length > 0) pushEffects(this.#pipeline, effects, this.#performer);
   }
 
   #noteClock(): void {

@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { dirname, join } from 'node:path';
 import {
   CLUSTER,
+  isBusy,
   isLinkMessage,
   serverId,
   type Change,
@@ -235,6 +236,11 @@ export class Daemon {
     return true;
   }
 
+  /** Call before `close`, while the ports are still open. */
+  prepareRestart(): Promise<void> {
+    return this.#groups.prepareRestart();
+  }
+
   async close(stop?: Stop): Promise<void> {
     this.#cancelAdmission?.();
     this.#options.file.close();
@@ -428,6 +434,7 @@ export class Daemon {
       groups: this.#cluster.revision().document.groups.map(({ name }) => name),
       channels: this.#options.channels(this.config().notifications),
       send: (to, message) => this.links.sendOnTopic(to, message),
+      isBusy: () => isBusy(this.#cores.liveness),
       isLive: (group, monitor) =>
         this.#groups
           .get(group)

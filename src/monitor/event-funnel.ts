@@ -37,6 +37,7 @@ export interface EventFunnelOptions {
   readonly channels: readonly Channel[];
   readonly send: (to: MonitorId | 'all', message: TopicMessage) => void;
   readonly isLive: (group: string, monitor: MonitorId) => boolean;
+  readonly isBusy: () => boolean;
   readonly timers: Timers;
   readonly nowUnixMs: () => number;
   readonly log: Pick<Log, 'warn'>;

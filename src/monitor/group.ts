@@ -5,6 +5,7 @@ import {
   clientMasterOf,
   forecast,
   isFenceConfirmed,
+  isReadyForRestart,
   followsFormerGroup,
   finalWatchdogCommand,
   MAX_CONCERNS,
@@ -56,7 +57,7 @@ export interface GroupOptions extends CoreLoopOptions {
 /** A led or watched group on this monitor. */
 export interface Group {
   readonly steering?: Steering | undefined;
-  /** The effects start before this returns, unless the monitor is busy. */
+  /** The effects start before this returns, unless the monitor is busy or more input is likely to follow. */
   feed(input: Input): void;
   snapshot(): GroupSnapshot;
   clientMaster(): GroupSnapshot['clientMaster'];
@@ -72,6 +73,8 @@ export interface Group {
   probeMs(): ReadonlyMap<ServerId, number | null>;
   /** The state of the virtual addresses on this host. */
   addresses(): Promise<readonly VirtualAddressReport[]>;
+  /** Asks for a lease that outlasts a restart, and tells whether there is one. Absent for a watched group. */
+  prepareRestart?(): boolean;
   close(stop?: Stop): Promise<void>;
 }
 
@@ -156,6 +159,12 @@ export class LedGroup implements Group {
 
   addresses(): Promise<readonly VirtualAddressReport[]> {
     return this.#mover?.report() ?? Promise.resolve([]);
+  }
+
+  prepareRestart(): boolean {
+    if (isReadyForRestart(this.#state)) return true;
+    this.feed({ kind: 'restarting' });
+    return false;
   }
 
   async close(stop?: Stop): Promise<void> {

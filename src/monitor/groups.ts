@@ -12,7 +12,7 @@ import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { errorMessage } from '../platform/errors.js';
 import type { Log } from '../platform/log.js';
-import { mapInSlices, type Timers } from '../platform/timers.js';
+import { mapInSlices, pollUntil, type Timers } from '../platform/timers.js';
 import type { GroupBuilder, GroupDependencies, WatchedDependencies } from './build-group.js';
 import type { CoreLoopOptions } from './core-loop.js';
 import { LedGroup, type Group, type Stop } from './group.js';
@@ -25,8 +25,10 @@ export interface GroupsOptions {
   readonly onStarted: (name: string, group: Group) => void;
   readonly onStopped: (key: string) => void;
   readonly timers: Timers;
-  readonly log: Pick<Log, 'info' | 'error'>;
+  readonly log: Pick<Log, 'info' | 'warn' | 'error'>;
 }
+
+export const RESTART_PREPARATION = { timeoutMs: 8000, everyMs: 500 };
 
 /** What a group should be. */
 interface Wanted {
@@ -143,6 +145,14 @@ export class Groups {
     // Stopped groups stay readable until here, so that one which is being replaced never appears to be missing.
     this.#arrange(revision.document.groups.map(({ name }) => name).filter((name) => !stopping.has(name)));
     await mapInSlices(timers, changes.values(), (change) => this.#listeners.forEach((listener) => listener(change)));
+  }
+
+  /** Resolves when the leases of the local masters will outlast a restart, or the voters have had their time. */
+  async prepareRestart(): Promise<void> {
+    const countUnready = (): number => [...this.values()].filter((group) => group.prepareRestart?.() === false).length;
+    let unready = 0;
+    await pollUntil(this.#options.timers, () => (unready = countUnready()) === 0, RESTART_PREPARATION);
+    if (unready > 0) this.#options.log.warn({ masters: unready }, 'leases may expire during the restart');
   }
 
   async close(stop?: Stop): Promise<void> {

@@ -18,7 +18,8 @@ export interface RunQueueOptions {
 
 export type Waits = Omit<Load, 'lateMs'>;
 
-const SLICE_MS = 4;
+/** A long backlog is worked off in longer slices, because each slice ends with messages to the peers and a flush. */
+const SLICE_MS = { min: 4, max: 16, perBacklogMs: 0.05 };
 /** How long a wait is remembered. */
 const MEMORY_MS = 1000;
 const ROUTINE = PRIORITIES.indexOf('routine');
@@ -36,11 +37,18 @@ export class RunQueue {
     this.#options = options;
   }
 
-  /** Runs the task at once unless the slice is used up or others wait. A task that waits already can only move up. */
+  /** Runs the task at once unless the slice is used up or others wait. */
   submit(task: Task, priority: () => Priority): void {
     const nowMs = this.#options.timers.nowMs();
-    if (nowMs < this.#openSlice(nowMs) && this.#queues.every(({ size }) => size === 0)) return task.run();
-    const index = PRIORITIES.indexOf(priority());
+    if (nowMs < this.#openSlice(nowMs) && this.#queues.every(({ size }) => size === 0)) task.run();
+    else this.enqueue(task, priority());
+  }
+
+  /** Runs the task once the sockets have been read. A task that waits already can only move up. */
+  enqueue(task: Task, priority: Priority): void {
+    const nowMs = this.#options.timers.nowMs();
+    this.#openSlice(nowMs);
+    const index = PRIORITIES.indexOf(priority);
     const present = this.#queues.findIndex((queue) => queue.has(task));
     if (present !== -1 && present <= index) return;
     this.#queues[present]?.delete(task);
@@ -62,17 +70,19 @@ export class RunQueue {
     return { backlogMs: Math.max(...all.slice(0, ROUTINE)), postponedMs: all[ROUTINE] ?? 0 };
   }
 
-  #openSlice(nowMs: number): number {
+  #openSlice(nowMs: number, lengthMs = SLICE_MS.min): number {
     if (this.#sliceEndMs === null) this.#options.defer(() => this.#runSlice());
-    return (this.#sliceEndMs ??= nowMs + SLICE_MS);
+    return (this.#sliceEndMs ??= nowMs + lengthMs);
   }
 
   #runSlice(): void {
     const { timers, onWaits } = this.#options;
     this.#sliceEndMs = null;
     if (this.#queues.every(({ size }) => size === 0)) return;
-    const endMs = this.#openSlice(timers.nowMs());
-    onWaits(this.waits());
+    const waits = this.waits();
+    const lengthMs = Math.min(SLICE_MS.max, Math.max(SLICE_MS.min, SLICE_MS.perBacklogMs * waits.backlogMs));
+    const endMs = this.#openSlice(timers.nowMs(), lengthMs);
+    onWaits(waits);
     while (this.#runFirst(this.#queues) && timers.nowMs() < endMs);
     // Routine probes find the next failure, so they never stop altogether.
     this.#runFirst(this.#queues.slice(ROUTINE));

@@ -166,6 +166,12 @@ export const MUTANTS: readonly Mutant[] = [
     'given.groupState',
   ),
   mutant(
+    'only an observation is handled before the phases have run',
+    'core.ts',
+    'next !== undefined && isObservation(next)',
+    'next !== undefined',
+  ),
+  mutant(
     'a group that stops withdraws from every peer',
     'members/liveness.ts',
     '  for (const peer of liveness.links.keys()) withdraw(state, peer);\n',

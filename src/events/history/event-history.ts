@@ -19,6 +19,8 @@ export interface EventHistoryOptions {
   readonly timers: Timers;
   readonly nowUnixMs: () => number;
   readonly log: Pick<Log, 'warn'>;
+  /** Whether more urgent work is waiting. Default: never. */
+  readonly isBusy?: () => boolean;
   /** `all` means all connected peers. */
   readonly send: (to: MonitorId | 'all', group: string, body: Message) => void;
 }
@@ -41,6 +43,8 @@ const messageSchema: z.ZodMiniType<Message> = z.discriminatedUnion('kind', [
  * New events are persisted and announced after this delay, so that they do not slow down the failover that caused them.
  */
 const DELAY_MS = 250;
+/** While a monitor is busy, as with many failovers, announcements wait up to this long. */
+const MAX_DELAY_MS = 30_000;
 /** Larger messages would delay heartbeats on a slow link. */
 const BATCH_CHARACTERS = 16_384;
 /** For the same reason, only this many groups are served in each period of the pacer. */
@@ -52,9 +56,12 @@ export class EventHistory {
   readonly #listeners = new Set<(event: EventDocument) => void>();
   readonly #limitedLog;
   readonly #pacers: Readonly<Record<Message['kind'], Pacer>>;
-  /** Not yet persisted or announced. */
+  /** Not yet persisted. */
   #unflushed: Entry[] = [];
   #cancelFlush: Cancel = () => undefined;
+  /** The groups with new events that the peers have not been told of. */
+  readonly #unannounced = new Set<string>();
+  #cancelAnnouncement: Cancel | null = null;
 
   constructor(options: EventHistoryOptions) {
     this.#options = options;
@@ -123,6 +130,8 @@ export class EventHistory {
   async close(): Promise<void> {
     this.#cancelFlush();
     this.#flush();
+    this.#cancelAnnouncement?.();
+    this.#announce(0);
     for (const pacer of Object.values(this.#pacers)) pacer.close();
     await this.#options.file.close();
   }
@@ -155,9 +164,18 @@ export class EventHistory {
     if (this.#unflushed.length === 0) return;
     const all = () => [...this.#lists.values()].flatMap((list) => list.entries());
     this.#options.file.append(this.#unflushed, all);
-    const groups = new Set(this.#unflushed.map(({ event }) => event.group));
+    for (const { event } of this.#unflushed) this.#unannounced.add(event.group);
     this.#unflushed = [];
-    for (const group of groups) this.#sendKnown('all', group);
+    if (this.#cancelAnnouncement === null) this.#announce(MAX_DELAY_MS);
+  }
+
+  #announce(withinMs: number): void {
+    const { isBusy, timers } = this.#options;
+    const waits = withinMs > 0 && isBusy?.() === true;
+    this.#cancelAnnouncement = waits ? timers.after(DELAY_MS, () => this.#announce(withinMs - DELAY_MS)) : null;
+    if (waits) return;
+    for (const group of this.#unannounced) this.#sendKnown('all', group);
+    this.#unannounced.clear();
   }
 
   #sendKnown(to: MonitorId | 'all', group: string): void {

@@ -26,7 +26,7 @@ const ROUNDING_MS = 1;
  */
 export function watchPromises(cluster: Cluster): Observer {
   const promises = new Map<MonitorId, readonly Promised[]>();
-  const requestedMs = new Map<MonitorId, number>();
+  const requests = new Requests();
   /** The group states that reached a voter while no promise ruled them out. */
   const allowed = new Set<string>();
   const active = (voter: MonitorId): readonly Promised[] =>
@@ -43,7 +43,7 @@ export function watchPromises(cluster: Cluster): Observer {
     onStart: ({ monitor }) => void renewed.delete(monitor),
     onStateLost: ({ monitor }) => void promises.delete(monitor),
     onDelivered: ({ monitor }, from, message) => {
-      if (message.kind === 'heartbeat' && message.lease !== null) requestedMs.set(monitor, message.lease.lengthMs);
+      requests.note(monitor, from, message);
       if (message.kind === 'release' && promises.get(monitor)?.[0]?.localMonitor === from) promises.delete(monitor);
       if (message.kind === 'write' && active(monitor).every((each) => allows(each, message.groupState)))
         allowed.add(`${monitor} ${message.epoch}/${message.groupState.version}`);
@@ -56,7 +56,11 @@ export function watchPromises(cluster: Cluster): Observer {
       if (message.kind === 'withdrawal' && grant?.localMonitor === to) renewed.delete(host.monitor);
       if (message.kind === 'leased') {
         const electorates = electoratesOf(cluster, host.state?.record ?? null);
-        const granted = { localMonitor: to, lengthMs: requestedMs.get(host.monitor) ?? 0, electorates };
+        const granted = {
+          localMonitor: to,
+          lengthMs: requests.find(host.monitor, to, message.seq).lengthMs,
+          electorates,
+        };
         note(host, granted);
         if (message.withdrawals !== undefined) renewed.set(host.monitor, granted);
       }
@@ -76,22 +80,21 @@ export function watchPromises(cluster: Cluster): Observer {
  */
 export function watchStaleEpochs(): Observer {
   const timely = new Set<string>();
-  /** The epoch of the latest lease request to each voter. Voters answer these immediately or not at all. */
-  const leaseEpochs = new Map<MonitorId, number>();
+  const requests = new Requests();
   /** The grant of each voter that its acknowledgements renew. */
   const renewed = new Map<MonitorId, { readonly to: MonitorId; readonly epoch: number }>();
   const epochOf = (voter: MonitorId, to: MonitorId, message: Message): number | null => {
     const grant = renewed.get(voter);
     if (message.kind === 'withdrawal' && grant?.to === to) renewed.delete(voter);
     if (message.kind !== 'leased') return message.kind === 'linkAck' && grant?.to === to ? grant.epoch : null;
-    const epoch = leaseEpochs.get(voter) ?? 0;
+    const { epoch } = requests.find(voter, to, message.seq);
     if (message.withdrawals !== undefined) renewed.set(voter, { to, epoch });
     return epoch;
   };
   return {
     onStart: ({ monitor }) => void renewed.delete(monitor),
-    onDelivered: ({ monitor, disk }, _from, message) => {
-      if (message.kind === 'heartbeat') leaseEpochs.set(monitor, message.version?.epoch ?? 0);
+    onDelivered: ({ monitor, disk }, from, message) => {
+      requests.note(monitor, from, message);
       const isRequest = message.kind === 'voteRequest' || message.kind === 'write';
       if (isRequest && message.epoch >= (disk?.promised ?? 0)) timely.add(`${monitor} ${requestName(message)}`);
     },
@@ -109,6 +112,21 @@ export function watchStaleEpochs(): Observer {
       throw new Violation('stale-epoch', text);
     },
   };
+}
+
+/** The lease requests that each voter has received. One step may answer several. */
+class Requests {
+  readonly #terms = new Map<string, { readonly lengthMs: number; readonly epoch: number }>();
+
+  note(voter: MonitorId, from: MonitorId, message: Message): void {
+    if (message.kind !== 'heartbeat' || message.lease === null) return;
+    const terms = { lengthMs: message.lease.lengthMs, epoch: message.version?.epoch ?? 0 };
+    this.#terms.set(`${voter} ${from} ${message.seq}`, terms);
+  }
+
+  find(voter: MonitorId, from: MonitorId, seq: number): { readonly lengthMs: number; readonly epoch: number } {
+    return this.#terms.get(`${voter} ${from} ${seq}`) ?? { lengthMs: 0, epoch: 0 };
+  }
 }
 
 type Reply = Extract<Message, { kind: 'vote' | 'written' }>;

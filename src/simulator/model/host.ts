@@ -4,6 +4,7 @@ import {
   newPipeline,
   type CoreConfig,
   type DurableRecord,
+  type Input,
   type MonitorId,
   type Pipeline,
   type ServerId,
@@ -45,6 +46,8 @@ export interface Host {
   inbox: (() => void)[] | null;
   /** The group's steps that wait for their turn, while the links are served; null if there is no backlog. */
   backlog: (() => void)[] | null;
+  /** While a backlog is worked through: the inputs that will share the next step. */
+  batch: Input[] | null;
   /** When the latest backlog began, and when it ends or ended. */
   wait: { readonly sinceMs: number; readonly untilMs: number };
   /** When the next ticks of the group and of the links are due. Ticks scheduled for any other time are ignored. */
@@ -99,6 +102,7 @@ export function newHost({ monitor, n, clock }: Pick<Host, 'monitor' | 'n' | 'clo
     busyUntilMs: 0,
     inbox: null,
     backlog: null,
+    batch: null,
     wait: { sinceMs: 0, untilMs: 0 },
     tickAtMs: { group: 0, links: 0 },
     incarnation: 0,

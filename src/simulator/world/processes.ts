@@ -7,6 +7,7 @@ import {
   fenceDeadline,
   hostOf,
   isLinkMessage,
+  isObservation,
   leave,
   livenessDeadline,
   newPipeline,
@@ -38,6 +39,7 @@ import { answerOf } from '../../texts/refusals.js';
 
 /** How long a process takes to notice that a connection has opened or closed. */
 const NOTICE_MS = 1;
+const COLLECT_MS = 2;
 
 /** The maximum time to power a host off, and the time until its monitor is running again. */
 const POWER_OFF_MS = 600;
@@ -220,16 +222,38 @@ export class Processes {
 
   /** The checkers see a message when the core does. */
   #receive(host: Host, from: MonitorId, message: Message): void {
+    if (!isLinkMessage(message)) this.#maybeCollect(host);
     if (host.backlog !== null && !isLinkMessage(message))
       return void host.backlog.push(() => this.#receive(host, from, message));
+    const input = { kind: 'received', from, message } as const;
+    if (!isObservation(input)) this.#stepBatch(host);
     this.#cluster.observers.onDelivered(host, from, message);
-    this.feed(host, { kind: 'received', from, message });
+    this.feed(host, input);
   }
 
   #step(host: Host, input: Input): void {
     if (host.state === null) return;
+    if (input.kind === 'probed') this.#maybeCollect(host);
     if (host.backlog !== null) return void host.backlog.push(() => this.#step(host, input));
-    step(host.state, input, localTime(host, this.#cluster.scheduler.now));
+    if (host.batch === null) return this.#stepNow(host, input);
+    if (!isObservation(input)) this.#stepBatch(host);
+    host.batch.push(input);
+  }
+
+  /** With several groups, one that is awake collects messages and responses briefly, like src/monitor/core-loop.ts. */
+  #maybeCollect(host: Host): void {
+    const isShared = this.#first.#others.length > 0;
+    if (isShared && host.batch === null && host.state?.sleep.phase !== 'asleep') this.postpone(host, COLLECT_MS);
+  }
+
+  /** The core would split a longer batch at the same inputs. This way the checkers see the effects in between. */
+  #stepBatch(host: Host): void {
+    if (host.batch !== null && host.batch.length > 0) this.#stepNow(host, host.batch.splice(0));
+  }
+
+  #stepNow(host: Host, inputs: Input | readonly Input[]): void {
+    if (host.state === null) return;
+    step(host.state, inputs, localTime(host, this.#cluster.scheduler.now));
     this.#afterStep(host);
   }
 
@@ -239,9 +263,11 @@ export class Processes {
     const { now } = this.#cluster.scheduler;
     if (state === null || (backlog !== null && now < turnAtMs(host, state))) return;
     if (backlog !== null) {
-      Object.assign(host, { backlog: null, wait: { ...host.wait, untilMs: now } });
+      Object.assign(host, { backlog: null, batch: [], wait: { ...host.wait, untilMs: now } });
       this.#first.#noteLoad(this.#first.#own(host));
       for (const run of backlog) if (host.state === state) run();
+      this.#stepBatch(host);
+      host.batch = null;
     }
     if (host.state === state) tick(state, localTime(host, now));
   }

@@ -46,6 +46,21 @@ describe('the queue of steps', () => {
     expect([turn(), turn(), turn()].flat()).to.deep.equal(['first', 'b', 'a']);
   });
 
+  it('runs a task that expects more input once, after the sockets have been read', () => {
+    const { queue, seen, turn } = bed(1);
+    const task = { run: () => void seen.ran.push('a') };
+    for (let n = 0; n < 3; n++) queue.enqueue(task, 'change');
+    expect(seen.ran).to.deep.equal([]);
+    expect(turn()).to.deep.equal(['a']);
+  });
+
+  it('works off a long backlog in longer slices', () => {
+    const { seen, submit, turn } = bed(4);
+    for (const name of 'abcdefg') submit(name, 'change');
+    seen.nowMs += 1000;
+    expect(turn().join('')).to.equal('abcde');
+  });
+
   it('never starves routine tasks', () => {
     const { submit, turn } = bed(4);
     for (const name of ['first', 'a', 'b']) submit(name, 'change');

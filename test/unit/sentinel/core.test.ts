@@ -1,5 +1,7 @@
 import { expect } from 'chai';
-import { deadline, inspect, takeEffects, tick } from '../../../sentinel/core.js';
+import { inspect, step, takeEffects, tick } from '../../../sentinel/core.js';
+import type { Input, Message } from '../../../sentinel/index.js';
+import { deadline } from '../../../sentinel/deadline.js';
 import { E, Lab, M, S, recordOf, reportOf, groupStateOf } from '../../kit/worlds/lab.js';
 import { World } from '../../../src/simulator/world/world.js';
 import { agreedMaster, isHealthy } from '../../../src/simulator/model/group-health.js';
@@ -10,6 +12,27 @@ describe('the core', () => {
     tick(state, 10);
     expect(takeEffects(state)).not.to.have.length(0);
     expect(takeEffects(state)).to.have.length(0);
+  });
+
+  describe('with several inputs at once', () => {
+    const refused = (n: number): Input => ({ kind: 'probed', server: S(n), result: { kind: 'refused' } });
+    const from7 = (message: Message): Input => ({ kind: 'received', from: M(7), message });
+
+    it('sends one heartbeat for all observations', () => {
+      const lab = Lab.healthy();
+      step(lab.state, [refused(6), refused(7)], lab.now);
+      expect(lab.sent('heartbeat').map(({ views }) => views.map(({ evidence }) => evidence))).to.deep.equal([
+        [null, 'refused', 'refused'],
+        [null, 'refused', 'refused'],
+      ]);
+    });
+
+    it('draws its conclusions before it votes', () => {
+      const lab = Lab.healthy({ self: 5 });
+      const request = from7({ kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: groupStateOf() });
+      step(lab.state, [refused(5), request], lab.now);
+      expect(lab.sent('vote').map(({ isGranted }) => isGranted)).to.deep.equal([true]);
+    });
   });
 
   it('asks for its next tick in 2 to 250 ms', () => {

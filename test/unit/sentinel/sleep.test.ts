@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { inspect, priorityOf, type Effect, type Input } from '../../../sentinel/index.js';
+import { inspect, isReadyForRestart, priorityOf, type Effect, type Input } from '../../../sentinel/index.js';
 import { agreedMaster, isHealthy, writableServers } from '../../../src/simulator/model/group-health.js';
 import { World } from '../../../src/simulator/world/world.js';
 import { Lab, M, S, heartbeatOf, viewOf } from '../../kit/worlds/lab.js';
@@ -43,8 +43,8 @@ describe('a group in which nothing changes', () => {
 
   it('pings only its local server and the master, and asks for few reports, beside many other groups', () => {
     const { world, count } = asleep(999);
-    // Three monitors, 48 rounds, and a report in every eighth. The two remote monitors ping the master in between.
-    expect(count(60_000)).to.include({ report: 3 * 3 * 6, ping: 3 * 42 + 2 * 6 });
+    // Three monitors, 48 rounds, and a report in every eighth. The replicas' monitors ping once in between.
+    expect(count(60_000)).to.include({ report: 3 * 3 * 6, ping: 42 + 2 * 2 * 6 });
     expect(isHealthy(world)).to.equal(true);
   });
 
@@ -99,6 +99,35 @@ describe('a group in which nothing changes', () => {
     world.run(5500);
     expect(world.log.filter((line) => line.includes('pause-ended'))).to.have.length(3);
     expect(agreedMaster(world)).to.equal(S(5));
+  });
+});
+
+describe('a monitor that is about to restart', () => {
+  const leftMs = (world: World): number => world.state(5).lease.heldUntilMs - world.state(5).now;
+
+  it('gets a lease that outlasts the start of many groups, and a normal one afterwards', () => {
+    const { world } = asleep(99);
+    expect([5, 6].map((n) => isReadyForRestart(world.state(n)))).to.deep.equal([false, true]);
+    for (let n = 0; n < 2; n++) {
+      world.feed(5, { kind: 'restarting' });
+      world.run(100);
+    }
+    expect(isReadyForRestart(world.state(5))).to.equal(true);
+    expect(leftMs(world)).to.be.within(10_000, 20_000);
+    world.kill(5);
+    world.run(8000);
+    world.start(5);
+    world.run(60_000);
+    expect([agreedMaster(world), isHealthy(world), phases(world)]).to.deep.equal([
+      S(5),
+      true,
+      ['asleep', 'asleep', 'asleep'],
+    ]);
+    expect(leftMs(world)).to.be.below(5000);
+  });
+
+  it('needs no longer lease for a few groups', () => {
+    expect(isReadyForRestart(asleep().world.state(5))).to.equal(true);
   });
 });
 

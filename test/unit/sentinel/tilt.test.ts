@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { deadline, step, tick } from '../../../sentinel/core.js';
+import { step, tick } from '../../../sentinel/core.js';
+import { deadline } from '../../../sentinel/deadline.js';
 import { diskMs } from '../../../sentinel/members/pace.js';
 import { persistRecord } from '../../../sentinel/state/state.js';
 import { Lab, S, at, reportOf } from '../../kit/worlds/lab.js';

@@ -12,6 +12,7 @@ function createCluster(hosts: readonly number[], groups = ['g']) {
   const cut = new Set<number>();
   const sent: object[] = [];
   const logged: string[] = [];
+  const load = { isBusy: false };
   for (const n of hosts) {
     const send = (to: MonitorId | 'all', group: string, body: object): void => {
       const others = hosts.filter((other) => other !== n && (to === 'all' || M(other) === to));
@@ -26,7 +27,16 @@ function createCluster(hosts: readonly number[], groups = ['g']) {
     const log = { warn: (_fields: object, text: string) => void logged.push(text) };
     histories.set(
       M(n),
-      new EventHistory({ file, monitor: M(n), groups, timers, nowUnixMs: () => timers.nowMs(), log, send }),
+      new EventHistory({
+        file,
+        monitor: M(n),
+        groups,
+        timers,
+        nowUnixMs: () => timers.nowMs(),
+        log,
+        send,
+        isBusy: () => load.isBusy,
+      }),
     );
   }
   const of = (n: number): EventHistory => {
@@ -39,6 +49,7 @@ function createCluster(hosts: readonly number[], groups = ['g']) {
     cut,
     sent,
     logged,
+    load,
     of,
     idsOn: (n: number) =>
       of(n)
@@ -60,6 +71,19 @@ describe('the event history', () => {
     expect(Math.max(...portions)).to.be.at.most(32);
     expect(groups.filter((group) => of(6).entries(group).length === 0)).to.deep.equal([]);
     expect(of(6).entries('g999')).to.have.length(48);
+  });
+
+  it('tells the peers of new events once the monitors are no longer busy, or after half a minute', () => {
+    for (const busyMs of [3000, 30_000]) {
+      const { timers, of, idsOn, load } = createCluster([5, 6]);
+      load.isBusy = true;
+      of(5).add(entry(5, 1).event);
+      timers.advance(busyMs);
+      expect(idsOn(6)).to.have.length(0);
+      load.isBusy = busyMs === 30_000;
+      timers.advance(300);
+      expect(idsOn(6)).to.have.length(1);
+    }
   });
 
   it('converges on all monitors', () => {

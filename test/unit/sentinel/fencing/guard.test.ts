@@ -187,6 +187,14 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
+  it('gives a fence that has waited behind others as long as it has waited', () => {
+    const lab = unfencedMaster();
+    passWithoutVoters(lab, 500);
+    lab.state.liveness.load = { lateMs: 0, backlogMs: 150, postponedMs: 0 };
+    lab.state.lease.heldUntilMs = lab.now + 60;
+    expect(lab.pass(10).wanted('fence')[0]).to.include({ timeoutMs: 150 });
+  });
+
   it('does not stop a server that responds, although it came back without its data', () => {
     const lab = unfencedMaster();
     for (let n = 0; n < 10; n++)
