@@ -22,12 +22,11 @@ export function watchLeases(cluster: Cluster): Observer {
   const promises = new Map<MonitorId, LeasePromise>();
   const electorates = new Map<MonitorId, Electorates>();
   const longest = new Map<MonitorId, number>();
-  const noticedByMs = new Map<ServerId, number>();
+  const unfences = new RemoteUnfences(cluster);
   return {
     onAction: (server, action, by) => {
       armed.onAction(server, action, by);
-      if (action.kind === 'unfence' && by.n !== server.n)
-        noticedByMs.set(server.id, cluster.scheduler.now + leaseMsOf(cluster) + NOTICE_UNFENCE_MS);
+      if (action.kind === 'unfence' && by.n !== server.n) unfences.note(server.id);
     },
     onStart: (host) => void promises.delete(host.monitor),
     onStateLost: (host) => {
@@ -73,7 +72,7 @@ export function watchLeases(cluster: Cluster): Observer {
       for (const server of cluster.servers.values()) {
         const localMonitor = server.isWritable ? localMonitorOf(cluster, server) : null;
         if (localMonitor === null) continue;
-        const isJustUnfenced = cluster.scheduler.now < (noticedByMs.get(server.id) ?? 0);
+        const isJustUnfenced = unfences.mayBeUnnoticed(server.id, localMonitor);
         const excuse = armed.isArmed(server)
           ? null
           : excuseOf(localMonitor, localMonitors.isGuarded(server), isJustUnfenced);
@@ -81,6 +80,31 @@ export function watchLeases(cluster: Cluster): Observer {
       }
     },
   };
+}
+
+/** Tracks by when a local monitor must have noticed that a leader has unfenced its server. */
+class RemoteUnfences {
+  readonly #cluster: Cluster;
+  readonly #noticedByMs = new Map<ServerId, number>();
+  /** The start of each host's latest backlog that was added to that time. */
+  readonly #countedWaits = new Map<Host, number>();
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  note(server: ServerId): void {
+    this.#noticedByMs.set(server, this.#cluster.scheduler.now + leaseMsOf(this.#cluster) + NOTICE_UNFENCE_MS);
+  }
+
+  mayBeUnnoticed(server: ServerId, localMonitor: Host): boolean {
+    const [byMs, { sinceMs, untilMs }] = [this.#noticedByMs.get(server) ?? 0, localMonitor.wait];
+    if (this.#cluster.scheduler.now >= byMs) return false;
+    if (localMonitor.backlog !== null && this.#countedWaits.get(localMonitor) !== sinceMs)
+      this.#noticedByMs.set(server, byMs + untilMs - sinceMs);
+    this.#countedWaits.set(localMonitor, sinceMs);
+    return true;
+  }
 }
 
 /** Why this monitor's server may accept writes without a lease; null if it may not. */
