@@ -23,6 +23,8 @@ class Writer {
   accepted: { readonly fromMs: number; toMs: number } | null = null;
   /** Writes that got an error, or no reply before the next was due. */
   refused = 0;
+  /** When the first write after the latest acknowledgement was sent; null if there is none. */
+  unansweredSinceMs: number | null = null;
   #socket: Socket | null = null;
   #isWaiting = false;
 
@@ -33,6 +35,7 @@ class Writer {
   write(): void {
     if (this.#isWaiting) return void this.refused++;
     this.#isWaiting = true;
+    this.unansweredSinceMs ??= sharedNowMs();
     this.#socket ??= this.#connect();
     this.#socket.write(SET);
   }
@@ -55,6 +58,7 @@ class Writer {
       const nowMs = sharedNowMs();
       this.accepted ??= { fromMs: nowMs, toMs: nowMs };
       this.accepted.toMs = nowMs;
+      this.unansweredSinceMs = null;
     });
   }
 }
@@ -74,9 +78,9 @@ export function keepWriting(targets: readonly Target[], periodMs: number) {
 }
 
 /** Records when a monitor first announces a new master, by the name of the group. */
-export async function hearSwitches() {
+export async function hearSwitches(hosts: readonly number[] = HOSTS) {
   const heardMs = new Map<string, number>();
-  const clients = HOSTS.map((host) =>
+  const clients = hosts.map((host) =>
     newRedisClient({ address: addressOf(host), port: PORTS.resp, connectTimeoutMs: 10_000, commandTimeoutMs: 30_000 }),
   );
   for (const client of clients) {

@@ -16,7 +16,7 @@ const USAGE = `usage: npm run bench:scale [-- OPTIONS]     (requires root, for n
 
   --groups N,M     numbers of groups (default: 1,10,100,1000)
   --monitors A,B   monitors to measure (default: quorate,sentinel)
-  --only A,B       scenarios to run (default: idle,busy,kill,cut); the start is always measured
+  --only A,B       scenarios to run (default: idle,busy,restart,kill,cut); the start is always measured
   --seconds N      length of idle and of busy (default: 30)
   --timeout N      seconds to wait for the start, and for a recovery (default: 120)
   --down-after MS  default: 5000
@@ -70,9 +70,12 @@ async function main(): Promise<number> {
 
 function plansOf(times: Pick<RunPlan, 'spanMs' | 'timeoutMs' | 'downAfterMs'>): readonly RunPlan[] {
   const only = chosen('--only', options.only, SCENARIOS);
-  // Each of these two ends the masters, and so needs a cluster of its own.
-  const hasBoth = only.includes('kill') && only.includes('cut');
-  const runs: readonly (readonly Scenario[])[] = hasBoth ? [only.filter((name) => name !== 'cut'), ['cut']] : [only];
+  // Each of these may move the masters, and so needs a cluster of its own.
+  const [first, ...others] = only.filter((name) => name !== 'idle' && name !== 'busy');
+  const runs: readonly (readonly Scenario[])[] = [
+    only.filter((name) => name === first || name === 'idle' || name === 'busy'),
+    ...others.map((name) => [name]),
+  ];
   const sizes = options.groups.split(',').map((text) => count('--groups', text));
   return sizes.flatMap((groups) =>
     chosen('--monitors', options.monitors, MONITORS).flatMap((monitor) =>

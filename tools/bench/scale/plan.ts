@@ -1,6 +1,6 @@
 // What one run of the scale benchmark does, and the layout of its cluster.
 
-export const SCENARIOS = ['idle', 'busy', 'kill', 'cut'] as const;
+export const SCENARIOS = ['idle', 'busy', 'restart', 'kill', 'cut'] as const;
 export type Scenario = (typeof SCENARIOS)[number];
 
 export const MONITORS = ['quorate', 'sentinel'] as const;

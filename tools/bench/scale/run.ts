@@ -7,7 +7,7 @@ import { beginLab } from '../../../test/kit/lab/hosts/lifecycle.js';
 import { requireMonitors, startCluster, type Cluster } from './cluster.js';
 import type { RunPlan } from './plan.js';
 import type { Reading } from './results.js';
-import { MEASUREMENTS, SETTLE_MS, start } from './scenarios.js';
+import { MEASUREMENTS, settleMsOf, start } from './scenarios.js';
 
 process.exit(await run(JSON.parse(process.argv[2] ?? '') as RunPlan));
 
@@ -17,7 +17,7 @@ async function run(plan: RunPlan): Promise<number> {
     const cluster = await startCluster(plan, dir);
     print(await start(cluster));
     for (const scenario of plan.scenarios) {
-      await pause(timers, SETTLE_MS);
+      await pause(timers, settleMsOf(scenario));
       if (plan.isProfiled) signalProfilers(cluster);
       print(await MEASUREMENTS[scenario](cluster));
       requireMonitors(cluster);

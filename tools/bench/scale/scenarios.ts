@@ -20,6 +20,7 @@ import { watchWritability, type Span } from './writability.js';
 export const MEASUREMENTS: Readonly<Record<Scenario, (cluster: Cluster) => Promise<readonly Reading[]>>> = {
   idle,
   busy,
+  restart,
   kill,
   cut,
 };
@@ -27,10 +28,17 @@ export const MEASUREMENTS: Readonly<Record<Scenario, (cluster: Cluster) => Promi
 const OTHER_HOSTS = HOSTS.filter((host) => host !== FIRST_HOST);
 const BUSY_LOOPS = 16;
 /** redis-sentinel must have read each replica's INFO before it can promote one, and Quorate's start must be over. */
-export const SETTLE_MS = 15_000;
+const SETTLE_MS = 15_000;
+/** About 25 s after its start, V8 compacts the heap once. That is not a cost at rest. */
+const REST_MS = 45_000;
 const [LOOKUP_EVERY_MS, MAX_LOOKUP_SPAN_MS] = [5, 10_000];
 /** How long old masters are observed after the last promotion. */
 const AFTERMATH_MS = 3000;
+
+/** How long the cluster is left alone before the scenario. */
+export function settleMsOf(scenario: Scenario): number {
+  return scenario === 'idle' ? REST_MS : SETTLE_MS;
+}
 
 export async function start(cluster: Cluster): Promise<readonly Reading[]> {
   const { plan, startedMs } = cluster;
@@ -110,6 +118,28 @@ async function busy({ plan, network, hosts }: Cluster): Promise<readonly Reading
   return [
     { metric: 'busyRefused', value: writers.reduce((sum, { refused }) => sum + refused, 0) },
     { metric: 'busyFailovers', value: switches.heardMs.size },
+  ];
+}
+
+/** Restarts the monitor of the masters' host, with the signal that its systemd unit would send. */
+async function restart({ plan, hosts }: Cluster): Promise<readonly Reading[]> {
+  const monitor = hosts[FIRST_HOST - 1]?.monitor;
+  const switches = await hearSwitches(OTHER_HOSTS);
+  const { writers, stop } = writeToMasters(plan, Math.min(1000, 100 + plan.groups));
+  const fromMs = sharedNowMs();
+  monitor?.kill(plan.monitor === 'quorate' ? 'SIGUSR2' : 'SIGTERM');
+  await monitor?.ended();
+  await monitor?.restart();
+  const [what, missing] = ['all groups to be healthy again', () => monitorObstacle(plan)];
+  await waitUntil({ what, timeoutMs: plan.timeoutMs, timers, missing, everyMs: 1000 + plan.groups });
+  const seconds = (sharedNowMs() - fromMs) / 1000;
+  await pause(timers, plan.downAfterMs);
+  stop();
+  switches.stop();
+  return [
+    { metric: 'restart', value: seconds },
+    { metric: 'restartRefusing', value: writers.filter(({ refused }) => refused > 0).length },
+    { metric: 'restartFailovers', value: switches.heardMs.size },
   ];
 }
 
