@@ -24,9 +24,9 @@ import {
 import type { Heartbeat, View } from '../model/message.js';
 import { checkForStaleState } from './persistence.js';
 import { backPressureMs, diskMs, echoesOf, leaderTimeoutMs } from '../members/pace.js';
-import { probeSoon } from '../detection/probe.js';
+import { isProbedRarely, probeSoon } from '../detection/probe.js';
 import { standingOf } from '../members/liveness.js';
-import { hasManyGroups, linkTo } from '../state/liveness-state.js';
+import { linkTo } from '../state/liveness-state.js';
 import { wantsLease } from './renewal.js';
 import { isAbandoned } from '../detection/reach.js';
 import { onPeerPaused, pausedMs } from '../state/pause.js';
@@ -161,11 +161,13 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
 
 /**
  * A server may not be probed for a long time if its group sleeps, or if it is one of many that are lost. So this monitor
- * looks as soon as a peer has seen a change.
+ * looks as soon as a peer has seen a change, or reaches a server that is lost.
  */
 function maybeVerify(state: State, { heartbeat }: Peer, view: View): void {
-  const isBack = hasManyGroups(state.liveness) && view.evidence === null && state.serverHealth.get(view.server)?.isDown;
-  if (state.sleep.phase !== 'asleep' && isBack !== true) return;
+  const health = state.serverHealth.get(view.server);
+  const isReached = view.evidence !== 'silent' && view.evidence !== 'refused';
+  if (isReached && health !== undefined && isProbedRarely(state, health)) probeSoon(state, view.server);
+  if (state.sleep.phase !== 'asleep') return;
   const before = heartbeat?.views.find(({ server }) => server === view.server);
   if (VERIFIED.some((key) => view[key] !== before?.[key])) probeSoon(state, view.server);
 }

@@ -39,7 +39,8 @@ export function onProbeResult(state: State, server: ServerId, reported: ProbeRes
   onProbed(health, result, state.now);
   const { refusalGapMs } = state.periods;
   const retryMs = health.isDown ? spacedMs(state, refusalGapMs) : refusalGapMs;
-  const gapMs = Math.max(result.kind === 'refused' ? retryMs : probePeriodMs(state, server), restMs(state, health));
+  const restMs = isProbedRarely(state, health) ? spacingMs(state.liveness) + backPressureMs(state) : 0;
+  const gapMs = Math.max(result.kind === 'refused' ? retryMs : probePeriodMs(state, server), restMs);
   // If a report was requested while a ping was in progress, the next probe follows immediately.
   const isOwed = health.isReportWanted && result.kind === 'alive';
   health.nextProbeAtMs = isOwed ? state.now : askedAtMs + gapMs;
@@ -47,10 +48,10 @@ export function onProbeResult(state: State, server: ServerId, reported: ProbeRes
   if (result.kind === 'answered') onReport(state, health, before, result);
 }
 
-/** Each attempt costs a connection. Only the local monitor must notice at once that a lost server is back. */
-function restMs(state: State, { server, isDown, unansweredSinceMs }: ServerHealth): number {
-  const isLost = isDown && unansweredSinceMs !== null && !isLocalServer(state, server);
-  return isLost && hasManyGroups(state.liveness) ? spacingMs(state.liveness) + backPressureMs(state) : 0;
+/** With many groups, a lost server is left to its local monitor, because each attempt costs a connection. */
+export function isProbedRarely(state: State, { server, isDown, unansweredSinceMs }: ServerHealth): boolean {
+  if (!isDown || unansweredSinceMs === null || !hasManyGroups(state.liveness)) return false;
+  return (localMonitorOf(state, server) ?? state.config.self) !== state.config.self;
 }
 
 /** Whether the local master exited while unfenced. It may restart before any other monitor notices. */

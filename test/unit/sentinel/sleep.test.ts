@@ -82,6 +82,17 @@ describe('a group in which nothing changes', () => {
     });
   }
 
+  it('keeps its master when all hosts were cut off from each other, beside many other groups', () => {
+    for (const cutMs of [20_000, 23_000, 26_000]) {
+      const { world } = asleep(999);
+      for (const n of HOSTS) world.network.cut(n);
+      world.run(cutMs);
+      world.heal();
+      world.runUntil('a healthy group', () => isHealthy(world), 5000);
+      expect(agreedMaster(world)).to.equal(S(5));
+    }
+  });
+
   it('shows a change of a remote replica as soon as its local monitor has seen it', () => {
     const { world } = asleep(999);
     world.killServer(7);
