@@ -15,6 +15,7 @@ import {
   isMasterWritable,
 } from '../fencing/master-writable.js';
 import { catchUpByMs, isCaughtUp, isStreaming, maybeMark } from './switchover.js';
+import { maxLengthMs } from '../lease/lease-length.js';
 import { isLocalMonitorGone } from '../lease/unfenceable.js';
 import { isMember, isPresent, localMonitorOf, serversOf } from '../members/members.js';
 import { electionMs, writeMs } from '../members/pace.js';
@@ -171,11 +172,16 @@ function whileRecorded(state: State, leadership: Underway): LeadershipEvent | nu
 
 /**
  * The timeout for storing the plan on a majority. A voter that promised a lease under an older set of voters accepts
- * another membership change only after that lease expires.
+ * another membership change only after that lease expires. A restarted voter waits for the longest on its disk.
  */
 function recordingMs(state: State, { task }: Underway): number {
-  const boundMs = task.kind === 'members' ? (state.config.lease?.lengthMs ?? 0) : 0;
-  return 3 * writeMs(state) + boundMs;
+  return 3 * writeMs(state) + (task.kind === 'members' ? longestLeaseMs(state) : 0);
+}
+
+function longestLeaseMs(state: State): number {
+  const { config, record, peers } = state;
+  const reported = [...peers.values()].map(({ heartbeat }) => heartbeat?.longestLeaseMs ?? 0);
+  return Math.min(maxLengthMs(config), Math.max(config.lease?.lengthMs ?? 0, record.longestLeaseMs, ...reported));
 }
 
 /** Probes the servers back to back, unless other work is waiting. */

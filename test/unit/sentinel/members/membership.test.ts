@@ -3,6 +3,7 @@ import { isOneStep, isWellFormed, type GroupState } from '../../../../sentinel/m
 import type { CoreConfig } from '../../../../sentinel/model/config.js';
 import { isBoundByFormerVoters } from '../../../../sentinel/members/membership.js';
 import { eventDetail } from '../../../../src/texts/events.js';
+import { World } from '../../../../src/simulator/world/world.js';
 import { vote } from '../../../kit/worlds/leadership-lab.js';
 import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
@@ -284,3 +285,18 @@ function majorities<T>(all: readonly T[]): readonly (readonly T[])[] {
   );
   return subsets.filter((set) => set.length * 2 > all.length);
 }
+
+describe('a change of the members after the lease was shortened', () => {
+  it('waits for restarted voters, which are bound by the longer lease on their disks', () => {
+    const leaseOf = (lengthMs: number) => ({ lease: { lengthMs, marginMs: 100, unfenceableMs: 3000 } });
+    const world = new World({ monitors: 4, servers: 4, settings: leaseOf(5000) });
+    world.run(3000);
+    for (const n of [5, 6, 7, 8]) world.reconfigure(n, leaseOf(3000));
+    for (const n of [6, 7]) world.kill(n);
+    for (const n of [6, 7]) world.start(n);
+    world.run(300);
+    world.request(5, 'r', { kind: 'remove', monitor: M(8), server: S(8) });
+    world.runUntil('an answer', () => world.answers.has('r'));
+    expect(world.answers.get('r')).to.include({ isDone: true });
+  });
+});
