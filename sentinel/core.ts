@@ -30,7 +30,7 @@ import type { MonitorId } from './model/ids.js';
 import { onGuarded, reconcileGuard } from './fencing/guard.js';
 import { maybeAnnounceMaster } from './fencing/master-writable.js';
 import { newGuard } from './state/guard-state.js';
-import { isObservation, type Input } from './model/input.js';
+import { canShareStep, type Input } from './model/input.js';
 import { checkInvariants } from './invariant.js';
 import { snapshot, type GroupSnapshot } from './show/snapshot.js';
 import { evaluateLocalMonitor } from './lease/unfenceable.js';
@@ -138,7 +138,7 @@ export function create(config: CoreConfig, start: Start): State {
 
 /**
  * Processes inputs in order. Effects accumulate until `takeEffects` is called. Inputs that arrived together cost less
- * in one call, because observations share the phases of the input before them.
+ * in one call, because those that only record a fact share the phases of the input before them.
  */
 export function step(state: State, inputs: Input | readonly Input[], now: number): void {
   passTime(state, now);
@@ -148,7 +148,7 @@ export function step(state: State, inputs: Input | readonly Input[], now: number
     isNews ||= !isRoutine(state, input);
     onInput(state, input);
     const next = all[index + 1];
-    if (next !== undefined && isObservation(next)) continue;
+    if (next !== undefined && canShareStep(next)) continue;
     if (!isNews && isUndisturbed(state)) probeDue(state);
     else advance(state);
     isNews = false;

@@ -37,6 +37,14 @@ export function fenceDeadline(state: State): number {
   return Math.max(leaseEndMs(state), acquireByMs(state) + 1);
 }
 
+/**
+ * Whether the step for this input should wait until the sockets have been read. During a change, messages and responses
+ * come in bursts, and one step for a burst also sends only one heartbeat.
+ */
+export function beginsBurst(state: State, input: Input): boolean {
+  return state.sleep.phase !== 'asleep' && (input.kind === 'received' || input.kind === 'probed');
+}
+
 function isChanging({ leadership, record: { groupState, promised }, guard, unreportedSwitch }: State): boolean {
   const isElecting = promised > (groupState?.epoch ?? 0) || 'task' in leadership;
   return isElecting || (groupState?.target ?? unreportedSwitch) !== null || guard.state === 'unfencing';

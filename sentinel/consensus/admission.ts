@@ -23,7 +23,7 @@ const BUSY_MS = 50;
 export function noteChange(state: State): void {
   const { changes } = state.liveness;
   const { group } = state.config;
-  if (!isChanging(state)) changes.delete(group);
+  if (!isSeekingMaster(state)) changes.delete(group);
   else if (!changes.has(group)) changes.set(group, state.now);
 }
 
@@ -46,7 +46,7 @@ function countChanges({ changes }: Liveness, now: number, except?: string): numb
   return count;
 }
 
-function isChanging(state: State): boolean {
+function isSeekingMaster(state: State): boolean {
   const { groupState, promised } = state.record;
   if (promised > (groupState?.epoch ?? 0) || groupState?.phase === 'promoting') return true;
   const isNew = groupState?.version === 1 && isAcquiringLease(state) && !isMasterWritable(state);

@@ -69,12 +69,12 @@ export type Input =
 export type VirtualAddressResult = { readonly isDone: true } | { readonly isDone: false; readonly reason: string };
 
 /**
- * Whether handling the input needs no verdict or transition that an earlier input has made due. An observation only
+ * Whether handling the input needs no verdict or transition that an earlier input has made due. Such an input only
  * records a fact; at most it grants a lease, by rules that read the record itself.
  */
-export function isObservation(input: Input): boolean {
-  if (input.kind === 'received') return OBSERVATIONS.has(input.message.kind);
+export function canShareStep(input: Input): boolean {
+  if (input.kind === 'received') return FACTS.has(input.message.kind);
   return input.kind === 'probed' || input.kind === 'persisted' || input.kind === 'connectionLost';
 }
 
-const OBSERVATIONS = new Set<Message['kind']>(['heartbeat', 'probeRequest', 'leased', 'vote', 'written']);
+const FACTS = new Set<Message['kind']>(['heartbeat', 'probeRequest', 'leased', 'vote', 'written']);

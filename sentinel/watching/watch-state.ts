@@ -27,8 +27,8 @@ export interface Watch {
   readonly changedUnixMs: Map<ServerId, number>;
   /** The problems of the group that have been reported. */
   problems: readonly string[];
-  /** The last observation sent to the peers. */
-  reported: Observation | null;
+  /** The summary of the last observation sent to the peers. */
+  reported: string | null;
   effects: WatchEffect[];
 }
 

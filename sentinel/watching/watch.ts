@@ -202,8 +202,9 @@ const TIMEOUTS_MS = { min: 300, max: 3000 };
 
 function maybeBroadcast(watch: Watch): void {
   const message = ownObservation(watch);
-  if (watch.reported !== null && summaryOf(watch.reported) === summaryOf(message)) return;
-  watch.reported = message;
+  const summary = summaryOf(message);
+  if (summary === watch.reported) return;
+  watch.reported = summary;
   for (const [to, { isLinked, observation }] of watch.peers) {
     if (!isLinked) continue;
     watch.effects.push({

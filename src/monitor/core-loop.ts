@@ -1,6 +1,7 @@
 // Runs one instance of the voting core: feeds it inputs and time, and executes the effects that concern disk and peers.
 
 import {
+  beginsBurst,
   create,
   deadline,
   endWrite,
@@ -150,9 +151,7 @@ export class CoreLoop {
       if (input === null && found !== 'fence') this.#planTick(fenceDeadline(this.state));
       return found;
     };
-    // During a change, messages and responses come in bursts. One step for a burst also sends only one heartbeat.
-    const isBurst = this.state.sleep.phase !== 'asleep' && (input?.kind === 'received' || input?.kind === 'probed');
-    if (isBurst) host.queue.enqueue(this, priority());
+    if (input !== null && beginsBurst(this.state, input)) host.queue.enqueue(this, priority());
     else host.queue.submit(this, priority);
   }
 

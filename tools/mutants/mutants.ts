@@ -168,7 +168,7 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'only an observation is handled before the phases have run',
     'core.ts',
-    'next !== undefined && isObservation(next)',
+    'next !== undefined && canShareStep(next)',
     'next !== undefined',
   ),
   mutant(

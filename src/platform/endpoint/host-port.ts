@@ -28,20 +28,17 @@ export function splitAddress(id: string): Address {
 
 /** Validates untrusted input. Every ID from a peer, a server or the state file must pass through here. */
 export function readAddress(id: string): Address | null {
-  const { host, port } = splitAddress(id);
-  const isPort = Number.isInteger(port) && port >= 1 && port <= 65_535;
-  return isPort && isHost(host) && joinAddress(host, port) === id ? { host, port } : null;
+  return isValidAddress(id) ? splitAddress(id) : null;
 }
 
-/** Like `readAddress`, with a shortcut for the common case: a heartbeat contains a dozen IDs. */
+/** Whether `readAddress` accepts the ID. It allocates little, because a heartbeat contains a dozen IDs. */
 export function isValidAddress(id: string): boolean {
-  return /^\w[\w.-]{0,252}:(?:[1-9]\d{0,3}|[1-5]\d{4})$/.test(id) || readAddress(id) !== null;
+  if (!ADDRESS.test(id) || Number(id.slice(id.lastIndexOf(':') + 1)) > 65_535) return false;
+  return id[0] !== '[' || isIPv6(splitAddress(id).host);
 }
 
-/** RFC 1123 host names, plus the underscores that some sites use. */
-function isHost(host: string): boolean {
-  return host.includes(':') ? canonicalHost(host) !== null : /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}$/.test(host);
-}
+/** An RFC 1123 host name, with the underscores that some sites use, or an IP address; then a port. */
+const ADDRESS = /^(?:\w[\w.-]{0,252}|\[[\dA-Fa-f:.]+\]):[1-9]\d{0,4}$/;
 
 /** Splits `host`, `host:port`, `IPv6`, `[IPv6]` or `[IPv6]:port` without validating either part. */
 export function splitGiven(text: string): { readonly host: string; readonly port: string | null } {

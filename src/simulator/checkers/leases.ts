@@ -8,6 +8,7 @@ import type { Observer, Cluster } from '../model/cluster.js';
 import { Violation } from '../model/violation.js';
 import { configsOf, leaseMsOf } from '../model/timeouts.js';
 import { electoratesOf, holdsForMajority, localMonitorOf } from '../model/voters.js';
+import { LeaseRequests } from './lease-requests.js';
 import { LocalMonitors, isUnaware, trackWatchdog } from './unfenceable.js';
 
 /**
@@ -18,7 +19,7 @@ const NOTICE_UNFENCE_MS = 500;
 export function watchLeases(cluster: Cluster): Observer {
   const localMonitors = new LocalMonitors(cluster);
   const armed = trackWatchdog(cluster);
-  const requests = new Map<string, { readonly atMs: number; readonly lengthMs: number }>();
+  const requests = new LeaseRequests();
   const promises = new Map<MonitorId, LeasePromise>();
   const electorates = new Map<MonitorId, Electorates>();
   const longest = new Map<MonitorId, number>();
@@ -35,11 +36,8 @@ export function watchLeases(cluster: Cluster): Observer {
     },
     onStored: (host, record) => noteElectorates(electorates, host, electoratesOf(cluster, record)),
     onDelivered: (to, from, message) => {
-      if (message.kind === 'heartbeat' && message.lease !== null) {
-        const { lengthMs } = message.lease;
-        requests.set(`${to.monitor} ${from} ${message.seq}`, { atMs: cluster.scheduler.now, lengthMs });
-      } else if (message.kind === 'release' && promises.get(to.monitor)?.localMonitor === from)
-        promises.delete(to.monitor);
+      requests.note(to.monitor, from, message, cluster.scheduler.now);
+      if (message.kind === 'release' && promises.get(to.monitor)?.localMonitor === from) promises.delete(to.monitor);
     },
     onEffect: (host, effect) => {
       if (effect.kind === 'claimVirtualAddress')
@@ -59,7 +57,7 @@ export function watchLeases(cluster: Cluster): Observer {
         before.untilMs = Math.max(before.untilMs, cluster.scheduler.now + before.renewsMs);
       if (effect.message.kind === 'withdrawal' && before?.localMonitor === effect.to) delete before.renewsMs;
       if (effect.message.kind !== 'leased') return;
-      const request = requests.get(`${host.monitor} ${effect.to} ${effect.message.seq}`);
+      const request = requests.find(host.monitor, effect.to, effect.message.seq);
       if (request === undefined) return;
       const leftMs = before?.localMonitor === effect.to ? before.untilMs : Number.NEGATIVE_INFINITY;
       const lengthMs = request.lengthMs / host.clock.rate;

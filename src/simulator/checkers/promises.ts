@@ -5,6 +5,7 @@ import type { Host } from '../model/host.js';
 import type { Observer, Cluster } from '../model/cluster.js';
 import { Violation } from '../model/violation.js';
 import { electoratesOf, isSameVoters } from '../model/voters.js';
+import { LeaseRequests } from './lease-requests.js';
 
 interface Promised {
   readonly localMonitor: MonitorId;
@@ -26,7 +27,7 @@ const ROUNDING_MS = 1;
  */
 export function watchPromises(cluster: Cluster): Observer {
   const promises = new Map<MonitorId, readonly Promised[]>();
-  const requests = new Requests();
+  const requests = new LeaseRequests();
   /** The group states that reached a voter while no promise ruled them out. */
   const allowed = new Set<string>();
   const active = (voter: MonitorId): readonly Promised[] =>
@@ -43,7 +44,7 @@ export function watchPromises(cluster: Cluster): Observer {
     onStart: ({ monitor }) => void renewed.delete(monitor),
     onStateLost: ({ monitor }) => void promises.delete(monitor),
     onDelivered: ({ monitor }, from, message) => {
-      requests.note(monitor, from, message);
+      requests.note(monitor, from, message, cluster.scheduler.now);
       if (message.kind === 'release' && promises.get(monitor)?.[0]?.localMonitor === from) promises.delete(monitor);
       if (message.kind === 'write' && active(monitor).every((each) => allows(each, message.groupState)))
         allowed.add(`${monitor} ${message.epoch}/${message.groupState.version}`);
@@ -58,7 +59,7 @@ export function watchPromises(cluster: Cluster): Observer {
         const electorates = electoratesOf(cluster, host.state?.record ?? null);
         const granted = {
           localMonitor: to,
-          lengthMs: requests.find(host.monitor, to, message.seq).lengthMs,
+          lengthMs: requests.find(host.monitor, to, message.seq)?.lengthMs ?? 0,
           electorates,
         };
         note(host, granted);
@@ -78,23 +79,23 @@ export function watchPromises(cluster: Cluster): Observer {
  * A voter grants no vote, confirms no group state and promises or renews no lease in an epoch below its promised one. A response
  * may wait for the disk, so what counts is the promised epoch when the request arrived.
  */
-export function watchStaleEpochs(): Observer {
+export function watchStaleEpochs(cluster: Cluster): Observer {
   const timely = new Set<string>();
-  const requests = new Requests();
+  const requests = new LeaseRequests();
   /** The grant of each voter that its acknowledgements renew. */
   const renewed = new Map<MonitorId, { readonly to: MonitorId; readonly epoch: number }>();
   const epochOf = (voter: MonitorId, to: MonitorId, message: Message): number | null => {
     const grant = renewed.get(voter);
     if (message.kind === 'withdrawal' && grant?.to === to) renewed.delete(voter);
     if (message.kind !== 'leased') return message.kind === 'linkAck' && grant?.to === to ? grant.epoch : null;
-    const { epoch } = requests.find(voter, to, message.seq);
+    const epoch = requests.find(voter, to, message.seq)?.epoch ?? 0;
     if (message.withdrawals !== undefined) renewed.set(voter, { to, epoch });
     return epoch;
   };
   return {
     onStart: ({ monitor }) => void renewed.delete(monitor),
     onDelivered: ({ monitor, disk }, from, message) => {
-      requests.note(monitor, from, message);
+      requests.note(monitor, from, message, cluster.scheduler.now);
       const isRequest = message.kind === 'voteRequest' || message.kind === 'write';
       if (isRequest && message.epoch >= (disk?.promised ?? 0)) timely.add(`${monitor} ${requestName(message)}`);
     },
@@ -112,21 +113,6 @@ export function watchStaleEpochs(): Observer {
       throw new Violation('stale-epoch', text);
     },
   };
-}
-
-/** The lease requests that each voter has received. One step may answer several. */
-class Requests {
-  readonly #terms = new Map<string, { readonly lengthMs: number; readonly epoch: number }>();
-
-  note(voter: MonitorId, from: MonitorId, message: Message): void {
-    if (message.kind !== 'heartbeat' || message.lease === null) return;
-    const terms = { lengthMs: message.lease.lengthMs, epoch: message.version?.epoch ?? 0 };
-    this.#terms.set(`${voter} ${from} ${message.seq}`, terms);
-  }
-
-  find(voter: MonitorId, from: MonitorId, seq: number): { readonly lengthMs: number; readonly epoch: number } {
-    return this.#terms.get(`${voter} ${from} ${seq}`) ?? { lengthMs: 0, epoch: 0 };
-  }
 }
 
 type Reply = Extract<Message, { kind: 'vote' | 'written' }>;

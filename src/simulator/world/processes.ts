@@ -7,7 +7,8 @@ import {
   fenceDeadline,
   hostOf,
   isLinkMessage,
-  isObservation,
+  beginsBurst,
+  canShareStep,
   leave,
   livenessDeadline,
   newPipeline,
@@ -222,28 +223,29 @@ export class Processes {
 
   /** The checkers see a message when the core does. */
   #receive(host: Host, from: MonitorId, message: Message): void {
-    if (!isLinkMessage(message)) this.#maybeCollect(host);
+    const input = { kind: 'received', from, message } as const;
+    if (!isLinkMessage(message)) this.#maybeCollect(host, input);
     if (host.backlog !== null && !isLinkMessage(message))
       return void host.backlog.push(() => this.#receive(host, from, message));
-    const input = { kind: 'received', from, message } as const;
-    if (!isObservation(input)) this.#stepBatch(host);
+    if (!canShareStep(input)) this.#stepBatch(host);
     this.#cluster.observers.onDelivered(host, from, message);
     this.feed(host, input);
   }
 
   #step(host: Host, input: Input): void {
     if (host.state === null) return;
-    if (input.kind === 'probed') this.#maybeCollect(host);
+    if (input.kind !== 'received') this.#maybeCollect(host, input);
     if (host.backlog !== null) return void host.backlog.push(() => this.#step(host, input));
     if (host.batch === null) return this.#stepNow(host, input);
-    if (!isObservation(input)) this.#stepBatch(host);
+    if (!canShareStep(input)) this.#stepBatch(host);
     host.batch.push(input);
   }
 
-  /** With several groups, one that is awake collects messages and responses briefly, like src/monitor/core-loop.ts. */
-  #maybeCollect(host: Host): void {
+  /** Only with several groups, so that a single one takes a step for every input. */
+  #maybeCollect(host: Host, input: Input): void {
     const isShared = this.#first.#others.length > 0;
-    if (isShared && host.batch === null && host.state?.sleep.phase !== 'asleep') this.postpone(host, COLLECT_MS);
+    if (isShared && host.batch === null && host.state !== null && beginsBurst(host.state, input))
+      this.postpone(host, COLLECT_MS);
   }
 
   /** The core would split a longer batch at the same inputs. This way the checkers see the effects in between. */

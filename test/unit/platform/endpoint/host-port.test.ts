@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import {
   canonicalHost,
-  isValidAddress,
   joinAddress,
   readAddress,
   readPort,
@@ -36,12 +35,13 @@ describe('address', () => {
     });
   }
 
-  it('has a shortcut that accepts exactly what the full check accepts', () => {
-    const ids = fc.stringMatching(/^[-.[\w]{0,3}\]?::?(?:0|6553)?\d{0,5}\n?$/);
-    fc.assert(
-      fc.property(ids, (id) => isValidAddress(id) === (readAddress(id) !== null)),
-      { numRuns: 3000 },
-    );
+  it('accepts only IDs that are written as they would be formatted', () => {
+    const ids = fc.stringMatching(/^[-.[\w]{0,3}:{0,2}\]?:(?:0|6553)?\d{0,5}\n?$/);
+    const isCanonical = (id: string): boolean => {
+      const address = readAddress(id);
+      return address === null || (joinAddress(address.host, address.port) === id && address.port <= 65_535);
+    };
+    fc.assert(fc.property(ids, isCanonical), { numRuns: 3000 });
   });
 
   const GIVEN: readonly [string, string, string | null][] = [
