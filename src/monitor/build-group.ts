@@ -53,6 +53,8 @@ export interface BuildGroupOptions {
   readonly timers: Timers;
   readonly log: Log;
   readonly nowUnixMs: () => number;
+  /** Whether this monitor is behind with its work. */
+  readonly isBusy: () => boolean;
   readonly relayOf: (group: string) => Relay;
   readonly onFenceAttempt: (group: string, report: FenceAttempt) => void;
   readonly onVirtualAddress: (group: string, finding: VirtualAddressFinding) => void;
@@ -308,6 +310,7 @@ function fencerOf(options: BuildGroupOptions, group: GroupConfig, dependencies: 
     engine: dependencies.engine,
     portBlock: dependencies.portBlock,
     watchdogs: dependencies.watchdogs,
+    isBusy: options.isBusy,
     openProcesses: () => dependencies.programs('quorate-process'),
     timers,
     log,

@@ -201,6 +201,7 @@ export class Daemon {
       resolver: this.addresses,
       file: () => file.running().config,
       members: () => new Map([...this.#releases.unreleased(), ...this.#applier.members().servers]),
+      isBusy: () => isBusy(this.#cores.liveness),
       relayOf: (group) => this.#relays.of(group),
       onFenceAttempt: (group, report) => this.#fenceListeners.forEach((listener) => listener(group, report)),
       onVirtualAddress: (group, { kind, text }) => {

@@ -19,7 +19,14 @@ export interface EscalationOptions {
   readonly timers: Timers;
   readonly log: Log;
   readonly onFenceAttempt: (report: FenceAttempt) => void;
+  /** Whether a server that did not respond may be asked again, although that exceeds the timeout. */
+  readonly mayAskAgain: () => Promise<boolean>;
 }
+
+/** Timeouts for a fence that has no deadline to meet, because the watchdog stops the server. */
+export const UNHURRIED = { askMs: 800, timeoutMs: 1600 };
+/** They double with each further attempt, up to this. */
+const LONGEST_ASK_MS = 3200;
 
 export interface EscalationRequest {
   /** Timeout of the first fencing method. `timeoutMs` covers the whole escalation. */
@@ -76,6 +83,10 @@ export async function escalate(escalation: EscalationOptions, request: Escalatio
   if (refused.server === 'gone') return { isDone: true, position: null };
   // A replica accepts no writes. If it is too busy to respond, as while loading data, retry instead of escalating.
   if (keepsClients) return { isDone: false, reason: refused.reason };
+  if (refused.server === 'silent' && request.askMs < LONGEST_ASK_MS && (await escalation.mayAskAgain())) {
+    const askMs = Math.min(LONGEST_ASK_MS, Math.max(UNHURRIED.askMs, 2 * request.askMs));
+    return escalate(escalation, { ...request, askMs, timeoutMs: 2 * askMs });
+  }
   const reasons = [refused.reason];
   for (const { method, fraction } of STEPS[refused.server]) {
     const { result, detail } = await attempt(escalation, method, leftMs(fraction), keepsClients);

@@ -10,7 +10,7 @@ import {
 import type { Engine, EngineServer } from '../../engines/contract/engine.js';
 import type { Resolving } from '../../platform/endpoint/resolver.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
-import { escalate, createServerProcess, type EscalationOptions } from './escalation.js';
+import { escalate, createServerProcess, UNHURRIED, type EscalationOptions } from './escalation.js';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
 import type { PortBlock } from './port-block.js';
@@ -24,16 +24,12 @@ export interface FencerOptions extends Resolving {
   readonly log: Log;
   readonly portBlock: PortBlock;
   readonly watchdogs?: readonly Watchdog[];
+  /** Whether this monitor is behind with its work, and may not have read a response. Default: never. */
+  readonly isBusy?: () => boolean;
   readonly onFenceAttempt: (report: FenceAttempt) => void;
   /** Starts `quorate-process`. */
   readonly openProcesses: () => LineCoprocess;
 }
-
-/**
- * Timeouts that apply once the watchdog has stopped the server. There is no deadline left to meet, and a monitor that
- * has just started or resumed must not kill a server because of its own slowness.
- */
-const AFTER_EXPIRY = { askMs: 800, timeoutMs: 1600 };
 
 /** Runs one action per server at a time. The latest request wins. */
 export interface Fencer {
@@ -41,7 +37,7 @@ export interface Fencer {
   attach(engineServer: EngineServer): void;
   /** Sets the number of healthy replicas that a master needs. Call before fencing or unfencing. */
   require(minReplicas: number): void;
-  /** Escalates until writes have stopped. Resolves within the timeout. */
+  /** Escalates until writes have stopped. Resolves within the timeout, unless a watchdog stops the server. */
   fence(server: ServerId, options: FenceOptions): Promise<ActionResult>;
   /** Waits for a running fence first. */
   unfence(server: ServerId, timeoutMs: number, token?: number): Promise<ActionResult>;
@@ -78,10 +74,9 @@ export function createFencer(options: FencerOptions): Fencer {
       // Until the watchdog admits this monitor, the server would appear hung and be killed.
       if (expired !== undefined) await expired.settled();
       const found = fences.get(server);
+      // A monitor that has just started or resumed must not kill a server because of its own slowness.
       const adjusted =
-        expired === undefined || request.timeoutMs >= AFTER_EXPIRY.timeoutMs
-          ? request
-          : { ...request, ...AFTER_EXPIRY };
+        expired === undefined || request.timeoutMs >= UNHURRIED.timeoutMs ? request : { ...request, ...UNHURRIED };
       return found === undefined ? unknown(server) : requestFence(options, found, adjusted);
     },
     unfence: (server, timeoutMs, token) => {
@@ -120,8 +115,16 @@ function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFen
     options.resolver,
   );
   engineServer.onProcess?.((processId) => serverProcess.learn(processId));
-  const escalation = { engineServer, serverProcess, portBlock, timers, log, onFenceAttempt };
+  const mayAskAgain = () => mayWait(options);
+  const escalation = { engineServer, serverProcess, portBlock, timers, log, onFenceAttempt, mayAskAgain };
   return { engineServer, escalation, queue: new ActionQueue(), renewAtMs: null };
+}
+
+/** Hundreds of fences at once delay each other. That is no reason to kill a server that the kernel stops anyway. */
+async function mayWait({ watchdogs = [], isBusy }: FencerOptions): Promise<boolean> {
+  if (isBusy?.() !== true || watchdogs.length === 0 || !watchdogs.every((each) => each.isFiltering())) return false;
+  for (const watchdog of watchdogs) await watchdog.settled();
+  return true;
 }
 
 function unknown(server: ServerId): Promise<ActionResult> {

@@ -63,6 +63,11 @@ export class Watchdog {
     return this.#options.timers.nowMs() >= this.#expiresAtMs;
   }
 
+  /** Whether the kernel drops the traffic when the lease expires. False for a device, which would reset the host. */
+  isFiltering(): boolean {
+    return this.#options.program.device === undefined && this.#expiresAtMs < Number.POSITIVE_INFINITY;
+  }
+
   /** Empty if the watchdog works. */
   concerns(server: ServerId): readonly Concern[] {
     if (this.#failure === null || this.#sent?.server !== server) return [];

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
 import { createRedisEngine } from '../../../src/engines/redis/engine.js';
-import { createFencer, type Fencer } from '../../../src/host/fence/fencer.js';
+import { createFencer, type Fencer, type FencerOptions } from '../../../src/host/fence/fencer.js';
 import { createPortBlock } from '../../../src/host/fence/port-block.js';
 import type { FenceAttempt } from '../../../src/host/fence/method.js';
 import { createCoprocessPool, type LineCoprocess } from '../../../src/platform/processes/coprocess.js';
@@ -22,6 +22,8 @@ export class FencerBed {
   readonly reports: FenceAttempt[] = [];
   readonly lines: string[] = [];
   readonly #servers: EngineServer[] = [];
+  /** For the fencers that are started from now on. */
+  options: Pick<FencerOptions, 'watchdogs' | 'isBusy'> = {};
   #directory = '';
 
   async open(): Promise<void> {
@@ -53,6 +55,7 @@ export class FencerBed {
     const toServer = engine.attach(server.id);
     this.#servers.push(toServer);
     const fencer = createFencer({
+      ...this.options,
       engine,
       portBlock: createPortBlock(() => nftables),
       timers: systemTimers,

@@ -1,9 +1,12 @@
 import { expect } from 'chai';
 import { Redis } from 'ioredis';
 import { serverId } from '../../../sentinel/index.js';
+import { Watchdog } from '../../../src/host/fence/watchdog.js';
+import { WatchdogProgram } from '../../../src/host/fence/watchdog-program.js';
 import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { answered, done, notDone } from '../../kit/contract/engine-contract.js';
+import { listLog } from '../../kit/list-log.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { ROOT } from '../../kit/source/source-tree.js';
@@ -181,6 +184,30 @@ describe('the fencer', () => {
     await server.restart();
     expect(await server.cli('EXISTS', 'key')).to.equal('0');
   });
+
+  const [SPARED, KILLED] = [['refuse done', 'disconnect done'], ['stop done']];
+  for (const [title, { isBusy = true, reply = 'done', device }, rest] of [
+    ['asks a silent server again if the monitor is busy and the packet filter is armed', {}, SPARED],
+    ['kills a silent server under the packet filter if the monitor is not busy', { isBusy: false }, KILLED],
+    ['kills a silent server if the packet filter could not be armed', { reply: 'failed no nft' }, KILLED],
+    ['kills a silent server before a watchdog device resets the host', { device: '/dev/watchdog99' }, KILLED],
+  ] as [string, { isBusy?: boolean; reply?: string; device?: string }, string[]][]) {
+    it(title, async () => {
+      const [server, timers] = [await startServer(), systemTimers];
+      const ask = () => Promise.resolve({ isAnswered: true, line: reply } as const);
+      const program = new WatchdogProgram({ open: () => ({ ask }), timers, ...(device && { device }) });
+      const watchdog = new Watchdog({ program, timers, log: listLog([]) });
+      watchdog.follow({ kind: 'renew', server: server.id, untilMs: timers.nowMs() + 600_000 });
+      bed.options = { watchdogs: [watchdog], isBusy: () => isBusy };
+      const { fencer } = await bed.start(server);
+      await server.kill('SIGSTOP');
+      const fencing = fencer.fence(server.id, FENCE);
+      await waitFor('the first attempt to fail', () => bed.methods().length > 0);
+      await server.kill('SIGCONT');
+      done(await fencing);
+      expect(bed.methods()).to.deep.equal(['refuse failed', ...rest]);
+    });
+  }
 
   for (const [what, words] of [
     ['script', ['EVAL', 'while true do end', '0']],

@@ -206,7 +206,7 @@ class Trial<T> {
   #abandon(): void {
     const { state, job, resolve } = this.#parts;
     if (job.kind === 'action' || state.inFlight.action === 0) state.current?.link.drop();
-    resolve(job.otherwise(silence(`did not respond within ${job.timeoutMs} ms`)));
+    resolve(job.otherwise(silence(`did not respond within ${Math.round(job.timeoutMs)} ms`)));
     this.#leave();
   }
 

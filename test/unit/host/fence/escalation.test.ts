@@ -17,12 +17,13 @@ interface Site {
   readonly block?: FenceOutcome | 'never';
   readonly stop?: FenceOutcome | 'never';
   readonly keepsClients?: boolean;
+  readonly mayAskAgain?: boolean;
 }
 
 describe('the escalation', () => {
   let lines: string[];
 
-  const runEscalation = async ({ fence, dismiss = OK, block, stop, keepsClients = false }: Site) => {
+  const runEscalation = async ({ fence, dismiss = OK, block, stop, keepsClients = false, mayAskAgain = false }: Site) => {
     lines = [];
     const timers = createManualTimers();
     const reports: FenceAttempt[] = [];
@@ -48,6 +49,7 @@ describe('the escalation', () => {
       timers,
       log: listLog(lines),
       onFenceAttempt: (report) => reports.push(report),
+      mayAskAgain: () => Promise.resolve(mayAskAgain),
     };
     const running = escalate(escalation, { askMs: 45, timeoutMs: 100, keepsClients, saveTimeoutMs: 10 });
     const nextTurn = () => new Promise<null>((resolve) => setImmediate(resolve, null));
@@ -86,6 +88,12 @@ describe('the escalation', () => {
       true,
     ],
     ['immediately kills a hung server', { fence: silent, stop: done('killed') }, ['refuse failed', 'stop done'], true],
+    [
+      'kills a hung server after three more attempts if it may ask again',
+      { fence: silent, stop: done('killed'), mayAskAgain: true },
+      ['refuse failed', 'refuse failed', 'refuse failed', 'refuse failed', 'stop done'],
+      true,
+    ],
     [
       'blocks a hung server that cannot be killed',
       { fence: silent, block: done('blocked') },
