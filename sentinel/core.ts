@@ -14,7 +14,7 @@ import { periodsOf, type CoreConfig } from './model/config.js';
 import { drive, endAction } from './failover/drive.js';
 import type { Effect } from './model/effect.js';
 import { answerDeferredVotes, onVote, onVoteRequest } from './consensus/election.js';
-import { noteChange } from './consensus/admission.js';
+import { noteProgress } from './consensus/admission.js';
 import { evaluateTenure } from './failover/evaluate-tenure.js';
 import { newTenure } from './state/tenure.js';
 import { fire } from './failover/transitions.js';
@@ -256,7 +256,7 @@ function communicate(state: State): void {
   reportLastingEvents(state);
   reviewRenewals(state);
   maybeHurry(state);
-  noteChange(state);
+  noteProgress(state);
   state.isHeartbeatDue = isHeartbeatDue(state);
   reconcileSleep(state);
   probeDue(state);

@@ -4,7 +4,7 @@ import { isProbedBetweenRounds, patienceMs } from './detection/probe.js';
 import { catchUpByMs } from './failover/switchover.js';
 import { suspicionMs, type ServerHealth } from './state/detector.js';
 import { livenessMs } from './members/members.js';
-import { firstLeaseMs, spacedMs } from './members/pace.js';
+import { firstLeaseMs, idleMs, spacedMs } from './members/pace.js';
 import { GUARD_RETRY_MS } from './fencing/guard.js';
 import { ANNOUNCE_TIMEOUT_MS } from './fencing/master-writable.js';
 import { acquireByMs, freeAtMs, leaseEndMs } from './lease/lease.js';
@@ -20,7 +20,7 @@ const SHORTEST_MS = 2;
 export function deadline(state: State): number {
   const isAsleep = state.sleep.phase === 'asleep';
   const tickMs = 'task' in state.leadership ? state.periods.tickMs : spacedMs(state, state.periods.tickMs);
-  let next = isAsleep ? state.sleep.roundAtMs : state.now + tickMs;
+  let next = isAsleep ? state.sleep.roundAtMs : state.now + tickMs + idleMs(state) / 2;
   const consider = (atMs: number): void => {
     if (atMs > state.now && atMs < next) next = atMs;
   };

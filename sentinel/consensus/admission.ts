@@ -3,8 +3,9 @@
 
 import { isMasterWritable } from '../fencing/master-writable.js';
 import { isAcquiringLease } from '../lease/lease.js';
+import { isEnough, livenessMs, localServer } from '../members/members.js';
 import type { Cause } from '../state/leadership.js';
-import { longestBacklogMs, type Liveness } from '../state/liveness-state.js';
+import { hasManyGroups, linkTo, longestBacklogMs, type Liveness } from '../state/liveness-state.js';
 import type { State } from '../state/state.js';
 
 /**
@@ -19,18 +20,20 @@ const COUNTED_MS = 5000;
 /** A single failover does not cause such a wait. */
 const BUSY_MS = 50;
 
-/** Records whether the group is between an election and a writable master. */
-export function noteChange(state: State): void {
-  const { changes } = state.liveness;
+/** Records whether the group is between an election and a writable master, or can only wait. */
+export function noteProgress(state: State): void {
+  const { changes, waiting } = state.liveness;
   const { group } = state.config;
   if (!isSeekingMaster(state)) changes.delete(group);
   else if (!changes.has(group)) changes.set(group, state.now);
+  if (!isWaiting(state)) return void waiting.delete(group);
+  waiting.add(group);
+  state.sleep.roundAtMs = state.now;
 }
 
 /** Whether so many other groups are changing that this one should not start its election yet. */
 export function isCrowded(state: State, cause: Cause, isFirstCandidate: () => boolean): boolean {
-  // Other causes keep a lease or finish a change.
-  if (state.config.isCluster === true || (cause !== 'failover' && cause !== 'bootstrap')) return false;
+  if (state.config.isCluster === true || !takesTurns(cause)) return false;
   const count = countChanges(state.liveness, state.now, state.config.group);
   return count >= MAX_CHANGES[cause] || (count >= MAX_CHANGES.laterCandidate && !isFirstCandidate());
 }
@@ -47,8 +50,32 @@ function countChanges({ changes }: Liveness, now: number, except?: string): numb
 }
 
 function isSeekingMaster(state: State): boolean {
+  if (state.leadership.state === 'looking' && state.leadership.isAdmitted === true) return true;
   const { groupState, promised } = state.record;
   if (promised > (groupState?.epoch ?? 0) || groupState?.phase === 'promoting') return true;
   const isNew = groupState?.version === 1 && isAcquiringLease(state) && !isMasterWritable(state);
   return isNew || state.unreportedSwitch !== null;
+}
+
+/** A local server that may accept writes needs attention even without a majority. */
+function isWaiting(state: State): boolean {
+  const { liveness, leadership, guard, config } = state;
+  if (!hasManyGroups(liveness) || config.isCluster === true) return false;
+  if (leadership.state === 'looking')
+    return takesTurns(leadership.cause) && leadership.campaignAtMs !== null && leadership.isAdmitted !== true;
+  return (guard.state === 'fenced' || localServer(state) === null) && isCutOff(state);
+}
+
+/** By the links alone: a peer whose link is heard again counts in the group only after an exchange of heartbeats. */
+function isCutOff(state: State): boolean {
+  return !isEnough(state, (voter) => {
+    const peer = state.peers.get(voter);
+    if (peer === undefined) return voter === state.config.self;
+    return peer.isLinked && state.now - linkTo(state.liveness, voter).activeAtMs < livenessMs(state, peer);
+  });
+}
+
+/** Other causes keep a lease or finish a change. */
+function takesTurns(cause: Cause): cause is 'failover' | 'bootstrap' {
+  return cause === 'failover' || cause === 'bootstrap';
 }

@@ -1,6 +1,8 @@
 // Decides whether the group needs an election, and when it is this monitor's turn to campaign.
 
 import { acknowledgementsStep } from '../detection/acknowledgements.js';
+import { probeNow } from '../detection/probe.js';
+import { hasManyGroups } from '../state/liveness-state.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
 import { currentPause } from '../state/pause.js';
 import { highestKnown } from './epoch-check.js';
@@ -24,6 +26,7 @@ import {
   agreementMs,
   backPressureMs,
   candidateStepMs,
+  idleMs,
   isBackoffOver,
   leaderTimeoutMs,
   spacedMs,
@@ -35,6 +38,7 @@ import { isRuleOn } from '../model/switchable-rules.js';
 import { emitEvent, type State } from '../state/state.js';
 import {
   canServe,
+  hasFreshReport,
   isReachable,
   isSeenPromoted,
   isSeenSince,
@@ -187,8 +191,15 @@ export function isCampaignDue(state: State, leadership: Looking): boolean {
   // The first candidate may not have got to this group yet.
   const isFirst = (): boolean => placeInLine(state, leadership.cause) <= 0;
   if (lateMs < 0 || (lateMs < backPressureMs(state) && !isFirst())) return false;
-  if (!isCrowded(state, leadership.cause, isFirst)) return true;
-  leadership.campaignAtMs = state.now + roll(state.random, 2 * spacedMs(state, JITTER_MS));
+  if (leadership.isAdmitted === true) return true;
+  if (isCrowded(state, leadership.cause, isFirst)) {
+    leadership.campaignAtMs = state.now + roll(state.random, 2 * spacedMs(state, JITTER_MS) + idleMs(state));
+    return false;
+  }
+  if (idleMs(state) === 0 || state.now - leadership.sinceMs < state.periods.reportMs) return true;
+  // Its probes were put off while it waited, and the choice of a successor needs current positions.
+  Object.assign(leadership, { isAdmitted: true, sinceMs: state.now });
+  probeNow(state);
   return false;
 }
 
@@ -241,9 +252,18 @@ function isAcceptable(state: State, server: ServerId): boolean {
 
 /** Reports once that no server can be promoted. The monitor keeps looking for one. */
 function reportNoSuccessor(state: State, leadership: Looking): void {
-  if (leadership.hasReportedNoSuccessor) return;
+  if (leadership.hasReportedNoSuccessor || isReportAwaited(state)) return;
   leadership.hasReportedNoSuccessor = true;
   emitEvent(state, { kind: 'noSuccessor' });
+}
+
+/** Among many groups, a replica's report may be stale merely because the monitor has not got to it. */
+function isReportAwaited(state: State): boolean {
+  const isAwaited = (server: ServerId): boolean => {
+    const { isDown, fault, loadingSinceMs } = healthOf(state, server);
+    return !isDown && fault === null && loadingSinceMs === null && !hasFreshReport(state, server);
+  };
+  return hasManyGroups(state.liveness) && serversOf(state).some(isAwaited);
 }
 
 /** After a split vote, rivals retry in address order, far enough apart that each hears from its predecessor. */

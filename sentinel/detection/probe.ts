@@ -19,7 +19,7 @@ import { watchedServers } from '../members/connections.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js';
 import { holdsLease, localMaster } from '../lease/lease.js';
-import { backPressureMs, firstLeaseMs, probePeriodMs, spacedMs, usualMs } from '../members/pace.js';
+import { backPressureMs, firstLeaseMs, idleMs, probePeriodMs, spacedMs, usualMs } from '../members/pace.js';
 import { heartbeatMsOf } from '../members/liveness.js';
 import { hasManyGroups, linkTo, reportSpacingMs, spacingMs } from '../state/liveness-state.js';
 import { healthyReport, isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
@@ -113,7 +113,7 @@ function isDue(state: State, health: ServerHealth): boolean {
   if (state.sleep.phase === 'asleep' && !isProbedBetweenRounds(state, health)) return false;
   const isExact = health.unansweredSinceMs !== null || state.leadership.state === 'activating';
   if (isExact) return state.now >= health.nextProbeAtMs;
-  const canWait = !health.isReportWanted && health.evidence === null;
+  const canWait = !health.isReportWanted && (health.evidence === null || idleMs(state) > 0);
   return state.now >= health.nextProbeAtMs - state.periods.slackMs + (canWait ? backPressureMs(state) : 0);
 }
 

@@ -74,6 +74,7 @@ export function leave(state: State): void {
   for (const { standings } of liveness.links.values()) standings.delete(config.group);
   liveness.groups.delete(config.group);
   liveness.changes.delete(config.group);
+  liveness.waiting.delete(config.group);
   liveness.cadence = null;
 }
 
@@ -104,7 +105,10 @@ export function standingOf({ liveness, config: { group } }: State, peer: Monitor
 function onMessage(liveness: Liveness, from: MonitorId, message: LinkMessage): void {
   const { now } = liveness;
   const link = linkTo(liveness, from);
-  if (now - link.activeAtMs > LONG_SILENCE_MS) link.silence = { endMs: now, ms: now - link.activeAtMs };
+  if (now - link.activeAtMs > LONG_SILENCE_MS) {
+    link.silence = { endMs: now, ms: now - link.activeAtMs };
+    if (liveness.waiting.size > 0) liveness.effects.push({ kind: 'interrupted' });
+  }
   link.activeAtMs = now;
   checkCount(liveness, link, message);
   if (message.kind === 'linkAck') return onAck(liveness, link, message.seq);

@@ -231,8 +231,15 @@ export function probePeriodMs(state: State, server: ServerId): number {
 }
 
 /** What to add to the interval of work that merely repeats itself, so that a backlog is not made of such work. */
-export function backPressureMs({ liveness }: State): number {
-  return 3 * longestBacklogMs(liveness);
+export function backPressureMs(state: State): number {
+  return 3 * longestBacklogMs(state.liveness) + idleMs(state);
+}
+
+const IDLE_MS = { perGroup: 10, max: 10_000 };
+
+/** How long a waiting group rests. It grows with their number, so that together they cost no more than a few. */
+export function idleMs({ liveness: { waiting }, config }: State): number {
+  return waiting.has(config.group) ? Math.min(IDLE_MS.max, IDLE_MS.perGroup * waiting.size) : 0;
 }
 
 /** Stretches a short interval, up to the normal probe interval, so that a monitor of many groups can keep it. */

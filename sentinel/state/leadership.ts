@@ -19,10 +19,12 @@ export interface Idle {
 export interface Looking {
   readonly state: 'looking';
   readonly cause: Cause;
-  readonly sinceMs: number;
+  sinceMs: number;
   /** When its turn comes; null while positions are missing. */
   campaignAtMs: number | null;
   hasReportedNoSuccessor: boolean;
+  /** Set when it has waited for other groups, and now reads the positions again. */
+  isAdmitted?: true;
 }
 
 export interface Campaigning {

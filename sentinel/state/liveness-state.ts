@@ -14,6 +14,8 @@ export interface Liveness {
   cadence: Cadence | null;
   /** Since when each group has been between an election and a writable master. */
   readonly changes: Map<string, number>;
+  /** The groups that can only wait: for their turn to hold an election, or for a majority. */
+  readonly waiting: Set<string>;
   /** The number of the latest heartbeat, and when that was sent. It starts like `Pace.seq`. */
   seq: number;
   sentAtMs: number;
@@ -47,7 +49,7 @@ export type LivenessEffect =
   | { readonly kind: 'send'; readonly to: MonitorId; readonly message: LinkMessage }
   /** Call `renew` for every group. */
   | { readonly kind: 'renewed' }
-  /** A withdrawal was lost: call `tick` for every group. */
+  /** A withdrawal was lost, or a silent peer is back: call `tick` for every group. */
   | { readonly kind: 'interrupted' };
 
 /** What this monitor knows of a peer, whatever the group. It outlasts the connection. */
@@ -91,6 +93,7 @@ export function createLiveness({ now, unixOffsetMs }: { now: number; unixOffsetM
     groups: new Map(),
     cadence: null,
     changes: new Map(),
+    waiting: new Set(),
     seq: unixMs,
     sentAtMs: Number.NEGATIVE_INFINITY,
     sent: new Map(),

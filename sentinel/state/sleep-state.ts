@@ -12,7 +12,7 @@ export interface Sleep {
   present: readonly MonitorId[];
   /** When a timeout needs a full step. */
   untilMs: number;
-  /** The next round of probes while asleep; otherwise when the last sleep ended. */
+  /** The next round of probes while asleep; otherwise when probes were last put off, by sleep or by waiting. */
   roundAtMs: number;
   /** The number of the report interval in which reports were last requested. */
   reportInterval: number;

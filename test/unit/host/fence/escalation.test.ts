@@ -23,7 +23,14 @@ interface Site {
 describe('the escalation', () => {
   let lines: string[];
 
-  const runEscalation = async ({ fence, dismiss = OK, block, stop, keepsClients = false, mayAskAgain = false }: Site) => {
+  const runEscalation = async ({
+    fence,
+    dismiss = OK,
+    block,
+    stop,
+    keepsClients = false,
+    mayAskAgain = false,
+  }: Site) => {
     lines = [];
     const timers = createManualTimers();
     const reports: FenceAttempt[] = [];

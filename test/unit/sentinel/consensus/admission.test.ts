@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { agreedMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
-import { World } from '../../../../src/simulator/world/world.js';
-import { S } from '../../../kit/worlds/lab.js';
+import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
+import { M, S } from '../../../kit/worlds/lab.js';
 
 const settings = { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } };
 const HOSTS = [5, 6, 7];
@@ -51,5 +51,65 @@ describe('a group beside others that are changing', () => {
     world.run(4500);
     expect([world.state(5).record.promised, world.state(5).guard.state]).to.deep.equal([0, 'unknown']);
     world.runUntil('a healthy group', () => isHealthy(world));
+  });
+});
+
+describe('a group beside a thousand others that are waiting', () => {
+  function waiting() {
+    const effects: string[] = [];
+    const onEffect: WorldOptions['onEffect'] = (monitor, effect) => {
+      const kind =
+        effect.kind === 'send' ? effect.message.kind : effect.kind === 'event' ? effect.event.kind : effect.kind;
+      effects.push(`${monitor} ${kind}${effect.kind === 'probe' ? ` ${effect.server}` : ''}`);
+      return true;
+    };
+    const world = new World({
+      settings: { downAfterMs: 5000, lease: { ...settings.lease, lengthMs: 5000 } },
+      onEffect,
+    });
+    for (const { liveness } of HOSTS.map((n) => world.state(n))) {
+      for (let n = 0; n < 1000; n++) {
+        liveness.groups.set(`other ${n}`, { heartbeatMs: 1000, tiltTriggerMs: 2000 });
+        liveness.waiting.add(`other ${n}`);
+      }
+    }
+    world.runUntil('a healthy group', () => isHealthy(world), 30_000);
+    world.run(12_000);
+    /** The effects of that time, during which there is no room for an election. */
+    const crowded = (ms: number): readonly string[] => {
+      effects.length = 0;
+      for (let left = ms; left > 0; left -= 1000) crowd(world, 64).run(1000);
+      return effects;
+    };
+    return { world, effects, crowded };
+  }
+  const count = (effects: readonly string[], effect: string): number =>
+    effects.filter((each) => each === effect).length;
+
+  it('rests until its turn, and then chooses by the current positions', () => {
+    const { world, effects, crowded } = waiting();
+    world.killServer(5);
+    crowded(5000);
+    crowded(60_000);
+    expect(count(effects, `${M(6)} probe ${S(7)}`)).to.be.within(3, 7);
+    expect(count(effects, `${M(6)} heartbeat`)).to.be.within(2 * 3, 2 * 7);
+    expect(effects).not.to.include(`${M(6)} noSuccessor`);
+    const candidate = () =>
+      HOSTS.map((n) => world.state(n)).find(({ leadership }) => leadership.state === 'campaigning');
+    world.runUntil('its election', () => candidate() !== undefined, 30_000);
+    const { serverHealth, now = 0 } = candidate() ?? {};
+    for (const n of [6, 7]) expect(serverHealth?.get(S(n))?.reportedAtMs).to.be.above(now - 50);
+    world.runUntil('a healthy master', () => agreedMaster(world) === S(6), 500);
+    expect(world.state(6).liveness.waiting.size).to.equal(1000);
+  });
+
+  it('rests without a majority, and resumes as soon as a suspended peer is heard again', () => {
+    const { world, effects, crowded } = waiting();
+    for (const n of [6, 7]) world.pause(n);
+    crowded(20_000);
+    crowded(60_000);
+    expect(count(effects, `${M(5)} probe ${S(5)}`)).to.be.within(3, 7);
+    for (const n of [6, 7]) world.wake(n);
+    world.runUntil('a healthy group', () => isHealthy(world), 3000);
   });
 });
