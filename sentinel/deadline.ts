@@ -19,7 +19,8 @@ const SHORTEST_MS = 2;
  */
 export function deadline(state: State): number {
   const isAsleep = state.sleep.phase === 'asleep';
-  const tickMs = 'task' in state.leadership ? state.periods.tickMs : spacedMs(state, state.periods.tickMs);
+  const isActive = 'task' in state.leadership || state.leadership.state === 'campaigning';
+  const tickMs = isActive ? state.periods.tickMs : spacedMs(state, state.periods.tickMs);
   let next = isAsleep ? state.sleep.roundAtMs : state.now + tickMs + idleMs(state) / 2;
   const consider = (atMs: number): void => {
     if (atMs > state.now && atMs < next) next = atMs;

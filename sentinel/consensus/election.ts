@@ -118,10 +118,14 @@ function hasVoted({ config, durable }: State, voter: MonitorId, { epoch, votes }
   return durable.promised === epoch && durable.votedFor === voter;
 }
 
-/** Whether too few of these voters can still grant their vote. */
+/**
+ * Whether too few of these voters can still grant their vote. After a split vote, an absent voter is not waited for to
+ * break the tie.
+ */
 function isLostAmong(state: State, voters: readonly MonitorId[], { votes }: Campaigning): boolean {
-  const refused = voters.filter((voter) => votes.get(voter)?.isGranted === false).length;
-  return voters.length - refused < neededOf(state, voters);
+  const isSplit = [...votes.values()].some(({ refusal }) => refusal?.kind === 'epochPromised');
+  const possible = voters.filter((voter) => votes.get(voter)?.isGranted ?? (!isSplit || isPresent(state, voter)));
+  return possible.length < neededOf(state, voters);
 }
 
 /** A vote also carries the voter's epoch and group state, which may be newer than the candidate's. */

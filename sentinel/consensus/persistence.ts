@@ -98,6 +98,9 @@ export function onPersistFailed(state: State, reason: string): void {
 /** Records what is durable. After a disk failure, voting resumes once the latest record is on disk. */
 export function onPersisted(state: State, written: DurableRecord): void {
   const isVoteForOther = written.promised > state.durable.promised && written.votedFor !== state.config.self;
+  // A rival does not campaign again while it believes that this vote is still being written.
+  if (written.promised > state.durable.promised && state.leadership.state === 'idle' && !isVoteForOther)
+    state.isHeartbeatDue = true;
   state.durable = written;
   noteWritten(state, written);
   if (isVoteForOther) state.standDownUntilMs = state.now + leaderTimeoutMs(state);

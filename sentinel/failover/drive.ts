@@ -79,7 +79,9 @@ function whileCampaigning(state: State, leadership: Campaigning): LeadershipEven
   if (result === 'won') return { kind: 'elected' };
   if (result === 'lost') return { kind: 'notElected', refusals: refusedVotes(leadership) };
   if (state.now - leadership.askedAtMs < electionMs(state)) return null;
-  return isWinning(state, leadership) ? { kind: 'resendDue' } : { kind: 'notElected', refusals: [] };
+  return isWinning(state, leadership)
+    ? { kind: 'resendDue' }
+    : { kind: 'notElected', refusals: refusedVotes(leadership) };
 }
 
 function refusedVotes({ votes }: Campaigning): readonly RefusedVote[] {

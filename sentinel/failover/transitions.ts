@@ -267,6 +267,7 @@ function serveRequest(state: State, leadership: Leading, event: On<'requested'>)
 function loseElection(state: State, leadership: Campaigning, event: On<'notElected'>): Idle {
   const waitMs = promisesLeftMs(state, leadership);
   emitEvent(state, { kind: 'electionLost', epoch: leadership.epoch, refusals: event.refusals });
+  state.isHeartbeatDue = true;
   if (waitMs > 0) postponeRequests(state, waitMs);
   else endRequests(state, { kind: 'notElected', refusals: event.refusals });
   if (waitMs > 0) state.standDownUntilMs = state.now + waitMs;

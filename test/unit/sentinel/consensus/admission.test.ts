@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { campaign } from '../../../../sentinel/consensus/election.js';
 import { agreedMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
 import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
@@ -111,5 +112,26 @@ describe('a group beside a thousand others that are waiting', () => {
     expect(count(effects, `${M(5)} probe ${S(5)}`)).to.be.within(3, 7);
     for (const n of [6, 7]) world.wake(n);
     world.runUntil('a healthy group', () => isHealthy(world), 3000);
+  });
+});
+
+describe('a split vote between the last two monitors of many groups', () => {
+  it('ends without waiting for the absent voter, and the next election succeeds', () => {
+    const world = new World({ settings: { downAfterMs: 5000, lease: { ...settings.lease, lengthMs: 5000 } } });
+    for (const { groups } of HOSTS.map((n) => world.state(n).liveness))
+      for (let n = 0; n < 30; n++) groups.set(`other ${n}`, { heartbeatMs: 1000, tiltTriggerMs: 2000 });
+    world.run(12_000);
+    world.network.cut(5);
+    for (let seconds = 0; seconds < 10; seconds++) crowd(world, 64).run(1000);
+    for (const n of [6, 7]) {
+      const state = world.state(n);
+      state.liveness.changes.clear();
+      world.feed(n, { kind: 'drained', isDrained: false });
+      state.leadership = campaign(state, { kind: 'failover' });
+      world.feed(n, { kind: 'drained', isDrained: false });
+    }
+    world.runUntil('a new master', () => world.server(6).role === 'master', 800);
+    expect(world.state(6).record.promised).to.equal(3);
+    expect(world.log.filter((line) => line.includes('election-lost'))).to.have.length(2);
   });
 });
