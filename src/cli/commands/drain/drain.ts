@@ -263,10 +263,15 @@ export function verdictOf(host: string, found: HostDocument): readonly string[] 
   const owner = found.drain === null ? [] : [`${host} is ${drainText(found.drain)}.`];
   if (found.is_safe)
     return [...owner, `${host} is safe to restart.${found.is_drained ? ` Afterwards, run: ts undrain ${host}` : ''}`];
-  const lines = found.groups.flatMap(({ group, needs_drain, blocker }) => {
-    if (blocker !== null) return `${group} depends on this host: ${blocker}.`;
-    return needs_drain ? `${group} is still active on this host.` : [];
-  });
+  // Blockers come first, because a long list is cut off.
+  const lines = [
+    ...found.groups.flatMap(({ group, blocker }) =>
+      blocker === null ? [] : `${group} depends on this host: ${blocker}.`,
+    ),
+    ...found.groups.flatMap(({ group, needs_drain, blocker }) =>
+      blocker === null && needs_drain ? `${group} is still active on this host.` : [],
+    ),
+  ];
   const advice = hasNoBlocker(found)
     ? `Run ts drain ${host} first.`
     : 'Fix the problems that ts show server reports first.';
