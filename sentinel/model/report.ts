@@ -55,7 +55,7 @@ export type Fault =
   | 'paused'
   | 'maintenance'
   | 'bad-script'
-  /** An intermediary between the monitors and the server is down, so the server's health is unknown. */
+  /** An intermediary is down, or the monitor cannot open a connection, so the server's health is unknown. */
   | 'no-route';
 
 /** A problem with a responsive server or its cluster, described by the engine. */

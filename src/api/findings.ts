@@ -29,11 +29,12 @@ export type Finding = Infer<typeof findingSchema>;
 const FINDERS: readonly ((cluster: ClusterView) => readonly Finding[])[] = [
   unreachableHosts,
   stoppedMonitors,
+  (cluster) => hostFiles(cluster).filter(isShortage),
   unhealthyGroups,
   drainedHosts,
   pauses,
   otherNotes,
-  hostFiles,
+  (cluster) => hostFiles(cluster).filter((finding) => !isShortage(finding)),
   failingChannels,
   unfinishedUpgrade,
 ];
@@ -242,6 +243,11 @@ function hostFiles({ supervisor, hosts }: ClusterView): readonly Finding[] {
     advice: null,
     groups: [],
   }));
+}
+
+/** It may be the cause of what the groups report. */
+function isShortage({ kind }: Finding): boolean {
+  return kind === 'limit-too-low';
 }
 
 function failingChannels({ groups }: ClusterView): readonly Finding[] {

@@ -39,7 +39,7 @@ export async function audit(options: AuditOptions, { triesWrite }: { triesWrite:
       kind: 'query',
       timeoutMs: TIMEOUT_MS,
       task: async (peer) => ({ setup: await checkSetup(peer, options), access: [] }),
-      otherwise: (failure) => ({ setup: null, access: [refusing(failure)] }),
+      otherwise: (failure) => ({ setup: null, access: isOwnFault(failure) ? [] : [refusing(failure)] }),
     });
     return triesWrite && found.setup !== null ? { ...found, access: await checkWrite(session) } : found;
   } finally {
@@ -64,6 +64,11 @@ const WRITABLE_REPLICA: Finding = {
   problem: 'accepts writes as a replica, which are neither fenced nor replicated',
   hint: 'set replica-read-only yes, with CONFIG SET and in its redis.conf',
 };
+
+/** The monitor could not even try to connect. */
+function isOwnFault({ result }: Failure): boolean {
+  return result.kind === 'faulty' && result.fault === 'no-route';
+}
 
 function refusing({ result, why }: Failure): Finding {
   if (result.kind === 'faulty' && result.fault === 'wrong-password') {

@@ -40,6 +40,8 @@ export function failureOfConnect(error: Error): Failure {
   if (code === 'ECONNREFUSED' || code === RESET) {
     return { kind: 'failure', result: { kind: 'refused' }, why: `is not listening (${code})` };
   }
+  if (code === 'EMFILE' || code === 'ENFILE')
+    return faultyFailure('no-route', `cannot be probed, because this monitor has no free file descriptor (${code})`);
   if (code.includes('ALERT_CERTIFICATE_REQUIRED')) {
     return faultyFailure('no-permission', 'requires a client certificate');
   }

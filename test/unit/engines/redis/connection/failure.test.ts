@@ -13,6 +13,7 @@ describe('Redis failure', () => {
     ['an unreachable network', { code: 'ENETUNREACH', syscall: 'connect' }, 'silent'],
     ['a time-out', { code: 'ETIMEDOUT', syscall: 'connect' }, 'silent'],
     ['an error without a code', {}, 'silent'],
+    ['a monitor without a free descriptor', { code: 'EMFILE', syscall: 'connect' }, 'faulty', 'no-route'],
     ['an untrusted certificate', { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' }, 'faulty', 'tls-error'],
     ['a server without TLS', { code: 'EPROTO', syscall: 'write' }, 'faulty', 'tls-error'],
     ['a required client certificate', { code: 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED' }, 'faulty', 'no-permission'],
