@@ -254,8 +254,11 @@ export class ModelServer {
     };
   }
 
-  /** Brings a replica up to date. `upstream` is null if its master is unreachable. */
-  replicate(upstream: ModelServer | null): void {
+  /**
+   * Brings a replica up to date. `upstream` is null if its master is unreachable. Only members count for the replica
+   * rule: PostgreSQL's agent ignores other standbys, and for Redis the monitor raises the minimum by their number.
+   */
+  replicate(upstream: ModelServer | null, isMember = true): void {
     if (this.role === 'master' || !this.isUp || this.isHung) return;
     if (upstream === null || this.isDetached || !upstream.isUp || upstream.isHung || upstream.role !== 'master') {
       this.#linkLostAtMs ??= this.now;
@@ -269,7 +272,7 @@ export class ModelServer {
     if (!isContinued && !this.#isCopied()) return;
     this.#copyDoneAtMs = null;
     this.hasSynced = true;
-    upstream.#heardAtMs.set(this.id, this.now);
+    if (isMember) upstream.#heardAtMs.set(this.id, this.now);
     this.#applyStream(upstream, isContinued);
   }
 
