@@ -251,7 +251,7 @@ export function lacksData(state: State, report: ServerReport): boolean {
 
 /**
  * The initial master of a new group: the only server that claims the role, provided that a majority of the servers
- * respond. Otherwise null; if several claim it, the operator must choose. Stateless servers need no such precaution.
+ * respond and none follows one that does not. Otherwise null; if several claim it, the operator must choose. Stateless servers need no such precaution.
  */
 export function soleMaster(state: State): ServerId | null {
   const servers = serversOf(state);
@@ -260,7 +260,13 @@ export function soleMaster(state: State): ServerId | null {
   const [master] = masters;
   if (state.config.picksFirstMaster === true)
     return firstCandidates(state).find((each) => masters.includes(each)) ?? null;
-  return masters.length === 1 && reachable.length * 2 > servers.length ? (master ?? null) : null;
+  // The server that responds may be a former master, and the one that the replicas follow its successor.
+  const followsUnseen = (server: ServerId): boolean => {
+    const upstream = healthOf(state, server).report?.upstream?.master;
+    return upstream !== undefined && servers.includes(upstream) && !reachable.includes(upstream);
+  };
+  const isCertain = masters.length === 1 && reachable.length * 2 > servers.length && !reachable.some(followsUnseen);
+  return isCertain ? (master ?? null) : null;
 }
 
 /** The servers without data that may become the first master. With `rejoin: manual` the preferred one is awaited. */

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { reportMasterDown } from '../../../kit/worlds/leadership-lab.js';
 import type { CoreConfig } from '../../../../sentinel/model/config.js';
 import type { View } from '../../../../sentinel/model/message.js';
-import type { ProbeResult } from '../../../../sentinel/model/report.js';
+import { healthyReport, type ProbeResult } from '../../../../sentinel/model/report.js';
 import { Lab, M, S, at, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const noGroupState = recordOf({ groupState: null, votedFor: null });
@@ -110,6 +110,14 @@ describe('the notes below the table', () => {
       'missing replicas before the first group state',
       () => start().see(5, reportOf('master')),
       ['Waiting for 10.0.0.6:6379, 10.0.0.7:6379.'],
+    ],
+    [
+      'a missing server that a replica follows, although another claims to be master',
+      () =>
+        start()
+          .see(5, reportOf('master'))
+          .see(7, healthyReport('i1', S(6))),
+      ['Waiting for 10.0.0.6:6379.'],
     ],
     ['nothing, when the first group state can be written', () => start().seeAll(), []],
     [
