@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import type { GroupDocument } from '../../../src/api/group.js';
 import { pause, systemTimers as timers, within } from '../../../src/platform/timers.js';
@@ -8,12 +10,13 @@ import { runRound } from '../../../tools/soak/round.js';
 import { ChangeLog, configurationDigest } from '../../kit/lab/changes/change-log.js';
 import { drawChange } from '../../kit/lab/changes/random-change.js';
 import { SECOND_GROUP, startSecondGroup, type SecondGroup } from '../../kit/lab/changes/second-group.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { getDocument } from '../../kit/lab/hosts/host-sockets.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
 import type { Lab } from '../../kit/lab/lab.js';
 import { useLab } from '../../kit/lab/use-lab.js';
-import { overlapsOf } from '../../kit/lab/writes/overlaps.js';
+import { overlapsOf, type Overlap } from '../../kit/lab/writes/overlaps.js';
 import { reportText, violationsOf } from '../../kit/lab/writes/set-report.js';
 
 /** The number of changes to store. Refused ones do not count. */
@@ -125,10 +128,22 @@ describe(`a cluster under ${CHANGES} random changes and random faults, with seed
     );
     expect(log.violations((await log.read(lab.host(1))).revision)).to.deep.equal([]);
     expect(violationsOf(report), reportText(report)).to.deep.equal([]);
-    expect(overlaps).to.deep.equal([]);
+    expect(overlaps, overlaps[0] && logsAround(lab, overlaps[0])).to.deep.equal([]);
     expect([report.acknowledged, writes.length]).not.to.include(0);
   });
 });
+
+/** What the monitors logged about the second group. The lab shows only the end of each log, which is minutes later. */
+function logsAround({ hosts }: Lab, { fromMs, toMs }: Overlap): string {
+  const timeAt = (ms: number): string => new Date(Date.now() - sharedNowMs() + ms).toISOString();
+  const [first, last] = [timeAt(fromMs - 30_000), timeAt(toMs + 2000)];
+  const lines = hosts
+    .flatMap(({ dir }) => readFileSync(join(dir, 'quorated.log'), 'utf8').split('\n'))
+    .filter((line) => line.includes(`"group":"${SECOND_GROUP}`) || /"server":"[\d.]+:6380"/.test(line))
+    .map((line) => line.slice(line.indexOf('"time":"') + '"time":"'.length))
+    .filter((line) => line >= first && line <= last);
+  return [`two masters from ${timeAt(fromMs)} to ${timeAt(toMs)}`, ...lines.toSorted()].join('\n');
+}
 
 function tally(words: readonly string[]): string {
   const distinct = [...new Set(words)].toSorted();
