@@ -65,7 +65,8 @@ export class Watchdog {
 
   /** Whether the kernel drops the traffic when the lease expires. False for a device, which would reset the host. */
   isFiltering(): boolean {
-    return this.#options.program.device === undefined && this.#expiresAtMs < Number.POSITIVE_INFINITY;
+    const isArmed = this.#failure === null && this.#expiresAtMs < Number.POSITIVE_INFINITY;
+    return isArmed && this.#options.program.device === undefined;
   }
 
   /** Empty if the watchdog works. */

@@ -45,6 +45,23 @@ describe('a watchdog device that two groups share', () => {
   });
 });
 
+describe('the packet filter', () => {
+  it('is relied on only while it is armed, and its latest command has succeeded', async () => {
+    const timers = createManualTimers();
+    const answers = ['done', 'failed no such table', 'done', 'done'];
+    const ask = () => Promise.resolve({ isAnswered: true, line: answers.shift() ?? '' } as const);
+    const program = new WatchdogProgram({ open: () => ({ ask }), timers });
+    const watchdog = new Watchdog({ program, timers, log: listLog([]) });
+    const renewals = [5000, 6000, 7000].map((untilMs) => ({ kind: 'renew', server: REDIS, untilMs }) as const);
+    const relied = [watchdog.isFiltering()];
+    for (const command of [...renewals, { kind: 'disarm', server: REDIS } as const]) {
+      await concernsAfter(watchdog, command);
+      relied.push(watchdog.isFiltering());
+    }
+    expect(relied).to.deep.equal([false, true, false, true, false]);
+  });
+});
+
 describe('the watchdogs of many groups', () => {
   const serverAt = (port: number) => serverId(`10.0.0.6:${port}`);
   /** A program that answers only when the test says so. */
