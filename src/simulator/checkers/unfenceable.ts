@@ -6,7 +6,7 @@ import { isAwake, type Host } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Cluster } from '../model/cluster.js';
 import { downAfterMsAt, downAfterMsOf, leaseMsAt, leaseMsOf } from '../model/timeouts.js';
-import { isNewer, isSeenByMajority, localMonitorOf, newestGroupState } from '../model/voters.js';
+import { isListed, isNewer, isSeenByMajority, localMonitorOf, newestGroupState } from '../model/voters.js';
 
 /** A restarted local monitor leaves its server unfenced for this long while it reacquires the lease. */
 const ACQUIRE_LEASE_MS = 500;
@@ -143,8 +143,9 @@ function uncorrectedMs(cluster: Cluster, { replicaRule }: ModelServer): number {
 
 function hasEnoughReplicas(cluster: Cluster, { id, replicaRule }: ModelServer): boolean {
   let linked = 0;
+  const groupState = newestGroupState(cluster);
   for (const each of cluster.servers.values())
-    if (each.master === id && each.isUp && !each.isHung && each.isLinked) linked += 1;
+    if (each.master === id && each.isUp && !each.isHung && each.isLinked && isListed(groupState, each)) linked += 1;
   return linked >= (replicaRule?.minReplicas ?? 0);
 }
 

@@ -68,3 +68,8 @@ export function isSeenByMajority(cluster: Cluster, server: ModelServer): boolean
   const disk = localMonitorOf(cluster, server)?.disk ?? null;
   return electoratesOf(cluster, disk).every((voters) => holdsForMajority(voters, sees));
 }
+
+/** Whether the server is a member, or about to become one. Before the first group state, all are. */
+export function isListed(groupState: GroupState | null, { id }: ModelServer): boolean {
+  return groupState === null || groupState.order.includes(id) || groupState.next?.order.includes(id) === true;
+}

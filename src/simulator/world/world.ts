@@ -18,7 +18,7 @@ import { SeededRandom } from '../model/seeded-random.js';
 import { ExcuseCounter, type Excuse } from '../model/excuses.js';
 import { newHost, type Clock, type Host } from '../model/host.js';
 import { ModelServer } from '../model/model-server.js';
-import { newestGroupState } from '../model/voters.js';
+import { isListed, newestGroupState } from '../model/voters.js';
 import { Network } from '../model/network.js';
 import { Processes } from './processes.js';
 import { combineObservers, type BreakableRule, type Observer, type Observers, type Cluster } from '../model/cluster.js';
@@ -266,13 +266,12 @@ export class World implements Cluster {
       server.now = this.now;
       if (this.hasWatchdog) this.network.blockPort(server.n, this.now >= server.passesUntilMs);
     }
-    const { order, next } = newestGroupState(this) ?? {};
+    const groupState = newestGroupState(this);
     for (const server of this.servers.values()) {
       if (server.role === 'master') continue;
       const upstream = server.master === null ? undefined : this.servers.get(server.master);
       const isStreamed = upstream !== undefined && this.network.streams(server.n, upstream.n, server.isLinked);
-      const isMember = order?.includes(server.id) !== false || next?.order.includes(server.id) === true;
-      server.replicate(isStreamed ? upstream : null, isMember);
+      server.replicate(isStreamed ? upstream : null, isListed(groupState, server));
     }
   }
 }
