@@ -11,9 +11,11 @@ import type { Campaigning, Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { awaitsToken, isFencedHere } from '../fencing/guard.js';
 import { holdsLease, isUnusable, localMaster, leaseEndMs, leaseForbids, leaseInUse } from '../lease/lease.js';
+import { isUnattended } from '../lease/unfenceable.js';
 import {
   canLead,
   isEnough,
+  isLocalServer,
   isPresent,
   localMonitorOf,
   mutedReason,
@@ -130,6 +132,17 @@ function isWritingVote(state: State, voter: MonitorId): boolean {
   return beat?.muted === null && beat.promised > beat.durableEpoch;
 }
 
+/**
+ * A master that accepts writes has no watchdog yet, and could be replaced as soon as there is a group state. So its local
+ * monitor writes that, and arms the watchdog in the same step.
+ */
+function mayFound(state: State): boolean {
+  const master = soleMaster(state);
+  if (master === null || hasPredecessor(state)) return false;
+  if (state.config.lease === null || healthOf(state, master).report?.isFenced === true) return true;
+  return isLocalServer(state, master) || isUnattended(state, master);
+}
+
 /** Even a single Redis Sentinel repoints servers, and could undo a failover. */
 function hasPredecessor(state: State): boolean {
   return state.config.isTakingOver === true && !state.config.voters.every((voter) => isPresent(state, voter));
@@ -137,7 +150,7 @@ function hasPredecessor(state: State): boolean {
 
 function causeToCampaign(state: State): Cause | null {
   const { groupState } = state.record;
-  if (groupState === null) return soleMaster(state) === null || hasPredecessor(state) ? null : 'bootstrap';
+  if (groupState === null) return mayFound(state) ? 'bootstrap' : null;
   if (groupState.phase === 'switchover' && isReachable(state, groupState.master)) return 'resume';
   if (isMemberChangeOrphaned(state, groupState) || groupState.proposal !== undefined) return 'resume';
   if (isEpochSuperseded(state, groupState)) return 'confirm';

@@ -251,7 +251,8 @@ export function lacksData(state: State, report: ServerReport): boolean {
 
 /**
  * The initial master of a new group: the only server that claims the role, provided that a majority of the servers
- * respond and none follows one that does not. Otherwise null; if several claim it, the operator must choose. Stateless servers need no such precaution.
+ * respond and none follows one that does not. Otherwise null; if several claim it, the operator must choose. Stateless
+ * servers need no such precaution.
  */
 export function soleMaster(state: State): ServerId | null {
   const servers = serversOf(state);

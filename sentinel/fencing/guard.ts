@@ -2,7 +2,7 @@
 
 import { isVirtualAddressFree } from './virtual-address.js';
 import { countLinked } from './master-writable.js';
-import { holdsLease, isUnusable, isAcquiringLease, localMaster, releaseLease } from '../lease/lease.js';
+import { acquireByMs, holdsLease, isUnusable, isAcquiringLease, localMaster, releaseLease } from '../lease/lease.js';
 import { lacksToken, takeToken } from '../lease/token.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
@@ -80,8 +80,11 @@ export function awaitsToken(state: State): boolean {
 
 /** A command for the watchdog, which blocks the local server's traffic even if this monitor is dead. */
 export type WatchdogCommand =
-  /** Allow traffic until `untilMs` on the monotonic clock, then block it. */
-  | { readonly kind: 'renew'; readonly server: ServerId; readonly untilMs: number }
+  /**
+   * Allow traffic until `untilMs` on the monotonic clock, then block it. `isProvisional`: the server of a new group waits
+   * for its first lease.
+   */
+  | { readonly kind: 'renew'; readonly server: ServerId; readonly untilMs: number; readonly isProvisional?: true }
   /**
    * `expire`: the server may accept writes, and has no lease. `disarm`: it accepts none, so clients may read from it.
    */
@@ -93,10 +96,28 @@ export function watchdogCommand(state: State): WatchdogCommand | null {
   if (server === null || !isRuleOn(state.config, 'watchdog')) return null;
   if (state.guard.state === 'fenced') return { kind: 'disarm', server };
   if (holdsLease(state)) return { kind: 'renew', server, untilMs: state.lease.heldUntilMs };
+  if (awaitsFirstLease(state)) {
+    const untilMs = Math.max(
+      acquireByMs(state),
+      state.groupStateSinceMs + PROVISIONAL_FRACTION * state.config.downAfterMs,
+    );
+    return { kind: 'renew', server, untilMs, isProvisional: true };
+  }
   const { report } = healthOf(state, server);
   const needsNoLease =
     awaitsTakeover(state) || (report !== null && (report.role === 'replica' || awaitsFirstGroupState(state, server)));
   return { kind: needsNoLease ? 'disarm' : 'expire', server };
+}
+
+/** Without promises, only `downAfterMs` delays a failover. The watchdog gets this fraction of it. */
+const PROVISIONAL_FRACTION = 0.8;
+
+/** Whether this monitor has just founded the group on its own server, which has had no lease yet. */
+function awaitsFirstLease(state: State): boolean {
+  const { groupState, votedFor, promised } = state.record;
+  const isFounder = groupState?.version === 1 && groupState.epoch === promised && votedFor === state.config.self;
+  const isFirst = state.groupStateSinceMs > state.startedAtMs && state.lease.heldUntilMs === Number.NEGATIVE_INFINITY;
+  return isFounder && isFirst && localMaster(state) !== null && isAcquiringLease(state);
 }
 
 /**

@@ -1,6 +1,6 @@
 // Detects a master that no local monitor can fence, and bounds how long it may keep accepting writes.
 
-import { isPresent, localMonitorOf, livenessMs } from '../members/members.js';
+import { isPresent, localMonitorOf, livenessMs, mutedReason } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { View } from '../model/message.js';
 import { healthOf } from '../state/server-health.js';
@@ -28,6 +28,16 @@ export function evaluateLocalMonitor(state: State): void {
  */
 function mayBeGuarded(state: State, localMonitor: MonitorId, answeredAtMs: number): boolean {
   return state.peers.get(localMonitor)?.hasClosed !== true && answeredAtMs <= guardedUntilMs(state, localMonitor);
+}
+
+/** Whether the server responds without a local monitor that could lead. One that has just started soon can. */
+export function isUnattended(state: State, server: ServerId): boolean {
+  const localMonitor = localMonitorOf(state, server);
+  if (localMonitor === null) return true;
+  if (!isPresent(state, localMonitor))
+    return !mayBeGuarded(state, localMonitor, healthOf(state, server).answeredAtMs ?? 0);
+  const muted = mutedReason(state, localMonitor);
+  return muted !== null && muted.kind !== 'noState';
 }
 
 /** A local monitor that was silent for this many lease lengths counts as gone. */

@@ -397,6 +397,18 @@ export const MUTANTS: readonly Mutant[] = [
     'if (isProvenPrefix(state, server, report, master) || report !== null) return true;',
   ),
   mutant(
+    'a group is founded by the local monitor of a writable master',
+    'consensus/candidacy.ts',
+    'return isLocalServer(state, master) || isUnattended(state, master);',
+    'return isLocalServer(state, master) || isUnattended(state, master) || true;',
+  ),
+  mutant(
+    'the founder arms the watchdog before the first lease',
+    'fencing/guard.ts',
+    'if (awaitsFirstLease(state)) {',
+    'if (awaitsFirstLease(state) && state.now < 0) {',
+  ),
+  mutant(
     'a promoted server refuses writes until its local monitor has a lease',
     'failover/underway.ts',
     "state.config.lease === null || !isRuleOn(state.config, 'fence-before-promote')",

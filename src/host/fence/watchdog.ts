@@ -34,7 +34,9 @@ export class Watchdog {
 
   /** Called after each step of the core. Does nothing unless the command has changed or is due to be repeated. */
   follow(command: WatchdogCommand | null): void {
-    this.#wanted = command;
+    // A first lease may be late, which is no reason to reset the host.
+    const isSpared = command?.kind === 'renew' && command.isProvisional && this.#options.program.device !== undefined;
+    this.#wanted = isSpared ? { kind: 'expire', server: command.server } : command;
     if (this.#sending === null && this.#due() !== null) this.#sending = this.#sendAll();
   }
 

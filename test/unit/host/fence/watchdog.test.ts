@@ -32,6 +32,19 @@ describe('a watchdog device that two groups share', () => {
     for (const text of [ofRedis, ofVolume]) expect(text).to.include(`there is no ${device}`);
   });
 
+  it('is not armed before the first lease of a new group', async () => {
+    const [timers, asked] = [createManualTimers(), [] as string[]];
+    const ask = (request: string) => {
+      asked.push(request.split(' ')[0] ?? '');
+      return Promise.resolve({ isAnswered: true, line: 'done' } as const);
+    };
+    const program = new WatchdogProgram({ open: () => ({ ask }), device, timers });
+    const watchdog = new Watchdog({ program, timers, log: listLog([]) });
+    await concernsAfter(watchdog, { kind: 'renew', server: REDIS, untilMs: 800, isProvisional: true });
+    await concernsAfter(watchdog, { kind: 'renew', server: REDIS, untilMs: 5000 });
+    expect(asked).to.deep.equal(['admit', 'renew']);
+  });
+
   it('is disarmed repeatedly until the helper has tried it, and then left alone', async () => {
     const timers = createManualTimers();
     const answers = ['done untried', 'failed busy', 'done', 'failed asked once too often'];
