@@ -96,7 +96,8 @@ describe('PostgreSQL pitfalls', () => {
     expect((await tsOn(first, 'lost', 'list')).stdout).to.include(`${first.address}-5432`);
   });
 
-  it('a standby that was manually promoted to the same timeline is cloned, because pg_rewind would see no difference', async () => {
+  /** Returns a standby that was promoted by hand to the timeline of a new master, and that master. */
+  async function promoteTwin(): Promise<readonly [PostgresLabHost, PostgresLabHost]> {
     const [twin] = lab.others(master);
     const first = Number.parseInt(await timelineOf(master), 16);
     await twin.agent.stop(3000);
@@ -115,6 +116,29 @@ describe('PostgreSQL pitfalls', () => {
     await twin.server.sql('select pg_promote()');
     await twin.server.sql("insert into public.writes values ('twin', 1)", APP);
     expect(await timelineOf(twin)).to.equal(await timelineOf(next));
+    return [twin, next];
+  }
+
+  it('a standby that was manually promoted, and then crashed, does not stream from its old upstream', async () => {
+    const [twin, next] = await promoteTwin();
+    twin.server.signal('SIGKILL');
+    lab.network.cut([]);
+    const output = await agentLogDuring(twin, async () => {
+      await twin.agent.restart();
+      await waitFor(
+        'the standby',
+        async () => (await valueOf(twin, 'select pg_is_in_recovery()').catch(String)) === 't',
+      );
+      expect(await valueOf(twin, 'show primary_conninfo')).to.equal('');
+      await lab.repair();
+      await lab.settle();
+    });
+    expect(output).to.include('server cloned');
+    await lab.awaitSameRows(next);
+  });
+
+  it('a standby that was manually promoted to the same timeline is cloned, because pg_rewind would see no difference', async () => {
+    const [twin, next] = await promoteTwin();
     expect(await agentLogDuring(twin, () => lab.repair().then(() => lab.settle()))).to.include('server cloned');
     await lab.awaitSameRows(next);
   });

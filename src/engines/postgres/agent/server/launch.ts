@@ -40,9 +40,12 @@ export async function prepareStart(site: Site): Promise<void> {
   if (found === null) rmSync(join(site.dataDir, 'postmaster.pid'), { force: true });
   if (existsSync(asFoundMarker(site))) return;
   await clearRecoveryTargets(site);
+  const control = await readControl(site);
+  // A manual promotion leaves the old upstream, whose WAL would overwrite this server's on a timeline of the same number.
+  if (wasPrimary(site, control('Database cluster state')))
+    await setOffline(site, { primary_conninfo: '' }).catch(() => undefined);
   // The file may be missing from a backup, and a promotion removes it.
   await startsAsStandby(site);
-  const control = await readControl(site);
   const timelines = ["Latest checkpoint's TimeLineID", "Min recovery ending loc's timeline"].map((label) =>
     Number(control(label)),
   );
@@ -51,6 +54,12 @@ export async function prepareStart(site: Site): Promise<void> {
   // A full disk must not keep the server from starting.
   await removeUnfinishedSwitch(site, reached).catch(() => undefined);
   forgetLaterTimelines(site, reached);
+}
+
+/** Whether it stopped as a primary, without being demoted. A base backup has the state of its source. */
+function wasPrimary(site: Site, state: string): boolean {
+  if (existsSync(join(site.dataDir, 'backup_label'))) return false;
+  return state === 'in production' || (state === 'shut down' && !existsSync(standbySignal(site)));
 }
 
 /** Rejects during an operator's restore, which would not finish as intended in standby mode. */
