@@ -300,6 +300,8 @@ export class ClusterController implements ClusterControl {
       return (problems ?? []).map((problem) => `${this.#nameOf(monitor)}: ${problem}`);
     });
     const byName = [before, after].map(({ groups }) => new Map(groups.map((group) => [group.name, group])));
+    // A group that was just removed may still be running here.
+    for (const name of addedBy(changes)) byName[0]?.delete(name);
     const ofGroups = [...new Set(groupChanges(changes).map(({ path }) => path[1] ?? ''))].map(async (name) => {
       const [old, next] = byName.map((groups) => groups.get(name));
       if (next !== undefined) await awaitLateServers(() => local.snapshot(name), this.#options.timers);
@@ -411,6 +413,12 @@ function leftoverText(group: string): string {
 
 function groupChanges(changes: readonly Difference[]): readonly Difference[] {
   return changes.filter(({ path }) => path[0] === 'groups');
+}
+
+function addedBy(changes: readonly Difference[]): readonly string[] {
+  return groupChanges(changes).flatMap(({ path: [, name, ...keys], before }) =>
+    keys.length === 0 && before === undefined ? (name ?? []) : [],
+  );
 }
 
 function removedBy(changes: readonly Difference[]): readonly string[] {
