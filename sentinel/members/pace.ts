@@ -68,9 +68,10 @@ export function noteWritten({ pace, now }: State, record: DurableRecord | null):
 /** The half-life of a disk latency sample. */
 const HALF_LIFE_MS = 1000;
 
-/** This monitor's disk latency, from the last write and the one in progress. */
+/** This monitor's disk latency, from the last write and the one in progress. It does not fall during a write. */
 export function diskMs({ pace, now }: State): number {
-  const latelyMs = pace.diskMs * 0.5 ** ((now - pace.writtenAtMs) / HALF_LIFE_MS);
+  const unusedMs = (pace.writing?.sinceMs ?? now) - pace.writtenAtMs;
+  const latelyMs = pace.diskMs * 0.5 ** (unusedMs / HALF_LIFE_MS);
   return Math.round(pace.writing === null ? latelyMs : Math.max(latelyMs, now - pace.writing.sinceMs));
 }
 
