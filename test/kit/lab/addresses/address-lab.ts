@@ -78,7 +78,7 @@ export async function expectToOutliveMonitor(
   const missing = (): string | null => (sharedNowMs() < untilMs ? 'not yet' : null);
   await lab.waitFor('the previous claim to expire', missing, 2 * LONG_LEASE_MS);
   expect(watch.holders()).to.deep.equal([host]);
-  expect(watch.holdings()).to.have.length(before);
+  expect(watch.holdings(), monitor.logTail()).to.have.length(before);
 }
 
 /**
