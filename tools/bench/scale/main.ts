@@ -18,6 +18,7 @@ const USAGE = `usage: npm run bench:scale [-- OPTIONS]     (requires root, for n
   --monitors A,B   monitors to measure (default: quorate,sentinel)
   --only A,B       scenarios to run (default: idle,busy,restart,kill,cut); the start is always measured
   --seconds N      length of idle and of busy (default: 30)
+  --loops N        number of busy loops in busy (default: 16)
   --timeout N      seconds to wait for the start, and for a recovery (default: 120)
   --down-after MS  default: 5000
   --stand-ins      use stand-in servers even for 100 groups or fewer
@@ -33,6 +34,7 @@ const { values: options } = parseArgs({
     monitors: { type: 'string', default: MONITORS.join() },
     only: { type: 'string', default: SCENARIOS.join() },
     seconds: { type: 'string', default: '30' },
+    loops: { type: 'string', default: '16' },
     timeout: { type: 'string', default: '120' },
     'down-after': { type: 'string', default: '5000' },
     'stand-ins': { type: 'boolean', default: false },
@@ -83,6 +85,7 @@ function plansOf(times: Pick<RunPlan, 'spanMs' | 'timeoutMs' | 'downAfterMs'>): 
         ...times,
         monitor,
         groups,
+        loops: count('--loops', options.loops),
         scenarios,
         hasStandIns: options['stand-ins'] || groups > MAX_REAL_GROUPS,
         keepDir: options.keep === undefined ? null : resolve(options.keep, [monitor, groups, ...scenarios].join('-')),

@@ -104,11 +104,11 @@ async function countOk(address: string): Promise<number> {
   return groups.filter(({ state }) => state === 'ok').length;
 }
 
-/** The masters whose replicas and other Sentinels are all known. None in TILT mode, which suspends failovers. */
+/** The masters whose replicas and other Sentinels are all known. Rejects in TILT mode, which suspends failovers. */
 async function countKnown(address: string): Promise<number> {
   const ask = (...command: [string, string]) =>
     askRedis({ address, port: PORTS.resp, command, timeoutMs: ASK_TIMEOUT_MS });
-  if (String(await ask('INFO', 'sentinel')).includes('sentinel_tilt:1')) return 0;
+  if (String(await ask('INFO', 'sentinel')).includes('sentinel_tilt:1')) throw new Error('it is in TILT mode');
   const masters = listOf(await ask('SENTINEL', 'MASTERS')).map(mapOf);
   const others = String(HOSTS.length - 1);
   return masters.filter(

@@ -14,6 +14,8 @@ export interface RunPlan {
   readonly scenarios: readonly Scenario[];
   /** The length of `idle` and of `busy`. */
   readonly spanMs: number;
+  /** How many busy loops compete for the processors in `busy`. */
+  readonly loops: number;
   /** The limit for the start, and for a recovery. */
   readonly timeoutMs: number;
   readonly downAfterMs: number;

@@ -26,7 +26,6 @@ export const MEASUREMENTS: Readonly<Record<Scenario, (cluster: Cluster) => Promi
 };
 
 const OTHER_HOSTS = HOSTS.filter((host) => host !== FIRST_HOST);
-const BUSY_LOOPS = 16;
 /** redis-sentinel must have read each replica's INFO before it can promote one, and Quorate's start must be over. */
 const SETTLE_MS = 15_000;
 /** About 25 s after its start, V8 compacts the heap once. That is not a cost at rest. */
@@ -110,7 +109,7 @@ async function busy({ plan, network, hosts }: Cluster): Promise<readonly Reading
     cwd,
     logFile: join(cwd, 'loop.log'),
   };
-  const loops = await Promise.all(Array.from({ length: BUSY_LOOPS }, () => startOn(network, FIRST_HOST, launch)));
+  const loops = await Promise.all(Array.from({ length: plan.loops }, () => startOn(network, FIRST_HOST, launch)));
   await pause(timers, plan.spanMs);
   for (const loop of loops) loop.kill('SIGKILL');
   stop();
