@@ -42,8 +42,9 @@ export async function prepareStart(site: Site): Promise<void> {
   await clearRecoveryTargets(site);
   const control = await readControl(site);
   // A manual promotion leaves the old upstream, whose WAL would overwrite this server's on a timeline of the same number.
-  if (wasPrimary(site, control('Database cluster state')))
-    await setOffline(site, { primary_conninfo: '' }).catch(() => undefined);
+  const upstream = () => readSetting(site, 'primary_conninfo').catch(() => '');
+  if (wasPrimary(site, control('Database cluster state')) && (await upstream()) !== '')
+    await setOffline(site, { primary_conninfo: '' });
   // The file may be missing from a backup, and a promotion removes it.
   await startsAsStandby(site);
   const timelines = ["Latest checkpoint's TimeLineID", "Min recovery ending loc's timeline"].map((label) =>
