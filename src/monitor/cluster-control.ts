@@ -132,7 +132,7 @@ export class ClusterController implements ClusterControl {
     const next = nextRevision(current, document, { at: isoTime(nowUnixMs()), by: request.by, reason: request.reason });
     if (request.isDryRun) return { ...unchanged, warnings, text: `This would become revision ${next.number}.` };
     const { servers } = local.members();
-    const led = removedBy(changes).filter((name) => servers.has(name));
+    const led = groupsMissing('after', changes).filter((name) => servers.has(name));
     await this.#store(next, led, request.isForced);
     const inForce = await this.#awaitHosts(next.number);
     const text = [inForce, ...led.map(leftoverText), ...this.#unformed(changes), ...this.#remainingWork()].join('\n');
@@ -301,7 +301,7 @@ export class ClusterController implements ClusterControl {
     });
     const byName = [before, after].map(({ groups }) => new Map(groups.map((group) => [group.name, group])));
     // A group that was just removed may still be running here.
-    for (const name of addedBy(changes)) byName[0]?.delete(name);
+    for (const name of groupsMissing('before', changes)) byName[0]?.delete(name);
     const ofGroups = [...new Set(groupChanges(changes).map(({ path }) => path[1] ?? ''))].map(async (name) => {
       const [old, next] = byName.map((groups) => groups.get(name));
       if (next !== undefined) await awaitLateServers(() => local.snapshot(name), this.#options.timers);
@@ -415,15 +415,10 @@ function groupChanges(changes: readonly Difference[]): readonly Difference[] {
   return changes.filter(({ path }) => path[0] === 'groups');
 }
 
-function addedBy(changes: readonly Difference[]): readonly string[] {
-  return groupChanges(changes).flatMap(({ path: [, name, ...keys], before }) =>
-    keys.length === 0 && before === undefined ? (name ?? []) : [],
-  );
-}
-
-function removedBy(changes: readonly Difference[]): readonly string[] {
-  return groupChanges(changes).flatMap(({ path: [, name, ...keys], after }) =>
-    keys.length === 0 && after === undefined ? (name ?? []) : [],
+/** The groups that do not exist `before` the changes, or `after` them. */
+function groupsMissing(side: 'before' | 'after', changes: readonly Difference[]): readonly string[] {
+  return groupChanges(changes).flatMap(({ path: [, name, ...keys], [side]: value }) =>
+    keys.length === 0 && value === undefined ? (name ?? []) : [],
   );
 }
 
