@@ -27,6 +27,9 @@ describe("a new group has one master if that master's monitor dies and its host 
   const describeOn = async (host: LabHost): Promise<GroupDocument> =>
     (await getDocument(host.socket('http'), `/api/v1/groups/${SECOND_GROUP}`)) as GroupDocument;
 
+  const isRunningOn = async (host: LabHost): Promise<boolean> =>
+    (await describeOn(host).catch(() => null))?.servers !== undefined;
+
   /** Adds or removes the group. Returns the refusal, if any. */
   async function change(host: LabHost, entry: SecondGroup['entry'] | undefined): Promise<string | null> {
     const { revision, configuration } = await log.read(host);
@@ -44,7 +47,8 @@ describe("a new group has one master if that master's monitor dies and its host 
     for (const host of lab.hosts) await lab.waitFor('a healthy group', () => whyUnhealthy(host).catch(String), 30_000);
     const { master } = await describeOn(first);
     await lab.waitFor('the removal', () => change(first, undefined).catch(String));
-    await pause(timers, 700);
+    const whyRunning = async (host: LabHost) => ((await isRunningOn(host)) ? 'it still runs' : null);
+    for (const host of lab.hosts) await lab.waitFor('the end of the group', () => whyRunning(host));
     return lab.hosts.find(({ address }) => address === master) ?? first;
   }
 
@@ -54,8 +58,8 @@ describe("a new group has one master if that master's monitor dies and its host 
       const master = await release();
       const sinceMs = sharedNowMs();
       const adding = change(lab.host(1 + (master.number % lab.hosts.length)), second.entry);
-      let isRunning = false;
-      while (!isRunning) isRunning = (await describeOn(master).catch(() => null))?.servers !== undefined;
+      // No pause between the requests: the delay counts from the start.
+      while (!(await isRunningOn(master))) expect(sharedNowMs() - sinceMs, 'ms without the group').to.be.below(30_000);
       await pause(timers, delayMs);
       // This kills the lab's first server, but not the second one or its client.
       await lab.crash(master.number);
