@@ -128,10 +128,11 @@ function onClaimed(state: State, result: VirtualAddressResult): void {
   noteProblem(state, result.reason);
 }
 
-/** Whether to leave the addresses in place while a restarted local monitor reacquires its lease. */
+/** Whether to leave the addresses in place while a restarted local monitor reacquires its lease, and unfences. */
 function isLeftAlone(state: State): boolean {
-  const isOfFormerRun = state.virtualAddress.untilMs === Number.NEGATIVE_INFINITY;
-  return isAcquiringLease(state) && isOfFormerRun && state.guard.state !== 'fenced';
+  const { virtualAddress, guard } = state;
+  if (virtualAddress.untilMs !== Number.NEGATIVE_INFINITY || guard.state === 'fenced') return false;
+  return isAcquiringLease(state) || (guard.state === 'unfencing' && holdsLease(state));
 }
 
 function noteProblem(state: State, reason: string): void {

@@ -153,6 +153,15 @@ describe('the virtual addresses of a group', () => {
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
   });
 
+  it('stay while a restarted local monitor that has its lease unfences the server', () => {
+    const lab = Lab.healthy({ self: 5, settings });
+    passWithoutVoters(lab, 400);
+    grant(lab);
+    passWithoutVoters(lab, 200);
+    expect(lab.state.guard.state).to.equal('unfencing');
+    expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
+  });
+
   it('are released at startup by every monitor other than the master’s local monitor', () => {
     const lab = Lab.healthy({ self: 6, settings }).passHealthy(600);
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
