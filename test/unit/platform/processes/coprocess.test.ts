@@ -66,6 +66,7 @@ describe('a socket-activated coprocess', () => {
     await listen();
     const { timers, ends } = open();
     await program.ask('one', TIMEOUT_MS);
+    connections[0]?.removeAllListeners('data');
     void program.ask('two', TIMEOUT_MS);
     timers.advance(TIMEOUT_MS);
     await waitFor('the first end', () => ends.length === 1);
@@ -73,6 +74,15 @@ describe('a socket-activated coprocess', () => {
     connections[1]?.destroy();
     await waitFor('the second end', () => ends.length === 2);
     expect(ends.join('\n')).to.match(/^it did not respond in time.*\nit closed the connection/);
+  });
+
+  it('is not replaced if its reply has arrived, but has not been read', async () => {
+    await listen();
+    const { timers } = open();
+    await program.ask('one', TIMEOUT_MS);
+    // As after a stall of this process, the timeout comes before the sockets are read.
+    connections[0]?.once('data', () => setImmediate(() => timers.advance(TIMEOUT_MS)));
+    expect(await program.ask('two', TIMEOUT_MS)).to.deep.equal({ isAnswered: true, line: 'two' });
   });
 
   it('is not replaced while it starts, and its late reply is not taken for the next one', async () => {
