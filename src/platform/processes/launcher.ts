@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { packageFile } from '../files/package-file.js';
 import { spawn } from 'node:child_process';
+import { getPriority, setPriority } from 'node:os';
 import { Socket, connect } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 
@@ -60,11 +61,12 @@ const MAX_OUTPUT_CHARS = 200;
 
 /** Never throws; failures are reported through `ended`. */
 export function launch({ name, command, socket }: Launcher): RunningProgram {
-  return socket === null ? startProgram(command) : connectTo(name, socket);
+  return socket === null ? startProgram(name, command) : connectTo(name, socket);
 }
 
-function startProgram([program, ...args]: Launcher['command']): RunningProgram {
+function startProgram(name: string, [program, ...args]: Launcher['command']): RunningProgram {
   const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'pipe'] });
+  if (child.pid !== undefined && RENEWING.has(name)) prioritize(child.pid);
   const streams = [child.stdin, child.stdout, child.stderr];
   // The child must not keep the event loop alive.
   child.unref();
@@ -85,6 +87,19 @@ function startProgram([program, ...args]: Launcher['command']): RunningProgram {
     kill: () => void child.kill('SIGKILL'),
     detach: () => streams.forEach((stream) => stream.destroy()),
   };
+}
+
+/** The programs that extend what a lease covers, and their priority. It must match `Nice=` in their units. */
+const RENEWING: ReadonlySet<string> = new Set<ProgramName>(['quorate-block', 'quorate-watchdog', 'quorate-wire']);
+const NICE = -10;
+
+/** A child shares the monitor's CPU time, and must not wait for a monitor that is overloaded. */
+function prioritize(pid: number): void {
+  try {
+    setPriority(pid, Math.min(NICE, getPriority()));
+  } catch {
+    // Only root may raise a priority.
+  }
 }
 
 function connectTo(name: string, path: string): RunningProgram {
