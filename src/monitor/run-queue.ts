@@ -20,6 +20,8 @@ export type Waits = Omit<Load, 'lateMs'>;
 
 /** A long backlog is worked off in longer slices, because each slice ends with messages to the peers and a flush. */
 const SLICE_MS = { min: 4, max: 16, perBacklogMs: 0.05 };
+/** A preempted process gets little done in a slice. One may last as long as the other work before it, up to this. */
+const MAX_SHARED_SLICE_MS = 150;
 /** How long a wait is remembered. */
 const MEMORY_MS = 1000;
 const ROUTINE = PRIORITIES.indexOf('routine');
@@ -32,6 +34,8 @@ export class RunQueue {
   readonly #longest = PRIORITIES.map(() => ({ ms: 0, atMs: 0 }));
   /** Null between slices. */
   #sliceEndMs: number | null = null;
+  /** When the last slice ended; null if it left no task waiting. */
+  #yieldedAtMs: number | null = null;
 
   constructor(options: RunQueueOptions) {
     this.#options = options;
@@ -40,7 +44,7 @@ export class RunQueue {
   /** Runs the task at once unless the slice is used up or others wait. */
   submit(task: Task, priority: () => Priority): void {
     const nowMs = this.#options.timers.nowMs();
-    if (nowMs < this.#openSlice(nowMs) && this.#queues.every(({ size }) => size === 0)) task.run();
+    if (nowMs < this.#openSlice(nowMs) && this.#isEmpty()) task.run();
     else this.enqueue(task, priority());
   }
 
@@ -77,15 +81,22 @@ export class RunQueue {
 
   #runSlice(): void {
     const { timers, onWaits } = this.#options;
-    this.#sliceEndMs = null;
-    if (this.#queues.every(({ size }) => size === 0)) return;
+    const yieldedMs = timers.nowMs() - (this.#yieldedAtMs ?? timers.nowMs());
+    [this.#sliceEndMs, this.#yieldedAtMs] = [null, null];
+    if (this.#isEmpty()) return;
     const waits = this.waits();
-    const lengthMs = Math.min(SLICE_MS.max, Math.max(SLICE_MS.min, SLICE_MS.perBacklogMs * waits.backlogMs));
+    const maxMs = Math.max(SLICE_MS.max, Math.min(MAX_SHARED_SLICE_MS, yieldedMs));
+    const lengthMs = Math.min(maxMs, Math.max(SLICE_MS.min, SLICE_MS.perBacklogMs * waits.backlogMs));
     const endMs = this.#openSlice(timers.nowMs(), lengthMs);
     onWaits(waits);
     while (this.#runFirst(this.#queues) && timers.nowMs() < endMs);
     // Routine probes find the next failure, so they never stop altogether.
     this.#runFirst(this.#queues.slice(ROUTINE));
+    if (!this.#isEmpty()) this.#yieldedAtMs = timers.nowMs();
+  }
+
+  #isEmpty(): boolean {
+    return this.#queues.every(({ size }) => size === 0);
   }
 
   #runFirst(queues: readonly Map<Task, number>[]): boolean {

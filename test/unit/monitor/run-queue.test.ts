@@ -61,6 +61,15 @@ describe('the queue of steps', () => {
     expect(turn().join('')).to.equal('abcde');
   });
 
+  it('gives a long backlog as much time as the other work took, up to a limit', () => {
+    const { seen, submit, turn } = bed(10);
+    for (let n = 0; n < 100; n++) submit(String(n), 'change');
+    seen.nowMs += 10_000;
+    turn();
+    const tasksAfter = (otherMs: number): number => ((seen.nowMs += otherMs), turn().length);
+    expect([1, 80, 1000, 1].map(tasksAfter)).to.deep.equal([2, 8, 15, 2]);
+  });
+
   it('never starves routine tasks', () => {
     const { submit, turn } = bed(4);
     for (const name of ['first', 'a', 'b']) submit(name, 'change');
