@@ -34,7 +34,7 @@ import { canShareStep, type Input } from './model/input.js';
 import { checkInvariants } from './invariant.js';
 import { snapshot, type GroupSnapshot } from './show/snapshot.js';
 import { evaluateLocalMonitor } from './lease/unfenceable.js';
-import { onLeased, onRelease } from './lease/lease.js';
+import { mayBeRenewed, onLeased, onRelease } from './lease/lease.js';
 import { onRestarting } from './lease/lease-length.js';
 import { noteSpentGroupStates } from './lease/token.js';
 import { newLeaseState } from './state/lease-state.js';
@@ -164,7 +164,7 @@ export function tick(state: State, now: number): void {
 
 /** Applies a renewal of this monitor's lease, without a step. It may have effects. */
 export function renew(state: State): void {
-  if (state.lease.request === null) return;
+  if (!mayBeRenewed(state)) return;
   followLinks(state);
   extendClaim(state);
 }

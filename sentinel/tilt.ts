@@ -2,7 +2,9 @@
 
 import { forgetSilence } from './state/detector.js';
 import { endRequests } from './failover/request-replies.js';
+import { holdsLease } from './lease/lease.js';
 import { majorityTripMs } from './members/pace.js';
+import { hasManyGroups } from './state/liveness-state.js';
 import { emitEvent, type State } from './state/state.js';
 
 /**
@@ -12,9 +14,10 @@ import { emitEvent, type State } from './state/state.js';
 export function maybeTilt(state: State, before: number): void {
   const gapMs = suspendedMs(state, before);
   if (gapMs < state.periods.tiltTriggerMs) return;
-  emitEvent(state, { kind: 'monitorPaused', pauseMs: Math.round(gapMs) });
   for (const health of state.serverHealth.values()) forgetSilence(health, state.now);
   for (const peer of state.peers.values()) if (peer.heardAtMs !== null) peer.heardAtMs = state.now;
+  if (sleepsThrough(state, gapMs)) return;
+  emitEvent(state, { kind: 'monitorPaused', pauseMs: Math.round(gapMs) });
   // Another leader may have been elected during the suspension, and continuing with the old group state would undo its
   // changes. If not, the next leader completes this one's task.
   if (state.leadership.state !== 'idle') {
@@ -31,6 +34,16 @@ export function maybeTilt(state: State, before: number): void {
   state.standDownUntilMs = state.now + state.periods.leaderTimeoutMs + 3 * majorityTripMs(state);
   state.isHeartbeatDue = true;
   emitEvent(state, { kind: 'monitorResumed' });
+}
+
+/**
+ * Waking many groups would cause the next suspension. A sleeping group has nothing in progress, and no other leader has
+ * been elected while its lease is held.
+ */
+function sleepsThrough(state: State, gapMs: number): boolean {
+  const { sleep, liveness, periods, leadership } = state;
+  if (sleep.phase !== 'asleep' || !hasManyGroups(liveness)) return false;
+  return gapMs < periods.livenessMs && (leadership.state === 'idle' || holdsLease(state));
 }
 
 /**

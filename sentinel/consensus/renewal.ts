@@ -5,7 +5,7 @@ import { applyRenewals, mayGrant, mayRequest, stopRenewing, stopRequesting } fro
 import { isLive } from '../members/members.js';
 import { isTooLate, waitMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { linkTo } from '../state/liveness-state.js';
+import { hasManyGroups, linkTo } from '../state/liveness-state.js';
 import type { State } from '../state/state.js';
 
 /** Brings the presence of peers and the ends of promises up to date. It decides nothing and has no effects. */
@@ -19,7 +19,9 @@ export function followLinks(state: State): void {
     peer.heardAtMs = Math.max(peer.heardAtMs, Math.min(link.heardAtMs, untilMs));
   }
   applyRenewals(state);
-  pace.lateSinceMs = isTooLate(state, liveness.load.lateMs) ? (pace.lateSinceMs ?? state.now) : null;
+  // Many groups only lengthen their leases. Switching them all over would delay the monitor even more.
+  const isLate = isTooLate(state, liveness.load.lateMs) && !hasManyGroups(liveness);
+  pace.lateSinceMs = isLate ? (pace.lateSinceMs ?? state.now) : null;
 }
 
 /** Whether this monitor is the master's local monitor, and should have the lease. */

@@ -19,7 +19,16 @@ import { watchedServers } from '../members/connections.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js';
 import { holdsLease, localMaster } from '../lease/lease.js';
-import { backPressureMs, firstLeaseMs, idleMs, probePeriodMs, spacedMs, usualMs } from '../members/pace.js';
+import {
+  backPressureMs,
+  firstLeaseMs,
+  idleMs,
+  isOverloaded,
+  probePeriodMs,
+  spacedMs,
+  usualMs,
+  waitMs,
+} from '../members/pace.js';
 import { heartbeatMsOf } from '../members/liveness.js';
 import { hasManyGroups, linkTo, reportSpacingMs, spacingMs } from '../state/liveness-state.js';
 import { healthyReport, isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
@@ -137,12 +146,24 @@ function maybeProbeRound(state: State): void {
   sleep.roundAtMs = (round + 1 + phase) * periods.probeMs;
   const rounds = Math.round(reportPeriodMs(state) / periods.probeMs);
   const interval = Math.floor((round + sleep.slot) / rounds);
-  const isReportDue = interval !== sleep.reportInterval;
-  sleep.reportInterval = interval;
+  const isReportDue = interval !== sleep.reportInterval && !areReportsPostponed(state);
+  if (isReportDue) sleep.reportInterval = interval;
   for (const health of state.serverHealth.values()) {
     health.isReportWanted ||= isReportDue;
     if (health.askedAtMs === null && (isReportDue || needsPing(state, health, round))) probe(state, health);
   }
+}
+
+const POSTPONED_REPORTS = { waits: 8, maxMs: 60_000 };
+
+/** Late rounds would all ask for reports, which cost several times as much as pings, and so they would stay late. */
+function areReportsPostponed(state: State): boolean {
+  const { record, liveness, now } = state;
+  if (record.groupState === null || !isOverloaded(liveness.load)) return false;
+  const ageMs = now - (healthOf(state, record.groupState.master).reportedAtMs ?? Number.NEGATIVE_INFINITY);
+  return (
+    ageMs < Math.min(POSTPONED_REPORTS.maxMs, reportPeriodMs(state) + POSTPONED_REPORTS.waits * waitMs(liveness.load))
+  );
 }
 
 /** Remote servers are left to their local monitors, apart from a master that only other hosts may be unable to reach. */

@@ -14,12 +14,34 @@ const ALWAYS_MS = 60_000;
 
 /** The configured length, extended if network or scheduling delays would make renewals late. */
 export function requestedLengthMs(state: State, { lengthMs }: LeaseLength): number {
-  // A new length costs every group a request and a disk write, so many groups follow only lasting delays.
-  const lateMs = hasManyGroups(state.liveness) ? state.liveness.peak.ms : maxLateMs(state);
-  const neededMs = 0.75 * lengthMs + 2.5 * majorityTripMs(state) + Math.min(lengthMs, 4 * lateMs) + restartMs(state);
+  const neededMs = 0.75 * lengthMs + 2.5 * majorityTripMs(state) + stallMs(state, lengthMs) + restartMs(state);
   let askedMs = lengthMs;
   while (askedMs < neededMs) askedMs *= STEP;
-  return Math.min(Math.ceil(askedMs), maxLengthMs(state.config));
+  return Math.min(Math.max(Math.ceil(askedMs), keptLengthMs(state)), maxLengthMs(state.config));
+}
+
+/** A monitor of many groups is starved if its ticks are usually late by this fraction of the lease. */
+const STARVED = 0.02;
+
+/**
+ * The allowance for delays of this process. A new length costs every group a request and a disk write, so many groups
+ * follow only lasting delays, and in one move: on a starved host, collecting their garbage takes seconds.
+ */
+function stallMs(state: State, lengthMs: number): number {
+  if (!hasManyGroups(state.liveness)) return Math.min(lengthMs, 4 * maxLateMs(state));
+  const lateMs = state.liveness.peak.ms;
+  const isStarved = lateMs >= STARVED * lengthMs && state.guard.state === 'unfenced';
+  return isStarved ? lengthMs : Math.min(lengthMs, 4 * lateMs);
+}
+
+/** For how long the monitors must have had CPU time to spare. The groups take turns. */
+const CALM_MS = { first: 20_000, perGroup: 20 };
+
+/** Many groups keep a longer lease while the monitors are busy, because each change would add to the delays. */
+function keptLengthMs({ liveness, lease, sleep, now }: State): number {
+  if (!hasManyGroups(liveness) || lease.shorter !== null) return 0;
+  const isCalm = now - liveness.busyAtMs > CALM_MS.first + CALM_MS.perGroup * sleep.slot;
+  return isCalm ? 0 : (lease.request?.lengthMs ?? 0);
 }
 
 /** Asks for a lease that outlasts the start of all groups. A voter grants it on a later request, once it is on disk. */

@@ -186,8 +186,9 @@ function isGiven({ lease: { given }, now }: State, terms: Terms): boolean {
 
 function promise(state: State, terms: Terms): void {
   const { localMonitor, lengthMs, groupState } = terms;
-  // The reply may be lost, and the local monitor must not go on counting by the previous terms.
-  if (!isGiven(state, terms)) stopRenewing(state);
+  // The reply may be lost or wait for its turn. The local monitor may go on counting a shorter length, but no other terms.
+  const countedMs = Math.min(lengthMs, state.lease.given?.lengthMs ?? lengthMs);
+  if (!isGiven(state, { ...terms, lengthMs: countedMs })) stopRenewing(state);
   const { lease, now } = state;
   const before = lease.given !== null && now < lease.given.untilMs ? lease.given : null;
   const isRenewal = before?.localMonitor === localMonitor && before.groupState === groupState;
@@ -251,6 +252,15 @@ export function applyRenewals(state: State): void {
   if (lease.request === null || lease.renewals === liveness.renewals) return;
   lease.renewals = liveness.renewals;
   countLease(state);
+}
+
+/** A cheap check, because it runs for every local master at each link heartbeat and at each acknowledgement. */
+export function mayBeRenewed(state: State): boolean {
+  const { lease, liveness } = state;
+  if (lease.request === null) return false;
+  const { lengthMs } = lease.request;
+  if (lease.heldUntilMs >= liveness.sentAtMs + lengthMs - marginMs(state, lengthMs)) return false;
+  return lease.grants.size === 0 || liveness.latest === 'acknowledgement';
 }
 
 /**

@@ -3,7 +3,7 @@
 
 import type { MonitorId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
-import type { LinkMessage } from '../model/message.js';
+import type { LinkMessage, Load } from '../model/message.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import {
   linkTo,
@@ -16,6 +16,7 @@ import {
 import { measured, medianOf } from '../state/recent.js';
 import { healthOf } from '../state/server-health.js';
 import { canLead } from './members.js';
+import { isOverloaded } from './pace.js';
 import { send, type State } from '../state/state.js';
 
 export type LivenessInput =
@@ -114,6 +115,7 @@ function onMessage(liveness: Liveness, from: MonitorId, message: LinkMessage): v
   if (message.kind === 'linkAck') return onAck(liveness, link, message.seq);
   if (message.kind === 'withdrawal') return endStanding(link, message.group);
   Object.assign(link, { heardSeq: message.seq, heardAtMs: now, load: message.load });
+  noteLoad(liveness, message.load);
   const ack = { kind: 'linkAck', seq: message.seq, withdrawals: link.withdrawals } as const;
   liveness.effects.push({ kind: 'send', to: from, message: ack });
 }
@@ -152,7 +154,7 @@ function onAck(liveness: Liveness, link: Link, seq: number): void {
   const sentAtMs = liveness.sent.get(seq);
   if (sentAtMs === undefined || sentAtMs <= link.ackedAtMs) return;
   link.ackedAtMs = sentAtMs;
-  noteRenewal(liveness);
+  noteRenewal(liveness, 'acknowledgement');
   const ms = liveness.now - sentAtMs;
   // A suspended or partitioned peer acknowledges queued heartbeats, which says nothing about network latency.
   const hasWaited = link.silence !== null && sentAtMs < link.silence.endMs && link.silence.ms > QUEUED_FRACTION * ms;
@@ -181,15 +183,22 @@ function sendHeartbeat(liveness: Liveness): void {
     if (isUp) liveness.effects.push({ kind: 'send', to, message: { kind: 'linkHeartbeat', seq, withdrawals, load } });
   }
   // A sole voter needs no acknowledgement.
-  noteRenewal(liveness);
+  noteRenewal(liveness, 'heartbeat');
 }
 
-function noteRenewal(liveness: Liveness): void {
+function noteRenewal(liveness: Liveness, cause: Liveness['latest']): void {
+  liveness.latest = cause;
   liveness.renewals += 1;
   liveness.effects.push({ kind: 'renewed' });
 }
 
-const PEAK_MS = 30_000;
+const PEAK_MS = 5000;
+/** A monitor whose ticks are usually this late competes for a processor. */
+const BUSY_LATE_MS = 20;
+
+function noteLoad(liveness: Liveness, load: Load): void {
+  if (load.lateMs >= BUSY_LATE_MS || isOverloaded(load)) liveness.busyAtMs = liveness.now;
+}
 
 /** Measures the scheduling delay. A monitor that is consistently late is starved of CPU. */
 function passTime(liveness: Liveness, now: number): void {
@@ -206,6 +215,7 @@ function passTime(liveness: Liveness, now: number): void {
   const lateMs = Math.round(medianOf(liveness.late));
   liveness.load = { ...liveness.load, lateMs };
   if (lateMs >= liveness.peak.ms || now - liveness.peak.atMs > PEAK_MS) liveness.peak = { ms: lateMs, atMs: now };
+  noteLoad(liveness, liveness.load);
 }
 
 /** The interval of the link heartbeats. */

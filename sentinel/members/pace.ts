@@ -3,8 +3,8 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { electorates, isLocalServer, localMonitorOf, liveVoters, neededOf, localServer } from './members.js';
 import type { Heartbeat, Load } from '../model/message.js';
-import { linkTo, longestBacklogMs, spacingMs } from '../state/liveness-state.js';
-import { usualOf } from '../state/recent.js';
+import { hasManyGroups, linkTo, longestBacklogMs, spacingMs } from '../state/liveness-state.js';
+import { secondLongestOf, usualOf } from '../state/recent.js';
 import type { DurableRecord } from '../model/record.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
@@ -43,12 +43,15 @@ export function waitMs({ backlogMs, postponedMs }: Omit<Load, 'lateMs'>): number
 /**
  * The worst expected scheduling delay: the longest recent one, or the local server's usual response time if greater. A
  * throttled process schedules its steps within its time slices, so its delays look short, but response times reveal the
- * gaps.
+ * gaps. They include the wait in the queue, which a fence skips.
  */
 export function maxLateMs(state: State): number {
   const server = localServer(state);
-  const answerMs = server === null ? 0 : Math.min(state.periods.fenceLeadMs, usualMs(state, server));
-  return state.liveness.late.reduce((a, b) => Math.max(a, b), answerMs);
+  const { late, load } = state.liveness;
+  const answerMs = server === null ? 0 : Math.max(0, usualMs(state, server) - load.backlogMs);
+  // With many groups, a single long delay is a garbage collection, and the next is a minute away.
+  const lateMs = hasManyGroups(state.liveness) ? secondLongestOf(late) : Math.max(0, ...late);
+  return Math.max(lateMs, Math.min(state.periods.fenceLeadMs, answerMs));
 }
 
 /** Whether a monitor that acts `ms` late could fail to fence its server in time. */

@@ -25,13 +25,16 @@ export interface Liveness {
   isHurried: boolean;
   /** Where the counts of withdrawals begin. It differs between runs, so that a restart looks like a lost withdrawal. */
   readonly firstCount: number;
-  /** Grows whenever a lease may have been renewed. */
+  /** Grows whenever a lease may have been renewed, and the latest cause of that. */
   renewals: number;
+  latest: 'heartbeat' | 'acknowledgement';
   /** When the next tick is due, and how late the latest ticks came. */
   dueAtMs: number;
   late: Recent;
-  /** The highest median delay of the last half minute or so. */
+  /** The highest median delay of the last seconds. */
   peak: { readonly ms: number; readonly atMs: number };
+  /** When this monitor or a peer was last short of CPU time. */
+  busyAtMs: number;
   /** The latest suspension of this process; null if there was none. */
   stall: { readonly endMs: number; readonly ms: number } | null;
   load: Load;
@@ -100,9 +103,11 @@ export function createLiveness({ now, unixOffsetMs }: { now: number; unixOffsetM
     isHurried: false,
     firstCount: COUNTS_PER_MS * unixMs,
     renewals: 0,
+    latest: 'heartbeat',
     dueAtMs: Number.POSITIVE_INFINITY,
     late: [],
     peak: { ms: 0, atMs: now },
+    busyAtMs: Number.NEGATIVE_INFINITY,
     stall: null,
     load: NO_LOAD,
     links: new Map(),

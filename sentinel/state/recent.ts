@@ -25,3 +25,13 @@ export function medianOf(recent: Recent): number {
 export function usualOf(recent: Recent): number {
   return recent.length < MIN ? 0 : recent.reduce((a, b) => Math.min(a, b));
 }
+
+/** The longest measurement but one; 0 if there are fewer than two. */
+export function secondLongestOf(recent: Recent): number {
+  let [longest, second] = [0, 0];
+  for (const ms of recent) {
+    second = Math.max(second, Math.min(longest, ms));
+    longest = Math.max(longest, ms);
+  }
+  return second;
+}

@@ -57,7 +57,12 @@ export class CoreHost {
 
   /** Never waits in the queue. Null if only time has passed. */
   feed(input: LivenessInput | null): void {
-    const effects = stepLiveness(this.liveness, input, this.#options.timers.nowMs());
+    const { liveness } = this;
+    const { stall } = liveness;
+    const effects = stepLiveness(liveness, input, this.#options.timers.nowMs());
+    // Groups that sleep through it report nothing.
+    if (liveness.stall !== stall)
+      this.#options.log.warn({ ms: Math.round(liveness.stall?.ms ?? 0) }, 'monitor stalled');
     for (const effect of effects) {
       if (effect.kind === 'send') this.#options.send(effect.to, effect.message);
       else for (const core of this.#cores) core[effect.kind === 'renewed' ? 'renew' : 'wake']();

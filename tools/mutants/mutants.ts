@@ -144,8 +144,14 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a voter withdraws its grant when the terms change',
     'lease/lease.ts',
-    '  if (!isGiven(state, terms)) stopRenewing(state);\n',
+    '  if (!isGiven(state, { ...terms, lengthMs: countedMs })) stopRenewing(state);\n',
     '',
+  ),
+  mutant(
+    'a voter withdraws its grant when the lease gets shorter',
+    'lease/lease.ts',
+    'Math.min(lengthMs, state.lease.given?.lengthMs ?? lengthMs)',
+    'state.lease.given?.lengthMs ?? lengthMs',
   ),
   mutant(
     'a voter withdraws a grant that is released',

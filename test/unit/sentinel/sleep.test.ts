@@ -113,6 +113,62 @@ describe('a group in which nothing changes', () => {
   });
 });
 
+describe('a monitor of many groups that is short of CPU time', () => {
+  const lengthMs = (world: World): number | undefined => world.state(5).lease.request?.lengthMs;
+  /** Delays its ticks by this much, which is too little for a suspension. */
+  const starve = (world: World, lateMs: number, forMs: number): void => {
+    for (let ms = 0; ms < forMs; ms += 250 + lateMs) {
+      world.pause(5);
+      world.run(250 + lateMs);
+      world.wake(5);
+      world.run(1);
+    }
+  };
+
+  it('lengthens its leases in one move, and keeps them until no monitor has been busy for a while', () => {
+    const { world } = asleep(299);
+    starve(world, 110, 6000);
+    expect(lengthMs(world)).to.equal(9766);
+    starve(world, 30, 60_000);
+    world.run(15_000);
+    expect(lengthMs(world)).to.equal(9766);
+    world.run(10_000);
+    expect(lengthMs(world)).to.equal(5000);
+    expect(world.log.filter((line) => line.includes('writes-refused'))).to.deep.equal([]);
+  });
+
+  it('keeps its masters, whereas a monitor of one group switches over', () => {
+    const masters = [299, 0].map((others) => {
+      const { world } = asleep(others);
+      starve(world, 300, 20_000);
+      return agreedMaster(world);
+    });
+    expect(masters).to.deep.equal([S(5), S(6)]);
+  });
+
+  it('wakes no group after a stall that the leases outlast', () => {
+    const { world, count } = asleep(299);
+    for (const [n, stallMs] of [
+      [5, 1800],
+      [5, 2400],
+      [6, 2400],
+    ] as const) {
+      world.runUntil('a heartbeat', () => world.state(5).lease.heldUntilMs - world.now > 4400);
+      world.pause(n);
+      world.run(stallMs);
+      world.wake(n);
+      expect(count(10_000)).not.to.have.any.keys('heartbeat', 'event');
+    }
+  });
+
+  it('still asks for reports, but for fewer, while its rounds are late', () => {
+    const { world, count } = asleep(299);
+    for (const { liveness } of HOSTS.map((n) => world.state(n)))
+      liveness.load = { ...liveness.load, postponedMs: 2500 };
+    expect(count(100_000).report).to.be.within(3 * 3 * 2, 3 * 3 * 3);
+  });
+});
+
 describe('a monitor that is about to restart', () => {
   const leftMs = (world: World): number => world.state(5).lease.heldUntilMs - world.state(5).now;
 

@@ -240,6 +240,12 @@ describe('a voter of several groups', () => {
     expect(monitor.kinds().filter((kind) => kind !== 'heartbeat')).to.deep.equal(['withdrawal', 'leased']);
   });
 
+  it('keeps renewing a grant that it replaces with a longer one, because the reply may wait for its turn', () => {
+    const monitor = voter().hear(0, beat({ lease: { lengthMs: 2000 } }));
+    expect(monitor.kinds().filter((kind) => kind !== 'heartbeat')).to.deep.equal(['leased']);
+    expect(ends(monitor.pass(400).beat(0))).to.deep.equal([2400, 1400]);
+  });
+
   it('withdraws a grant that was released', () => {
     expect(withdrawn(voter().hear(0, { kind: 'release' }))).to.deep.equal(['g0']);
   });
