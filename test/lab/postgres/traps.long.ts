@@ -3,6 +3,7 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { IS_RECEIVING } from '../../../src/engines/postgres/sql/facts.js';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
@@ -272,7 +273,15 @@ describe('PostgreSQL pitfalls', () => {
     for (let files = 0; files < 18; files += 1)
       await master.server.sql(`insert into public.writes values ('wal', ${files}); select pg_switch_wal()`, APP);
     await master.server.sql('checkpoint');
-    const output = await agentLogDuring(away, () => away.server.start(away.inside).then(() => lab.settle()));
+    const output = await agentLogDuring(away, async () => {
+      away.agent.kill('SIGSTOP');
+      await away.server.start(away.inside);
+      // It asks the master for WAL once a second, and none of these attempts may count as streaming.
+      await away.server.sql(`do $$ begin while clock_timestamp() < now() + interval '2.5 s' loop
+        assert not exists (select from pg_stat_wal_receiver where ${IS_RECEIVING}), 'streaming'; end loop; end $$`);
+      away.agent.kill('SIGCONT');
+      await lab.settle();
+    });
     expect(output).to.include('no longer has the required WAL');
     await lab.awaitSameRows(master);
   });

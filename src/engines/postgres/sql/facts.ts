@@ -91,6 +91,13 @@ const factsSchema = z.object({
 
 export type Facts = z.output<typeof factsSchema>;
 
+/**
+ * A condition on `pg_stat_wal_receiver`. The status is `streaming` also for the moment before the master refuses the
+ * request, so the receiver must have had a message, or have lasted. Until the first message, both times are its start.
+ */
+export const IS_RECEIVING = `status = 'streaming' and sender_host is not null
+  and (last_msg_send_time <> last_msg_receipt_time or last_msg_receipt_time < clock_timestamp() - interval '0.5 s')`;
+
 /** Only a local superuser session counts as the agent. Monitors appear as WAL senders that never start streaming. */
 const FACTS_QUERY = `select json_build_object(
   'version', current_setting('server_version_num')::int,
@@ -107,7 +114,7 @@ const FACTS_QUERY = `select json_build_object(
   'agent', (select min(application_name) from pg_stat_get_activity(null) a join pg_roles r on r.oid = a.usesysid
             where application_name like '${AGENT_NAME} %' and client_port = -1 and rolsuper),
   'sender', (select json_build_object('host', sender_host, 'port', sender_port) from pg_stat_wal_receiver
-             where status = 'streaming' and sender_host is not null),
+             where ${IS_RECEIVING}),
   'wal_end', case when pg_is_in_recovery()
     then (select json_build_object('timeline', received_tli, 'lsn', greatest(flushed_lsn, pg_last_wal_replay_lsn()))
           from pg_stat_wal_receiver where status = 'streaming' and flushed_lsn is not null)
