@@ -42,7 +42,7 @@ export async function prepareStart(site: Site): Promise<void> {
   await clearRecoveryTargets(site);
   const control = await readControl(site);
   // A manual promotion leaves the old upstream, whose WAL would overwrite this server's on a timeline of the same number.
-  const upstream = () => readSetting(site, 'primary_conninfo').catch(() => '');
+  const upstream = () => readSetting(site, 'primary_conninfo').catch(() => null);
   if (wasPrimary(site, control('Database cluster state')) && (await upstream()) !== '')
     await setOffline(site, { primary_conninfo: '' });
   // The file may be missing from a backup, and a promotion removes it.
