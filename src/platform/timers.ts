@@ -132,10 +132,17 @@ export interface TimeoutOptions<T> {
   readonly onTimeout: () => T | Promise<T>;
 }
 
-/** Settles like `work`, or with the result of `onTimeout` if time runs out. The work is not cancelled. */
+/**
+ * Settles like `work`, or with the result of `onTimeout` if time runs out. The work is not cancelled. The sockets are
+ * read first: if this process was the slow one, the result may be waiting there.
+ */
 export function within<T>({ timers, timeoutMs, work, onTimeout }: TimeoutOptions<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const cancel = timers.after(timeoutMs, () => resolve(onTimeout()));
-    work.then(resolve, reject).finally(cancel);
+    let isSettled = false;
+    const cancel = timers.after(timeoutMs, () => afterPoll(() => isSettled || resolve(onTimeout())));
+    work.then(resolve, reject).finally(() => {
+      isSettled = true;
+      cancel();
+    });
   });
 }

@@ -1,6 +1,6 @@
 // Long-running companion programs that do what Node cannot, or what the monitor lacks the privileges for.
 
-import { afterPoll, within, type Timers } from '../timers.js';
+import { within, type Timers } from '../timers.js';
 import { launch, launcherFor, type RunningProgram, type Launcher, type ProgramName } from './launcher.js';
 import type { Writable } from 'node:stream';
 import { lineSplitter } from '../lines.js';
@@ -155,10 +155,7 @@ export function openLineCoprocess(options: LineCoprocessOptions): LineCoprocess 
     ask: (line, timeoutMs) => {
       if (!program.send(`${line}\n`)) return Promise.resolve({ isAnswered: false, reason: problem });
       const work = new Promise<ProgramAnswer>((resolve) => void waiting.push(resolve));
-      const onTimeout = async (): Promise<ProgramAnswer> => {
-        // If this process was the slow one, the answer has only not been read yet.
-        const unread = await Promise.race([work, new Promise<void>(afterPoll)]);
-        if (unread !== undefined) return unread;
+      const onTimeout = (): ProgramAnswer => {
         if (timers.nowMs() >= startingUntilMs) {
           hasTimedOut = true;
           program.kill();

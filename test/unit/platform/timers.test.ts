@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { createNow, createProcessorClock } from '../../../src/platform/timers.js';
+import { createNow, createProcessorClock, within } from '../../../src/platform/timers.js';
+import { createManualTimers } from '../../kit/manual-timers.js';
 
 describe('the clock', () => {
   const start = () => {
@@ -64,5 +65,22 @@ describe('the CPU clock', () => {
       return processorMs();
     };
     expect([at(0, 10), at(0.25, 10), at(50, 10), at(100, 13)]).to.deep.equal([10, 10.25, 10.25, 13]);
+  });
+});
+
+describe('a timeout', () => {
+  it('yields to a result that arrives in the same turn of the event loop', async () => {
+    const timers = createManualTimers();
+    const work = new Promise((resolve) => setImmediate(resolve, 'read'));
+    const result = within({ timers, timeoutMs: 10, work, onTimeout: () => expect.fail('timed out') });
+    timers.advance(10);
+    expect(await result).to.equal('read');
+  });
+
+  it('ends the wait for a result that does not arrive', async () => {
+    const timers = createManualTimers();
+    const result = within({ timers, timeoutMs: 10, work: new Promise(() => undefined), onTimeout: () => 'late' });
+    timers.advance(10);
+    expect(await result).to.equal('late');
   });
 });

@@ -32,8 +32,8 @@ function moverWith(answers: Record<string, Answer | Answer[]> = {}) {
 }
 
 /** Flushes all work that does not wait for a timer. */
-async function rest(): Promise<void> {
-  for (let n = 0; n < 20; n++) await Promise.resolve();
+function rest(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
 }
 
 describe('addresses that are moved by hooks', () => {
