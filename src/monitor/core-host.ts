@@ -36,6 +36,7 @@ export class CoreHost {
   readonly #options: CoreHostOptions;
   readonly #cores = new Set<HostedCore>();
   #tick: { readonly atMs: number; readonly cancel: Cancel } | null = null;
+  #hasTicked = false;
   #isOverloaded = false;
 
   constructor(options: CoreHostOptions) {
@@ -60,9 +61,10 @@ export class CoreHost {
     const { liveness } = this;
     const { stall } = liveness;
     const effects = stepLiveness(liveness, input, this.#options.timers.nowMs());
-    // Groups that sleep through it report nothing.
-    if (liveness.stall !== stall)
+    // Groups that sleep through it report nothing. Before the first tick, a long gap is only a slow start.
+    if (liveness.stall !== stall && this.#hasTicked)
       this.#options.log.warn({ ms: Math.round(liveness.stall?.ms ?? 0) }, 'monitor stalled');
+    this.#hasTicked = this.#cores.size > 0;
     for (const effect of effects) {
       if (effect.kind === 'send') this.#options.send(effect.to, effect.message);
       else for (const core of this.#cores) core[effect.kind === 'renewed' ? 'renew' : 'wake']();
