@@ -54,8 +54,8 @@ export function expectOneHolder(watch: AddressWatch): void {
   expect(wrongFrames(watch.frames(), holdings)).to.deep.equal([]);
 }
 
-/** Long enough for a busy machine to restart a monitor before the address expires. */
-const LONG_LEASE_MS = 15_000;
+/** A claim may end half a lease after the kill, and a monitor needs up to 8 s to start on a busy machine. */
+const LONG_LEASE_MS = 30_000;
 export const LONG_LEASE: GroupSettings = { down_after: `${LONG_LEASE_MS}ms`, lease: `${LONG_LEASE_MS}ms` };
 
 /**
