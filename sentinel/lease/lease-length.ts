@@ -28,9 +28,9 @@ const STARVED = 0.02;
  * follow only lasting delays, and in one move: on a starved host, collecting their garbage takes seconds.
  */
 function stallMs(state: State, lengthMs: number): number {
-  if (!hasManyGroups(state.liveness)) return Math.min(lengthMs, 4 * maxLateMs(state));
-  const lateMs = state.liveness.peak.ms;
-  const isStarved = lateMs >= STARVED * lengthMs && state.guard.state === 'unfenced';
+  const hasMany = hasManyGroups(state.liveness);
+  const lateMs = hasMany ? state.liveness.peak.ms : maxLateMs(state);
+  const isStarved = hasMany && lateMs >= STARVED * lengthMs && state.guard.state === 'unfenced';
   return isStarved ? lengthMs : Math.min(lengthMs, 4 * lateMs);
 }
 

@@ -81,13 +81,14 @@ export class RunQueue {
 
   #runSlice(): void {
     const { timers, onWaits } = this.#options;
-    const yieldedMs = timers.nowMs() - (this.#yieldedAtMs ?? timers.nowMs());
+    const nowMs = timers.nowMs();
+    const yieldedMs = nowMs - (this.#yieldedAtMs ?? nowMs);
     [this.#sliceEndMs, this.#yieldedAtMs] = [null, null];
     if (this.#isEmpty()) return;
     const waits = this.waits();
     const maxMs = Math.max(SLICE_MS.max, Math.min(MAX_SHARED_SLICE_MS, yieldedMs));
     const lengthMs = Math.min(maxMs, Math.max(SLICE_MS.min, SLICE_MS.perBacklogMs * waits.backlogMs));
-    const endMs = this.#openSlice(timers.nowMs(), lengthMs);
+    const endMs = this.#openSlice(nowMs, lengthMs);
     onWaits(waits);
     while (this.#runFirst(this.#queues) && timers.nowMs() < endMs);
     // Routine probes find the next failure, so they never stop altogether.
