@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { Redis } from 'ioredis';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
+import { ROOT } from '../../kit/process/programs.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { successorOf } from '../../kit/process/successor.js';
@@ -21,6 +22,8 @@ describe('servers that accept only TLS', () => {
       `tls-cert-file ${cert}`,
       `tls-key-file ${key}`,
       'port 0',
+      // A former master that came back writable would have 90 ms to accept its fence, or be killed.
+      `include ${ROOT}/conf/redis-managed.conf`,
     ];
     const cliArgs = ['--tls', '--cacert', ca, '--cert', cert, '--key', key];
     await site.startServers({ args, cliArgs });
