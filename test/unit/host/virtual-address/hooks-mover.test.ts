@@ -1,3 +1,4 @@
+import { setImmediate as rest } from 'node:timers/promises';
 import { expect } from 'chai';
 import { HooksMover } from '../../../../src/host/virtual-address/hooks-mover.js';
 import type { VirtualAddressFinding, VirtualAddressMover } from '../../../../src/host/virtual-address/mover.js';
@@ -29,11 +30,6 @@ function moverWith(answers: Record<string, Answer | Answer[]> = {}) {
   const mover: VirtualAddressMover = new HooksMover({ addresses: ADDRESSES, hooks: HOOKS, run, timers, onFinding });
   const count = (name: string) => ran.filter((each) => each.startsWith(name)).length;
   return { timers, ran, count, answers, findings, mover };
-}
-
-/** Flushes all work that does not wait for a timer. */
-function rest(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
 }
 
 describe('addresses that are moved by hooks', () => {
