@@ -12,7 +12,8 @@ describe('the alerts for real monitors', () => {
   before(async () => {
     site = new Site(91);
     await site.startServers();
-    await site.startMonitors();
+    // The default, for which the rules are written. With 1 s, a fence that takes 90 ms has failed.
+    await site.startMonitors({ group: { down_after: '5s' } });
     await site.settle();
   });
   after(() => site.close());
@@ -49,10 +50,10 @@ describe('the alerts for real monitors', () => {
   it('fire when the local monitor of the master is lost', async () => {
     const master = await successorOf(site, 1, [2]);
     site.monitor(master).kill('SIGKILL');
-    await scrapeDuring(
-      site.waitFor('the loss of the monitor', 1, ({ monitors }) => monitors[master - 1]?.is_live === false),
-      5,
-    );
+    const loss = site.waitFor('the loss of the monitor', 1, ({ monitors }) => monitors[master - 1]?.is_live === false);
+    await scrapeDuring(loss, 5);
+    // The loss may have been noticed only after the last scrape.
+    await scrapeDuring(loss, 2);
     trial.stay(15);
     trial.expectFiring(['QuorateUnfenceable']);
     await trial.judge();
