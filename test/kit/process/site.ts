@@ -149,10 +149,10 @@ export class Site {
       return isWanted(group);
     };
     await waitFor(what, look, 30_000).catch((cause: unknown) => {
-      const monitor = shown === 'nothing' ? this.#monitors.get(seenBy) : undefined;
-      const why =
-        monitor === undefined ? '' : `; it ${monitor.isAlive() ? 'runs' : 'has ended'}:\n${monitor.logTail()}`;
-      throw new Error(`monitor ${seenBy} does not show ${what}, but: ${shown}${why}`, { cause });
+      const logs = [...this.#monitors].map(
+        ([n, monitor]) => `monitor ${n} ${monitor.isAlive() ? 'runs' : 'has ended'}:\n${monitor.logTail()}`,
+      );
+      throw new Error([`monitor ${seenBy} does not show ${what}, but: ${shown}`, ...logs].join('\n'), { cause });
     });
   }
 
