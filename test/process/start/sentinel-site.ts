@@ -60,6 +60,11 @@ export class SentinelSite extends Site {
       await this.launch(n, 'quorated', ['--config', file]);
     }
     await this.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
+    // A monitor is listed as soon as it responds, but votes only once it has the state of the group.
+    for (const n of ALL) {
+      const countsAll = async () => String(await this.ask(n, 'SENTINEL', 'CKQUORUM', MASTER_NAME)).startsWith('OK 3 ');
+      await waitFor(`three voters, by monitor ${n}`, countsAll, 15_000);
+    }
   }
 
   async ask(n: number, ...command: [string, ...string[]]): Promise<unknown> {
