@@ -5,7 +5,8 @@ import { parseJson } from '../../platform/json.js';
 import { faulty } from '../contract/faults.js';
 import type { NoReport, WebClient } from '../http/web-client.js';
 
-const { catch: orElse } = z;
+// Destructuring `z` would put all of zod into the bundle, with its translations.
+const orElse = z.catch;
 const name = z.string().check(z.maxLength(300));
 /** RabbitMQ omits values that it has not measured yet, or substitutes a placeholder. */
 const names = orElse(z.array(name), []);
