@@ -8,7 +8,7 @@ import type { DurableRecords } from './state-format.js';
 import { groupsSchema } from './state-schema.js';
 
 export interface Journal {
-  /** Resolves once the entry is durable. False, with nothing written, if the file is full or was removed. */
+  /** Resolves once the entry is durable. False if the file is full or was removed, and so lacks the entry. */
   append(entry: string): Promise<boolean>;
   /** Restarts at offset 0. Call once the state file contains all entries. The file grows with the number of groups. */
   rewind(groups: number): Promise<void>;
@@ -37,14 +37,12 @@ export function createJournal({ fs, file }: JournalOptions): Journal {
     append: async (entry) => {
       const bytes = Buffer.from(entry);
       if (end + bytes.length > size) return false;
-      if (open !== null && !(await open.isInPlace())) {
-        await close();
-        return false;
-      }
       open ??= await fs.openSized(file, size);
-      await open.writeDurably(bytes, end);
-      end += bytes.length;
-      return true;
+      // At the same time, because a vote waits for both, and a write to a removed file does no harm.
+      const [isInPlace] = await Promise.all([open.isInPlace(), open.writeDurably(bytes, end)]);
+      if (isInPlace) end += bytes.length;
+      else await close();
+      return isInPlace;
     },
     rewind: async (groups) => {
       end = 0;

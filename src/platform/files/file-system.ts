@@ -1,7 +1,7 @@
 // The file operations on which durability depends, behind an interface so that tests can inject faults.
 
 import * as promises from 'node:fs/promises';
-import { constants } from 'node:fs';
+import { constants, type Stats } from 'node:fs';
 import { dirname } from 'node:path';
 
 export interface FileSystem {
@@ -74,8 +74,10 @@ async function writeDurably(file: string, text: string): Promise<void> {
 
 async function openSized(file: string, bytes: number): Promise<OpenFile> {
   const handle = await promises.open(file, constants.O_RDWR | constants.O_CREAT, 0o600);
+  let stat: Stats;
   try {
-    if ((await handle.stat()).size < bytes) {
+    stat = await handle.stat();
+    if (stat.size < bytes) {
       await handle.writeFile(Buffer.alloc(bytes));
       await handle.sync();
       await nodeFileSystem.syncDirectory(dirname(file));
@@ -90,10 +92,7 @@ async function openSized(file: string, bytes: number): Promise<OpenFile> {
       await handle.write(text, 0, text.length, at);
       await handle.datasync();
     },
-    isInPlace: async () => {
-      const named = await promises.stat(file).catch(() => null);
-      return named !== null && named.ino === (await handle.stat()).ino;
-    },
+    isInPlace: async () => (await promises.stat(file).catch(() => null))?.ino === stat.ino,
     close: () => handle.close(),
   };
 }
