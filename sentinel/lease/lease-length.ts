@@ -22,6 +22,8 @@ export function requestedLengthMs(state: State, { lengthMs }: LeaseLength): numb
 
 /** A monitor of many groups is starved if its ticks are usually late by this fraction of the lease. */
 const STARVED = 0.02;
+/** A full garbage collection stopped a starved monitor for up to 2 ms per group. A lease survives about half its length. */
+const STALL_MS_PER_GROUP = 5;
 
 /**
  * The allowance for delays of this process. A new length costs every group a request and a disk write, so many groups
@@ -31,7 +33,8 @@ function stallMs(state: State, lengthMs: number): number {
   const hasMany = hasManyGroups(state.liveness);
   const lateMs = hasMany ? state.liveness.peak.ms : maxLateMs(state);
   const isStarved = hasMany && lateMs >= STARVED * lengthMs && state.guard.state === 'unfenced';
-  return isStarved ? lengthMs : Math.min(lengthMs, 4 * lateMs);
+  if (!isStarved) return Math.min(lengthMs, 4 * lateMs);
+  return Math.max(lengthMs, STALL_MS_PER_GROUP * state.liveness.groups.size);
 }
 
 /** For how long the monitors must have had CPU time to spare. The groups take turns. */

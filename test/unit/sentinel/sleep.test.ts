@@ -137,6 +137,17 @@ describe('a monitor of many groups that is short of CPU time', () => {
     expect(world.log.filter((line) => line.includes('writes-refused'))).to.deep.equal([]);
   });
 
+  it('keeps the masters of 3,000 groups through a stall of twice the configured lease', () => {
+    const { world } = asleep(2999);
+    starve(world, 110, 6000);
+    world.pause(5);
+    world.run(10_000);
+    world.wake(5);
+    world.run(10_000);
+    expect(agreedMaster(world)).to.equal(S(5));
+    expect(world.log.filter((line) => line.includes('writes-refused'))).to.deep.equal([]);
+  });
+
   it('keeps its masters, whereas a monitor of one group switches over', () => {
     const masters = [299, 0].map((others) => {
       const { world } = asleep(others);
