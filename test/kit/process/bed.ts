@@ -1,4 +1,4 @@
-// A `Site` with all servers and monitors running, and with writing clients.
+// A `Site` with all servers and monitors running as the guide installs them, and with writing clients.
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,6 +7,7 @@ import { askRedis } from '../../../tools/local-hosts/redis-client.js';
 import { Writer } from '../../../tools/local-hosts/writer/writer.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../wait-for.js';
+import { ROOT } from './programs.js';
 import { GROUP, Site } from './site.js';
 
 /** The password for RESP commands that change something. */
@@ -19,7 +20,7 @@ export class Bed extends Site {
   async start({ hasSecret = false, group = {} } = {}): Promise<void> {
     const secretFile = join(this.dir, 'secret');
     writeFileSync(secretFile, 'correct horse battery', { mode: 0o600 });
-    await this.startServers();
+    await this.startServers({ args: [`include ${ROOT}/conf/redis-managed.conf`] });
     const monitor = { password: PASSWORD, ...(hasSecret ? { secret_file: secretFile } : {}) };
     await this.startMonitors({ monitor, group }, ['--allow-simulated-failures']);
     await this.settle();
