@@ -7,8 +7,8 @@ import v8 from 'node:v8';
 const REQUEST = 'http.server.request.start';
 /** Per second. */
 const MANY_REQUESTS = 50;
-/** The share of a core, averaged over about ten seconds, above which the process is busy. Loading does not count. */
-const [BUSY, STARTUP_MS] = [0.04, 5000];
+/** The share of a core, averaged over about ten seconds, above which the process is busy. The start and the warm-up do not count. */
+const [BUSY, STARTUP_MS] = [0.04, 10_000];
 
 /**
  * How much bytecode a function runs before it is optimized. `busy` is the default of Node 20. With that, a start or a

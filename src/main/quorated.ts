@@ -15,6 +15,7 @@ import { Daemon } from '../monitor/daemon.js';
 import { RESTART_PREPARATION } from '../monitor/groups.js';
 import { TrackedFile } from '../monitor/host-file.js';
 import { createMonitorPorts } from '../monitor/open-ports.js';
+import { warmUp } from '../monitor/warm-up.js';
 import { createLog, type Log, type OwnedLog } from '../platform/log.js';
 import { withoutArguments } from '../platform/logged-error.js';
 import { openEventFile } from '../events/history/event-file.js';
@@ -101,6 +102,7 @@ async function serve(
   }
   ports.admitPeers();
   log.info({ address: config.monitor, runId: daemon.supervisor.runId }, 'started');
+  warmUp(systemTimers);
 }
 
 /** Locks and reads the data directory. `records` is the state that was found there. */

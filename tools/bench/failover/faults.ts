@@ -17,6 +17,8 @@ const TIMEOUT_MS = 90_000;
 const CRASH_EXIT_CODE = 99;
 /** Undisturbed writing before the fault, and after the first write to the new master. */
 const QUIET_MS = 1000;
+/** A monitor normally runs for weeks before a failover, so the fault waits until the start and the warm-up are over. */
+const UPTIME_MS = 8000;
 
 type Fault = (context: BenchContext, master: Host) => Promise<void>;
 type CrashPoint = 'crash-after-election' | 'crash-after-promotion';
@@ -33,7 +35,11 @@ export const FAILOVER_SCENARIOS: readonly Scenario[] = [
 ];
 
 function scenario(name: string, title: string, fault: Fault): Scenario {
-  return { name, title, runsOf: (runs) => runs, measure: (context) => measureFault(context, fault) };
+  const measure = async (context: BenchContext) => {
+    await pause(context.timers, UPTIME_MS);
+    return measureFault(context, fault);
+  };
+  return { name, title, runsOf: (runs) => runs, measure };
 }
 
 /** Limits a scenario to three runs, because each takes half a minute with redis-sentinel. */
