@@ -111,6 +111,12 @@ export function isElectionOpen(state: State): boolean {
   return isVoting(state) || mayRivalWin(state);
 }
 
+/** Whether the candidate that has this monitor's vote still has time to win, and to write its first group state. */
+export function awaitsCandidate({ config, record, now, standDownUntilMs }: State): boolean {
+  const { promised, votedFor, groupState } = record;
+  return promised > (groupState?.epoch ?? 0) && votedFor !== null && votedFor !== config.self && now < standDownUntilMs;
+}
+
 /** Whether this monitor is still writing its vote for another candidate to disk. */
 function isVoting({ config, record: { promised, votedFor }, durable }: State): boolean {
   return promised > durable.promised && votedFor !== null && votedFor !== config.self;

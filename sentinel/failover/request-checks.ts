@@ -22,7 +22,7 @@ import {
   isEnough,
   voterCounts,
 } from '../members/members.js';
-import { isElectionOpen, mayVote } from '../consensus/candidacy.js';
+import { awaitsCandidate, isElectionOpen, mayVote } from '../consensus/candidacy.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
 import { answer, isUnderway, requestTimeoutMs, whyNotNext } from './request-replies.js';
@@ -151,7 +151,7 @@ function isNewLeaseAwaited(state: State, { sinceMs }: PendingRequest): boolean {
 /** Whether an election cannot be won yet. A lost election uses up an epoch, and may cost the master its lease. */
 function isTooEarlyToCampaign(state: State): boolean {
   if (leaseForbids(state, state.config.self) !== null) return true;
-  if (state.leadership.state === 'idle' && isElectionOpen(state)) return true;
+  if (state.leadership.state === 'idle' && (isElectionOpen(state) || awaitsCandidate(state))) return true;
   return state.leadership.state === 'idle' && hasQuorum(state) && !isEnough(state, (voter) => mayVote(state, voter));
 }
 

@@ -31,6 +31,15 @@ function busy(): Lab {
   return lab;
 }
 
+describe('a request of an operator', () => {
+  it('starts no election until the candidate that has the vote of this monitor has had time to win', () => {
+    const lab = Lab.healthy({ self: 5 }).hear(7, request({ purpose: 'change' }));
+    lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+    expect(lab.sent('voteRequest')).to.deep.equal([]);
+    expect(lab.passHealthy(500).sent('voteRequest')[0]).to.include({ epoch: 3 });
+  });
+});
+
 describe('a vote', () => {
   const rows: readonly [string, () => Lab, number, VoteRequest, string | null][] = [
     ['a higher epoch, and the master is down', withMasterDown, 7, request(), null],
