@@ -111,6 +111,7 @@ export function create(config: CoreConfig, start: Start): State {
     lasting: { checkedAtMs: start.now, refusal: null, isPaused: false },
     nextHeartbeatAtMs: start.now,
     isHeartbeatDue: true,
+    newsSinceMs: null,
     highWaterMarkSavedAtMs: start.now,
     isHighWaterMarkUnsaved: false,
     votedHighWaterMark: null,

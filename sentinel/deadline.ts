@@ -1,5 +1,6 @@
 // Computes when the next tick is due, so that an idle monitor can sleep.
 
+import { newsDueAtMs } from './consensus/heartbeat.js';
 import { isProbedBetweenRounds, patienceMs } from './detection/probe.js';
 import { catchUpByMs } from './failover/switchover.js';
 import { suspicionMs, type ServerHealth } from './state/detector.js';
@@ -44,6 +45,7 @@ function considerAsleep(state: State, consider: (atMs: number) => void): void {
 
 function considerAwake(state: State, consider: (atMs: number) => void): void {
   consider(state.nextHeartbeatAtMs);
+  consider(newsDueAtMs(state));
   consider(leadershipDeadline(state));
   consider(state.standDownUntilMs);
   consider(state.pace.backoffUntilMs);

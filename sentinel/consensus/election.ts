@@ -20,7 +20,7 @@ import { isFencedHere } from '../fencing/guard.js';
 import { leaderTimeoutMs, voteDelayMs } from '../members/pace.js';
 import { onGroupState } from './group-state-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { emitEvent, save, send, sendAll, type State } from '../state/state.js';
+import { sendHeartbeatSoon, emitEvent, save, send, sendAll, type State } from '../state/state.js';
 import { pauseLeftMs } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 
@@ -199,7 +199,7 @@ function grant(state: State, to: MonitorId, epoch: Epoch): void {
     save(state, { promised: epoch, votedFor: to });
     emitEvent(state, { kind: 'epochPromised', epoch });
     emitEvent(state, { kind: 'voteGranted', epoch, monitor: to });
-    state.isHeartbeatDue = true;
+    sendHeartbeatSoon(state);
   }
 }
 

@@ -19,7 +19,8 @@ import type { DurableRecord } from '../model/record.js';
 import { lagBehind } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { emitEvent, save, send, sendAll, type State } from '../state/state.js';
+import { masterFence } from '../detection/witnesses.js';
+import { sendHeartbeatSoon, emitEvent, save, send, sendAll, type State } from '../state/state.js';
 import { currentPause, noteNewPause } from '../state/pause.js';
 import { recentLosses } from '../state/failures.js';
 import { newTenure } from '../state/tenure.js';
@@ -254,7 +255,9 @@ function adopt(state: State, groupState: GroupState, from: MonitorId | null, ext
   const { promised, votedFor } = isLater ? { promised: groupState.epoch, votedFor: null } : state.record;
   noteNewPause(state, groupState);
   save(state, { groupState, highWaterMark, promised, votedFor, ...extra });
-  state.isHeartbeatDue = true;
+  // Nobody gets a lease under the plan of a failover, but its leader may wait to hear of the old master's fence.
+  if (groupState.phase === 'promoting' && masterFence(state) === null) sendHeartbeatSoon(state);
+  else state.isHeartbeatDue = true;
   // Only a new group gets a grace period for its first lease. A monitor that lost its disk had one at startup.
   if (before === null && !isFounded(state)) state.groupStateSinceMs = state.now;
   state.corrections.clear();

@@ -42,10 +42,22 @@ import { localUnfenceDenial } from '../fencing/write-stop.js';
 /** Whether something has changed, or the group is awake and its interval has passed. */
 export function isHeartbeatDue(state: State): boolean {
   const { lease, sleep, periods } = state;
+  if (state.now >= newsDueAtMs(state)) return true;
   const lateMs = state.now - state.nextHeartbeatAtMs + periods.slackMs;
   if (state.isHeartbeatDue || sleep.phase === 'asleep' || lateMs < 0) return state.isHeartbeatDue;
   const isAsking = lease.request !== null && lease.grants.size < liveVoters(state).length - 1;
   return isAsking || 'task' in state.leadership || lateMs >= backPressureMs(state);
+}
+
+/** It grows with the backlog, but stays well below the timeouts that such news extends. */
+const NEWS_DELAY_MS = { min: 40, max: 150 };
+
+/** When waiting news gets a heartbeat of its own. Each costs a step on every peer, and so delays a change of master. */
+export function newsDueAtMs({ newsSinceMs, isOdown, record, unreportedSwitch, liveness }: State): number {
+  if (newsSinceMs === null) return Number.POSITIVE_INFINITY;
+  const isMasterChanging = isOdown || (record.groupState?.target ?? unreportedSwitch) !== null;
+  const { min, max } = NEWS_DELAY_MS;
+  return newsSinceMs + (isMasterChanging ? Math.min(max, min + liveness.load.backlogMs) : 0);
 }
 
 /** Sends this monitor's whole view to every peer. */
@@ -56,6 +68,7 @@ export function sendHeartbeat(state: State): void {
   const seq = (pace.seq += 1);
   const lease = wantsLease(state) ? requestLease(state, seq) : null;
   state.isHeartbeatDue = false;
+  state.newsSinceMs = null;
   state.nextHeartbeatAtMs = state.now + (isLeading ? busyMs : periods.heartbeatMs);
   const beat = { ...contentOf(state), seq, lease, ...(sleep.phase !== 'awake' && { rest: sleep.phase }) };
   for (const [to, peer] of state.peers) {

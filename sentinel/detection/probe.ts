@@ -33,7 +33,7 @@ import { heartbeatMsOf } from '../members/liveness.js';
 import { hasManyGroups, linkTo, reportSpacingMs, spacingMs } from '../state/liveness-state.js';
 import { healthyReport, isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
-import { emit, emitEvent, sendAll, type State } from '../state/state.js';
+import { sendHeartbeatSoon, emit, emitEvent, sendAll, type State } from '../state/state.js';
 import type { View } from '../model/message.js';
 import { completed } from '../model/position.js';
 
@@ -256,7 +256,7 @@ export function evaluateServers(state: State): void {
 }
 
 function onReport(state: State, health: ServerHealth, before: ServerReport | null, report: ServerReport): void {
-  if (isNews(before, report)) state.isHeartbeatDue = true;
+  if (isNews(before, report)) sendHeartbeatSoon(state);
   if (before !== null && before.instance !== report.instance) onRestarted(state, health, before);
   if (before === null && mayHaveRestartedUnseen(state, health.server, report)) health.isRestarted = true;
   if (before !== null && before.role !== report.role) {
@@ -305,7 +305,7 @@ function mayHaveRestartedUnseen(state: State, server: ServerId, { role, isFenced
   return isSameMaster && role === 'master' && isFenced === true;
 }
 
-/** Whether the report warrants an immediate heartbeat. */
+/** Whether the report warrants a heartbeat. */
 function isNews(before: ServerReport | null, report: ServerReport): boolean {
   return (
     before === null ||

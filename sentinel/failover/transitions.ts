@@ -44,7 +44,7 @@ import { isStoredByMajority, resendWrite } from '../consensus/group-state-write.
 import type { RefusedVote, AbortCause } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
 import { endRequests, postponeRequests } from './request-replies.js';
-import { emitEvent, type State } from '../state/state.js';
+import { sendHeartbeatSoon, emitEvent, type State } from '../state/state.js';
 import { probeNow } from '../detection/probe.js';
 
 export type LeadershipEvent =
@@ -209,7 +209,8 @@ export function fire(state: State, event: LeadershipEvent): Transition | null {
   const wasUnderway = 'task' in state.leadership;
   state.leadership = found.act(state, state.leadership, event);
   // Transitions within a task change nothing that a heartbeat carries.
-  if (!wasUnderway || !('task' in state.leadership)) state.isHeartbeatDue = true;
+  if (!wasUnderway) sendHeartbeatSoon(state);
+  else if (!('task' in state.leadership)) state.isHeartbeatDue = true;
   return found;
 }
 

@@ -84,6 +84,8 @@ export interface State {
   nextHeartbeatAtMs: number;
   /** Whether to send a heartbeat at the end of this step. */
   isHeartbeatDue: boolean;
+  /** Since when news that is not urgent has waited for a heartbeat; null if there is none. */
+  newsSinceMs: number | null;
   highWaterMarkSavedAtMs: number;
   /** Whether the high-water mark has risen since then. */
   isHighWaterMarkUnsaved: boolean;
@@ -219,6 +221,14 @@ export function send(state: State, to: MonitorId, message: Message): void {
 /** Sends to every linked peer. */
 export function sendAll(state: State, message: Message): void {
   for (const [to, peer] of state.peers) if (peer.isLinked) send(state, to, message);
+}
+
+/**
+ * For news that no peer waits for during a change of master, such as a vote that is still being written. It may then
+ * share a later heartbeat. At any other time it is sent at the end of this step.
+ */
+export function sendHeartbeatSoon(state: State): void {
+  state.newsSinceMs ??= state.now;
 }
 
 /**
