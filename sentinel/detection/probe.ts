@@ -132,7 +132,7 @@ export function isProbedBetweenRounds(state: State, { isReportWanted, isDown, se
 }
 
 /** Waking up costs more than a ping, so groups share their rounds. The batches are spread over the probe interval. */
-const BATCH = { groups: 25, slots: 25, stride: 7 };
+const BATCH = { groups: 25, slots: 50, stride: 13 };
 
 /**
  * A sleeping group probes in rounds. Each round pings the servers whose failure only this monitor might notice in time.

@@ -78,6 +78,7 @@ export class CoreLoop {
   readonly #inputs: Input[] = [];
   #isStopped = false;
   #cancelTick: Cancel = () => undefined;
+  #tickAtMs = Number.POSITIVE_INFINITY;
   #unixOffsetMs: number;
   /** The end of the lease that the hooks last saw. */
   #heldUntilMs = Number.NEGATIVE_INFINITY;
@@ -169,12 +170,20 @@ export class CoreLoop {
     this.#inputs.unshift({ kind: 'clockSet', unixOffsetMs });
   }
 
+  /** A routine response leaves the deadline as it is, and then needs no new timer. */
   #planTick(atMs: number): void {
+    if (atMs === this.#tickAtMs) return;
     this.#cancelTick();
+    this.#tickAtMs = atMs;
     if (this.#isStopped || atMs === Number.POSITIVE_INFINITY) return;
     const { timers } = this.#options;
-    this.#cancelTick = timers.after(Math.max(0, Math.ceil(atMs - timers.nowMs())), () => this.wake());
+    this.#cancelTick = timers.after(Math.max(0, Math.ceil(atMs - timers.nowMs())), this.#onTick);
   }
+
+  readonly #onTick = (): void => {
+    this.#tickAtMs = Number.POSITIVE_INFINITY;
+    this.wake();
+  };
 
   #write(record: DurableRecord): void {
     const end = (reason: string | null): void => {
