@@ -24,6 +24,9 @@ export function tuneV8() {
   v8.setFlagsFromString('--heap-growing-percent=50');
   // The young generation is so small that waking other threads costs more than collecting it.
   v8.setFlagsFromString('--no-parallel-scavenge');
+  // Probes live long while a start has a backlog. V8 would conclude that they always do, and from then on allocate them
+  // in the old generation, where each keeps its reply in memory until the next full collection.
+  v8.setFlagsFromString('--no-allocation-site-pretenuring');
   // Failover code runs rarely, and must not wait to be recompiled.
   v8.setFlagsFromString('--no-flush-bytecode');
   const major = Number.parseInt(process.versions.node, 10);

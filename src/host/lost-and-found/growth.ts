@@ -18,16 +18,19 @@ const KEPT = { steps: 600, ms: 600_000 };
 /** These stay however old they are: a server may return long after it diverged. */
 const MIN_STEPS = 60;
 
-interface Step {
-  /** Time of the first probe in this step. `toMs` is the time of the last one. */
-  readonly fromMs: number;
-  position: Position;
-  toMs: number;
+/** One array for each field of a step, oldest first. An object for each step would take four times the memory. */
+interface Steps {
+  /** Time of the first probe in each step. `toMs` is the time of the last one. */
+  readonly fromMs: number[];
+  readonly toMs: number[];
+  readonly offsets: number[];
+  /** Consecutive steps share one object. */
+  readonly histories: Omit<Position, 'offset'>[];
 }
 
 /** Steps survive a restart of the server. */
 export class Growth {
-  readonly #known = new Map<ServerId, Step[]>();
+  readonly #known = new Map<ServerId, Steps>();
   readonly #nowUnixMs: () => number;
 
   constructor(nowUnixMs: () => number) {
@@ -35,35 +38,38 @@ export class Growth {
   }
 
   note(server: ServerId, position: Position): void {
-    const steps = this.#known.get(server) ?? [];
-    this.#known.set(server, steps);
-    const last = steps.at(-1);
-    const isSame = last?.position.lineage === position.lineage;
-    if (isSame && last.position.offset >= position.offset) return;
+    const { fromMs, toMs, offsets, histories } = this.#stepsOf(server);
+    const last = histories.at(-1);
+    const isSame = last?.lineage === position.lineage;
+    if (isSame && (offsets.at(-1) ?? 0) >= position.offset) return;
     const now = this.#nowUnixMs();
-    // The strings of a position may be slices of a whole reply, and would keep it in memory.
-    const isContinued = isSame && last.position.ancestors.length >= position.ancestors.length;
-    const kept = isContinued ? { ...last.position, offset: position.offset } : position;
-    if (isSame && now - last.fromMs < STEP_MS) {
-      last.position = kept;
-      last.toMs = now;
-      return;
-    }
-    steps.push({ fromMs: now, toMs: now, position: kept });
-    if (steps.length > KEPT.steps || (steps.length > MIN_STEPS && now - (steps[0]?.toMs ?? now) > KEPT.ms))
-      steps.shift();
+    if (!isSame || now - (fromMs.at(-1) ?? now) >= STEP_MS) fromMs.push(now);
+    const index = fromMs.length - 1;
+    toMs[index] = now;
+    offsets[index] = position.offset;
+    histories[index] = isSame && last.ancestors.length >= position.ancestors.length ? last : position;
+    if (index >= KEPT.steps || (index >= MIN_STEPS && now - (toMs[0] ?? now) > KEPT.ms))
+      for (const field of [fromMs, toMs, offsets, histories]) field.shift();
   }
 
   /** Null if no probe saw the server grow past its fork from `reference`. */
   pastFork(server: ServerId, reference: Position): PastFork | null {
-    const behind = (this.#known.get(server) ?? []).flatMap((step) => {
-      const fork = forkOf(reference, step.position);
-      return fork !== null && fork.bytes > 0 ? [{ step, ...fork }] : [];
+    const { fromMs, toMs, offsets, histories } = this.#stepsOf(server);
+    const behind = histories.flatMap((history, index) => {
+      const fork = forkOf(reference, { ...history, offset: offsets[index] ?? 0 });
+      return fork !== null && fork.bytes > 0 ? [{ index, ...fork }] : [];
     });
     const last = behind.at(-1);
     // The server may have passed other forks before.
     const first = behind.find(({ lineage }) => lineage === last?.lineage);
     if (first === undefined || last === undefined) return null;
-    return { bytes: last.bytes, seconds: Math.max(0, Math.round((last.step.toMs - first.step.fromMs) / 1000)) };
+    const ms = (toMs[last.index] ?? 0) - (fromMs[first.index] ?? 0);
+    return { bytes: last.bytes, seconds: Math.max(0, Math.round(ms / 1000)) };
+  }
+
+  #stepsOf(server: ServerId): Steps {
+    const steps = this.#known.get(server) ?? { fromMs: [], toMs: [], offsets: [], histories: [] };
+    this.#known.set(server, steps);
+    return steps;
   }
 }

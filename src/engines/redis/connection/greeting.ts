@@ -1,7 +1,7 @@
 // Authenticates a new connection and identifies the server.
 
 import { failureOfReply, faultyFailure, type Failure } from './failure.js';
-import { parseInfo, parseWhole, type InfoFields } from './info.js';
+import { copyOf, parseInfo, parseWhole, type InfoFields } from './info.js';
 import type { RedisLink } from './link.js';
 import { textOf, type ErrorReply, type RedisReply } from './reply.js';
 
@@ -59,7 +59,7 @@ function identify(fields: InfoFields, password: string | null): RedisIdentity | 
   if (mode === 'cluster') return faultyFailure('other-engine', 'is a Redis Cluster node, which elects masters itself');
   if (isTooOld(version)) return faultyFailure('too-old', `is Redis ${version}; 6.2.7 or later is required`);
   const processId = parseWhole(fields.get('process_id'));
-  return { kind: 'identity', runId, processId, password, joinsInfo: Number.parseInt(version, 10) >= 7 };
+  return { kind: 'identity', runId: copyOf(runId), processId, password, joinsInfo: Number.parseInt(version, 10) >= 7 };
 }
 
 /** Up to 6.2.6, scripts can write to a fenced server. Before 6.2, refusing writes also meant refusing reads. */

@@ -48,3 +48,8 @@ export function parseWhole(text: string | undefined): number | null {
   const value = Number(text);
   return Number.isSafeInteger(value) ? value : null;
 }
+
+/** For a value that is kept. V8 represents a substring by a reference, which would keep the whole reply in memory. */
+export function copyOf(value: string): string {
+  return Buffer.from(value).toString();
+}

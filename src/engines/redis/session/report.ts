@@ -10,7 +10,7 @@ import {
 } from '../../../../sentinel/index.js';
 import { joinAddress, readAddress, readHost } from '../../../platform/endpoint/host-port.js';
 import { faultyFailure, type Failure } from '../connection/failure.js';
-import { parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
+import { copyOf, parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
 
 /** Redis' own default. */
 export const DEFAULT_PRIORITY = 100;
@@ -87,7 +87,7 @@ function positionOf(fields: InfoFields, offsetField: string): Position | null {
   const lineage = fields.get('master_replid');
   const offset = parseWhole(fields.get(offsetField));
   if (lineage === undefined || NO_LINEAGE.test(lineage) || offset === null || offset < 0) return null;
-  return { lineage, offset, ancestors: parentOf(fields) };
+  return { lineage: copyOf(lineage), offset, ancestors: parentOf(fields) };
 }
 
 /** Redis reports only the nearest ancestor, with the first offset that is not shared; the fork is one before it. */
@@ -95,7 +95,7 @@ function parentOf(fields: InfoFields): Position['ancestors'] {
   const lineage = fields.get('master_replid2') ?? '';
   const second = parseWhole(fields.get('second_repl_offset'));
   if (NO_LINEAGE.test(lineage) || second === null || second < 1) return [];
-  return [{ lineage, forkOffset: second - 1 }];
+  return [{ lineage: copyOf(lineage), forkOffset: second - 1 }];
 }
 
 function upstreamOf(fields: InfoFields): Upstream {
