@@ -99,8 +99,8 @@ export type ProgramAnswer =
 /** A coprocess that answers each request line with one response line, in order. */
 export interface LineCoprocess {
   /**
-   * Never rejects. A program that times out is replaced, unless it is still starting. Either way, it may yet execute the
-   * request.
+   * Never rejects. A program that times out is replaced, unless it is still starting or has answered earlier requests
+   * meanwhile. Either way, it may yet execute the request.
    */
   ask(line: string, timeoutMs: number): Promise<ProgramAnswer>;
   /** Lets the program finish its outstanding work and exit. */
@@ -155,8 +155,9 @@ export function openLineCoprocess(options: LineCoprocessOptions): LineCoprocess 
     ask: (line, timeoutMs) => {
       if (!program.send(`${line}\n`)) return Promise.resolve({ isAnswered: false, reason: problem });
       const work = new Promise<ProgramAnswer>((resolve) => void waiting.push(resolve));
+      const [oldest] = waiting;
       const onTimeout = (): ProgramAnswer => {
-        if (timers.nowMs() >= startingUntilMs) {
+        if (timers.nowMs() >= startingUntilMs && waiting[0] === oldest) {
           hasTimedOut = true;
           program.kill();
         }

@@ -85,6 +85,21 @@ describe('a socket-activated coprocess', () => {
     expect(await program.ask('two', TIMEOUT_MS)).to.deep.equal({ isAnswered: true, line: 'two' });
   });
 
+  it('is not replaced while it works through earlier requests', async () => {
+    await listen();
+    const { timers } = open();
+    await program.ask('one', TIMEOUT_MS);
+    connections[0]?.removeAllListeners('data');
+    const [two, three] = [program.ask('two', TIMEOUT_MS), program.ask('three', TIMEOUT_MS)];
+    const four = program.ask('four', 2 * TIMEOUT_MS);
+    connections[0]?.write('two\n');
+    await two;
+    timers.advance(TIMEOUT_MS);
+    expect(await three).to.include({ isAnswered: false });
+    connections[0]?.write('three\nfour\n');
+    expect(await four).to.deep.equal({ isAnswered: true, line: 'four' });
+  });
+
   it('is not replaced while it starts, and its late reply is not taken for the next one', async () => {
     await listen();
     const { timers, ends } = open();
