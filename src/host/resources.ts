@@ -16,6 +16,8 @@ const MIB = 1_048_576;
 const DESCRIPTORS = { base: 256, perServer: 2 };
 /** An estimate. */
 const MEMORY_BYTES = { base: 100 * MIB, perGroup: 256 * 1024 };
+/** With fewer, the ports would evict ordinary clients. */
+const MIN_CLIENT_DESCRIPTORS = 256;
 /** Suggested in addition to what the groups need. */
 const FOR_CLIENTS: Resources = { descriptors: 16_384, memoryBytes: 128 * MIB };
 
@@ -29,18 +31,15 @@ export function resourcesFor(groups: readonly Pick<GroupConfig, 'servers'>[]): R
 
 /** One sentence for each limit that is too low for these groups, with the remedy. */
 export function shortages(groups: readonly Pick<GroupConfig, 'servers'>[], limits: Resources): readonly string[] {
-  const { descriptors, memoryBytes } = resourcesFor(groups);
+  const { descriptors: forGroups, memoryBytes } = resourcesFor(groups);
+  const descriptors = forGroups + MIN_CLIENT_DESCRIPTORS;
   const inMib = (bytes: number): number => Math.ceil(bytes / MIB);
   const text = (needed: string, limit: number | string, setting: string): string =>
     `the monitor needs about ${needed} for ${countText(groups.length, 'group')}, but its limit is ${limit}. ` +
     `Set ${setting} under [Service] with: systemctl edit quorated. Then run: systemctl restart quorated. In a container, raise the limit of the container`;
   return [
     descriptors > limits.descriptors &&
-      text(
-        `${descriptors} file descriptors`,
-        limits.descriptors,
-        `LimitNOFILE=${descriptors + FOR_CLIENTS.descriptors}`,
-      ),
+      text(`${descriptors} file descriptors`, limits.descriptors, `LimitNOFILE=${forGroups + FOR_CLIENTS.descriptors}`),
     memoryBytes > limits.memoryBytes &&
       text(
         `${inMib(memoryBytes)} MiB of memory`,

@@ -16,7 +16,7 @@ const LIMITS = {
   },
   connections: {
     text: 'has the most connections on a full port; closing its longest-idle one',
-    hint: 'check the client for a connection leak',
+    hint: 'check the client for a connection leak; if it has none, raise LimitNOFILE of the monitor',
   },
   memory: {
     text: 'is not reading replies or has pipelined too many requests; closing the connection',

@@ -24,7 +24,7 @@ describe('the resource limits', () => {
 
   it('are reported with a value that suffices', () => {
     const texts = shortages(groups(1000), { descriptors: 1024, memoryBytes: 128 * MIB });
-    expect(texts[0]).to.contain('needs about 6256 file descriptors for 1000 groups, but its limit is 1024');
+    expect(texts[0]).to.contain('needs about 6512 file descriptors for 1000 groups, but its limit is 1024');
     const [descriptors = 0, mib = 0] = texts.map((text) => Number(/=(\d+)/.exec(text)?.[1]));
     expect(shortages(groups(1000), { descriptors, memoryBytes: mib * MIB })).to.deep.equal([]);
   });
