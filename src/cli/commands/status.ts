@@ -12,7 +12,7 @@ export const STATUS = defineCommand({
   name: 'status',
   summary: 'show all hosts and groups, and what needs attention',
   example: 'status',
-  options: { '--all': 'list every group, even if there are many', ...JSON_OUTPUT },
+  options: { '--all': 'list every group and finding', ...JSON_OUTPUT },
   async run(io, options) {
     const status = await withMonitor(io, options, fetchStatus);
     io.stdout.write(

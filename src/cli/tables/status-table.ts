@@ -23,12 +23,12 @@ export function renderStatus(status: StatusDocument, style: Required<Style>, now
   const isShortened = !isAll && status.groups.length > MAX_ROWS;
   const unhealthy = status.groups.filter(({ severity }) => severity !== 'ok').toSorted(bySeverity);
   const groups = isShortened ? unhealthy.slice(0, MAX_ROWS) : status.groups;
-  const findings = isShortened ? status.findings.slice(0, MAX_FINDINGS) : status.findings;
+  const findings = isAll ? status.findings : status.findings.slice(0, MAX_FINDINGS);
   const { head, rows } = layOutGroups({ ...status, groups }, style);
   const omitted = [
     [status.findings.length - findings.length, 'more finding'],
     [unhealthy.length - groups.length, 'more unhealthy group'],
-    [status.groups.length - unhealthy.length, 'healthy group'],
+    [isShortened ? status.groups.length - unhealthy.length : 0, 'healthy group'],
   ] as const;
   const counts = omitted.flatMap(([count, noun]) => (count > 0 ? countText(count, noun) : []));
   const parts = [
@@ -37,7 +37,7 @@ export function renderStatus(status: StatusDocument, style: Required<Style>, now
       ...findings.flatMap((finding) => findingLines(finding, style, nowUnixMs)),
     ],
     rows.length === 0 ? [] : [...head, ...rows.flat()],
-    isShortened ? wrapText(`Not shown: ${counts.join(', ')}. To list them: ts status --all`, style.width) : [],
+    counts.length > 0 ? wrapText(`Not shown: ${counts.join(', ')}. To list them: ts status --all`, style.width) : [],
     [...hostLines(status, style), ...versionLines(status, style)],
   ];
   return parts.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join('\n')}\n`)).join('\n');

@@ -1,4 +1,6 @@
 import { expect } from 'chai';
+import type { StatusDocument } from '../../../src/api/status.js';
+import { renderStatus } from '../../../src/cli/tables/status-table.js';
 import { withLocalTimes } from '../../../src/platform/values/times.js';
 import type { World } from '../../../src/simulator/world/world.js';
 import { EVERY_NOTE } from '../../kit/monitor/every-note.js';
@@ -25,6 +27,16 @@ describe('ts status', () => {
     expect([exitCode, rows(stdout)]).to.deep.equal([2, ['g150']]);
     expect(stdout).to.contain('Not shown: 199 healthy groups. To list them: ts status --all');
     expect(rows((await status('--all')).stdout)).to.have.length(200);
+  });
+
+  it('lists only the first findings even of a few groups, unless --all is given', async () => {
+    bed.supervisor.snapshots = [sampleSnapshot({ group: 'a', master: null }), sampleSnapshot({ group: 'b' })];
+    const found = JSON.parse((await status('--json')).stdout) as StatusDocument;
+    const findings = Array.from({ length: 13 }, () => found.findings.slice(0, 1)).flat();
+    const render = (isAll: boolean) => renderStatus({ ...found, findings }, { width: 120, hasColor: false }, 0, isAll);
+    expect(render(false)).to.contain('Not shown: 3 more findings. To list them');
+    expect(render(false).match(/^\w(?= +redis)/gm)).to.deep.equal(['a', 'b']);
+    expect(render(true)).not.to.contain('Not shown');
   });
 
   it('shows the cause, each group on each host, and the addresses of the hosts', async () => {
