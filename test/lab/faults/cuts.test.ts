@@ -3,7 +3,7 @@ import { startBothClients, type Lab } from '../../kit/lab/lab.js';
 import { between, oneWay } from '../../kit/lab/hosts/cut.js';
 import { savedEntriesOf } from '../../kit/lab/writes/saved-writes.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
-import { expectSound, useLab } from '../../kit/lab/use-lab.js';
+import { expectSound, useLab, waitForConfiguredLease } from '../../kit/lab/use-lab.js';
 
 /** The lease, and time for a cut and an answer on a busy machine. After that the old master acknowledges no write. */
 const REFUSED_WITHIN_MS = 1100;
@@ -16,6 +16,7 @@ describe('hosts that are cut off', () => {
   it('leave one master when the old one is alone with a client: it refuses writes within the lease', async () => {
     const old = (await lab.master()).number;
     await startBothClients(lab, old);
+    await waitForConfiguredLease(lab);
     const cutMs = lab.cut(between([old], lab.others(old)));
     await lab.waitFor('the old master to refuse', () => firstRefusal(lab, cutMs));
     await lab.waitForAcknowledged('following', { sinceMs: cutMs + REFUSED_WITHIN_MS });

@@ -4,7 +4,7 @@ import type { Lab } from '../../kit/lab/lab.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
 import { documentOf } from '../../kit/lab/settling.js';
-import { expectSound, useLabWithClients } from '../../kit/lab/use-lab.js';
+import { expectSound, useLabWithClients, waitForConfiguredLease } from '../../kit/lab/use-lab.js';
 
 /** The lease, and time for an answer on a busy machine. */
 const REFUSED_WITHIN_MS = 1100;
@@ -17,6 +17,7 @@ describe('a master without a majority', () => {
     lab = opened;
     master = first;
   });
+  beforeEach(() => waitForConfiguredLease(lab));
 
   const replicas = () => lab.hosts.map(({ number }) => number).filter((host) => host !== master.number);
   const lastAcknowledgedMs = () =>

@@ -10,6 +10,7 @@ import { TOOL_PATH } from './system-tool.js';
 
 export const LAB_GROUP = 'telemetry';
 export const LAB_SECRET = 'the secret of the lab';
+export const LAB_LEASE_MS = 1000;
 const PASSWORD = 'of the lab';
 const ROOT = new URL('../../../..', import.meta.url).pathname;
 
@@ -27,7 +28,10 @@ export type GroupSettings = Readonly<Record<string, unknown>>;
 
 /** The servers start fenced. */
 export function quoratedProgram(group: GroupSettings = {}): MonitorProgram {
-  const settings = { monitor: { password: PASSWORD, secret_file: 'secret' }, group: { lease: '1s', ...group } };
+  const settings = {
+    monitor: { password: PASSWORD, secret_file: 'secret' },
+    group: { lease: `${LAB_LEASE_MS / 1000}s`, ...group },
+  };
   const prepare = prepareQuorated({ quorated: join(ROOT, 'bin/quorated'), settings });
   return {
     name: 'quorate',
