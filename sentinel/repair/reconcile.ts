@@ -5,6 +5,8 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import {
   canActOn,
   isAwaitingVoters,
+  isEnough,
+  isLive,
   isPresent,
   localMonitorOf,
   liveVoters,
@@ -156,7 +158,20 @@ function mayBeSuccessor(state: State, server: ServerId): boolean {
 }
 
 function graceMs(state: State): number {
-  return isLeader(state) ? 0 : state.periods.graceMs;
+  return isLeader(state) && !mayBeDeposed(state) ? 0 : state.periods.graceMs;
+}
+
+/**
+ * Whether a leader at rest has only just regained its majority. When a partition heals, the heartbeats that were queued
+ * in it arrive first, and confirm an outdated group state.
+ */
+function mayBeDeposed(state: State): boolean {
+  if (state.leadership.state !== 'leading' || holdsLease(state)) return false;
+  return !isEnough(state, (voter) => {
+    const peer = state.peers.get(voter);
+    if (peer === undefined) return voter === state.config.self;
+    return isLive(state, peer) && state.now - (peer.linkChangedAtMs ?? state.now) >= state.periods.graceMs;
+  });
 }
 
 function countUnderway(state: State): number {

@@ -64,7 +64,8 @@ describe('a leader of a group whose servers can be controlled only locally', () 
   });
 
   it('asks the local monitor of a replica that follows a non-member to point it at the master', () => {
-    const lab = inSwitchover('leading', OWN_HOST);
+    // A leader does not correct servers over links that are new.
+    const lab = inSwitchover('leading', OWN_HOST).passHealthy(500);
     lab.take();
     const upstream = { master: S(9), isLinked: true, downMs: 0, isSyncing: false };
     lab.hear(6, sameAs(lab)).hear(7, sameAs(lab)).see(7, reportOf('replica', { upstream }));

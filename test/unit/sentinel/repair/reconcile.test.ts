@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 import type { ServerReport } from '../../../../sentinel/model/report.js';
+import { inSwitchover } from '../../../kit/worlds/leadership-lab.js';
 
 const misdirected: Partial<ServerReport> = { upstream: { master: S(9), isLinked: true, downMs: 0, isSyncing: false } };
 
@@ -19,6 +20,17 @@ describe('reconciling servers', () => {
     lab.passHealthy(20);
     expect(lab.wanted('follow')).to.deep.equal([{ kind: 'follow', server: S(6), master: S(5), keepsClients: false }]);
     expect(lab.emitted()).to.include('replicaCorrected');
+  });
+
+  it('a leader that returns from a partition waits too, because the first heartbeats may be old ones', () => {
+    const lab = inSwitchover('leading');
+    const { epoch = E(0), version = 0 } = lab.state.record.groupState ?? {};
+    const old = { version: { epoch, version }, promised: epoch, master: S(6) };
+    for (const n of [6, 7]) lab.feed({ kind: 'unlinked', peer: M(n), isClosed: false });
+    lab.see(7, reportOf('replica', misdirected)).take();
+    expect(lab.meet(old, old).wanted('follow')).to.deep.equal([]);
+    for (let n = 0; n < 11; n++) lab.pass(50).meet(old, old).answerProbes();
+    expect(lab.wanted('follow').map(({ server }) => server)).to.include(S(7));
   });
 
   it('an old master that came back is turned into a replica', () => {
