@@ -112,14 +112,17 @@ export function isElectionOpen(state: State): boolean {
 }
 
 /** Whether the candidate that has this monitor's vote still has time to win, and to write its first group state. */
-export function awaitsCandidate({ config, record, now, standDownUntilMs }: State): boolean {
-  const { promised, votedFor, groupState } = record;
-  return promised > (groupState?.epoch ?? 0) && votedFor !== null && votedFor !== config.self && now < standDownUntilMs;
+export function awaitsCandidate(state: State): boolean {
+  return hasVotedForAnother(state, state.record.groupState?.epoch ?? 0) && state.now < state.standDownUntilMs;
 }
 
 /** Whether this monitor is still writing its vote for another candidate to disk. */
-function isVoting({ config, record: { promised, votedFor }, durable }: State): boolean {
-  return promised > durable.promised && votedFor !== null && votedFor !== config.self;
+function isVoting(state: State): boolean {
+  return hasVotedForAnother(state, state.durable.promised);
+}
+
+function hasVotedForAnother({ config, record: { promised, votedFor } }: State, afterEpoch: number): boolean {
+  return promised > afterEpoch && votedFor !== null && votedFor !== config.self;
 }
 
 /**
