@@ -1,6 +1,6 @@
 // Child processes that log to a file, and can be signaled, restarted and stopped.
 
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { AppError } from '../../src/platform/errors.js';
@@ -27,7 +27,7 @@ export interface ProcessHandle {
   restart(): Promise<void>;
   /** Sends SIGTERM, then SIGKILL after `timeoutMs`. Never rejects. */
   stop(timeoutMs: number): Promise<void>;
-  /** The last lines of the log, for error messages. */
+  /** The last lines of the log, for error messages. For a process that has logged nothing, what it waits for. */
   logTail(): string;
 }
 
@@ -59,7 +59,7 @@ export async function startProcess({ launch, timers }: { launch: Launch; timers:
       kill('SIGKILL');
       await ended();
     },
-    logTail: () => lastLines(launch.logFile),
+    logTail: () => lastLines(launch.logFile) || (isAlive() ? waitsOf(child.pid ?? 0) : ''),
   };
 }
 
@@ -82,4 +82,10 @@ function lastLines(logFile: string): string {
   } catch (cause) {
     return `(no log: ${String(cause)})`;
   }
+}
+
+/** What the threads of a process wait for, and its open files: the only trace of one that hangs before it logs. */
+function waitsOf(pid: number): string {
+  const script = `ps -L -o stat,time,wchan:30,comm -p ${pid}; ls -l /proc/${pid}/fd`;
+  return spawnSync('sh', ['-c', script], { encoding: 'utf8' }).stdout;
 }

@@ -1,6 +1,5 @@
 // Redis hosts on loopback addresses, whose servers and monitors a test starts one by one. `Bed` starts them all.
 
-import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -151,8 +150,7 @@ export class Site {
     };
     await waitFor(what, look, 30_000).catch((cause: unknown) => {
       const logs = [...this.#monitors].map(
-        ([n, monitor]) =>
-          `monitor ${n} ${monitor.isAlive() ? 'runs' : 'has ended'}:\n${monitor.logTail() || waitsOf(monitor.pid())}`,
+        ([n, monitor]) => `monitor ${n} ${monitor.isAlive() ? 'runs' : 'has ended'}:\n${monitor.logTail()}`,
       );
       throw new Error([`monitor ${seenBy} does not show ${what}, but: ${shown}`, ...logs].join('\n'), { cause });
     });
@@ -195,12 +193,6 @@ export class Site {
     rmSync(this.dir, { recursive: true, force: true });
     for (const log of logs) readLogLines(log);
   }
-}
-
-/** What the threads of a process wait for, and its open files: the only trace of one that hangs before it logs. */
-function waitsOf(pid: number): string {
-  const script = `ps -L -o stat,time,wchan:30,comm -p ${pid}; ls -l /proc/${pid}/fd`;
-  return spawnSync('sh', ['-c', script], { encoding: 'utf8' }).stdout;
 }
 
 function isHealthy({ state, master, responder, servers }: GroupDocument): boolean {
