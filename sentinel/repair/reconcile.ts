@@ -5,8 +5,6 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import {
   canActOn,
   isAwaitingVoters,
-  isEnough,
-  isLive,
   isPresent,
   localMonitorOf,
   liveVoters,
@@ -19,7 +17,7 @@ import {
 import { holdsLease } from '../lease/lease.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { forgetDivergence, mayDiscard, mayFollow, mayHoldMore } from './diverged-writes.js';
-import { emit, emitEvent, type State } from '../state/state.js';
+import { emit, emitEvent, type Correction, type State } from '../state/state.js';
 import { compareGroupStates, type GroupState } from '../model/group-state.js';
 import { hasLostData } from '../detection/lost-data.js';
 import { isReachable } from '../detection/successor.js';
@@ -76,8 +74,10 @@ function hasDrift(state: State, groupState: GroupState): boolean {
  * Whether a majority has this group state, and no present monitor has a newer one. A monitor with a stale group state
  * would undo the others' changes. During joint consensus a majority of the old voters suffices, because it intersects
  * every majority of the new ones.
+ * @param afterSeq counts only peers that have received a later heartbeat of this monitor. The time of arrival proves
+ * nothing: when a partition heals, the heartbeats that were queued in it arrive first.
  */
-function isConfirmed(state: State, groupState: GroupState, sinceMs = Number.NEGATIVE_INFINITY): boolean {
+function isConfirmed(state: State, groupState: GroupState, afterSeq = -1): boolean {
   const knowing = liveVoters(state).filter((voter) => knowsItsGroupState(state, voter));
   const orderOf = (voter: MonitorId): number =>
     voter === state.config.self
@@ -85,12 +85,15 @@ function isConfirmed(state: State, groupState: GroupState, sinceMs = Number.NEGA
       : compareGroupStates(groupState, state.peers.get(voter)?.heartbeat?.version ?? null);
   if (!knowing.includes(state.config.self) || knowing.some((voter) => orderOf(voter) < 0)) return false;
   const voters = currentVoters(state);
-  const isHeard = (voter: MonitorId): boolean =>
-    voter === state.config.self || (state.peers.get(voter)?.heartbeatAtMs ?? sinceMs) > sinceMs;
+  const isHeard = (voter: MonitorId): boolean => voter === state.config.self || echoedSeq(state, voter) > afterSeq;
   return (
     voters.filter((voter) => knowing.includes(voter) && orderOf(voter) === 0 && isHeard(voter)).length >=
     neededOf(state, voters)
   );
+}
+
+function echoedSeq({ peers, config }: State, peer: MonitorId): number {
+  return peers.get(peer)?.heartbeat?.echoes.find(({ monitor }) => monitor === config.self)?.seq ?? 0;
 }
 
 /** A monitor whose disk has failed cannot vote, but it has forgotten nothing. */
@@ -114,11 +117,10 @@ function noteAgreement(state: State, server: ServerId): void {
 
 function correct(state: State, server: ServerId, groupState: GroupState): void {
   if (enforcerOf(state, server, groupState) !== state.config.self || server === failedServer(state)) return;
-  const correction = state.corrections.get(server) ?? { sinceMs: state.now, followSentAtMs: null };
-  state.corrections.set(server, correction);
+  const correction = state.corrections.get(server) ?? beginCorrection(state, server);
   if (state.now - correction.sinceMs < graceMs(state)) return;
-  // The others may have promoted this server since their last heartbeats.
-  if (mayBeSuccessor(state, server) && !isConfirmed(state, groupState, correction.sinceMs)) return;
+  // The others may have promoted this server, or the one that it follows.
+  if (mayBeOutdated(state) && !isConfirmed(state, groupState, correction.afterSeq)) return;
   if (correction.followSentAtMs !== null && state.now - correction.followSentAtMs < FOLLOW_RETRY_MS) return;
   if (countUnderway(state) >= state.config.parallelSyncs) return;
   if (isRuleOn(state.config, 'save-before-follow') && !mayFollow(state, server, groupState.master)) return;
@@ -126,6 +128,13 @@ function correct(state: State, server: ServerId, groupState: GroupState): void {
   reportCorrection(state, server);
   const follow = { kind: 'follow', server, master: groupState.master, keepsClients: false } as const;
   emit(state, mayDiscard(state, server) ? { ...follow, mayDiscard: true } : follow);
+}
+
+function beginCorrection(state: State, server: ServerId): Correction {
+  const correction = { sinceMs: state.now, afterSeq: state.pace.seq, followSentAtMs: null };
+  state.corrections.set(server, correction);
+  state.isHeartbeatDue ||= mayBeOutdated(state);
+  return correction;
 }
 
 /**
@@ -149,29 +158,14 @@ function isLeader(state: State): boolean {
   return isAtRest(state) && 'epoch' in leadership && leadership.epoch === state.record.groupState?.epoch;
 }
 
-/**
- * Whether the server may be the master of a later group state. Nobody is elected while this monitor holds the lease.
- */
-function mayBeSuccessor(state: State, server: ServerId): boolean {
+/** Whether the others may have elected a leader unnoticed. Nobody is elected while this monitor holds the lease. */
+function mayBeOutdated(state: State): boolean {
   const isLeadingNow = isLeader(state) && state.leadership.state !== 'leading';
-  return healthOf(state, server).report?.role === 'master' && !isLeadingNow && !holdsLease(state);
+  return !isLeadingNow && !holdsLease(state);
 }
 
 function graceMs(state: State): number {
-  return isLeader(state) && !mayBeDeposed(state) ? 0 : state.periods.graceMs;
-}
-
-/**
- * Whether a leader at rest has only just regained its majority. When a partition heals, the heartbeats that were queued
- * in it arrive first, and confirm an outdated group state.
- */
-function mayBeDeposed(state: State): boolean {
-  if (state.leadership.state !== 'leading' || holdsLease(state)) return false;
-  return !isEnough(state, (voter) => {
-    const peer = state.peers.get(voter);
-    if (peer === undefined) return voter === state.config.self;
-    return isLive(state, peer) && state.now - (peer.linkChangedAtMs ?? state.now) >= state.periods.graceMs;
-  });
+  return isLeader(state) ? 0 : state.periods.graceMs;
 }
 
 function countUnderway(state: State): number {

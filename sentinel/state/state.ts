@@ -205,6 +205,8 @@ interface UnreportedSwitch {
 /** A server that differs from the group state, and what was done about it. */
 export interface Correction {
   readonly sinceMs: number;
+  /** This monitor's last heartbeat before that. */
+  readonly afterSeq: number;
   /** When the server was last told to follow; null if not yet. */
   followSentAtMs: number | null;
 }

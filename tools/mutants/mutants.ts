@@ -367,6 +367,12 @@ export const MUTANTS: readonly Mutant[] = [
     '',
   ),
   mutant(
+    'heartbeats from before a server differed do not justify correcting it',
+    'repair/reconcile.ts',
+    'mayBeOutdated(state) && !isConfirmed(state, groupState, correction.afterSeq)',
+    'false',
+  ),
+  mutant(
     'a master that comes back without its data is not the master',
     'detection/lost-data.ts',
     'if (lacksData(state, report)) return true;',

@@ -148,9 +148,15 @@ export class Lab {
   passHealthy(ms: number): this {
     for (let left = ms; left > 0; left -= 50) {
       tick(this.state, this.now + Math.min(50, left));
-      this.meet().answerProbes();
+      this.meet(this.echo(), this.echo()).answerProbes();
     }
     return this;
+  }
+
+  /** For the heartbeat of a peer that has received all of this monitor's. */
+  echo(): Pick<Heartbeat, 'echoes'> {
+    const { config, pace } = this.state;
+    return { echoes: [{ monitor: config.self, seq: pace.seq, heldMs: 0, durableEpoch: E(0) }] };
   }
 
   /** Answers the pending probes with each server's previous report. */

@@ -64,11 +64,11 @@ describe('a leader of a group whose servers can be controlled only locally', () 
   });
 
   it('asks the local monitor of a replica that follows a non-member to point it at the master', () => {
-    // A leader does not correct servers over links that are new.
-    const lab = inSwitchover('leading', OWN_HOST).passHealthy(500);
+    const lab = inSwitchover('leading', OWN_HOST);
     lab.take();
     const upstream = { master: S(9), isLinked: true, downMs: 0, isSyncing: false };
     lab.hear(6, sameAs(lab)).hear(7, sameAs(lab)).see(7, reportOf('replica', { upstream }));
+    lab.hear(6, { ...sameAs(lab), ...lab.echo() });
     expect(lab.sent('actionRequest').map(({ action }) => action)).to.deep.equal([
       { kind: 'follow', server: S(7), master: S(6), keepsClients: false },
     ]);

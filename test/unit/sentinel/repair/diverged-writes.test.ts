@@ -221,7 +221,7 @@ function strayed(position: Position): ServerReport {
 function heartbeatOf(lab: Lab) {
   const { heartbeat } = peerOf(lab, 7);
   if (heartbeat === null) throw new Error('nothing heard of 7');
-  return { ...heartbeat, views: [] };
+  return { ...heartbeat, ...lab.echo(), views: [] };
 }
 
 function peerOf(lab: Lab, n: number) {

@@ -22,14 +22,15 @@ describe('reconciling servers', () => {
     expect(lab.emitted()).to.include('replicaCorrected');
   });
 
-  it('a leader that returns from a partition waits too, because the first heartbeats may be old ones', () => {
+  it('a leader that returns from a partition ignores the heartbeats that were queued in it, however many', () => {
     const lab = inSwitchover('leading');
     const { epoch = E(0), version = 0 } = lab.state.record.groupState ?? {};
     const old = { version: { epoch, version }, promised: epoch, master: S(6) };
     for (const n of [6, 7]) lab.feed({ kind: 'unlinked', peer: M(n), isClosed: false });
     lab.see(7, reportOf('replica', misdirected)).take();
-    expect(lab.meet(old, old).wanted('follow')).to.deep.equal([]);
-    for (let n = 0; n < 11; n++) lab.pass(50).meet(old, old).answerProbes();
+    for (let n = 0; n < 40; n++) lab.pass(50).meet(old, old).answerProbes();
+    expect(lab.wanted('follow')).to.deep.equal([]);
+    lab.meet({ ...old, ...lab.echo() }, old);
     expect(lab.wanted('follow').map(({ server }) => server)).to.include(S(7));
   });
 
@@ -49,7 +50,7 @@ describe('reconciling servers', () => {
     lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
     for (let n = 0; n < 20; n++) {
       lab
-        .hear(7, { ...beat(), views: [] })
+        .hear(7, { ...beat(), ...lab.echo(), views: [] })
         .see(5, reportOf('master'))
         .see(6, reportOf('replica', misdirected))
         .pass(50);
@@ -83,7 +84,7 @@ describe('reconciling servers', () => {
         isLinked: true,
         heardAtMs: lab.now,
         heartbeatAtMs: lab.now,
-        heartbeat: { ...beat(), views: [] },
+        heartbeat: { ...beat(), ...lab.echo(), views: [] },
       });
       for (const server of [6, 7]) lab.see(server, reportOf('replica', misdirected));
       lab.see(5, reportOf('master')).pass(50);
