@@ -111,6 +111,13 @@ describe('the agent', () => {
     await waitFor('its end', async () => !(await isUnpromotable())).finally(() => void remote.close());
   });
 
+  it('leaves a last survivor that `ts check config` does not advise to empty', async () => {
+    const [master, standby] = await groupOf().startPair();
+    await master.close();
+    await promote(standby);
+    expect(await standby.checkConfig()).not.to.include('independent database');
+  });
+
   it('reverts settings with which the server fails to start', async () => {
     const before = {
       pg_ctl: 'test "$1" = start && grep -qs "^wal_log_hints = .on" "$5"/postgresql.auto.conf && exit 1',

@@ -9,6 +9,7 @@ import { within, type Timers } from '../../../platform/timers.js';
 import { isExecutable } from '../../../platform/processes/executable.js';
 import { asUser } from '../../../platform/users.js';
 import type { Advice, GroupNote } from '../../contract/engine.js';
+import { isAdopted } from '../agent/rejoin/copy-data.js';
 import { contentOf, isDiskFull, readPidFile, systemIdOf } from '../host/data-directory.js';
 import { openLocal, using, systemIdsOf } from '../host/connect.js';
 import { ownerOf } from '../host/owner.js';
@@ -116,7 +117,7 @@ async function ofDatabase(site: Site, { servers = [], voters = [] }: PostgresGro
       'select pg_is_in_recovery() or exists (select from pg_stat_replication) as is_known',
     );
     const isLeftAlone = peers.length === 0 && servers[0] !== site.server && local?.['is_known'] === 'f';
-    if (isLeftAlone)
+    if (isLeftAlone && !isAdopted(site))
       return [
         {
           problem: 'has an independent database, which will not be modified',
