@@ -56,20 +56,14 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
     });
     await run(
       'create unlogged table public.cache (n int)',
-      "select pg_create_physical_replication_slot('barman')",
       "alter system set restore_command = 'false watchword'",
       "alter system set work_mem = '7MB'",
     );
     await waitFor('the table in the preview', async () => (await dryRun()).includes('emptied: app.public.cache.'));
     const [preview, warnings] = [await dryRun(), await check()];
-    await run(
-      'drop table public.cache',
-      "select pg_drop_replication_slot('barman')",
-      'alter system reset restore_command',
-      'alter system reset work_mem',
-    );
+    await run('drop table public.cache', 'alter system reset restore_command', 'alter system reset work_mem');
     expect(preview)
-      .to.match(/slots would stay on .*: barman\. These settings .*: restore_command, work_mem\./)
+      .to.match(/These settings .*: restore_command, work_mem\./)
       .and.not.include('none would be lost');
     expect(warnings)
       .to.match(/unlogged tables.*: app\.public\.cache/)

@@ -1,12 +1,14 @@
-// Previews what replication does not carry over to a new master: unlogged tables, foreign slots and settings.
+// Previews what replication does not carry over to a new master: unlogged tables, slots, unarchived WAL and settings.
 
 import type { ServerId } from '../../../../sentinel/index.js';
 import { errorMessage } from '../../../platform/errors.js';
 import type { Caution, MasterChange } from '../../contract/engine.js';
 import { sendCommand, type AgentEndpoint } from '../agent-link/client.js';
-import { FOREIGN_SLOTS } from '../host/hazards.js';
 import { queryServer } from '../host/connect.js';
-import { listOf, type Login } from '../sql/session.js';
+import { SLOT_PREFIX } from '../host/site.js';
+import { oldestWalOf, readerOf, type Slot } from '../sql/facts.js';
+import { listOf, type Login, type Session } from '../sql/session.js';
+import { offsetOf, segmentName } from '../sql/timeline.js';
 import { differences, namesText, readSettings } from './differences.js';
 
 /** How a monitor connects to its agent and to the servers. */
@@ -39,15 +41,19 @@ async function ofTables(agent: AgentEndpoint): Promise<readonly Caution[]> {
 
 async function ofServers(access: Access, from: ServerId, to: ServerId): Promise<readonly Caution[]> {
   try {
-    const [[slots, old], next] = await Promise.all([
-      queryServer(access, from, (session) =>
-        Promise.all([listOf(session, `${FOREIGN_SLOTS} order by 1`), readSettings(session)]),
-      ),
-      queryServer(access, to, readSettings),
-    ]);
+    const [old, next] = await Promise.all([queryServer(access, from, inspect), queryServer(access, to, inspect)]);
+    const isRetained = (segment: string): boolean => segment.slice(8) >= next.oldestWal;
+    const isCopied = ({ name, restart }: Slot): boolean =>
+      next.slots.some((slot) => slot.name === name) &&
+      (restart === null || isRetained(segmentName(0, offsetOf(restart), old.segmentBytes)));
+    const uncopied = old.slots.filter((slot) => !isCopied(slot)).map(({ name }) => name);
     const found = [
-      [slots, `These replication slots would stay on ${from} and retain WAL until you drop them`],
-      [differences(old, next), `These settings differ on ${to}`],
+      [uncopied, `${to} has no usable copy of these replication slots, so their consumers could miss changes`],
+      [
+        old.unarchived.filter((segment) => !isRetained(segment)),
+        `${to} lacks WAL that is not archived yet, which would leave a gap from`,
+      ],
+      [differences(old.settings, next.settings), `These settings differ on ${to}`],
     ] as const;
     return found.flatMap(([names, text]) =>
       names.length === 0 ? [] : { isLoss: false, text: `${text}: ${namesText(names)}.` },
@@ -55,4 +61,18 @@ async function ofServers(access: Access, from: ServerId, to: ServerId): Promise<
   } catch (error) {
     return [{ isLoss: false, text: `Replication slots and settings could not be checked: ${errorMessage(error)}.` }];
   }
+}
+
+const FIRST_UNARCHIVED = `select left(name, 24) collate "C" from pg_ls_archive_statusdir()
+  where name ~ '^[0-9A-F]{24}[.]ready$' and current_setting('archive_mode') = 'on' order by 1 limit 1`;
+
+async function inspect(session: Session) {
+  const { slots, segment_bytes: segmentBytes } = await readerOf(session).facts();
+  return {
+    slots: slots.filter(({ name, status }) => !name.startsWith(SLOT_PREFIX) && status !== 'lost'),
+    segmentBytes,
+    oldestWal: await oldestWalOf(session),
+    unarchived: await listOf(session, FIRST_UNARCHIVED),
+    settings: await readSettings(session),
+  };
 }

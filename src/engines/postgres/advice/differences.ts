@@ -4,7 +4,7 @@ import type { Row, Session } from '../sql/session.js';
 
 /** Settings that are specific to a host, or to its server's current role. */
 const HOST_SETTINGS =
-  '^(primary_|recovery_target|unix_socket_|synchronous_standby_names$|listen_addresses$|port$|cluster_name$)|_(file|directory|dir)$';
+  '^(primary_|recovery_target|unix_socket_|synchronous_standby_names$|synchronized_standby_slots$|listen_addresses$|port$|cluster_name$)|_(file|directory|dir)$';
 
 /** The settings that should match on all servers. Values may contain passwords: compare them, never print them. */
 export function readSettings(session: Session): Promise<readonly Row[]> {

@@ -33,9 +33,9 @@ const NO_WAITING = 'local|off|false|no|0';
 
 const RISKS: readonly Risk[] = [
   [
-    "select slot_name from pg_replication_slots where slot_type = 'logical'",
+    `select slot_name from pg_replication_slots s where slot_type = 'logical' and not to_jsonb(s) @> '{"failover": true}'`,
     'has logical slots that a failover would lose',
-    'their consumers would have to recreate them, and would miss the intervening changes',
+    'their consumers would miss changes. On PostgreSQL 17 or later, create them with the failover option',
   ],
   [
     // Report the location only: the command may contain a password.

@@ -9,6 +9,7 @@ import { unloggedTables } from '../host/databases.js';
 import { openLocal, using } from '../host/connect.js';
 import { followedBy, isStreaming, type Facts } from '../sql/facts.js';
 import { otherCluster, loginAdvice } from './maintenance/adoption.js';
+import { Archiving } from './maintenance/archiving.js';
 import { createMutex } from '../../../platform/mutex.js';
 import { pause } from '../../../platform/timers.js';
 import { OtherCluster, copy, detach, follow, promote, type Call } from './commands.js';
@@ -34,7 +35,7 @@ export interface AgentOptions extends PostmasterOptions {
 
 const WATCHDOG_INTERVAL_MS = 500;
 const RECONCILE_INTERVAL_MS = 1000;
-/** Both loops use this interval while the server is starting or being prepared. */
+/** The loops use this interval while the server is starting or being prepared. */
 const FAST_INTERVAL_MS = 50;
 /** How long a postmaster may take to exit after closing its port. */
 const EXIT_MS = 20;
@@ -111,6 +112,10 @@ export class Agent {
     // Only the monitor knows the current members.
     void this.#repeat(RECONCILE_INTERVAL_MS, async () =>
       this.#lastContactAtMs === null ? undefined : this.#reconciler.run(),
+    );
+    const archiving = new Archiving(context);
+    void this.#repeat(RECONCILE_INTERVAL_MS, async () =>
+      watchdog.facts === null || postmaster.isRestarting ? undefined : archiving.reconcile(watchdog.facts),
     );
   }
 

@@ -10,10 +10,14 @@ import { SLOT_PREFIX, SLOT_WAL_FACTOR } from '../host/site.js';
 import { followedBy, isDetached, type Facts } from '../sql/facts.js';
 import { firstValue, listOf, literal } from '../sql/session.js';
 import type { AgentContext } from './maintenance/context.js';
+import { dropCopies, isManagedSlotNames } from './maintenance/foreign-slots.js';
 import { isManagedSyncNames } from './maintenance/standbys.js';
 import { adoptionFile } from './rejoin/copy-data.js';
+import { forgetProgress } from './server/archive-status.js';
 import { asFoundMarker, flush, originalSettingsFile } from './server/files.js';
 import { NO_STANDBY, type LeftMs } from './server/writes.js';
+
+const FAILOVER_SLOTS = `select from pg_replication_slots s where to_jsonb(s) @> '{"failover": true}'`;
 
 /** The agent's loops must have stopped. */
 export async function release(context: AgentContext, mayUnfence: boolean, leftMs: LeftMs): Promise<void> {
@@ -28,9 +32,13 @@ export async function release(context: AgentContext, mayUnfence: boolean, leftMs
     rmSync(standbySignal(site), { force: true });
     await flush(site.dataDir);
   }
-  await stopRelyingOnQuorate(context);
-  await dropSlots(context, leftMs);
-  await restoreSettings(context);
+  // PostgreSQL synchronizes logical slots only through a standby's own slot, and cannot drop their copies.
+  const keepsSlots = (await sessions.slow().query(FAILOVER_SLOTS)).length > 0;
+  await stopRelyingOnQuorate(context, keepsSlots);
+  if (!keepsSlots || followedBy(facts) !== null) await dropSlots(context, leftMs);
+  await dropCopies(context);
+  forgetProgress(site);
+  await restoreSettings(context, keepsSlots);
   await hbaFence.remove();
   const markers = [adoptionFile(site), asFoundMarker(site), originalSettingsFile(site)];
   for (const file of [...markers, join(site.workDir, 'synchronous')]) rmSync(file, { force: true });
@@ -47,14 +55,15 @@ function isFenced({ hbaFence }: AgentContext, facts: Facts): boolean {
  * The operator's former values are not restored: they name standbys and slots that may no longer exist, which would
  * block commits or replication.
  */
-async function stopRelyingOnQuorate({ sessions }: AgentContext): Promise<void> {
+async function stopRelyingOnQuorate({ sessions }: AgentContext, keepsSlots: boolean): Promise<void> {
   const isOurs = {
     synchronous_standby_names: (names: string) => names === NO_STANDBY || isManagedSyncNames(names),
-    primary_slot_name: (slot: string) => slot.startsWith(SLOT_PREFIX),
+    primary_slot_name: (slot: string) => !keepsSlots && slot.startsWith(SLOT_PREFIX),
+    synchronized_standby_slots: isManagedSlotNames,
   };
   for (const [name, test] of Object.entries(isOurs)) {
-    const value = firstValue(await sessions.slow().query(`show ${name}`)) ?? '';
-    if (value !== '' && !test(value)) continue;
+    const value = firstValue(await sessions.slow().query(`select current_setting('${name}', true)`));
+    if (value === null || (value !== '' && !test(value))) continue;
     const inOwnFiles = await sessions
       .slow()
       .query(`select from pg_file_settings where lower(name) = '${name}' and sourcefile !~ 'postgresql.auto.conf$'`);
@@ -76,14 +85,17 @@ async function dropSlots({ site, sessions }: AgentContext, leftMs: LeftMs): Prom
 }
 
 /** Only the settings that serve failovers, and only if they still have the agent's value. Replication needs the rest. */
-async function restoreSettings({ site, sessions }: AgentContext): Promise<void> {
+async function restoreSettings({ site, sessions }: AgentContext, keepsSlots: boolean): Promise<void> {
   const walMegabytes = await sessions.slow().query("select setting from pg_settings where name = 'max_wal_size'");
   const managed = {
     restart_after_crash: 'off',
     wal_receiver_status_interval: '1',
     wal_receiver_timeout: '10000',
     wal_retrieve_retry_interval: '1000',
-    max_slot_wal_keep_size: String(SLOT_WAL_FACTOR * Number(firstValue(walMegabytes))),
+    ...(!keepsSlots && {
+      max_slot_wal_keep_size: String(SLOT_WAL_FACTOR * Number(firstValue(walMegabytes))),
+      sync_replication_slots: 'on',
+    }),
   };
   const [now, before] = [join(site.dataDir, 'postgresql.auto.conf'), originalSettingsFile(site)].map(settingsIn);
   for (const [name] of Object.entries(managed).filter(([each, value]) => now?.get(each) === value)) {

@@ -5,16 +5,53 @@ import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { addressesOf } from '../../../platform/endpoint/resolver.js';
 import type { Advice } from '../../contract/engine.js';
 import { listOf, literal, type Session } from '../sql/session.js';
-import { SLOT_PREFIX, type Site } from './site.js';
+import { readOrEmpty } from './data-directory.js';
+import { SLOT_PREFIX, archiveGapFile, type Site } from './site.js';
 
-export async function hazardsOf(site: Site, session: Session): Promise<readonly Advice[]> {
+export interface Hazard extends Advice {
+  /** Replaces `ok` in the table. */
+  readonly word?: string;
+}
+
+export async function hazardsOf(site: Site, session: Session): Promise<readonly Hazard[]> {
   const slots = await listOf(session, `${FOREIGN_SLOTS} and ${RETAINED_BYTES} > ${MAX_WAL_BYTES} order by 1`);
   const isUndercut = site.login.tls === null && (await listOf(session, tlsOnlyQuery(site))).length > 0;
-  return [...slots.map(retainsWal), ...(isUndercut ? [undercutsTls(site)] : [])];
+  const isArchiverStuck = (await listOf(session, STUCK_ARCHIVER)).length > 0;
+  return [
+    ...(isArchiverStuck ? [ARCHIVING_FAILS] : []),
+    ...archiveGaps(site),
+    ...slots.map(retainsWal),
+    ...(isUndercut ? [undercutsTls(site)] : []),
+  ];
+}
+
+/**
+ * Returns a row if a waiting file has failed, unless a former master may have archived it, or if none has been archived
+ * for a minute. PostgreSQL counts no failure for a command that is empty, missing or hung.
+ */
+const STUCK_ARCHIVER = `with markers as (select * from pg_ls_archive_statusdir())
+  select from markers, pg_stat_archiver
+  where (current_setting('archive_mode') = 'always' or current_setting('archive_mode') = 'on' and not pg_is_in_recovery())
+    and name like '%.ready' and (greatest(modification, last_archived_time) < now() - interval '1 minute'
+      or name = last_failed_wal || '.ready' and last_failed_wal || '.inherited' not in (select name from markers))
+  limit 1`;
+
+const ARCHIVING_FAILS: Hazard = {
+  word: 'archiving fails',
+  problem: 'cannot archive its WAL, so its disk fills up and a restore would lack the latest commits',
+  hint: 'see its log for the errors of archive_command. After the fix, it retries within a minute',
+};
+
+function archiveGaps(site: Site): readonly Hazard[] {
+  const segment = readOrEmpty(archiveGapFile(site));
+  const problem = `could not archive the former master's WAL file ${segment}, so older backups may not restore past it`;
+  return segment === ''
+    ? []
+    : [{ problem, hint: `take a new backup, then run on that host: rm ${archiveGapFile(site)}` }];
 }
 
 /** SQL for the names of the slots that belong to other programs. */
-export const FOREIGN_SLOTS = `select slot_name from pg_replication_slots where not temporary and not starts_with(slot_name, '${SLOT_PREFIX}')`;
+const FOREIGN_SLOTS = `select slot_name from pg_replication_slots where not temporary and not starts_with(slot_name, '${SLOT_PREFIX}')`;
 
 /** SQL for the WAL that a `pg_replication_slots` row retains. */
 export const RETAINED_BYTES =
@@ -25,8 +62,8 @@ export const MAX_WAL_BYTES = "pg_size_bytes(current_setting('max_wal_size'))";
 
 function retainsWal(slot: string): Advice {
   return {
-    problem: `retains more WAL than max_wal_size for the replication slot ${slot}, which Quorate does not manage, and may fill its disk`,
-    hint: `start the slot's consumer, or run on that server: select pg_drop_replication_slot('${slot}')`,
+    problem: `retains more WAL than max_wal_size for the replication slot ${slot}, which belongs to another program, and may fill its disk`,
+    hint: `start the slot's consumer, or run on the master, and on any server that still has it 10 s later: select pg_drop_replication_slot('${slot}')`,
   };
 }
 

@@ -44,6 +44,11 @@ export function workDirOf({ data_dir }: PostgresSettings): string {
   return `${data_dir}.quorate`;
 }
 
+/** Names the first WAL file of a former master that may be missing from the archive. The operator removes it. */
+export function archiveGapFile({ workDir }: Site): string {
+  return join(workDir, 'archive-gap');
+}
+
 export function programOf({ settings }: Site, name: string): string {
   return join(settings.bin_dir, name);
 }

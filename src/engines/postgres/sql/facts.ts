@@ -3,7 +3,7 @@
 import * as z from 'zod/mini';
 import { serverId, type ServerId } from '../../../../sentinel/index.js';
 import { joinAddress, readAddress } from '../../../platform/endpoint/host-port.js';
-import type { Session } from './session.js';
+import { firstValue, type Session } from './session.js';
 import { ancestryOf, offsetOf, type WalLocation } from './timeline.js';
 
 /**
@@ -69,6 +69,22 @@ export function isDetached({ conninfo }: Pick<Facts, 'conninfo'>): boolean {
 const text = z.nullable(z.string());
 const number = z.nullable(z.number());
 
+const slotSchema = z.object({
+  name: z.string(),
+  type: z.string(),
+  active: z.boolean(),
+  restart: text,
+  status: text,
+  has_xmin: z.boolean(),
+  /** The address of the slot's consumer, if that is a standby. */
+  standby: text,
+  /** A logical slot that standbys may synchronize, and one that was so created. Both are false before version 17. */
+  is_failover: z.boolean(),
+  is_synced: z.boolean(),
+});
+
+export type Slot = z.output<typeof slotSchema>;
+
 const factsSchema = z.object({
   version: z.number(),
   started: z.string(),
@@ -86,7 +102,9 @@ const factsSchema = z.object({
   sender: z.nullable(z.object({ host: z.string(), port: z.number() })),
   wal_end: z.nullable(z.object({ timeline: z.number(), lsn: z.string() })),
   standbys: z.array(z.object({ name: z.string(), state: z.string(), sync_state: z.string(), reply_time: text })),
-  slots: z.array(z.object({ name: z.string(), type: z.string(), active: z.boolean(), restart: text, status: text })),
+  slots: z.array(slotSchema),
+  archive_mode: z.string(),
+  segment_bytes: z.number(),
 });
 
 export type Facts = z.output<typeof factsSchema>;
@@ -124,8 +142,13 @@ const FACTS_QUERY = `select json_build_object(
                  'sync_state', sync_state, 'reply_time', reply_time) order by application_name), '[]')
                from pg_stat_replication where state in ('catchup', 'streaming')),
   'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'type', slot_type, 'active', active,
-              'restart', restart_lsn, 'status', to_jsonb(s) ->> 'wal_status') order by slot_name), '[]')
-            from pg_replication_slots s where not temporary))`;
+              'restart', restart_lsn, 'status', j ->> 'wal_status', 'has_xmin', xmin is not null,
+              'standby', (select client_addr from pg_stat_get_wal_senders() w, pg_stat_get_activity(w.pid)
+                          where w.pid = active_pid and replay_lsn is not null),
+              'is_failover', j @> '{"failover": true}', 'is_synced', j @> '{"synced": true}') order by slot_name), '[]')
+            from pg_replication_slots s, to_jsonb(s) j where not temporary),
+  'archive_mode', current_setting('archive_mode'),
+  'segment_bytes', pg_size_bytes(current_setting('wal_segment_size')))`;
 
 export interface Reader {
   facts(): Promise<Facts>;
@@ -165,6 +188,12 @@ export function locationSince(earlier: WalLocation | null, { wal_end: end }: Fac
 /** The contents of a timeline history file. */
 export async function historyOf(session: Session, timeline: number): Promise<string> {
   return (await session.query(`TIMELINE_HISTORY ${timeline}`))[0]?.['content'] ?? '';
+}
+
+/** The name of the oldest segment in `pg_wal`, without the eight digits of its timeline. */
+export async function oldestWalOf(session: Session): Promise<string> {
+  const query = `select min(substr(name, 9) collate "C") from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'`;
+  return firstValue(await session.query(query)) ?? '';
 }
 
 /** The upstream in `primary_conninfo`; null on a primary, or if there is none. */

@@ -52,6 +52,15 @@ export function segmentName(timeline: number, offset: number, segmentBytes: numb
   return `${hex(timeline)}${hex(Math.floor(offset / 2 ** 32))}${hex(Math.floor((offset % 2 ** 32) / segmentBytes))}`;
 }
 
+/** The offset at which a WAL file begins. */
+export function segmentOffset(name: string, segmentBytes: number): number {
+  return Number.parseInt(name.slice(8, 16), 16) * 2 ** 32 + Number.parseInt(name.slice(16), 16) * segmentBytes;
+}
+
+export function isSegmentName(name: string): boolean {
+  return /^[\dA-F]{24}$/.test(name);
+}
+
 function hex(value: number): string {
   return value.toString(16).toUpperCase().padStart(8, '0');
 }

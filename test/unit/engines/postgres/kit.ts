@@ -49,7 +49,16 @@ export function factsOf(change: Partial<Facts> = {}): Facts {
     sender: null,
   };
   const primary = { is_standby: false, sync_names: '', agent: 'quorate-postgres unfenced', standbys: [], slots: [] };
-  return { version: 150_018, started: '17.5', wal_end: null, ...ofStandby, ...primary, ...change };
+  return {
+    version: 150_018,
+    started: '17.5',
+    wal_end: null,
+    archive_mode: 'off',
+    segment_bytes: 2 ** 24,
+    ...ofStandby,
+    ...primary,
+    ...change,
+  };
 }
 
 /** A row of `pg_stat_replication`. */

@@ -75,7 +75,8 @@ describe('the report of a PostgreSQL server', () => {
   });
 
   it('shows how much WAL the slots retain', () => {
-    const slot = { name: 'a', type: 'physical', active: false, restart: '0/F00', status: 'reserved' };
+    const physical = { type: 'physical', has_xmin: false, standby: null, is_failover: false, is_synced: false };
+    const slot = { ...physical, name: 'a', active: false, restart: '0/F00', status: 'reserved' };
     const { details } = report({ slots: [slot, { ...slot, name: 'b', restart: null, status: 'lost' }] });
     expect(details?.['retained_wal_bytes']).to.equal(256);
     expect(details?.['slots']).to.match(/^a \(idle, retains 256.*b \(lost/);

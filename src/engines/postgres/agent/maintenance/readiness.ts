@@ -65,7 +65,7 @@ export async function readinessOf(site: Site, session: Session): Promise<Readine
       null,
       'would have to be cloned after a failover: wal_log_hints is not in effect. Restart the server; if it is the master, run ts switchover first.',
     ],
-    ...hazards.map(({ problem, hint }) => [true, null, `${problem}: ${hint}.`] as const),
+    ...hazards.map(({ word = null, problem, hint }) => [true, word, `${problem}: ${hint}.`] as const),
   ];
   const concerns = rows.flatMap(([isFound, word, text]) => (isFound ? { word, text: `${server} ${text}` } : []));
   return { isUnfit: concerns.some(({ word }) => word === UNFIT), concerns };

@@ -14,8 +14,10 @@ import { setOffline } from '../server/files.js';
 import { noteOwnTimeline } from '../server/local-wal.js';
 import { adopt } from './adoption.js';
 import { countHosts, type AgentContext } from './context.js';
+import { advanceUnusedCopies, configureSynchronization, noteMastersSlots } from './foreign-slots.js';
 import { readinessOf, type Readiness } from './readiness.js';
-import { repairReplication, reconcileSlots, type Following } from './replication.js';
+import { repairReplication, type Following } from './replication.js';
+import { reconcileSlots } from './slots.js';
 import { noteWaiting, syncNamesNow } from './standbys.js';
 import type { Watchdog } from './watchdog.js';
 
@@ -48,6 +50,7 @@ export class Reconciler {
   /** The postmaster, role, member count and password for which the server was last prepared. */
   #prepared = { key: '', atMs: 0 };
   #comparedAtMs = 0;
+  #advancedAtMs = 0;
   #replay = { lsn: '', sinceMs: 0 };
   readonly #written = new Set<string>();
   readonly #restartedFor = new Set<string>();
@@ -88,7 +91,7 @@ export class Reconciler {
     // After a crash, a master must restart as a standby without an upstream.
     if (!facts.is_standby && facts.conninfo !== '') await change(() => sessions.set({ primary_conninfo: '' }));
     await this.#reconcileSync(facts, change);
-    await this.#reconcileReplication(facts, change);
+    await (facts.is_standby ? this.#reconcileReplication(facts, change) : this.#reconcileForeignSlots(facts));
     if (failure !== null) throw new Error(failure);
   }
 
@@ -186,15 +189,33 @@ export class Reconciler {
   }
 
   async #reconcileSync(facts: Facts, change: Following['change']): Promise<void> {
-    const { site, log, sessions, watchdog, writes, group, leaseMs } = this.#options;
-    const aloneMs =
-      site.timers.nowMs() - watchdog.standbys.lastEnoughAtMs(group().servers, site.settings.acknowledgements);
-    // Without its monitor a master cannot know whether its standbys were detached for a failover.
-    const isLongAlone = aloneMs > Math.max(STANDBY_SILENCE_MS, 2 * leaseMs()) && !watchdog.isMonitorSilent();
+    const { site, log, sessions, writes, group } = this.#options;
+    const isLongAlone = this.#isLongWithout(group().servers, site.settings.acknowledgements);
     const names = syncNamesNow(this.#options, facts, { isLongAlone, hasWaited: noteWaiting(this.#options, facts) });
     if (names === facts.sync_names || (names === '' && writes.fencedMs() !== null)) return;
     await change(() => sessions.set({ synchronous_standby_names: names }));
     log.info({ names }, 'synchronous standbys');
+  }
+
+  /** Whether fewer than `count` of these standbys have replied for so long that a failover would have fenced this master. */
+  #isLongWithout(servers: readonly string[], count: number): boolean {
+    const { site, watchdog, leaseMs } = this.#options;
+    const aloneMs = site.timers.nowMs() - watchdog.standbys.lastEnoughAtMs(servers, count);
+    // Without its monitor a master cannot know whether its standbys were detached for a failover.
+    return aloneMs > Math.max(STANDBY_SILENCE_MS, 2 * leaseMs()) && !watchdog.isMonitorSilent();
+  }
+
+  async #reconcileForeignSlots(facts: Facts): Promise<void> {
+    const { site, watchdog, writes, group } = this.#options;
+    const nowMs = site.timers.nowMs();
+    await noteMastersSlots(site, facts);
+    if (!watchdog.isMonitorSilent() && writes.fencedMs() === null) {
+      const awaited = group().servers.filter((server) => !this.#isLongWithout([server], 1));
+      await configureSynchronization(this.#options, facts, awaited);
+    }
+    if (nowMs - this.#advancedAtMs < RECHECK_INTERVAL_MS) return;
+    this.#advancedAtMs = nowMs;
+    await advanceUnusedCopies(this.#options, facts);
   }
 
   async #reconcileReplication(facts: Facts, change: Following['change']): Promise<void> {

@@ -1,19 +1,28 @@
-// Maintains replication: the connection of a standby to its primary, and the replication slots.
+// Maintains the connection of a standby to its primary.
 
 import type { ServerId } from '../../../../../sentinel/index.js';
 import { readOrEmpty } from '../../host/data-directory.js';
 import { queryServer } from '../../host/connect.js';
-import { followedBy, historyOf, isDetached, isPaused, isReplaying, isStreaming, type Facts } from '../../sql/facts.js';
-import { firstValue, listOf } from '../../sql/session.js';
-import { segmentName, offsetOf } from '../../sql/timeline.js';
+import {
+  followedBy,
+  historyOf,
+  isDetached,
+  isPaused,
+  isReplaying,
+  isStreaming,
+  oldestWalOf,
+  type Facts,
+} from '../../sql/facts.js';
+import { firstValue } from '../../sql/session.js';
+import { segmentName } from '../../sql/timeline.js';
 import { compareWith, type Comparison } from '../rejoin/compare.js';
 import { historyFile, hostaddrOf, linkTo, timelinesIn } from '../server/files.js';
 import { MASTERS_LIMITS } from '../server/launch.js';
 import { terminateReaders } from '../server/promotion.js';
 import { readControl } from '../server/run-program.js';
 import type { AgentContext } from './context.js';
-import { RETAINED_BYTES, MAX_WAL_BYTES } from '../../host/hazards.js';
-import { SLOT_PREFIX, SLOT_WAL_FACTOR, slotOf } from '../../host/site.js';
+import { followMastersSlots } from './foreign-slots.js';
+import { advanceSlots } from './slots.js';
 
 /** A standby that is configured to follow the group's master. */
 export interface Following {
@@ -46,6 +55,9 @@ export async function repairReplication(
   }
   if (!isStreaming(facts) && isReplaying(facts)) await terminateReaders(sessions);
   await advanceSlots(context, facts, masterFacts);
+  // A failure, such as too few free slots, must not keep a paused standby from being restarted.
+  if (isStreaming(facts) && !isPaused(facts) && !masterFacts.is_standby)
+    await followMastersSlots(context, facts, masterFacts);
   if (!isStalled || followedBy(masterFacts) !== null) return;
   const reason = (await hasLowerLimits(context, facts))
     ? 'the master has higher limits'
@@ -88,63 +100,11 @@ async function knowsOtherTimeline({ site }: AgentContext, master: ServerId, { lo
   });
 }
 
-function hasWalFor({ site }: AgentContext, master: ServerId, { local }: Comparison): Promise<boolean> {
-  return queryServer(site, master, async (session) => {
-    const segmentBytes = Number(
-      firstValue(await session.query("select setting from pg_settings where name = 'wal_segment_size'")),
-    );
-    const needed = segmentName(0, local.offset, segmentBytes).slice(8);
-    return (
-      firstValue(
-        await session.query(
-          `select min(substr(name, 9) collate "C") <= '${needed}' from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'`,
-        ),
-      ) !== 'f'
-    );
-  });
-}
-
-/** Every server has a slot for every other, so a new master retains the WAL that the slowest standby needs. */
-export async function reconcileSlots(context: AgentContext, facts: Facts): Promise<void> {
-  const { site, sessions, group } = context;
-  const wanted = group()
-    .servers.filter((server) => server !== site.server)
-    .map(slotOf);
-  const managed = facts.slots.filter(({ name }) => name.startsWith(SLOT_PREFIX));
-  const oversized = await oversizedSlots(context, facts);
-  const useless = managed.filter(
-    ({ name, active, status }) => !active && (status === 'lost' || !wanted.includes(name) || oversized.includes(name)),
-  );
-  for (const { name } of useless) await sessions.slow().query(`select pg_drop_replication_slot('${name}')`);
-  for (const name of wanted.filter((each) => !managed.some((slot) => slot.name === each && !useless.includes(slot)))) {
-    await sessions.slow().query(`select pg_create_physical_replication_slot('${name}', true)`);
-  }
-}
-
-/** `max_slot_wal_keep_size` would also limit foreign slots, so where they exist the agent enforces the limit itself. */
-async function oversizedSlots({ log, sessions }: AgentContext, facts: Facts): Promise<readonly string[]> {
-  if (facts.slots.every(({ name }) => name.startsWith(SLOT_PREFIX))) return [];
-  const slots = await listOf(
-    sessions.slow(),
-    `select slot_name from pg_replication_slots where starts_with(slot_name, '${SLOT_PREFIX}') and not active
-       and current_setting('max_slot_wal_keep_size') = '-1' and ${RETAINED_BYTES} > ${SLOT_WAL_FACTOR} * ${MAX_WAL_BYTES}`,
-  );
-  if (slots.length > 0) log.warn({ slots }, 'recreating inactive slots that retain too much WAL');
-  return slots;
-}
-
-/** Advances a standby's slots to match the master's. */
-async function advanceSlots({ sessions }: AgentContext, facts: Facts, master: Facts): Promise<void> {
-  const idle = `from pg_replication_slots where starts_with(slot_name, '${SLOT_PREFIX}') and not active`;
-  // A slot left from a time as master may still hold back vacuum. It is recreated on the next run.
-  await sessions.slow().query(`select pg_drop_replication_slot(slot_name) ${idle} and xmin is not null`);
-  for (const { name, restart } of facts.slots.filter((slot) => slot.name.startsWith(SLOT_PREFIX))) {
-    const wanted = master.slots.find((slot) => slot.name === name)?.restart ?? facts.replayed;
-    if (wanted === null || restart === null || facts.replayed === null) continue;
-    const to = offsetOf(wanted) < offsetOf(facts.replayed) ? wanted : facts.replayed;
-    if (offsetOf(to) <= offsetOf(restart) || !/^[\dA-F/]+$/.test(to)) continue;
-    await sessions
-      .slow()
-      .query(`select pg_replication_slot_advance(slot_name, '${to}') ${idle} and slot_name = '${name}'`);
-  }
+async function hasWalFor(
+  { site }: AgentContext,
+  master: ServerId,
+  { local, masterFacts }: Comparison,
+): Promise<boolean> {
+  const needed = segmentName(0, local.offset, masterFacts.segment_bytes).slice(8);
+  return (await queryServer(site, master, oldestWalOf)) <= needed;
 }

@@ -56,7 +56,7 @@ export async function markUnusable(site: Site): Promise<void> {
 export async function rewind(transfer: Transfer): Promise<void> {
   const { site } = transfer;
   await killLeftoverPrograms(site);
-  const source = `${sourceOf(transfer)} dbname=postgres options='-c statement_timeout=0'`;
+  const source = `${sourceOf(transfer)} options='-c statement_timeout=0'`;
   await runProgram(
     site,
     ['pg_rewind', '--progress', '--no-ensure-shutdown', '-D', site.dataDir, '--source-server', source],

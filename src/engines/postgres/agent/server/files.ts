@@ -86,13 +86,14 @@ export function linkTo(site: Site, master: ServerId | null): Readonly<Record<str
   return { primary_slot_name: slotOf(site.server), primary_conninfo: master === null ? '' : conninfoTo(site, master) };
 }
 
-/** Keepalives and timeouts let both ends detect a dead peer within seconds. */
+/** Keepalives and timeouts let both ends detect a dead peer within seconds. Slot synchronization needs the database. */
 export function conninfoTo(site: Site, master: ServerId): string {
   const hostaddr = hostaddrOf(site, master);
   const values = {
     ...splitAddress(master),
     ...(hostaddr === undefined ? {} : { hostaddr }),
     user: site.login.user,
+    dbname: 'postgres',
     passfile: join(site.workDir, 'pgpass'),
     application_name: site.server,
     connect_timeout: 5,

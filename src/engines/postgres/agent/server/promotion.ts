@@ -9,6 +9,8 @@ import type { Site } from '../../host/site.js';
 import { hasBacklog, isPaused, type Facts } from '../../sql/facts.js';
 import { firstValue } from '../../sql/session.js';
 import { pause } from '../../../../platform/timers.js';
+import { historyName } from '../../sql/timeline.js';
+import { setMarkers } from './archive-status.js';
 import { noteOwnTimeline } from './local-wal.js';
 import { flush, historyFile, removeSegments, reserveTimelines } from './files.js';
 import type { HbaFence } from './hba-fence.js';
@@ -63,7 +65,7 @@ export async function promoteStandby(promotion: Promotion): Promise<void> {
   // Standbys and archive recovery request the history file of every number. A previous master has archived those up to
   // its own timeline, and a duplicate name would stall the archiver.
   for (const timeline of skipped.filter((each) => each > highestTimeline))
-    writeFileSync(`${historyFile(site, timeline).replace(/[^/]+$/, 'archive_status/$&')}.ready`, '');
+    setMarkers(site, historyName(timeline), ['ready']);
   void Promise.all(skipped.map((timeline) => flush(historyFile(site, timeline)))).catch(() => undefined);
 }
 
@@ -92,7 +94,8 @@ export async function terminateReceiver(
   }
 }
 
-const RECEIVER = "select pid from pg_stat_get_activity(null) where backend_type = 'walreceiver'";
+/** A promotion also waits for the worker that synchronizes slots, which may be waiting for the lost master. */
+const RECEIVER = "select pid from pg_stat_get_activity(null) where backend_type in ('walreceiver', 'slotsync worker')";
 
 /** Whether promotion was requested from this postmaster. That is irreversible. */
 export function wasPromoted(site: Site, running: PidFile): boolean {

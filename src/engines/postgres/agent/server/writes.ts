@@ -9,6 +9,7 @@ import { followedBy, type AgentFlag, type Facts } from '../../sql/facts.js';
 import { firstValue, literal } from '../../sql/session.js';
 import { within, type Cancel } from '../../../../platform/timers.js';
 import type { Log } from '../../../../platform/log.js';
+import { inheritBacklog } from './archive-status.js';
 import { asFoundMarker, linkTo, setOffline, startsAsStandby, wasStartedAsStandby } from './files.js';
 import type { HbaFence } from './hba-fence.js';
 import { pausePoolers, resumePoolers } from './poolers.js';
@@ -250,6 +251,7 @@ export class Writes {
     if (facts.sync_names === NO_STANDBY) await sessions.set({ synchronous_standby_names: syncNames(facts) });
     throwIfCancelled();
     this.#fenced = null;
+    if (facts.archive_mode === 'on' && !this.isPrimary(facts)) this.#inheritArchiving(facts);
     if (facts.is_standby)
       await promoteStandby({
         site,
@@ -272,6 +274,16 @@ export class Writes {
       CHECKPOINT_DELAY_MS,
       () => void checkpoint(site).catch((err: unknown) => log.warn({ err }, 'checkpoint after promotion failed')),
     );
+  }
+
+  /** A failure must not prevent the promotion. */
+  #inheritArchiving(facts: Facts): void {
+    const { site, log } = this.#options;
+    try {
+      inheritBacklog(site, facts);
+    } catch (err) {
+      log.warn({ err }, 'cannot queue the WAL that the former master has not archived');
+    }
   }
 
   async #drain(leftMs: LeftMs): Promise<void> {

@@ -72,7 +72,7 @@ describe('the files of a server', () => {
     await writeLogin(site, login.password);
     expect(readFileSync(join(site.workDir, 'pgpass'), 'utf8')).to.equal('*:*:*:*:a\\:b\\\\\n');
     expect(conninfoTo(sampleSite({ login }), P(2)))
-      .to.include("host=10.0.0.2 port=5432 user='o\\' host=evil' passfile=")
+      .to.include("host=10.0.0.2 port=5432 user='o\\' host=evil' dbname=postgres passfile=")
       .and.not.include('a:b');
   });
 });
