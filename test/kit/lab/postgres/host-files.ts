@@ -25,14 +25,14 @@ export interface Files {
 /** `POSTGRES_BIN` selects another PostgreSQL version. */
 export function filesOf(
   network: Network,
-  { number, dir: top, lines }: { number: number; dir: string; lines: readonly string[] },
+  { number, dir: top, lines = [], binDir }: { number: number; dir: string } & PostgresLabOptions,
 ): Files {
   const [address, dir] = [network.address(number), join(top, `host-${number}`)];
   const name = `${address}:${POSTGRES_PORT}`;
   mkdirSync(dir);
   const server = new PostgresHost({
     dir,
-    binDir: process.env['POSTGRES_BIN'] ?? findPostgres(),
+    binDir: binDir ?? process.env['POSTGRES_BIN'] ?? findPostgres(),
     lines: [`lab.server = '${name}'`, ...lines],
   });
   return { number, address, name, dir, server, inside: ['ip', ...network.inside(number)] };

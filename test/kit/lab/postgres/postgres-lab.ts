@@ -34,6 +34,8 @@ export interface PostgresLabOptions {
   readonly postgres?: Readonly<Record<string, unknown>>;
   /** Extra postgresql.conf lines. */
   readonly lines?: readonly string[];
+  /** Selects a PostgreSQL version. */
+  readonly binDir?: string;
   /** Changes the network before anything is started, as to give the hosts names. */
   readonly adapt?: (network: Network, dir: string) => Promise<Network>;
   /** Runs when host 1 has its database, before any monitor or agent is started. */
@@ -52,7 +54,7 @@ export async function openPostgresLab(options: PostgresLabOptions = {}): Promise
     chmodSync(dir, 0o711);
     const created = createNetwork(CLIENT_HOST);
     const network = (await options.adapt?.(created, dir)) ?? created;
-    const files = [1, 2, 3].map((number) => filesOf(network, { number, dir, lines: options.lines ?? [] }));
+    const files = [1, 2, 3].map((number) => filesOf(network, { ...options, number, dir }));
     const launches = files.map((each) => writeConfig(each, files, options));
     await files[0]?.server.create(files[0].inside);
     await options.prepare?.(files, network);
