@@ -64,7 +64,9 @@ export async function rewind(transfer: Transfer): Promise<void> {
   );
   const first = /^START WAL LOCATION: .*\(file (\w+)\)/m.exec(readOrEmpty(join(site.dataDir, 'backup_label')))?.[1];
   if (first === undefined) throw new Error('pg_rewind did not detect the divergence');
-  if (!existsSync(join(site.dataDir, 'pg_wal', first)))
+  // A master that archives renames the segment in which it forked. Its new timeline begins with a copy.
+  const isFirst = (name: string): boolean => name >= first && name.slice(8) === first.slice(8);
+  if (!(await readdir(join(site.dataDir, 'pg_wal'))).some(isFirst))
     throw new Error('the master no longer has the WAL since the fork');
   await makeStandby(transfer, site);
   await rm(unusableMarker(site));
