@@ -29,7 +29,7 @@ async function startConsumer(
   [command = '', ...args]: readonly string[],
   host?: Files,
 ): Promise<ProcessHandle> {
-  const hosts = host?.address ?? `${lab.hosts.map(({ address }) => address).join()} target_session_attrs=primary`;
+  const hosts = host?.address ?? `${lab.hosts.map(({ address }) => address).join()} target_session_attrs=read-write`;
   const source = `host=${hosts} user=${APP} dbname=${APP} connect_timeout=2 tcp_user_timeout=2000`;
   const files = { cwd: lab.dir, logFile: join(lab.dir, 'consumer.log') };
   const launch = { name: 'consumer', command, args: [...args, '--status-interval=1', '-d', source], ...files };
