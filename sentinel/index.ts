@@ -61,7 +61,7 @@ export { levelsIn, supportsLevel } from './model/levels.js';
 export type { Levels } from './model/levels.js';
 export { foundingLevel } from './members/feature-level.js';
 export { acknowledgementsOf } from './detection/acknowledgements.js';
-export type { Configuration, Pause, PauseNotice, Phase, GroupState } from './model/group-state.js';
+export type { Configuration, Pause, PauseNotice, Phase, GroupState, Restore } from './model/group-state.js';
 export { holdsLease, leaseEndMs, leaseInUse } from './lease/lease.js';
 export { mayHaveUnfenced } from './lease/token.js';
 export { finalWatchdogCommand, watchdogCommand } from './fencing/guard.js';

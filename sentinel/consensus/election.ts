@@ -1,5 +1,6 @@
 // Leader election: requesting, granting and counting votes. README.md lists the voting rules.
 
+import { countAgreeing } from '../detection/verdict.js';
 import { highestKnown, isImpossible, reportImpossibleEpoch } from './epoch-check.js';
 import type { Campaigning, LeadershipState, Intent } from '../state/leadership.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
@@ -11,6 +12,7 @@ import {
   localMonitorOf,
   mutedReason,
   neededOf,
+  quorumOf,
   votersOf,
 } from '../members/members.js';
 import { isSameElectorate } from '../members/membership.js';
@@ -98,6 +100,8 @@ export function tally(state: State, leadership: Campaigning): 'won' | 'lost' | '
   // A candidate that forgot its own vote could lead the same epoch twice.
   const hasOwnVote = hasVoted(state, state.config.self, leadership);
   if (hasOwnVote && isEnough(state, (voter) => hasVoted(state, voter, leadership))) return 'won';
+  // Another candidate has won, although the refusals have not all arrived.
+  if (state.record.groupState?.epoch === leadership.epoch) return 'lost';
   return electorates(state).some((voters) => isLostAmong(state, voters, leadership)) ? 'lost' : 'open';
 }
 
@@ -142,8 +146,15 @@ export function onVote(state: State, from: MonitorId, vote: Vote): void {
 
 function purposeOf(state: State, intent: Intent): VoteRequest['purpose'] {
   const phase = state.record.groupState?.phase ?? 'stable';
-  if (intent.kind === 'request') return state.isOdown ? 'failover' : 'change';
+  if (intent.kind === 'request') return state.isOdown || restoresLostMaster(state, intent.id) ? 'failover' : 'change';
   return intent.kind === 'failover' || phase === 'promoting' ? 'failover' : 'change';
+}
+
+/** A stopped master with other data is merely faulty for its local monitor, and down for the others. */
+function restoresLostMaster(state: State, request: string): boolean {
+  const { groupState } = state.record;
+  const isRestore = state.requests.get(request)?.change.kind === 'restore';
+  return isRestore && groupState !== null && countAgreeing(state, groupState.master) >= quorumOf(state);
 }
 
 /** The rule that forbids the vote, or null. */

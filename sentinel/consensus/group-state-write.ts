@@ -1,5 +1,6 @@
 // Replicates the group state: the leader writes a version, voters store it, and lagging monitors catch up.
 
+import { restoreAfterPromotion } from '../state/restore.js';
 import { isImpossible } from './epoch-check.js';
 import type { Write } from '../state/leadership.js';
 import { leadsEpoch } from './heartbeat.js';
@@ -27,13 +28,14 @@ import { newTenure } from '../state/tenure.js';
 import {
   MAX_SHORT_LIVED,
   compareGroupStates,
+  forcedTarget,
   isSameOrder,
   isWellFormed,
   type Amendment,
+  type GroupState,
   type Membership,
   type Pause,
   type Phase,
-  type GroupState,
 } from '../model/group-state.js';
 import { firstAcknowledgements } from '../detection/acknowledgements.js';
 import { probeSoon, wantReports } from '../detection/probe.js';
@@ -82,13 +84,16 @@ export function nextGroupState(state: State, epoch: Epoch, change: GroupStateCha
   };
 }
 
-function settingsAfter(state: State, { master, amendment }: GroupStateChange): Amendment {
+function settingsAfter(state: State, { phase, master, amendment }: GroupStateChange): Amendment {
   const before = state.record.groupState ?? firstAcknowledgements(state, master);
-  const { acknowledgements, configuration, proposal } = { ...before, ...amendment };
+  const { acknowledgements, configuration, proposal, restore: planned } = { ...before, ...amendment };
+  const isPromoted = phase === 'stable' && forcedTarget(state.record.groupState) === master;
+  const restore = isPromoted ? restoreAfterPromotion(planned, master) : planned;
   return {
     ...(acknowledgements && { acknowledgements }),
     ...(configuration && { configuration }),
     ...(proposal && { proposal }),
+    ...(restore && { restore }),
   };
 }
 
@@ -112,7 +117,7 @@ function failedAfter(state: State, change: GroupStateChange, [first]: readonly S
 
 /** Whether the change starts a failover. A switchover may end as one, too, but its master has not failed. */
 function isLoss({ record: { groupState } }: State, { phase }: GroupStateChange): boolean {
-  return groupState?.phase === 'stable' && phase === 'promoting';
+  return groupState?.phase === 'stable' && phase === 'promoting' && groupState.restore === undefined;
 }
 
 /** Stores the group state locally and on all voters, in parallel. */
@@ -288,7 +293,9 @@ function adopt(state: State, groupState: GroupState, from: MonitorId | null, ext
  * The master's recent position, from during the change or before the first group state; null if unknown. Without it, a
  * master that restarts empty before its next report would appear to have all the data.
  */
-function firstHighWaterMark(state: State, { master, version }: GroupState): Position | null {
+function firstHighWaterMark(state: State, { master, version, restore }: GroupState): Position | null {
+  // The last report may be from before the data was replaced.
+  if (restore !== undefined) return null;
   const { highWaterMark, groupState } = state.record;
   const health = state.serverHealth.get(master);
   const seen = health?.report?.position ?? null;
@@ -306,5 +313,6 @@ function isNewTenure(before: GroupState | null, groupState: GroupState): boolean
   if (before === null) return false;
   const isAgain = before.phase !== 'stable' && groupState.phase === 'stable';
   const hasMissedLeader = groupState.epoch > before.epoch && groupState.version > before.version + 1;
-  return before.master !== groupState.master || isAgain || hasMissedLeader;
+  const isRestored = groupState.restore?.step === 'rebuilding' && before.restore?.step !== 'rebuilding';
+  return before.master !== groupState.master || isRestored || isAgain || hasMissedLeader;
 }

@@ -6,6 +6,7 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import { confirmedPosition, furthest, hasDiverged, lagBehind, reachIn } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { missingMs, type ServerHealth } from '../state/detector.js';
+import { isDataReplaced } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
 import { emitEvent, save, type State } from '../state/state.js';
 import { hasLostData, hasRestarted, isAlone } from './lost-data.js';
@@ -21,6 +22,7 @@ interface Reports {
 export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { before, report }: Reports): void {
   const groupState = state.record.groupState;
   if (groupState?.phase !== 'stable' || groupState.master !== health.server || report.role !== 'master') return;
+  if (isDataReplaced(state)) return;
   if (hasDroppedPartialRecord(state, { before, report })) save(state, { highWaterMark: report.position });
   if (report.position === null || hasLostData(state, health)) return;
   if (hasRestarted(state, health) && !isNewLineageSettled(state, health, report.position)) return;
@@ -106,6 +108,7 @@ function nextHighWaterMark(highWaterMark: Position | null, position: Position): 
 export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   const position = health.report?.position ?? null;
   if (!health.isDown || missingMs(health, state.now) > 0 || position === null || !hasLostData(state, health)) return;
+  if (isDataReplaced(state)) return;
   const others = serversOf(state).filter((server) => server !== health.server);
   const isBest = others.every((server) => isNoBetter(state, healthOf(state, server), health));
   const waitedMs = state.now - (health.downSinceMs ?? state.now);

@@ -2,6 +2,7 @@
 
 import { maybeAcceptLoss, maybeRaiseHighWaterMark } from './high-water-mark.js';
 import { noteEnforcement } from './acknowledgements.js';
+import { isDownForRestore } from './restored.js';
 import { noteTimeline } from './timeline.js';
 import { hasLostData } from './lost-data.js';
 import { missingBytes } from './selection.js';
@@ -328,7 +329,7 @@ function healthContext(state: State, health: ServerHealth): HealthContext {
     isLocalMonitor: localMonitor === state.config.self,
     provenGoneAtMs: localMonitor === null ? null : (state.peers.get(localMonitor)?.goneAtMs ?? null),
     isMaster,
-    abandonment: isMaster ? localVerdict(state, health.server) : null,
+    abandonment: !isMaster ? null : isDownForRestore(state, health) ? 'restore' : localVerdict(state, health.server),
     lease: leaseOf(state, localMonitor),
     usualMs: missingMs(health, state.now) === 0 ? 0 : usualMs(state, health.server) + backlogMs,
     firstLeaseMs: health.fencedSinceMs === null ? 0 : firstLeaseMs(state),

@@ -19,6 +19,7 @@ import { isUnusable } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
 import { backPressureMs, isTooLate, loadOf, positionWaitMs, probePeriodMs, usualMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
+import { currentRestore } from '../state/restore.js';
 import {
   exclusion,
   isRefusing,
@@ -48,6 +49,7 @@ interface Allowance {
 
 /** The servers that could replace the master, best first. */
 export function successors(state: State, allowance: Allowance = { acceptLossBytes: 0 }): readonly ServerId[] {
+  if (currentRestore(state) !== null) return [];
   const rules = rulesOf(state, allowance);
   return rank(candidatesOf(state), rules).map((candidate) => candidate.server);
 }

@@ -12,6 +12,7 @@ import type { Change } from '../model/request.js';
 import { nextGroupState, startWrite, type GroupStateChange } from '../consensus/group-state-write.js';
 import { acknowledgementsStep } from '../detection/acknowledgements.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
+import { restoreConflict } from '../state/restore.js';
 import { leavingServer } from './data-quorum.js';
 import { endRequests, whyNotNext } from './request-replies.js';
 import { emitEvent, type State } from '../state/state.js';
@@ -234,10 +235,11 @@ function requestedTask(state: State, id: string): Task | null {
     endRequests(state, masterDown(state, groupState.master));
     return null;
   }
-  // The election may have brought a newer pause.
+  // The election may have brought a newer pause or restore.
   const unchanged = change === undefined || currentPause(state) === null ? null : unchangedPause(state, change);
-  if (unchanged !== null) {
-    endRequests(state, unchanged);
+  const outcome = unchanged ?? (change === undefined ? null : restoreConflict(state, change));
+  if (outcome !== null) {
+    endRequests(state, outcome);
     return null;
   }
   const task = change === undefined ? null : taskFor(state, change, id);
@@ -259,6 +261,10 @@ export function taskFor(state: State, change: Change, request: string): Task | n
       return changeMasterTask(state, change.acceptLossBytes, request);
     case 'reset':
       return null;
+    case 'restore': {
+      const [{ groupState }, proposed] = [state.record, { restore: change.restore ?? undefined }];
+      return groupState && { kind: 'amend', master: groupState.master, proposed, decided: null, request };
+    }
     case 'configure': {
       const { groupState } = state.record;
       const isNext = groupState !== null && whyNotNext(state, change.configuration) === null;

@@ -10,6 +10,7 @@ import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
 import { STABLE_MS, isRepeated, noteCrash } from '../state/failures.js';
 import { currentPause } from '../state/pause.js';
+import { isDataReplaced } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
@@ -19,7 +20,7 @@ const REPLICATED_MS = 1000;
 /** The local monitor abandons a master that keeps failing, provided that another server would do better. */
 export function evaluateTenure(state: State): void {
   const { groupState } = state.record;
-  if (groupState?.phase !== 'stable') return;
+  if (groupState?.phase !== 'stable' || isDataReplaced(state)) return;
   const { master } = groupState;
   const { tenure } = state;
   const health = healthOf(state, master);

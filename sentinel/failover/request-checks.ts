@@ -1,6 +1,7 @@
 // Validates operator requests, forwards them to the coordinator, and starts or expires them.
 
 import { admit } from '../members/connections.js';
+import { isDataReplaced, restoreConflict } from '../state/restore.js';
 import { impossibleMemberChange, isNewMemberAwaited, invalidMemberChange, noopMemberChange } from './member-checks.js';
 import { requestReset, resetAnswer } from './reset.js';
 import { isCatchUpAwaited, whyNotCaughtUp } from './data-quorum.js';
@@ -245,9 +246,9 @@ export function absence(state: State): Outcome | null {
 function mistake(state: State, change: Change): Outcome | null {
   if (change.kind === 'add' || change.kind === 'remove') return invalidMemberChange(state, change);
   const known = serversOf(state);
-  if (change.kind === 'force' && !known.includes(change.server)) {
-    return { kind: 'serverUnknown', server: change.server, servers: known };
-  }
+  const server =
+    change.kind === 'restore' ? change.restore?.server : change.kind === 'force' ? change.server : undefined;
+  if (server !== undefined && !known.includes(server)) return { kind: 'serverUnknown', server, servers: known };
   if (change.kind !== 'order') return null;
   const doubled = change.order.find((server, index) => change.order.indexOf(server) !== index);
   if (doubled !== undefined) return { kind: 'duplicateServer', server: doubled };
@@ -275,7 +276,7 @@ function settled(state: State, change: Change): Outcome | null {
   if (change.kind === 'pause') return unchangedPause(state, change);
   // A master that is down keeps its place in the group state, but the request is not fulfilled.
   if (groupState?.phase !== 'stable' || healthOf(state, groupState.master).isDown) return null;
-  if (change.kind === 'force' && change.server === groupState.master)
+  if (change.kind === 'force' && change.server === groupState.master && !isDataReplaced(state))
     return { kind: 'masterSettled', master: groupState.master };
   if (change.kind !== 'order') return null;
   if (!isSameOrder(change.order, groupState.order) || groupState.master !== change.order[0]) return null;
@@ -299,6 +300,9 @@ function busy(state: State, change: Change, asId = ''): Outcome | null {
 /** Why the requested change is impossible now; null if it is possible. */
 function impossible(state: State, change: Change): Outcome | null {
   const { groupState } = state.record;
+  const conflict = restoreConflict(state, change);
+  if (conflict !== null) return conflict;
+  if (change.kind === 'restore') return groupState === null ? { kind: 'noMaster' } : null;
   if (change.kind === 'order') return impossibleOrder(state, change.order);
   if (change.kind === 'pause') return impossiblePause(state, change.pause);
   if (change.kind === 'reset') return null;
@@ -323,7 +327,9 @@ function impossibleForce(state: State, server: ServerId): Outcome | null {
   const { master } = groupState;
   if (!state.isOdown && groupState.phase !== 'promoting') {
     if (groupState.phase === 'switchover') return { kind: 'changeEnding' };
-    return healthOf(state, master).isDown ? { kind: 'masterSuspect', master } : { kind: 'masterUp', master, server };
+    return healthOf(state, master).isDown || isDataReplaced(state)
+      ? { kind: 'masterSuspect', master }
+      : { kind: 'masterUp', master, server };
   }
   const unfit = whyNotForcible(state, server);
   return unfit === null ? null : { kind: 'serverUnfit', server, unfit };
@@ -373,6 +379,7 @@ function writeLoss(state: State, master: ServerId, fit: readonly ServerId[]): Ou
 function isSameChange(a: Change, b: Change): boolean {
   if (a.kind === 'order') return b.kind === 'order' && isSameOrder(a.order, b.order);
   if (a.kind === 'reset' || b.kind === 'reset' || a.kind === 'configure' || b.kind === 'configure') return false;
+  if (a.kind === 'restore' || b.kind === 'restore') return false;
   if (a.kind === 'force') return b.kind === 'force' && a.server === b.server;
   if (a.kind === 'pause' || b.kind === 'pause' || b.kind === 'force') return false;
   if (a.kind === 'failover') return b.kind === 'failover' && a.isPlanned === b.isPlanned;

@@ -7,6 +7,7 @@ import { impossibleLevel } from '../members/feature-level.js';
 import { membershipOf } from '../members/membership.js';
 import { agreementMs } from '../members/pace.js';
 import type { Outcome } from '../model/outcome.js';
+import { currentRestore } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
 import { emit, send, type PendingRequest, type State } from '../state/state.js';
 import { masterAfter } from './underway.js';
@@ -61,6 +62,8 @@ function revisionOf({ record }: State): number {
 function outcomeOf(state: State, task: Task): Outcome {
   if (task.kind === 'rollback') return { kind: 'rolledBack', master: task.master, abortCause: task.abortCause };
   if (task.request === null) return { kind: 'otherChangeFinished' };
+  if (task.kind === 'amend' && 'restore' in task.proposed)
+    return { kind: 'restoreSet', restore: currentRestore(state) };
   if (task.kind === 'amend') return { kind: 'configured', revision: revisionOf(state) };
   const { order: servers, voters } = membershipOf(state);
   if (task.kind === 'members') return { kind: 'membersSet', servers, voters };

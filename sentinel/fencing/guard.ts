@@ -1,5 +1,6 @@
 // Enforces the lease on the local server: unfences it while the lease is held, and fences it otherwise.
 
+import { isDataReplaced } from '../state/restore.js';
 import { isVirtualAddressFree } from './virtual-address.js';
 import { countLinked } from './master-writable.js';
 import { acquireByMs, holdsLease, isUnusable, isAcquiringLease, localMaster, releaseLease } from '../lease/lease.js';
@@ -176,7 +177,7 @@ function unfenceErrorIn(result: ActionResult): Obstacle | null {
 /** A lease is not enough: the server must also report the master role and have the master's data. */
 function shouldUnfence(state: State, server: ServerId): boolean {
   const health = healthOf(state, server);
-  const isMine = localMaster(state) === server && holdsLease(state);
+  const isMine = localMaster(state) === server && holdsLease(state) && !isDataReplaced(state);
   return isMine && health.report?.role === 'master' && !shouldAbandon(state, server) && !isSuperseded(state, server);
 }
 

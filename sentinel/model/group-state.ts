@@ -56,6 +56,19 @@ export interface Amendment {
   readonly configuration?: Configuration | undefined;
   /** Its next revision. A leader that finds one completes it. */
   readonly proposal?: Configuration | undefined;
+  readonly restore?: Restore | undefined;
+}
+
+/** A replacement of the group's data that an operator has begun. No server is promoted or repointed automatically. */
+export interface Restore {
+  /** Gets the new data, and becomes master by a forced promotion. */
+  readonly server: ServerId;
+  /** The server whose present data is saved first. */
+  readonly saved: ServerId;
+  /** Opaque to the core. Null if `server` has the new data already. */
+  readonly backup: string | null;
+  /** The master is fenced until the promotion, which begins the last step. */
+  readonly step: 'saving' | 'loading' | 'loaded' | 'rebuilding';
 }
 
 /** Numbers of synchronous replicas. They differ only during a change, and `required` is never the smaller. */

@@ -194,6 +194,7 @@ export interface View {
   readonly divergence: SaveProgress | null;
   /** From its last report; absent if there are none. */
   readonly concerns?: readonly Concern[] | undefined;
+  readonly isRestored?: true | undefined;
 }
 
 /** Progress in saving the diverged writes that keep a server from rejoining. */
@@ -201,7 +202,15 @@ export type SaveProgress =
   /** `percent` is null while the size is unknown. */
   { readonly kind: 'underway'; readonly percent: number | null } | { readonly kind: 'failed'; readonly reason: string };
 
-export type Evidence = 'refused' | 'silent' | 'loading' | 'fenced' | 'unfence-failed' | 'role-mismatch' | 'crash-loop';
+export type Evidence =
+  | 'refused'
+  | 'silent'
+  | 'loading'
+  | 'fenced'
+  | 'unfence-failed'
+  | 'role-mismatch'
+  | 'crash-loop'
+  | 'restore';
 
 /** What a monitor sees of a watched group. It is sent when it changes, and holds while the sender's link is heard. */
 export interface Observation {

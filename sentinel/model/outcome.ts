@@ -4,7 +4,7 @@ import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { VoterCount } from './quorum.js';
 import type { WriteRefusal } from './report.js';
 import type { Change } from './request.js';
-import type { Pause } from './group-state.js';
+import type { Pause, Restore } from './group-state.js';
 
 export type Outcome =
   | Done
@@ -37,6 +37,9 @@ export type Done =
   | { readonly kind: 'masterSettled'; readonly master: ServerId }
   /** Null: automatic failovers are on. */
   | { readonly kind: 'pauseSet'; readonly pause: Pause | null }
+  | { readonly kind: 'restoreSet'; readonly restore: Restore | null }
+  /** The request does not fit the restore in progress. Null: it continues one that has ended. */
+  | { readonly kind: 'restoreConflict'; readonly restore: Restore | null }
   | { readonly kind: 'membersSet'; readonly servers: readonly ServerId[]; readonly voters: readonly MonitorId[] }
   /** This revision of the cluster configuration is in force. */
   | { readonly kind: 'configured'; readonly revision: number }

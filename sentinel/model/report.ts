@@ -66,6 +66,8 @@ export interface Concern {
   readonly text: string | null;
   /** A new client cannot write. That starts no failover: another server would often have the same problem. */
   readonly stopsWrites?: true | undefined;
+  /** It affects neither clients nor failover, so the server and its group stay healthy. */
+  readonly isNotice?: true | undefined;
 }
 
 /** Per server. */
@@ -97,6 +99,8 @@ export interface ServerReport {
   readonly countedReplicas?: readonly ServerId[];
   /** The server knows that no monitor has ever unfenced it. So no other server can have replaced it. */
   readonly isNeverUnfenced?: true;
+  /** A master whose current lineage began when somebody restored a backup on it. */
+  readonly isRestored?: true;
   /** Its commits always wait for replicas. */
   readonly isSyncAssured?: true;
   /** Its lineage's number, if the engine has one. A promotion must use a higher number than any before. */

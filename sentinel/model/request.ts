@@ -1,7 +1,7 @@
 // The changes that an operator can request.
 
 import type { MonitorId, ServerId } from './ids.js';
-import type { Configuration, Pause } from './group-state.js';
+import type { Configuration, Pause, Restore } from './group-state.js';
 
 export type Change =
   /** Make this the order; its first server becomes master by a switchover. */
@@ -13,6 +13,8 @@ export type Change =
   | { readonly kind: 'failover'; readonly acceptLossBytes: number; readonly isPlanned?: true | undefined }
   /** Promote this server in place of a lost master, whatever data it has. */
   | { readonly kind: 'force'; readonly server: ServerId }
+  /** Begin a restore, record its next step, or end it (null). */
+  | { readonly kind: 'restore'; readonly restore: Restore | null }
   /** Continue without an absent majority, which the operator declares permanently lost. */
   | { readonly kind: 'reset' }
   /** Store the cluster configuration, if it is the successor of the revision in force. */

@@ -1,5 +1,6 @@
 // Reconfigures servers that differ from the group state: a returning master, or a replica of the wrong master.
 
+import { isRestoredByHand } from '../detection/restored.js';
 import type { LeadershipState } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import {
@@ -16,6 +17,7 @@ import {
 } from '../members/members.js';
 import { holdsLease } from '../lease/lease.js';
 import { isRuleOn } from '../model/switchable-rules.js';
+import { currentRestore } from '../state/restore.js';
 import { forgetDivergence, mayDiscard, mayFollow, mayHoldMore } from './diverged-writes.js';
 import { emit, emitEvent, type Correction, type State } from '../state/state.js';
 import { compareGroupStates, type GroupState } from '../model/group-state.js';
@@ -30,7 +32,7 @@ const FOLLOW_RETRY_MS = 5000;
 export function correctServers(state: State): void {
   const { groupState } = state.record;
   if (groupState?.phase !== 'stable' || !isAtRest(state) || !hasDrift(state, groupState)) return;
-  if (isAwaitingVoters(state)) return;
+  if (isAwaitingVoters(state) || currentRestore(state) !== null) return;
   // A server that follows a master without the data would delete its own.
   if (hasLostData(state, healthOf(state, groupState.master)) || !isConfirmed(state, groupState)) return;
   for (const server of serversOf(state)) {
@@ -117,6 +119,7 @@ function noteAgreement(state: State, server: ServerId): void {
 
 function correct(state: State, server: ServerId, groupState: GroupState): void {
   if (enforcerOf(state, server, groupState) !== state.config.self || server === failedServer(state)) return;
+  if (isRestoredByHand(state, server)) return;
   const correction = state.corrections.get(server) ?? beginCorrection(state, server);
   if (state.now - correction.sinceMs < graceMs(state)) return;
   // The others may have promoted this server, or the one that it follows.

@@ -1,6 +1,7 @@
 // Derives the notes below the table from the current state, as data. src/texts/ renders them.
 
 import { isImpossible } from '../consensus/epoch-check.js';
+import { isRestoredByHand } from '../detection/restored.js';
 import type { MonitorId, Epoch, ServerId } from '../model/ids.js';
 import { virtualAddressNotes } from '../fencing/virtual-address.js';
 import { currentBackoff, isLossUnconfirmed, type Backoff } from '../detection/confirmation.js';
@@ -23,7 +24,8 @@ import { isOverloaded, isTooLate, loadOf } from '../members/pace.js';
 import { viewsOf } from '../detection/verdict.js';
 import { peersNeededToRecover, type VoterCount } from '../model/quorum.js';
 import { masterFence } from '../detection/witnesses.js';
-import { forcedTarget, type Failure, type PauseNotice } from '../model/group-state.js';
+import { forcedTarget, type Failure, type PauseNotice, type Restore } from '../model/group-state.js';
+import { currentRestore } from '../state/restore.js';
 import type { State } from '../state/state.js';
 import { bestForcible } from '../detection/force.js';
 import {
@@ -49,6 +51,9 @@ export type Note =
   | { readonly kind: 'notMember'; readonly group: string; readonly monitor: MonitorId }
   /** An operator has paused automatic failovers. `isMasterDown`: nobody replaces it until the pause ends. */
   | ({ readonly kind: 'paused'; readonly isMasterDown: boolean } & PauseNotice)
+  | ({ readonly kind: 'restoring' } & Restore)
+  /** Somebody has restored a backup on this server, which waits for an operator. */
+  | { readonly kind: 'restoredByHand'; readonly server: ServerId }
   | { readonly kind: 'votersChange'; readonly voters: readonly MonitorId[] }
   /** `firstStart`: what a first start needs besides a quorum; null if the group has a group state, or needs no more. */
   | { readonly kind: 'noQuorum'; readonly counts: readonly VoterCount[]; readonly firstStart: FirstStart | null }
@@ -97,6 +102,8 @@ export type Note =
   | { readonly kind: 'hostDrained'; readonly monitor: MonitorId }
   /** The engine has found a problem. */
   | { readonly kind: 'concern'; readonly problem: string }
+  /** The engine has found something that affects neither clients nor failover. */
+  | { readonly kind: 'notice'; readonly problem: string }
   /** The only server of the group is down. */
   | { readonly kind: 'onlyServerDown'; readonly server: ServerId }
   /** The master is down. `isPromotableWithLoss`: a replica could be promoted if a loss of writes were accepted. */
@@ -136,8 +143,15 @@ export interface FirstStart {
 /** Empty when the group is healthy. */
 export function notesOf(state: State): readonly Note[] {
   if (!isMember(state, state.config.self)) return memberNotes(state);
+  const restore = currentRestore(state);
+  // The advice about servers and writes does not apply.
+  if (restore !== null)
+    return [{ kind: 'restoring', ...restore }, ...quorumNotes(state), ...monitorNotes(state), ...faultNotes(state)];
   return [
     ...memberNotes(state),
+    ...serversOf(state).flatMap((server): Note[] =>
+      isRestoredByHand(state, server) ? [{ kind: 'restoredByHand', server }] : [],
+    ),
     ...pauseNotes(state),
     ...waitingNotes(state),
     ...quorumNotes(state),
@@ -338,6 +352,11 @@ export function concernsIn({ concerns = [], isDown, evidence, fault }: View): re
 
 /** One note for each problem, however many servers and monitors report it. */
 export function concernNotes(views: readonly View[]): readonly Note[] {
-  const texts = views.flatMap(concernsIn).flatMap(({ text }) => text ?? []);
-  return [...new Set(texts)].toSorted().map((problem) => ({ kind: 'concern', problem }));
+  const concerns = views.flatMap(concernsIn);
+  return (['concern', 'notice'] as const).flatMap((kind) => {
+    const texts = concerns.flatMap(({ text, isNotice = false }) =>
+      isNotice === (kind === 'notice') ? (text ?? []) : [],
+    );
+    return [...new Set(texts)].toSorted().map((problem) => ({ kind, problem }));
+  });
 }

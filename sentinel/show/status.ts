@@ -1,5 +1,6 @@
 // Derives each server's status from all monitors' views.
 
+import { isRestoredByHand } from '../detection/restored.js';
 import { hasQuorum, isPresent, localMonitorOf, needed, serversOf, usableVoters, votersOf } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
@@ -29,7 +30,8 @@ export type Status =
   | ({ readonly kind: 'copying' } & CopyProgress)
   /** Its engine has found a problem; `word` is the label. */
   | { readonly kind: 'concern'; readonly word: string; readonly stopsWrites?: true }
-  | { readonly kind: PlainStatus };
+  /** `notice`: the engine's label for something harmless. */
+  | { readonly kind: PlainStatus; readonly notice?: string };
 
 /** The kinds that have no further fields. */
 export type PlainStatus =
@@ -38,6 +40,7 @@ export type PlainStatus =
   | 'noQuorum'
   | 'waiting'
   | 'claimsMaster'
+  | 'restoredByHand'
   | 'beingPromoted'
   | 'notMaster'
   /** The master's local monitor is absent. */
@@ -58,6 +61,7 @@ export type PlainStatus =
 
 export function statusOf(state: State, server: ServerId): Status {
   if (server === failedServer(state)) return { kind: 'failed' };
+  if (isRestoredByHand(state, server)) return { kind: 'restoredByHand' };
   const views = viewsOf(state, server);
   const doubtful = views.filter(isSuspected);
   const down = doubtful.filter(({ view }) => view.isDown);
@@ -76,13 +80,15 @@ export function statusOf(state: State, server: ServerId): Status {
   const kind = hasQuorum(state) ? statusInGroupState(state, server, view) : 'noQuorum';
   const concern = kind === 'ok' || kind === 'degraded' ? concernStatus(view) : null;
   if (concern !== null) return concern;
+  const notice = kind === 'ok' ? concernsIn(view).find(({ word }) => word !== null)?.word : null;
+  if (typeof notice === 'string') return { kind, notice };
   const copy = kind === 'syncing' ? healthOf(state, server).report?.upstream?.copy : undefined;
   return copy === undefined ? { kind } : { kind: 'copying', ...copy };
 }
 
 /** The engine's label for the worst problem that it found, or null. */
 export function concernStatus(view: View): Status | null {
-  const named = concernsIn(view).filter(({ word }) => word !== null);
+  const named = concernsIn(view).filter(({ word, isNotice }) => word !== null && isNotice !== true);
   const { word = null, stopsWrites } = named.find((each) => each.stopsWrites === true) ?? named[0] ?? {};
   return word === null ? null : { kind: 'concern', word, ...(stopsWrites && { stopsWrites }) };
 }

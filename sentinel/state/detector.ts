@@ -157,7 +157,7 @@ export function evaluateHealth(health: ServerHealth, from: HealthContext, at: Mo
   const isMismatched = from.isMaster && health.report?.role === 'replica';
   health.mismatchSinceMs = isMismatched ? (health.mismatchSinceMs ?? at.now) : null;
   // A monitor that cannot read the server's state any more cannot know whether it is still fenced.
-  const isSeen = from.isMaster && health.fault === null;
+  const isSeen = from.isMaster && health.fault === null && from.abandonment !== 'restore';
   const isFenced = isSeen && health.report?.role === 'master' && health.report.isFenced === true;
   health.fencedSinceMs = isFenced && from.lease !== 'fresh' ? (health.fencedSinceMs ?? at.now) : null;
   const { evidence, isDown } = verdictOf(health, from, at);

@@ -33,6 +33,7 @@ export function viewOf(state: Pick<State, 'now' | 'divergences'>, health: Server
     answeredAgoMs: health.answeredAtMs === null ? null : Math.max(0, Math.round(state.now - health.answeredAtMs)),
     divergence: saveProgressOf(state, health.server),
     ...(report?.concerns === undefined ? {} : { concerns: report.concerns }),
+    ...(report?.isRestored && { isRestored: true }),
   };
 }
 

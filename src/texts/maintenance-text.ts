@@ -1,6 +1,6 @@
 // Describes what holds back automatic failover: pauses, backoff and drained hosts.
 
-import type { Backoff, PauseNotice } from '../../sentinel/index.js';
+import type { Backoff, PauseNotice, Restore } from '../../sentinel/index.js';
 import { durationText } from '../platform/values/measure-text.js';
 import { zonedTime } from '../platform/values/times.js';
 
@@ -17,4 +17,16 @@ export function backoffText({ successor, failovers, delayMs }: Backoff): string 
 /** Completes "HOST is ...". */
 export function drainText({ id, owner, reason, since }: Record<'id' | 'owner' | 'reason' | 'since', string>): string {
   return `drained by ${owner} since ${since} (drain ${id}${reason === '' ? '' : `: ${reason}`})`;
+}
+
+export function restoreText({ server, saved, backup, step }: Restore): string {
+  const subject =
+    backup === null ? `The data of ${server} is being adopted` : `The group is being restored to ${backup}`;
+  const activity = {
+    saving: `writes are refused while the present data of ${saved} is saved`,
+    loading: `writes are refused while ${server} loads the data`,
+    loaded: `writes are refused until ${server} has become master`,
+    rebuilding: 'nothing fails over until the replicas have begun to copy it',
+  }[step];
+  return `${subject}: ${activity}. If that command has exited, run ts restore --resume, or ts restore --abort.`;
 }

@@ -2,7 +2,7 @@
 
 import type { FirstStart, MonitorId, Note, Removal, ServerId, ServerOutlook } from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
-import { backoffText, pauseText } from './maintenance-text.js';
+import { backoffText, pauseText, restoreText } from './maintenance-text.js';
 import { orderCommand, acceptLossText, forceText, replicasText } from './exclusion-text.js';
 import { muteText, voterCountText } from './voting-text.js';
 import { writeStopText } from './status-text.js';
@@ -38,7 +38,12 @@ export function noteText(note: Note, prospects: readonly ServerOutlook[] = []): 
         `The master ${note.master} has unmanaged replicas, which do not count towards min_healthy_replicas: ${note.replicas.join(', ')}. ` +
         'Stop them, attach them to a replica instead, or add each with ts add host ADDRESS.'
       );
+    case 'restoring':
+      return restoreText(note);
+    case 'restoredByHand':
+      return `A backup was restored on ${note.server}. To make that the data of the group: ts adopt ${note.server}. To discard it: ts reinit ${note.server}.`;
     case 'concern':
+    case 'notice':
       return note.problem.endsWith('.') ? note.problem : `${note.problem}.`;
     case 'mastersElected':
       return electedText(note.masters);

@@ -5,7 +5,7 @@ import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { ErrorCode } from '../platform/errors.js';
 import { countText, durationText } from '../platform/values/measure-text.js';
 import { acceptLossText, forceText, replicasText, unfitText } from './exclusion-text.js';
-import { pauseText } from './maintenance-text.js';
+import { pauseText, restoreText } from './maintenance-text.js';
 import { muteText, refusedVotesText, voterCountText } from './voting-text.js';
 
 /** The codes are listed in docs/reference/errors.md. */
@@ -63,6 +63,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
       `The order is ${order.join(', ')}${isNew ? '' : ' already'}; ${master} is the master.`,
   ],
   masterSettled: ['done', ({ master }) => `${master} is the master already.`],
+  restoreSet: ['done', ({ restore }) => (restore === null ? 'The restore has ended.' : restoreText(restore))],
   pauseSet: ['done', ({ pause }) => (pause === null ? 'Automatic failovers are enabled.' : `${pauseText(pause)}.`)],
   membersSet: ['done', membersText],
   configured: ['done', ({ revision }) => `Revision ${revision} of the cluster configuration is stored.`],
@@ -134,6 +135,11 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   masterDownInPause: [
     'E_NO_MASTER',
     ({ master }) => `the master ${master} is down, and automatic failovers are paused; to replace it now: ts failover`,
+  ],
+  restoreConflict: [
+    'E_CONFLICT',
+    ({ restore }) =>
+      restore === null ? 'the restore was ended by another command' : 'a restore is in progress; see ts show server',
   ],
   tooManyRequests: ['E_BUSY', () => 'too many requests are pending'],
 
@@ -299,6 +305,7 @@ export function evenText(voters: number, subject = 'group'): string | null {
 function changeText(change: Change): string {
   if (change.kind === 'order') return `the order ${change.order.join(', ')}`;
   if (change.kind === 'failover') return change.isPlanned === true ? 'a switchover' : 'a failover';
+  if (change.kind === 'restore') return 'a step of a restore';
   if (change.kind === 'reset') return 'a cluster reset';
   if (change.kind === 'configure') return 'a change of the cluster configuration';
   if (change.kind === 'force') return `the forced promotion of ${change.server}`;

@@ -23,7 +23,11 @@ const bodySchema = z.object({
   order: z.optional(z.array(z.string())),
   accept_loss_bytes: z.optional(z.number()),
   planned: z.optional(z.boolean()),
-  force: z.optional(z.string()),
+  force: z.optional(z.union([z.string(), z.boolean()])),
+  kind: z.optional(z.string()),
+  backup: z.nullish(z.string()),
+  step: z.optional(z.string()),
+  dry_run: z.optional(z.boolean()),
   for: z.optional(z.string()),
   reason: z.optional(z.string()),
   host: z.optional(z.string()),
@@ -54,6 +58,16 @@ const DESCRIPTIONS: readonly (readonly [path: RegExp, write: Write])[] = [
   [/\/discard$/, ({ server }) => server && `discarding the diverged writes of ${server}`],
   [/\/drain$/, (_body, _request, localHost) => `the drain of ${localHost}`],
   [/\/undrain$/, (_body, _request, localHost) => `undraining ${localHost}`],
+  [
+    /\/jobs\/start$/,
+    ({ kind, dry_run }, _request, localHost) =>
+      kind && `${dry_run === true ? 'a dry run of ' : ''}a ${kind} job on ${localHost}`,
+  ],
+  [
+    /\/restore\/step$/,
+    ({ backup, server, step }) => step && `a restore to ${backup ?? `the data of ${server}`} (${step})`,
+  ],
+  [/\/restore\/end$/, () => 'the end of the restore'],
   [/\/rebalance$/, () => 'a rebalance'],
   [/\/notifications\/test$/, () => 'a notification test'],
 ];

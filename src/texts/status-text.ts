@@ -19,7 +19,7 @@ export function statusText(status: Status): string {
     case 'copying':
       return `${status.method} ${status.percent} %`;
     default:
-      return TEXTS[status.kind];
+      return TEXTS[status.kind] + (status.notice === undefined ? '' : `, ${status.notice}`);
   }
 }
 
@@ -35,6 +35,7 @@ const TEXTS: Readonly<Record<PlainStatus, string>> = {
   noQuorum: 'no quorum',
   waiting: 'waiting',
   claimsMaster: 'claims master',
+  restoredByHand: 'restored by hand',
   beingPromoted: 'being promoted',
   notMaster: 'not master',
   unfenceable: 'unfenceable',

@@ -73,6 +73,7 @@ const evidence: z.ZodMiniType<Evidence> = z.enum([
   'fenced',
   'unfence-failed',
   'role-mismatch',
+  'restore',
   'crash-loop',
 ]);
 const fault: z.ZodMiniType<Fault> = z.enum([
@@ -109,9 +110,17 @@ const view: z.ZodMiniType<View> = z.object({
   faultDetail: z.nullable(text),
   answeredAgoMs: z.nullable(timeMs),
   divergence: z.nullable(divergence),
+  isRestored: z.optional(z.literal(true)),
   concerns: z.optional(
     z
-      .array(z.object({ word: z.nullable(name), text: z.nullable(text), stopsWrites: z.optional(z.literal(true)) }))
+      .array(
+        z.object({
+          word: z.nullable(name),
+          text: z.nullable(text),
+          stopsWrites: z.optional(z.literal(true)),
+          isNotice: z.optional(z.literal(true)),
+        }),
+      )
       .check(z.maxLength(MAX_CONCERNS)),
   ),
 });

@@ -40,6 +40,13 @@ describe('a request of an operator', () => {
   });
 });
 
+describe('a candidate', () => {
+  it('stops asking for votes once another monitor has written a group state in its epoch', () => {
+    const lab = busy().hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2) }) });
+    expect(lab.state.leadership).not.to.include({ epoch: 2 });
+  });
+});
+
 describe('a vote', () => {
   const rows: readonly [string, () => Lab, number, VoteRequest, string | null][] = [
     ['a higher epoch, and the master is down', withMasterDown, 7, request(), null],

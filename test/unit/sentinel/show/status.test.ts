@@ -6,7 +6,7 @@ import type { Fault, ProbeResult } from '../../../../sentinel/model/report.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { statusText } from '../../../../src/texts/status-text.js';
 import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';
-import { Lab, M, S, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, M, S, at, groupStateOf, recordOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const REFUSED: ProbeResult = { kind: 'refused' };
 const elsewhere = { upstream: { master: S(9), isLinked: true, downMs: 0, isSyncing: false } };
@@ -69,6 +69,14 @@ describe('the status of a server', () => {
     ['down (silent)', 5, () => peersReport({ isDown: true, evidence: 'silent' })],
     ['down (loading)', 5, () => peersReport({ isDown: true, evidence: 'loading' })],
     ['down (role-mismatch)', 5, () => peersReport({ isDown: true, evidence: 'role-mismatch' })],
+    ['down (restore)', 5, () => peersReport({ isDown: true, evidence: 'restore' })],
+    ['suspect (restore)', 5, () => peersReport({ evidence: 'restore' })],
+    [
+      'restored by hand',
+      7,
+      () => Lab.healthy().see(7, reportOf('master', { isRestored: true, position: at(5, 'other') })),
+    ],
+    ['claims master', 7, () => Lab.healthy({ self: 7 }).see(7, reportOf('master', { isRestored: true }))],
     ['down (crash-loop)', 5, () => peersReport({ isDown: true, evidence: 'crash-loop' })],
     ['suspect (crash-loop)', 5, () => Lab.healthy().meet({ abandonment: 'crash-loop' })],
     [
