@@ -141,6 +141,8 @@ groups:
 
     # Commands that rename-command has renamed on all servers.
     #renamed_commands: [CONFIG=b840fc02]
+    # The server that verifies backups, if they need modules.
+    #scratch_server: [redis-server, --loadmodule, /usr/lib/redis/modules/rejson.so]
 
     # How long a server may spend loading data before it is considered down.
     #reboot_after: 50s                 # default: 10 times down_after
@@ -183,6 +185,26 @@ groups:
 
     # Servers that are never promoted, such as a reporting or remote replica.
     #never_promote: [10.0.0.7]
+    # Replicas that get no readers, and addresses that follow one of the others.
+    #never_read: [10.0.0.7]
+    #reader_addresses: [{ address: 10.0.0.109/32, interface: eth0 }]
+    # See docs/guides/backups.md
+    #backup:
+      # The schedule, in UTC.
+      #interval: 1d
+      #at: '02:30'
+      #verify: true
+      #verify_interval: 7d
+      # A backup is removed when it exceeds either limit.
+      #keep: 14
+      #max_age: 30d
+      #host: 10.0.0.7
+      #timeout: 24h
+      #directory: /mnt/backups
+      #upload_command: [rclone, copy, '{directory}', 'remote:backups/{group}/{id}']
+      # For engines without a method of their own.
+      #command: [/usr/local/bin/dump, '{host}', '{port}', '{directory}']
+      #verify_command: [/usr/local/bin/try-restore, '{directory}']
 
     # Custom labels for ts show server.
     #labels: { master: primary, replica: standby, ok: ACTIVE, inactive: INACTIVE, failed: FAILED, takeover: TAKEOVER }
@@ -233,6 +255,18 @@ groups:
       #acknowledgements: 0
       # While too few standbys are connected, commits wait (wait) or proceed without them (continue).
       #when_alone: wait
+      #never_synchronous: [10.0.0.7]
+      # For all servers.
+      #parameters: { max_connections: 200 }
+      #pg_hba: [host app app 10.0.0.0/24 scram-sha-256]
+      # See docs/guides/backups.md#postgresql
+      #pgbackrest:
+        #stanza: main
+        #program: /usr/bin/pgbackrest
+        #config_file: /etc/pgbackrest.conf
+        #backup_standby: false
+        #full_interval: 7d
+        #clone: false
 
       # Networks from which the role may log in, in addition to the members' addresses.
       #allow_from: [10.0.1.0/24]
@@ -256,6 +290,7 @@ groups:
       #follow: [/etc/quorate/volume, follow]
       #fence: [/etc/quorate/volume, fence]
       #unfence: [/etc/quorate/volume, unfence]
+      #reinit: [/usr/local/bin/copy-volume]
       #check_interval: 500ms
       #timeout: 3s
 

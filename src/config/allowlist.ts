@@ -12,15 +12,17 @@ import { allowlistFile } from '../platform/processes/launcher.js';
 export function allowlistOf(config: MonitorConfig, interfaces: Interfaces | null): string {
   const { address, groups } = config;
   const isHere = (host: string): boolean => host === address || isOwnAddress(host, interfaces);
-  const lines = groups.flatMap(({ servers, isWatched, addressMode, virtualAddresses, watchdogDevice }) => {
-    const local = isWatched ? [] : servers.filter((server) => isHere(splitAddress(server).host));
-    const moved = local.length > 0 && addressMode === 'quorate' ? virtualAddresses : [];
-    return [
-      ...local.map((server) => `server ${listenerOf(server, config)}`),
-      ...(local.length > 0 && watchdogDevice !== undefined ? [`device ${watchdogDevice}`] : []),
-      ...moved.map(({ interfaceName, address: ip, prefix }) => `address ${interfaceName} ${ip}/${prefix}`),
-    ];
-  });
+  const lines = groups.flatMap(
+    ({ servers, isWatched, addressMode, virtualAddresses, readerAddresses = [], watchdogDevice }) => {
+      const local = isWatched ? [] : servers.filter((server) => isHere(splitAddress(server).host));
+      const moved = local.length > 0 && addressMode === 'quorate' ? [...virtualAddresses, ...readerAddresses] : [];
+      return [
+        ...local.map((server) => `server ${listenerOf(server, config)}`),
+        ...(local.length > 0 && watchdogDevice !== undefined ? [`device ${watchdogDevice}`] : []),
+        ...moved.map(({ interfaceName, address: ip, prefix }) => `address ${interfaceName} ${ip}/${prefix}`),
+      ];
+    },
+  );
   return lines.map((line) => `${line}\n`).join('');
 }
 

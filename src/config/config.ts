@@ -6,6 +6,7 @@ import type { EngineName } from '../engines/registry.js';
 import type { TlsSettings } from '../net/tls/monitor-tls.js';
 import type { Labels } from '../texts/status-text.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
+import type { BackupSettings } from './file/schema.js';
 
 export interface MonitorConfig {
   /** Display name. */
@@ -78,6 +79,11 @@ export interface GroupConfig extends Omit<CoreConfig, 'group' | 'self' | 'unixOf
   /** The watched group through which the servers are reached. */
   readonly dependsOn?: string;
   readonly labels?: Labels;
+  readonly backup?: BackupSettings;
+  /** Replicas that get no readers. */
+  readonly neverRead?: CoreConfig['servers'];
+  /** Addresses that follow a healthy replica. */
+  readonly readerAddresses?: readonly VirtualAddress[];
   /** Addresses that follow the writable master. */
   readonly virtualAddresses: readonly VirtualAddress[];
   /** What moves the addresses. */

@@ -114,10 +114,7 @@ function resolveGroup(
     ...(!isWatched && group.watchdog && watchdogDevice !== undefined ? { watchdogDevice } : {}),
     ...(context.monitor.takeover_from === undefined ? {} : { isTakingOver: true }),
     hasVirtualAddress: group.virtual_addresses.length > 0,
-    virtualAddresses: group.virtual_addresses.map(({ address, interface: interfaceName }) => ({
-      ...address,
-      interfaceName,
-    })),
+    virtualAddresses: addressesIn(group.virtual_addresses),
     addressMode: group.address_mode,
     virtualAddressConflict: group.address_conflict,
     addressHooks: group.address_hooks ?? null,
@@ -127,6 +124,10 @@ function resolveGroup(
     auth: resolveAuth(group, context.texts),
     tls: resolveTls(group, context.texts),
   };
+}
+
+function addressesIn(listed: GroupTree['virtual_addresses']): GroupConfig['virtualAddresses'] {
+  return listed.map(({ address, interface: interfaceName }) => ({ ...address, interfaceName }));
 }
 
 function serverIdsOf(listed: GroupTree['servers'], defaultPort: number): GroupConfig['servers'] {
@@ -145,6 +146,9 @@ function optionalSettings(group: GroupTree, engineKeys: GroupConfig['engineKeys'
     ...(confirm_delay === 0 ? {} : { confirmDelayMs: confirm_delay }),
     ...(rejoin === 'manual' ? { rejoin } : {}),
     ...(neverPromoted.length === 0 ? {} : { neverPromoted }),
+    ...(group.never_read.length === 0 ? {} : { neverRead: serverIdsOf(group.never_read, kind.defaultPort) }),
+    ...(group.reader_addresses.length === 0 ? {} : { readerAddresses: addressesIn(group.reader_addresses) }),
+    ...(group.backup && { backup: group.backup }),
     ...(power && {
       hasPowerFence: true,
       powerFence: { command: power.command, check: power.check, timeoutMs: power.timeout },

@@ -137,7 +137,7 @@ function groupIssues(data: unknown, group: Path, voters: number, hosts: readonly
     ...issues,
     ...hostNameIssues(data, group, hosts),
     ...replicaIssues(data, group),
-    ...neverPromoteIssues(data, group),
+    ...restrictionIssues(data, group),
     ...powerFenceIssues(data, group),
     ...foreignKeys(data, group),
     ...missingKeys(data, group),
@@ -159,18 +159,30 @@ function replicaIssues(data: unknown, group: Path): Issue[] {
   });
 }
 
-/** A mistyped address would leave the intended server eligible for promotion. */
-function neverPromoteIssues(data: unknown, group: Path): Issue[] {
-  const path = [...group, 'never_promote'];
-  const barred = endpointValues(data, path, likelyEngine(valueAt(data, [...group, 'engine'])).defaultPort);
-  if (barred.length === 0) return [];
-  const servers = serverValues(data, group).map(({ identity }) => identity);
-  if (servers.length > 0 && servers.every((server) => barred.some(({ identity }) => identity === server))) {
-    return [{ path, problem: 'lists all servers, so none could be the master', hint: 'remove at least one' }];
-  }
-  return barred
-    .filter(({ identity }) => !servers.includes(identity))
-    .map((item) => ({ path: item.path, problem: 'is not in servers', hint: `one of: ${servers.join(', ')}` }));
+/** A mistyped address would leave the intended server without its restriction. */
+function restrictionIssues(data: unknown, group: Path): Issue[] {
+  const { defaultPort } = likelyEngine(valueAt(data, [...group, 'engine']));
+  const acknowledgements = read(data, [...group, 'postgres', 'acknowledgements'], 0);
+  const restrictions = [
+    [['never_promote'], 1, 'lists all servers, so none could be the master'],
+    [['never_read'], 0, ''],
+    [
+      ['postgres', 'never_synchronous'],
+      acknowledgements && acknowledgements + 1,
+      'leaves too few standbys for acknowledgements',
+    ],
+  ] as const;
+  return restrictions.flatMap(([keys, minOthers, problem]) => {
+    const path = [...group, ...keys];
+    const barred = endpointValues(data, path, defaultPort);
+    if (barred.length === 0) return [];
+    const servers = serverValues(data, group).map(({ identity }) => identity);
+    const others = servers.filter((server) => !barred.some(({ identity }) => identity === server));
+    if (servers.length > 0 && others.length < minOthers) return [{ path, problem, hint: 'remove at least one' }];
+    return barred
+      .filter(({ identity }) => !servers.includes(identity))
+      .map((item) => ({ path: item.path, problem: 'is not in servers', hint: `one of: ${servers.join(', ')}` }));
+  });
 }
 
 /** A device counts whole seconds. With a shorter lease it could reset the host between two renewals. */

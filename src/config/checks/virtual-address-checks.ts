@@ -7,13 +7,11 @@ import { pathText, valueAt, type Path } from '../file/path.js';
 import { valueOf } from '../../platform/values/reading.js';
 
 export function virtualAddressIssues(data: unknown, groups: readonly Path[]): Issue[] {
-  const isUsed = groups.some((group) => valueAt(data, [...group, 'virtual_addresses']) !== undefined);
+  const isUsed = groups.some((group) => addressPaths(data, group).length > 0);
   const hosts = hostsIn(data, isUsed ? groups : []);
   const first = new Map<string, Path>();
   const issues = groups.flatMap((group) => {
-    const list = valueAt(data, [...group, 'virtual_addresses']);
-    const paths = Array.isArray(list) ? list.map((_, index) => [...group, 'virtual_addresses', index, 'address']) : [];
-    const each = paths.flatMap((path) => {
+    const each = addressPaths(data, group).flatMap((path) => {
       const known = valueOf(prefixedAddress, valueAt(data, path));
       if (known === null) return [];
       const other = first.get(known.address);
@@ -23,6 +21,13 @@ export function virtualAddressIssues(data: unknown, groups: readonly Path[]): Is
     return [...each, ...modeIssues(data, group)];
   });
   return [...issues, ...keepalivedIssues(data, groups)];
+}
+
+function addressPaths(data: unknown, group: Path): Path[] {
+  return ['virtual_addresses', 'reader_addresses'].flatMap((key) => {
+    const list = valueAt(data, [...group, key]);
+    return Array.isArray(list) ? list.map((_, index) => [...group, key, index, 'address']) : [];
+  });
 }
 
 function duplicates(path: Path, other: Path | undefined): Issue[] {
@@ -38,6 +43,10 @@ function atHost(path: Path): Issue {
 function modeIssues(data: unknown, group: Path): Issue[] {
   const mode = valueAt(data, [...group, 'address_mode']);
   const hasHooks = valueAt(data, [...group, 'address_hooks']) !== undefined;
+  if ((mode ?? 'quorate') !== 'quorate' && valueAt(data, [...group, 'reader_addresses', 0]) !== undefined) {
+    const hint = 'remove it, and use a load balancer with the /replica check';
+    return [{ path: [...group, 'reader_addresses'], problem: 'needs address_mode: quorate', hint }];
+  }
   if (mode === 'hooks' && !hasHooks) {
     const hint = 'add address_hooks with claim, release and verify';
     return [{ path: [...group, 'address_mode'], problem: 'has no commands', hint }];

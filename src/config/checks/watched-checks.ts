@@ -14,6 +14,7 @@ const WATCHED_KEYS = [
   'down_after',
   'reboot_after',
   'depends_on',
+  'backup',
   'labels',
   'auth',
   'tls',

@@ -16,7 +16,7 @@ import {
 } from '../../platform/values/address.js';
 import { optional, optionalList, required, requiredList, withDefault } from '../../platform/values/key.js';
 import { duration, size, wholeSeconds } from '../../platform/values/quantity.js';
-import { flag, oneOf, plainName, text, wholeNumber } from '../../platform/values/word.js';
+import { absolutePath, flag, oneOf, plainName, text, wholeNumber } from '../../platform/values/word.js';
 import { advertInterval, mailAddress, vrrpPassword, keepalivedPath } from '../../platform/values/keepalived-words.js';
 import { eventNames } from '../../texts/events.js';
 import { RECEIVER_TYPES, receiverUrl } from './receiver-types.js';
@@ -233,13 +233,14 @@ const monitor = z.strictObject({
   log_level: withDefault(oneOf('debug', 'info', 'warn', 'error'), 'info', 'Minimum severity to log.'),
 });
 
-const virtualAddress = z.strictObject({
-  address: required(
-    prefixedAddress,
-    'Address that follows the master. Use /32 or /128: other prefixes also add a route.',
-  ),
-  interface: required(interfaceName, 'Interface to assign it to. Must have the same name on every host.'),
-});
+const virtualAddress = (holder: string) =>
+  z.strictObject({
+    address: required(
+      prefixedAddress,
+      `Address that follows ${holder}. Use /32 or /128: other prefixes also add a route.`,
+    ),
+    interface: required(interfaceName, 'Interface to assign it to. Must have the same name on every host.'),
+  });
 
 const addressHooks = z.strictObject({
   claim: requiredList(text('an argument'), 'Command that assigns the address to this host.'),
@@ -257,6 +258,55 @@ const powerFence = z.strictObject({
     'Read-only command that succeeds if `command` would work for `{host}`. Runs every ten minutes.',
   ),
   timeout: withDefault(duration('1s', '10m'), '30s', 'Timeout for either command.'),
+});
+
+const timeOfDay: Kind<number> = {
+  form: 'a time of day, such as 02:30',
+  read: (input) => {
+    const [, hours, minutes] = /^([01]\d|2[0-3]):([0-5]\d)$/.exec(typeof input === 'string' ? input : '') ?? [];
+    if (hours === undefined) return { problem: 'is not a time of day', hint: 'hours and minutes, such as 02:30' };
+    return { value: 60_000 * (60 * Number(hours) + Number(minutes)) };
+  },
+};
+
+const backup = z.strictObject({
+  interval: optional(duration('5m', '365d'), 'none: only `ts backup`', 'How often the group is backed up.'),
+  at: withDefault(timeOfDay, '00:00', 'The time, in UTC, from which the intervals count.'),
+  verify: withDefault(
+    flag,
+    true,
+    'Whether backups are verified on a schedule, by restoring them into a scratch server.',
+  ),
+  verify_interval: optional(duration('5m', '3650d'), 'as `interval`', 'How often the newest backup is verified.'),
+  keep: optional(
+    wholeNumber(1, 500),
+    '7, unless `max_age` is set; with pgBackRest, its own retention',
+    'Maximum number of backups.',
+  ),
+  max_age: optional(duration('5m', '3650d'), 'none', 'Backups that are this much older than the newest are removed.'),
+  host: optional(
+    hostAddress,
+    'that of a healthy replica',
+    'The host that takes the backups while it can. It may be an arbiter, except with pgBackRest.',
+  ),
+  timeout: withDefault(duration('1s', '7d'), '24h', 'Timeout for a backup, a verification, or a step of a restore.'),
+  directory: optional(
+    absolutePath,
+    '`backups` in `data_dir`',
+    'Where backups are stored, in a subdirectory for each group. Not for pgBackRest.',
+  ),
+  command: optionalList(
+    text('an argument'),
+    'Command that writes a backup of the server at `{host}` and `{port}` into `{directory}`. It replaces the method of the engine.',
+  ),
+  verify_command: optionalList(
+    text('an argument'),
+    'With `command`: succeeds if the backup in `{directory}` can be restored.',
+  ),
+  upload_command: optionalList(
+    text('an argument'),
+    'Command that sends the complete backup `{id}` in `{directory}` elsewhere. Not for pgBackRest.',
+  ),
 });
 
 const label = (what: string, fallback: string) => optional(text('a word'), fallback, `Table label for ${what}.`);
@@ -278,7 +328,7 @@ const group = z.strictObject({
   watch_only: withDefault(
     flag,
     false,
-    'Whether Quorate only watches the group, because something else elects its master, such as redis-sentinel. Then only `servers`, `down_after`, `reboot_after`, `depends_on`, `labels`, `auth` and `tls` can be set.',
+    'Whether Quorate only watches the group, because something else elects its master, such as redis-sentinel. Then only `servers`, `down_after`, `reboot_after`, `depends_on`, `backup`, `labels`, `auth` and `tls` can be set.',
   ),
   servers: requiredList(
     endpoint,
@@ -337,7 +387,7 @@ const group = z.strictObject({
     'the number of servers',
     'Number of replicas that are repointed to a new master concurrently.',
   ),
-  virtual_addresses: z.prefault(z.array(virtualAddress).check(z.maxLength(64)), []),
+  virtual_addresses: z.prefault(z.array(virtualAddress('the master')).check(z.maxLength(64)), []),
   address_mode: withDefault(
     oneOf('quorate', 'hooks', 'keepalived'),
     'quorate',
@@ -366,6 +416,16 @@ const group = z.strictObject({
     'Servers that are never promoted, such as a reporting or remote replica. Same format as `servers`.',
     MAX_MEMBERS,
   ),
+  never_read: optionalList(
+    endpoint,
+    'Replicas that get no readers: they fail the `/replica` and `/read-only` checks, and never have the reader addresses.',
+    MAX_MEMBERS,
+  ),
+  reader_addresses: z.prefault(
+    z.array(virtualAddress('a healthy replica, or the master if there is none')).check(z.maxLength(64)),
+    [],
+  ),
+  backup: z.optional(backup),
   depends_on: optional(
     plainName,
     'none',
@@ -384,3 +444,8 @@ export const configSchema = z.strictObject({
 
 /** The validated file, with its original key names. */
 export type ConfigTree = z.output<typeof configSchema>;
+
+/** A group's `backup` keys. Durations, and `at`, are in ms. */
+export type BackupSettings = z.output<typeof backup>;
+
+export const DEFAULT_BACKUP_SETTINGS = backup.parse({});

@@ -1,5 +1,5 @@
-// Launches the Perl programs in `bin/`, which hold privileges that the monitor lacks or have to outlive it. They run
-// either through systemd socket activation or as child processes.
+// Launches the programs in `bin/` that hold privileges which the monitor lacks, or have to outlive it or its limits.
+// They run either through systemd socket activation or as child processes.
 
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -10,6 +10,7 @@ import { Socket, connect } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 
 export type ProgramName =
+  | 'quorate-backup'
   | 'quorate-block'
   | 'quorate-guard'
   | 'quorate-hold'
@@ -34,7 +35,8 @@ const PERL = '/usr/bin/perl';
 export function launcherFor(name: ProgramName): Launcher {
   const socket = socketOf(name);
   const hasSocket = process.getuid?.() !== 0 && existsSync(socket);
-  return { name, command: [PERL, fileURLToPath(packageFile(`bin/${name}`))], socket: hasSocket ? socket : null };
+  const interpreter = name === 'quorate-backup' ? process.execPath : PERL;
+  return { name, command: [interpreter, fileURLToPath(packageFile(`bin/${name}`))], socket: hasSocket ? socket : null };
 }
 
 /** The file to which root has confined the privileged programs; null if they run with the monitor's own privileges. */

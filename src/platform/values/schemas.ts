@@ -39,6 +39,13 @@ export const textSchema = z.string().check(z.maxLength(MAX_TEXT_LENGTH));
 
 export const levelsSchema = z.object({ oldest: countSchema, newest: countSchema });
 
+export const restoreSchema = z.object({
+  server: serverSchema,
+  saved: serverSchema,
+  backup: z.nullable(textSchema),
+  step: z.enum(['saving', 'loading', 'loaded', 'rebuilding']),
+});
+
 export const configurationSchema = z.object({
   revision: countSchema,
   level: countSchema,
@@ -50,6 +57,7 @@ export const AMENDMENT_FIELDS = {
   acknowledgements: z.optional(z.object({ required: countSchema, guaranteed: countSchema })),
   configuration: z.optional(configurationSchema),
   proposal: z.optional(configurationSchema),
+  restore: z.optional(restoreSchema),
 };
 
 /** A list with one entry per server or monitor of a group. */

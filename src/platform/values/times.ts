@@ -41,3 +41,10 @@ export function toSeconds(ms: number | null): number | null {
 function twoDigits(value: number): string {
   return String(value).padStart(2, '0');
 }
+
+/** Returns NaN if invalid. The time zone defaults to the local one. */
+export function readIsoTime(text: string): number {
+  const [, date = '', day] = /^(\d{4}-\d\d-(\d\d))T\d\d:\d\d/.exec(text) ?? [];
+  // Date turns 30 February into a day in March.
+  return new Date(date).getUTCDate() === Number(day) ? Date.parse(text) : Number.NaN;
+}

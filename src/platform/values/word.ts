@@ -7,6 +7,19 @@ export function text(what: string): Kind<string> {
   return { form: what, read: (input) => readText(input, what) };
 }
 
+/** Without a trailing slash. */
+export const absolutePath: Kind<string> = {
+  form: 'an absolute path',
+  read: (input) => {
+    const reading = text('a path').read(input);
+    if (!('value' in reading)) return reading;
+    const value = reading.value.replace(/\/+$/, '');
+    return value.startsWith('/')
+      ? { value }
+      : { problem: 'is not an absolute path', hint: 'a path that begins with /' };
+  },
+};
+
 /** Safe to use in command lines, file names and metric labels. */
 export const plainName: Kind<string> = {
   form: 'a name of letters, digits and . _ -',

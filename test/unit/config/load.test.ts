@@ -58,7 +58,7 @@ describe('loadConfig', () => {
         {
           name: 'telemetry',
           engine: 'redis',
-          engineKeys: { replica_timeout: 10_000, renamed_commands: [] },
+          engineKeys: { replica_timeout: 10_000, renamed_commands: [], scratch_server: [] },
           servers: ['10.0.0.5:6379', '10.0.0.6:6380'],
           actsFrom: 'anywhere',
           voters: ['10.0.0.5:26379'],

@@ -26,7 +26,7 @@ describe('the configuration of a watched group', () => {
   for (const line of ['lease: 5s', 'quorum: 1', 'replica_timeout: 5s', 'failback: manual', 'virtual_addresses: []']) {
     it(`refuses ${line}, and lists the allowed keys`, () => {
       const [key] = line.split(':');
-      const only = 'name, engine, watch_only, servers, down_after, reboot_after, depends_on, labels, auth, tls';
+      const only = 'name, engine, watch_only, servers, down_after, reboot_after, depends_on, backup, labels, auth, tls';
       expect(() => load(`    ${line}\n`)).to.throw(
         new RegExp(`groups\\[0\\]\\.${key}: does not apply to a watched group .*only ${only}$`),
       );

@@ -14,6 +14,7 @@ const PAGE = new URL('../../../../docs/reference/configuration.md', import.meta.
 const TABLE = /^\| key \|.*\n(?:\|.*\n)+/m;
 
 function keysOf(value: unknown, path: string): string[] {
+  if (path.endsWith('.parameters')) return [path];
   if (Array.isArray(value) && value.some((item) => typeof item === 'object')) {
     return value.flatMap((item) => keysOf(item, `${path}[]`));
   }
