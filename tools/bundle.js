@@ -70,7 +70,13 @@ await build({
   ],
 });
 
-const services = ['main/quorated.js', 'main/quorate-postgres.js', 'main/quorate-allow.js', 'main/quorate-container.js'];
+const services = [
+  'main/quorated.js',
+  'main/quorate-postgres.js',
+  'main/quorate-allow.js',
+  'main/quorate-backup.js',
+  'main/quorate-container.js',
+];
 // The simulator's threads load seed-worker.js by its file name.
 const programs = [...services, 'simulator/seed-worker.js', ...largeCommands];
 const { metafile } = await build({

@@ -11,12 +11,13 @@ import { runToEnd } from '../../platform/processes/run-command.js';
 import { pause, type Timers } from '../../platform/timers.js';
 import type { CommandSettings } from './keys.js';
 import {
+  REINIT_TIMEOUT_MS,
   agentResponseSchema,
   checkSchema,
   positionSchema,
+  type AgentCommand,
   type AgentHeartbeat,
   type Check,
-  type AgentCommand,
   type Observation,
 } from './messages.js';
 
@@ -120,17 +121,24 @@ export class CommandAgent {
 
   /** @returns the reason for a failure, or null */
   async #execute({ kind, master }: Omit<AgentCommand, 'id'>): Promise<string | null> {
-    const refusal = kind === 'follow' || master !== undefined ? this.#whyNotListed(master ?? '') : null;
+    const refusal =
+      kind === 'follow' || kind === 'reinit' || master !== undefined ? this.#whyNotListed(master ?? '') : null;
     if (refusal !== null) return refusal;
     if (kind === 'unfence' && this.#options.timers.nowMs() >= this.#untilMs) return 'it has no lease';
     if (kind === 'unfence' && (this.#observation.kind !== 'seen' || this.#observation.check.role !== 'master'))
       return 'its check does not report it as master';
     const unfenced =
-      (kind === 'follow' || kind === 'promote') && this.#mayBeWritable ? await this.#execute({ kind: 'fence' }) : null;
+      kind !== 'fence' && kind !== 'unfence' && this.#mayBeWritable ? await this.#execute({ kind: 'fence' }) : null;
     if (unfenced !== null) return unfenced;
     this.#mayBeWritable ||= kind === 'unfence';
     this.#isFencing = kind === 'fence';
-    const { problem } = await this.#start(this.#options.settings[kind], master);
+    // No check runs meanwhile, and the last one must not get the server promoted.
+    if (kind === 'reinit') this.#observation = { kind: 'down', reason: 'it is being reinitialized' };
+    const { problem } = await this.#start(
+      this.#options.settings[kind],
+      master,
+      kind === 'reinit' ? REINIT_TIMEOUT_MS : undefined,
+    );
     this.#isFencing = false;
     if (kind === 'fence' && problem === null) this.#mayBeWritable = false;
     this.#log(`${[kind, master ?? []].flat().join(' ')}: ${problem ?? 'done'}`);
@@ -201,13 +209,13 @@ export class CommandAgent {
     return schema.safeParse(parseJson(output)).data ?? { kind: 'unclear', reason };
   }
 
-  #start(command: readonly string[], master?: string) {
-    const { settings, timers, env } = this.#options;
+  #start(command: readonly string[], master?: string, timeoutMs = this.#options.settings.timeout) {
+    const { timers, env } = this.#options;
     this.#running = new AbortController();
     const signal = this.#isFencing ? undefined : this.#running.signal;
     return runToEnd({
       command,
-      timeoutMs: settings.timeout,
+      timeoutMs,
       timers,
       signal,
       env: { ...env, QUORATE_MASTER: master },

@@ -18,6 +18,7 @@ export const commandKind: LedKind<'command', typeof COMMAND_KEYS> = {
   localProbeFactor: 2,
   // Without its monitor, the agent starts fencing when the lease expires.
   unfenceableMs: ({ command }) => command?.timeout ?? 0,
+  jobs: ({ command }) => ((command?.reinit ?? []).length > 0 ? ['reinit'] : []),
   open: (settings, caller) =>
     createMemberEngine({ settings, caller, createLocal: (context) => new ScriptedServer(context) }),
 };

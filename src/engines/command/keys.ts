@@ -20,6 +20,10 @@ const command = z.strictObject({
   follow: requiredList(argument, 'Makes the server a replica of the one in `QUORATE_MASTER`.'),
   fence: requiredList(argument, 'Stops all writes to the server. Must also work when the server is down.'),
   unfence: requiredList(argument, 'Lets the master accept writes.'),
+  reinit: optionalList(
+    argument,
+    'For `ts reinit`: replaces the data with a copy from `QUORATE_MASTER`, and follows it. It may take a day.',
+  ),
   check_interval: withDefault(duration('50ms', '1m'), '500ms', 'Interval between runs of `check` and `position`.'),
   timeout: withDefault(duration('100ms', '10m'), '3s', 'Timeout after which each of these programs is killed.'),
 });

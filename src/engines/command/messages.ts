@@ -49,9 +49,11 @@ export const agentHeartbeatSchema = z.object({
 
 export type AgentHeartbeat = z.output<typeof agentHeartbeatSchema>;
 
+export const REINIT_TIMEOUT_MS = 24 * 3_600_000;
+
 const commandSchema = z.object({
   id: nameSchema,
-  kind: z.enum(['promote', 'follow', 'fence', 'unfence']),
+  kind: z.enum(['promote', 'follow', 'fence', 'unfence', 'reinit']),
   master: z.optional(addressSchema),
 });
 

@@ -4,10 +4,17 @@ import { randomUUID } from 'node:crypto';
 import type { ActionResult } from '../../../sentinel/index.js';
 import type { Cancel } from '../../platform/timers.js';
 import type { GroupNote, LeaseNote } from '../contract/engine.js';
+import { reinitBy } from '../contract/jobs.js';
 import { doneAt, type Actions, type MemberContext, type LocalMember } from '../member/member-engine.js';
 import { MemberSocket, memberSocketOf } from '../member/member-socket.js';
 import type { MemberState } from '../member/member-state.js';
-import { agentHeartbeatSchema, type AgentHeartbeat, type AgentCommand, type Observation } from './messages.js';
+import {
+  REINIT_TIMEOUT_MS,
+  agentHeartbeatSchema,
+  type AgentCommand,
+  type AgentHeartbeat,
+  type Observation,
+} from './messages.js';
 
 /** How often the agent is polled while it executes a command. */
 const BUSY_PERIOD_MS = 5;
@@ -56,6 +63,7 @@ export class ScriptedServer implements LocalMember {
       return this.#run({ kind: 'fence' }, timeoutMs);
     },
     resume: ({ timeoutMs }) => this.#resume(timeoutMs),
+    runJob: (job) => reinitBy(job, (master) => this.#run({ kind: 'reinit', master }, REINIT_TIMEOUT_MS)),
   };
 
   constructor(context: MemberContext) {
@@ -70,7 +78,7 @@ export class ScriptedServer implements LocalMember {
       onHeartbeat: (heartbeat) => {
         if (this.#job !== null && heartbeat.done?.id === this.#job.command.id)
           [this.#job.end, this.#job] = [heartbeat, null];
-        if (this.#wanted() !== null) timers.after(BUSY_PERIOD_MS, () => this.#socket.notify());
+        if ((this.#wanted()?.kind ?? 'reinit') !== 'reinit') timers.after(BUSY_PERIOD_MS, () => this.#socket.notify());
       },
       onEnd: onChange,
       respond: (requestedAtMs) => ({
@@ -202,6 +210,6 @@ function whyNotDone({ kind, master }: AgentCommand, observation: Observation): s
     unfence: check.writable,
     promote: check.role === 'master' && !check.writable,
     follow: check.role === 'replica' && check.follows === master,
-  }[kind];
+  }[kind === 'reinit' ? 'follow' : kind];
   return isDone ? null : `the program succeeded, but check prints ${JSON.stringify(check)}`;
 }

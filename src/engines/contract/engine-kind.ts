@@ -7,6 +7,7 @@ import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
 import type { AuditPace } from './audit-pace.js';
 import type { Engine, WatchedEngine } from './engine.js';
+import type { BackupTool, BackupToolOptions, Job } from './jobs.js';
 import type { EngineSetup } from './setup.js';
 import type { MonitorId, ServerId } from '../../../sentinel/index.js';
 
@@ -57,6 +58,8 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   unfenceableMs(values: ValuesOf<Keys>): number;
   /** How many replicas must have a write before it is acknowledged. Absent: replication is asynchronous. */
   acknowledgements?(values: ValuesOf<Keys>): number;
+  /** The servers whose acknowledgements do not count. */
+  neverSynchronous?(values: ValuesOf<Keys>): readonly string[];
   /** Any responding server may become the first master. Otherwise the operator chooses among several. */
   readonly picksFirstMaster?: true;
   /** Each unfence carries a fencing token. */
@@ -65,6 +68,12 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   readonly actionTimeoutMs?: number;
   /** How many times more often the local server is probed than the others. Set where probes are expensive. */
   readonly localProbeFactor?: number;
+  /** The jobs that its servers run. Those about backups can be left to `backupTool` instead. */
+  jobs?(values: ValuesOf<Keys>): readonly Job['kind'][];
+  /** Whether its `backup` job can run beside a replica. */
+  backsUpReplicas?(values: ValuesOf<Keys>): boolean;
+  /** For an engine whose backups are files. Called in `quorate-backup`, not in the monitor. */
+  backupTool?(this: void, settings: EngineSettings<Keys>, options: BackupToolOptions): Promise<BackupTool>;
   /** For `ts setup` and `ts join`. Absent if the operator prepares the servers. */
   setup?(this: void): Promise<EngineSetup>;
   /** What `release` changes, as sentences for its preview. Present exactly if the engine's servers have `release`. */
@@ -91,6 +100,7 @@ export interface EngineSettings<Keys extends EngineKeys = EngineKeys> extends Se
   readonly servers?: readonly ServerId[];
   readonly voters?: readonly MonitorId[];
   readonly virtualAddresses?: readonly { readonly address: string }[];
+  readonly readerAddresses?: readonly { readonly address: string }[];
   readonly downAfterMs?: number;
   readonly rejoin?: 'automatic' | 'manual';
   readonly lease?: { readonly lengthMs: number } | null;

@@ -3,6 +3,7 @@
 
 import type { ActionResult, Detachment, MonitorId, Position, ProbeResult, ServerId } from '../../../sentinel/index.js';
 import type { CopyRequest, CopyResult } from './diverged-writes.js';
+import type { Job, JobControl, JobResult } from './jobs.js';
 
 /** The subset of an engine that a watched group needs. */
 export interface WatchedEngine {
@@ -157,6 +158,8 @@ export interface EngineServer extends WatchedServer {
    * with data, and only after the group has stopped.
    */
   release?(options: ReleaseOptions): Promise<ReleaseResult>;
+  /** Runs one of its engine's `jobs` on the local server. Unlike the other methods, it rejects on failure. */
+  runJob?(job: Job, control: JobControl): Promise<JobResult>;
   /** Reports the server's PID on each new connection. Only for engines without `stop`. */
   onProcess?(listener: (processId: number) => void): void;
   /** Kills all of the server's processes. Absent for single-process servers, where the PID suffices. */

@@ -9,7 +9,7 @@ import { memberStateSchema, positionAt, resultOf, type MemberState } from './mem
 
 export type Actions = Pick<
   EngineServer,
-  'promote' | 'fence' | 'unfence' | 'follow' | 'hold' | 'resume' | 'stop' | 'isUnblockable'
+  'promote' | 'fence' | 'unfence' | 'follow' | 'hold' | 'resume' | 'stop' | 'runJob' | 'isUnblockable'
 >;
 
 /** The local server, represented by a program that polls the monitor. */
