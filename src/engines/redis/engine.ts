@@ -2,6 +2,7 @@
 
 import type { Resolving } from '../../platform/endpoint/resolver.js';
 import { AppError } from '../../platform/errors.js';
+import { createMutex } from '../../platform/mutex.js';
 import type { AuditPace } from '../contract/audit-pace.js';
 import type { Engine } from '../contract/engine.js';
 import type { EngineSettings } from '../contract/engine-kind.js';
@@ -52,6 +53,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
         timers: options.timers,
         isAudited: options.isAudited === true,
         auditPace: options.auditPace,
+        inspectInTurn: options.home?.shared?.('redis-inspections', createMutex),
         hasLeases: options.hasLeases === true,
       }),
     requireReplicas: (minReplicas) => void (limits.minReplicas = minReplicas),

@@ -2,6 +2,7 @@
 
 import { optionalList, withDefault } from '../../platform/values/key.js';
 import { wholeSeconds } from '../../platform/values/quantity.js';
+import { text } from '../../platform/values/word.js';
 import type { LedKind } from '../contract/engine-kind.js';
 import { renamedCommand } from './connection/renamed.js';
 import { createRedisEngine } from './engine.js';
@@ -16,6 +17,10 @@ const keys = {
   renamed_commands: optionalList(
     renamedCommand,
     'Commands that `rename-command` has renamed on all servers of the group, such as `CONFIG=b840fc02`.',
+  ),
+  scratch_server: optionalList(
+    text('an argument'),
+    'The server that verifies backups, with options such as `--loadmodule`. By default `redis-server` or `valkey-server`.',
   ),
 };
 
@@ -32,6 +37,8 @@ export const redisKind: LedKind<'redis', typeof keys> = {
   keys,
   sharedKeys: ['replica_timeout'],
   unfenceableMs: ({ replica_timeout }) => replica_timeout + COUNT_PERIOD_MS,
+  jobs: () => ['reinit'],
+  backupTool: async (settings, options) => (await import('./backup/backup-tool.js')).redisBackupTool(settings, options),
   setup: async () => (await import('./setup/setup.js')).redisSetup,
   releaseEffects: () => [
     'Your own min-replicas-to-write, min-replicas-max-lag, repl-diskless-sync, repl-diskless-sync-delay and repl-backlog-ttl are restored.',

@@ -1,15 +1,18 @@
 // Implements the engine contract for one Redis server, by running probes and actions on its session.
 
 import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import type { Mutex } from '../../platform/mutex.js';
 import type { Advice, EngineServer, FenceResult, ReleaseOptions, ReleaseResult } from '../contract/engine.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { isThisHost, listenerOf, type Resolving } from '../../platform/endpoint/resolver.js';
 import { openLineCoprocess } from '../../platform/processes/coprocess.js';
 import { launcherFor } from '../../platform/processes/launcher.js';
+import { reinitBy } from '../contract/jobs.js';
 import { adviceFor, adviseOn, isPersistent } from './advice.js';
 import { dismiss, killScript, fence, unfence } from './actions/fence.js';
 import { audit, createAuditor, type AuditOptions } from './audit/audit.js';
 import type { Profiles } from './audit/fit.js';
+import { createRestoreDetector } from './backup/restored-by-hand.js';
 import { copyDivergedWrites, copyContextOf } from './copy/copy-diverged-writes.js';
 import { follow } from './actions/follow.js';
 import type { Failure } from './connection/failure.js';
@@ -34,26 +37,28 @@ export interface RedisServerOptions extends Omit<SessionOptions, 'address'>, Res
   readonly profiles: Profiles;
   readonly limits: MasterLimits;
   readonly identities: IdentityCheck;
+  /** Absent unless a monitor leads the group. */
+  readonly inspectInTurn?: Mutex | undefined;
 }
 
 /** The share of its timeout that a promotion or unfence may spend waiting for the disk. */
 const SAVE_FRACTION = 0.1;
+const REINIT_MS = 10_000;
 
 export function createRedisServer(options: RedisServerOptions): EngineServer {
   const { server, limits, identities } = options;
   const access = accessTo(options);
   const session = createSession(access);
   const login = { auth: options.auth, usedPasswords: passwordsUsedBy(session) };
+  const upstream = (master: ServerId) => ({ master, address: identities.addressOf(master), ...login });
   const report = reporter(options, access);
+  const query = querier(options, session);
   const pingOrReport = (peer: RedisPeer) => ping(peer, report);
-  const act = async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ActionResult>): Promise<ActionResult> => {
-    const result = await session.run({ kind: 'action', timeoutMs, task, otherwise: ({ why }) => notDone(why) });
-    return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
-  };
+  const act = actor(server, session);
   return {
     server,
-    probe: (timeoutMs) => session.run({ kind: 'query', timeoutMs, task: report, otherwise: resultOf }),
-    ping: (timeoutMs) => session.run({ kind: 'query', timeoutMs, task: pingOrReport, otherwise: resultOf }),
+    probe: (timeoutMs) => query(timeoutMs, report),
+    ping: (timeoutMs) => query(timeoutMs, pingOrReport),
     promote: ({ timeoutMs, ...request }) => {
       const target = {
         ...request,
@@ -87,7 +92,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
       return result;
     },
     follow: (master, { keepsClients, timeoutMs }) =>
-      act(timeoutMs, (peer) => follow(peer, { master, address: identities.addressOf(master), keepsClients, ...login })),
+      act(timeoutMs, (peer) => follow(peer, { ...upstream(master), keepsClients })),
     copyDivergedWrites: (request) => copyDivergedWrites(copyContextOf({ session, request, options: access, server })),
     advise: (timeoutMs) => advise(session, access, timeoutMs),
     isPersistent: (timeoutMs) => session.run({ kind: 'query', timeoutMs, task: isPersistent, otherwise: () => null }),
@@ -97,6 +102,10 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
       const request = { ...change, user: options.auth.user ?? 'default', isAlone: session.watchActions() };
       return act(change.timeoutMs, (peer) => changePassword(peer, request));
     },
+    runJob: (job) =>
+      reinitBy(job, (master) =>
+        act(REINIT_MS, (peer) => follow(peer, { ...upstream(master), keepsClients: false, isFull: true })),
+      ),
     release: (request) => releaseServer(session, options, request),
     onConnectionLost: (listener) => session.onLost(listener),
     onProcess: (listener) => session.onIdentified(({ processId }) => void (processId !== null && listener(processId))),
@@ -136,6 +145,23 @@ function reporter({ server, limits, timers, isAudited, auditPace }: RedisServerO
   return async (peer: RedisPeer): Promise<ProbeResult> => {
     const [result] = await Promise.all([probe(peer), limits.found?.note(server, peer.link)]);
     return isAudited ? withFindings(result) : result;
+  };
+}
+
+function actor(server: ServerId, session: Session) {
+  return async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ActionResult>): Promise<ActionResult> => {
+    const result = await session.run({ kind: 'action', timeoutMs, task, otherwise: ({ why }) => notDone(why) });
+    return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
+  };
+}
+
+function querier({ server, resolver, timers, inspectInTurn: inTurn }: RedisServerOptions, session: Session) {
+  const isInspected = inTurn !== undefined && splitAddress(server).host === resolver?.self.address;
+  const detect =
+    isInspected && createRestoreDetector({ server: listenerOf(server, resolver.self), session, timers, inTurn });
+  return (timeoutMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
+    const result = session.run({ kind: 'query', timeoutMs, task, otherwise: resultOf });
+    return detect === false ? result : result.then(detect);
   };
 }
 

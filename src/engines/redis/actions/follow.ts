@@ -17,27 +17,31 @@ export interface FollowRequest {
   /** Its IP address, because Redis blocks while it resolves a name. Null if it is unknown. */
   readonly address: string | null;
   readonly keepsClients: boolean;
+  /** Copy all data again, even if the server seems to have it. */
+  readonly isFull?: boolean;
   readonly auth: RedisAuth;
   /** The passwords with which this process has logged in to the server. */
   readonly usedPasswords: ReadonlySet<string>;
 }
 
 export async function follow(peer: RedisPeer, request: FollowRequest): Promise<ActionResult> {
-  const { master, address, keepsClients } = request;
+  const { master, address, keepsClients, isFull = false } = request;
   const before = await readReport(peer);
   if (before.kind === 'failure') return { isDone: false, reason: before.why };
-  if (isFollowing(before, master)) return { isDone: true, position: before.position };
+  if (!isFull && isFollowing(before, master)) return { isDone: true, position: before.position };
   if (address === null) return { isDone: false, reason: `cannot follow ${master}, whose address is not confirmed` };
   if (peer.identity.password !== null) await lendPassword(peer, request);
   const { port } = splitAddress(master);
   // Replicas may be waiting for its stale data. Full syncs resume once it has the master's data.
   const withholding = peer.fullSync === null ? [] : [WITHHOLD_FULL_SYNC];
+  const replicate: Command = ['REPLICAOF', address, String(port)];
   const change: Transaction = {
-    essential: [['REPLICAOF', address, String(port)]],
+    // A promotion gives it a replication ID that the master does not know.
+    essential: isFull ? [replicate, ['REPLICAOF', 'NO', 'ONE'], replicate] : [replicate],
     optional: [...withholding, ['CONFIG', 'REWRITE'], ...(keepsClients ? [] : KILL_CLIENTS)],
   };
   const [refusal, after] = await changeRole(peer, change, (report) => isFollowing(report, master));
-  if (isFollowing(after, master)) return { isDone: true, position: after.position };
+  if (isFollowing(after, master) && !(isFull && refusal !== null)) return { isDone: true, position: after.position };
   return { isDone: false, reason: whyNotFollowing(master, refusal?.text) };
 }
 

@@ -171,13 +171,14 @@ function newAuditState(instance: string, isUrgent: boolean): AuditState {
 /** Omits the cause, so that all monitors report the same text. */
 function concernOf(
   server: ServerId,
-  { problem, hint, word, isUnpromotable, isMisconfigured, stopsWrites }: Finding,
+  { problem, hint, word, isUnpromotable, isMisconfigured, stopsWrites, isNotice }: Finding,
   { role }: ServerReport,
 ): Concern {
   const replicasWord = isUnpromotable === true ? 'not promotable' : isMisconfigured === true ? 'misconfigured' : null;
   return {
     word: word ?? (role === 'replica' ? replicasWord : null),
     ...(stopsWrites && { stopsWrites }),
+    ...(isNotice && { isNotice }),
     text: `${server} ${problem}. ${hint.charAt(0).toUpperCase()}${hint.slice(1)}`,
   };
 }

@@ -12,6 +12,8 @@ export interface Finding extends Advice {
   readonly isMisconfigured?: true;
   /** A new client cannot write to it. */
   readonly stopsWrites?: true;
+  /** The group stays healthy. */
+  readonly isNotice?: true;
   /** A cause that only the local monitor can see. */
   readonly cause?: string;
 }

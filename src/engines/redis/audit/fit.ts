@@ -16,17 +16,33 @@ export interface Profile {
   readonly wouldEvict: boolean;
   /** The AUTH arguments that it uses for replication; null if it has none, or Quorate's own. */
   readonly login: readonly string[] | null;
+  /** The values of `COMPARED`. */
+  readonly settings: readonly (string | null)[];
 }
 
 export type Profiles = Map<ServerId, Profile>;
 
+/** What clients would notice after a failover. */
+const COMPARED = [
+  'maxmemory',
+  'maxmemory-policy',
+  'save',
+  'appendonly',
+  'appendfsync',
+  'databases',
+  'notify-keyspace-events',
+  'maxclients',
+  'timeout',
+];
+
 /** Unreadable settings count as unset. Quorate's own login is omitted here, because a rotation may retire it later. */
 export async function readProfile(link: RedisLink, auth: RedisAuth): Promise<Profile> {
   const setting = async (name: string) => settingOf(await link.call('CONFIG', 'GET', name)) || null;
-  const [memory, user, password] = await Promise.all([
+  const [memory, user, password, ...settings] = await Promise.all([
     link.call('INFO', 'memory'),
     setting('masteruser'),
     setting('masterauth'),
+    ...COMPARED.map(setting),
   ]);
   const info = textOf(memory);
   const bytes = (name: string): number => parseWhole(findField(info, name)) ?? 0;
@@ -37,6 +53,7 @@ export async function readProfile(link: RedisLink, auth: RedisAuth): Promise<Pro
     (auth.passwords ?? [auth.password]).some((own) => own === password);
   return {
     limitBytes,
+    settings,
     wouldEvict: isOver && findField(info, 'maxmemory_policy') !== 'noeviction',
     login: password === null || isOwn ? null : authArguments({ user, password }),
   };
@@ -49,7 +66,22 @@ export async function checkFit(
   options: SessionOptions,
 ): Promise<readonly Finding[]> {
   const isSmall = own.wouldEvict && others.some(({ limitBytes }) => limitBytes > own.limitBytes);
-  return [...(isSmall ? [SMALL] : []), ...((await refusesLogin(others, options)) ? [CLOSED] : [])];
+  return [
+    ...(isSmall ? [SMALL] : []),
+    ...((await refusesLogin(others, options)) ? [CLOSED] : []),
+    ...differing(own, others),
+  ];
+}
+
+/** Reports the server that disagrees with most of the others. */
+function differing(own: Profile, others: readonly Profile[]): readonly Finding[] {
+  const names = COMPARED.filter(
+    (_, index) => 2 * others.filter(({ settings }) => settings[index] !== own.settings[index]).length > others.length,
+  );
+  const problem = `differs from the other servers in ${names.join(', ')}`;
+  return names.length === 0
+    ? []
+    : [{ problem, hint: 'unless that is intended, use CONFIG SET, and edit its redis.conf', isNotice: true }];
 }
 
 const SMALL: Finding = {

@@ -19,14 +19,17 @@ import type { RedisPeer, Session, SessionOptions } from '../session/session.js';
 import { copyAppendOnly } from './append-only.js';
 import { listenerOf } from '../../../platform/endpoint/resolver.js';
 
-export interface CopyContext extends ReplicationSocketOptions {
-  readonly request: CopyRequest;
+export interface SyncContext extends ReplicationSocketOptions {
   /** Turns a disconnected replica, which refuses PSYNC, into a fenced master. */
   readonly detach: () => Promise<ActionResult>;
   /** Runs the request with full syncs temporarily allowed. */
   readonly allowingCopy: (request: () => Promise<string>) => Promise<string>;
   /** The progress of the RDB snapshot; null if not reported. */
   readonly readPercent: () => Promise<number | null>;
+}
+
+export interface CopyContext extends SyncContext {
+  readonly request: CopyRequest;
   /** Copies the end of the append-only file; resolves with a remark when that fails. */
   readonly copyAppendOnly: () => Promise<string | null>;
 }
@@ -72,7 +75,7 @@ async function copy(context: CopyContext, connect: Connect): Promise<CopyResult>
   if (!request.mayCopyAll) return { kind: 'large', isUnderway: isBeingCopied(info) };
   const refusal = await request.admit(dataBytes(info));
   if (refusal !== null) return { kind: 'failed', reason: refusal };
-  await copyData(context, await connect());
+  await copyData(context, await connect(), request);
   const remark = await context.copyAppendOnly();
   return { kind: 'copied', found: { position, fork, writes, remarks: remark === null ? [] : [remark] } };
 }
@@ -105,7 +108,7 @@ function isBeingCopied(info: InfoFields): boolean {
 }
 
 /** Requests the stream after the fork, or a full sync if `fork` is null. */
-async function requestSync(context: CopyContext, socket: ReplicationSocket, fork: Fork | null): Promise<void> {
+async function requestSync(context: SyncContext, socket: ReplicationSocket, fork: Fork | null): Promise<void> {
   // A server without these capabilities sends a length-prefixed snapshot, which also works.
   await socket.send('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
   const args = fork === null ? ['PSYNC', '?', '-1'] : ['PSYNC', fork.lineage, String(fork.offset + 1)];
@@ -137,8 +140,13 @@ async function copyStream(context: CopyContext, socket: ReplicationSocket, fork:
   return counter.count();
 }
 
-async function copyData(context: CopyContext, socket: ReplicationSocket): Promise<void> {
-  const { request, timers, readPercent } = context;
+/** Receives a snapshot of all data as `dump.rdb`. */
+export async function copyData(
+  context: SyncContext,
+  socket: ReplicationSocket,
+  request: Pick<CopyRequest, 'open' | 'onProgress'>,
+): Promise<void> {
+  const { timers, readPercent } = context;
   await requestSync(context, socket, null);
   let reportedAtMs = timers.nowMs();
   const sink = await request.open('dump.rdb');
@@ -159,17 +167,23 @@ interface CopyOptions {
 const QUERY_TIMEOUT_MS = 2000;
 const DETACH_TIMEOUT_MS = 5000;
 
-/** Control commands use the regular session, while the data arrives on a separate connection. */
-export function copyContextOf({
-  session,
-  request,
-  server,
-  options: { address, auth, tls, renamed, timers },
-}: CopyOptions): CopyContext {
-  const send = <T>(task: (peer: RedisPeer) => Promise<T | null>): Promise<T | null> =>
-    session.run({ kind: 'query', timeoutMs: QUERY_TIMEOUT_MS, task, otherwise: () => null });
+export function copyContextOf({ session, request, server, options }: CopyOptions): CopyContext {
   return {
+    ...syncContextOf(session, options),
     request,
+    copyAppendOnly: async () =>
+      copyAppendOnly({
+        server: listenerOf(server, options.address.resolver?.self),
+        appendonly: await query(session, readAppendOnly),
+        request,
+        timers: options.timers,
+      }),
+  };
+}
+
+/** Control commands use the regular session, while the data arrives on a separate connection. */
+export function syncContextOf(session: Session, { address, auth, tls, renamed, timers }: SessionOptions): SyncContext {
+  return {
     address,
     auth,
     tls,
@@ -183,22 +197,19 @@ export function copyContextOf({
         otherwise: ({ why }) => ({ isDone: false, reason: why }),
       }),
     allowingCopy: async (start) => {
-      const isException = await send(makeException);
+      const isException = await query(session, makeException);
       try {
         return await start();
       } finally {
-        if (isException === true) await send(({ link }) => link.call(...WITHHOLD_FULL_SYNC));
+        if (isException === true) await query(session, ({ link }) => link.call(...WITHHOLD_FULL_SYNC));
       }
     },
-    readPercent: () => send(readSavedPercent),
-    copyAppendOnly: async () =>
-      copyAppendOnly({
-        server: listenerOf(server, address.resolver?.self),
-        appendonly: await send(readAppendOnly),
-        request,
-        timers,
-      }),
+    readPercent: () => query(session, readSavedPercent),
   };
+}
+
+function query<T>(session: Session, task: (peer: RedisPeer) => Promise<T | null>): Promise<T | null> {
+  return session.run({ kind: 'query', timeoutMs: QUERY_TIMEOUT_MS, task, otherwise: () => null });
 }
 
 /** Waiting replicas would receive the same snapshot, so they are disconnected first. */

@@ -201,6 +201,7 @@ function checkFraming(sink: CopySink): CheckedSink {
       last = Buffer.concat([last, bytes.subarray(-END_BYTES)]).subarray(-END_BYTES);
       await sink.write(bytes);
     },
-    isComplete: () => first.toString('latin1') === 'REDIS' && last.length === END_BYTES && last[0] === END_CODE,
+    isComplete: () =>
+      ['REDIS', 'VALKE'].includes(first.toString('latin1')) && last.length === END_BYTES && last[0] === END_CODE,
   };
 }
