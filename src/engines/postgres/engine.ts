@@ -5,7 +5,7 @@ import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Engine, EngineServer, GroupNote } from '../contract/engine.js';
 import type { Caller } from '../contract/engine-kind.js';
-import { agentSocket } from './agent-link/protocol.js';
+import { agentSocket, type SharedSettings } from './agent-link/protocol.js';
 import type { PostgresGroup } from './host/keys.js';
 import type { CommitSettings } from './sql/prober.js';
 import { LocalServer } from './local-server.js';
@@ -48,6 +48,7 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
       agent,
       group: () => group,
       commits,
+      shared: () => sharedPartOf(postgres),
       onConnectionLost,
       changePassword: (change) => changePassword({ login, timers }, server, change),
     }));
@@ -67,6 +68,14 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
     },
     noteLease: (lease) => identities.noteLease(lease),
   };
+}
+
+function sharedPartOf({
+  parameters = {},
+  pg_hba = [],
+  never_synchronous = [],
+}: Partial<SharedSettings> = {}): SharedSettings {
+  return { parameters, pg_hba, never_synchronous };
 }
 
 async function observe(prober: Prober, timeoutMs: number): Promise<Sighting | null> {

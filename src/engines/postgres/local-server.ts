@@ -22,8 +22,16 @@ import type {
 } from '../contract/engine.js';
 import type { CopyRequest, CopyResult } from '../contract/diverged-writes.js';
 import { faulty } from '../contract/faults.js';
-import { AgentLink, sendCommand, copyThroughAgent, type AgentEndpoint, type NoResponse } from './agent-link/client.js';
-import type { AgentResponse, AgentCommand } from './agent-link/protocol.js';
+import type { Job, JobControl, JobResult } from '../contract/jobs.js';
+import {
+  AgentLink,
+  copyThroughAgent,
+  runThroughAgent,
+  sendCommand,
+  type AgentEndpoint,
+  type NoResponse,
+} from './agent-link/client.js';
+import type { AgentCommand, AgentResponse, SharedSettings } from './agent-link/protocol.js';
 import type { ClientCheck } from './sql/client-check.js';
 import type { CommitSettings, Prober } from './sql/prober.js';
 
@@ -34,6 +42,7 @@ export interface LocalServerOptions {
   readonly agent: AgentEndpoint;
   readonly group: () => GroupNote | null;
   readonly commits: () => CommitSettings;
+  readonly shared: () => SharedSettings;
   readonly onConnectionLost: (listener: () => void) => void;
   readonly changePassword: (change: PasswordChange) => Promise<ActionResult>;
 }
@@ -69,13 +78,13 @@ export class LocalServer implements EngineServer {
 
   /** Sends the group to the agent and fetches its status. This doubles as the monitor's heartbeat. */
   pollAgent(): void {
-    const { agent, group, commits } = this.#options;
+    const { agent, group, commits, shared } = this.#options;
     this.#isUpdatePending = this.#isPolling;
     if (this.#isPolling) return;
     this.#isPolling = true;
     this.#polledAtMs = agent.timers.nowMs();
     void this.#statusLink
-      .send({ kind: 'status', group: group(), commits: commits() }, STATUS_TIMEOUT_MS)
+      .send({ kind: 'status', group: group(), commits: commits(), shared: shared() }, STATUS_TIMEOUT_MS)
       .then((response) => {
         this.#isPolling = false;
         this.#fault = faultIn(response);
@@ -153,6 +162,11 @@ export class LocalServer implements EngineServer {
   async release({ mayUnfence, timeoutMs }: ReleaseOptions): Promise<ReleaseResult> {
     const result = await this.#act({ kind: 'release', mayUnfence }, timeoutMs);
     return result.isDone ? { isDone: true, warning: null } : result;
+  }
+
+  runJob(job: Job, control: JobControl): Promise<JobResult> {
+    const { agent, group } = this.#options;
+    return runThroughAgent(agent, { kind: 'job', job, highestTimeline: group()?.highestTimeline ?? 0 }, control);
   }
 
   close(): Promise<void> {

@@ -2,20 +2,29 @@
 
 import type { LedKind } from '../contract/engine-kind.js';
 import { createPostgresEngine } from './engine.js';
-import { POSTGRES_KEYS, STANDBY_SILENCE_MS } from './host/keys.js';
+import { POSTGRES_KEYS, POSTGRES_PORT, STANDBY_SILENCE_MS, neverSynchronous } from './host/keys.js';
 
 /** Covers the agent's 500 ms check interval, the standbys' 1 s reply interval, and the fence itself. */
 const FENCE_MARGIN_MS = 2000;
 
+const SERVER_JOBS = ['prepare', 'save', 'load', 'reinit', 'restart'] as const;
+const REPOSITORY_JOBS = ['list', 'backup', 'expire', 'verify', 'configuration'] as const;
+
 export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   name: 'postgres',
-  defaultPort: 5432,
+  defaultPort: POSTGRES_PORT,
   elects: 'monitors',
   actsFrom: 'own-host',
   hasData: true,
   heldWrites: 'fail',
   keys: POSTGRES_KEYS,
-  sharedKeys: ['postgres.acknowledgements', 'postgres.when_alone'],
+  sharedKeys: [
+    'postgres.acknowledgements',
+    'postgres.when_alone',
+    'postgres.never_synchronous',
+    'postgres.parameters',
+    'postgres.pg_hba',
+  ],
   sharedTexts: ['postgres.when_alone', 'postgres.allow_from'],
   neededKeys: ['postgres', 'auth'],
   // SSLRequest.
@@ -24,6 +33,7 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   localProbeFactor: 3,
   unfenceableMs: () => STANDBY_SILENCE_MS + FENCE_MARGIN_MS,
   acknowledgements: ({ postgres }) => postgres?.acknowledgements ?? 0,
+  neverSynchronous: ({ postgres }) => (postgres === undefined ? [] : neverSynchronous(postgres)),
   releaseEffects: ({ postgres }) => [
     "The master's standby.signal, the fence in pg_hba.conf and Quorate's replication slots are removed, and your own timeouts are restored.",
     "The standbys keep what they need: Quorate's role, its pg_hba.conf rules, wal_keep_size, and the directory DATA_DIR.quorate.",
@@ -32,6 +42,8 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
       ? ['The agent no longer starts the servers. Have your service manager start them at boot.']
       : []),
   ],
+  jobs: ({ postgres }) => [...SERVER_JOBS, ...(postgres?.pgbackrest === undefined ? [] : REPOSITORY_JOBS)],
+  backsUpReplicas: ({ postgres }) => postgres?.pgbackrest?.backup_standby === true,
   open: createPostgresEngine,
   setup: async () => (await import('./setup/setup.js')).postgresSetup,
   verify: async (settings, request) => (await import('./verify.js')).verify(settings, request),

@@ -9,7 +9,7 @@ import { SLOT_PREFIX } from '../host/site.js';
 import { oldestWalOf, readerOf, type Slot } from '../sql/facts.js';
 import { listOf, type Login, type Session } from '../sql/session.js';
 import { offsetOf, segmentName } from '../sql/timeline.js';
-import { differences, namesText, readSettings } from './differences.js';
+import { differences, namesText, readSettings } from '../sql/differences.js';
 
 /** How a monitor connects to its agent and to the servers. */
 export interface Access extends AgentEndpoint {

@@ -1,7 +1,6 @@
 // Finds configuration that would cause problems during or after a failover, for `ts check config`.
 
 import { X509Certificate } from 'node:crypto';
-import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { ServerId } from '../../../../sentinel/index.js';
 import type { Advice } from '../../contract/engine.js';
@@ -11,7 +10,7 @@ import { hazardsOf } from '../host/hazards.js';
 import { queryServer } from '../host/connect.js';
 import type { Site } from '../host/site.js';
 import { firstValue, listOf, literal, type Session } from '../sql/session.js';
-import { differences, namesText, readSettings } from './differences.js';
+import { differences, namesText, readSettings } from '../sql/differences.js';
 
 /** `peers` are the other reachable servers with the same system identifier. */
 export async function risksOf(site: Site, session: Session, peers: readonly ServerId[]): Promise<readonly Advice[]> {
@@ -20,7 +19,6 @@ export async function risksOf(site: Site, session: Session, peers: readonly Serv
     const names = await listOf(session, query);
     if (names.length > 0) found.push({ problem: `${problem}: ${names.join(', ')}`, hint });
   }
-  if (lstatSync(resolve(site.dataDir, 'pg_wal')).isSymbolicLink()) found.push(LINKED_WAL);
   found.push(...(await otherSettings(site, peers)));
   const [peer] = peers;
   const ofPeer = peer === undefined ? [] : await missingRules(site, session, peer);
@@ -59,11 +57,6 @@ const RISKS: readonly Risk[] = [
     'remove synchronous_standby_names, and set postgres.acknowledgements',
   ],
 ];
-
-const LINKED_WAL: Advice = {
-  problem: 'has pg_wal on another disk, but a clone puts it into the data directory',
-  hint: 'reserve space for it there, and move it back after a clone',
-};
 
 /** Our session overrides `synchronous_commit`, so this reads the files and the per-role and per-database settings. */
 const UNCONFIRMED_COMMITS: Risk = [

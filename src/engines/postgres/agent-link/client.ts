@@ -1,10 +1,12 @@
 // The monitor's client for the agent's Unix socket.
 
+import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { errorCode, errorMessage } from '../../../platform/errors.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 import type { CopyRequest, CopyResult, CopySink } from '../../contract/diverged-writes.js';
 import { linesOf, onEachLine } from '../../../platform/lines.js';
+import { readJobResult, type JobControl, type JobResult } from '../../contract/jobs.js';
 import { responseSchema, hostNowMs, type AgentResponse, type AgentCommand } from './protocol.js';
 
 export interface AgentEndpoint {
@@ -134,4 +136,20 @@ export async function copyThroughAgent(agent: AgentEndpoint, request: CopyReques
     else if ('reason' in response) return { kind: 'failed', reason: response.reason };
   }
   return { kind: 'failed', reason: GONE.reason };
+}
+
+/** The signal is the job's only timeout. Rejects with the reason for a failure. */
+export async function runThroughAgent(
+  agent: AgentEndpoint,
+  command: AgentCommand,
+  control: JobControl,
+): Promise<JobResult> {
+  const socket = connect(agent.socket);
+  await once(socket, 'connect').catch((cause: unknown) => {
+    throw new Error(`the server ${noResponse(cause).reason}`, { cause });
+  });
+  writeRequest(socket, command, COPY_SILENCE_MS);
+  const result = await readJobResult(socket, control).finally(() => socket.destroy());
+  if (result === null) throw new Error(GONE.reason);
+  return result;
 }

@@ -5,6 +5,8 @@ import * as z from 'zod/mini';
 import { MAX_MEMBERS, epoch, monitorId, serverId } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../platform/endpoint/host-port.js';
 import type { Home } from '../../contract/engine-kind.js';
+import { JOB_RESPONSES, jobSchema } from '../../contract/jobs.js';
+import { SHARED_SETTINGS } from '../host/keys.js';
 
 /** Only the monitor and root have access to this directory. */
 export function agentSocket({ directory, group }: Pick<Home, 'directory' | 'group'>): string {
@@ -36,8 +38,12 @@ const group = z.object({
 });
 const commits = z.optional(z.object({ acknowledgements: z.uint32(), when_alone: z.enum(['wait', 'continue']) }));
 
+const endpoints = z.array(z.object({ host: z.string(), port: z.nullable(z.uint32()) }));
+const shared = z.object({ ...SHARED_SETTINGS, never_synchronous: endpoints });
+export type SharedSettings = z.output<typeof shared>;
+
 const commandSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('status'), group: z.nullable(group), commits }),
+  z.object({ kind: z.literal('status'), group: z.nullable(group), commits, shared: z.optional(shared) }),
   z.object({ kind: z.literal('promote'), commits }),
   z.object({ kind: z.enum(['ended', 'fence', 'dismiss', 'resume', 'stop']) }),
   z.object({ kind: z.literal('unfence'), highestTimeline: z.optional(z.uint32()) }),
@@ -51,6 +57,7 @@ const commandSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('unlogged') }),
   z.object({ kind: z.literal('hold'), forMs: z.number() }),
   z.object({ kind: z.literal('copy'), master: server }),
+  z.object({ kind: z.literal('job'), job: jobSchema, highestTimeline: z.uint32() }),
 ]);
 
 /** `ended`: the port refuses connections; ensure that no server process remains. */
@@ -66,7 +73,11 @@ const problem = z.object({ fault: z.enum(['not-ready', 'other-cluster']), detail
 /** Why the agent cannot manage its server, and what the operator must do. */
 export type Problem = z.output<typeof problem>;
 
-const concern = z.object({ word: z.nullable(z.string()), text: z.nullable(z.string()) });
+const concern = z.object({
+  word: z.nullable(z.string()),
+  text: z.nullable(z.string()),
+  isNotice: z.optional(z.literal(true)),
+});
 const count = z.number().check(z.gte(0));
 const name = z.string().check(z.regex(/^\w[\w.-]{0,200}$/));
 const position = z.object({
@@ -86,7 +97,7 @@ const found = z.object({
 /** `bytes` and `progress` are intermediate responses; any other kind completes the command. */
 export const responseSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('done') }),
-  z.object({ kind: z.literal('failed'), reason: z.string() }),
+  ...JOB_RESPONSES,
   /** `process` is `none` only if no server process remains, and `restarts` if the agent stopped it temporarily. */
   z.object({
     kind: z.literal('status'),
@@ -98,7 +109,6 @@ export const responseSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('copied'), found }),
   z.object({ kind: z.literal('nothing'), why: z.string(), position: z.nullable(position) }),
   z.object({ kind: z.literal('bytes'), file: name, base64: z.string() }),
-  z.object({ kind: z.literal('progress'), percent: count }),
 ]);
 
 export type AgentResponse = z.output<typeof responseSchema>;

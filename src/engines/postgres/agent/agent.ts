@@ -3,16 +3,20 @@
 import type { CoreConfig } from '../../../../sentinel/index.js';
 import { errorMessage } from '../../../platform/errors.js';
 import type { GroupNote } from '../../contract/engine.js';
+import { progressReporter, type JobResult } from '../../contract/jobs.js';
 import type { AgentStatus, AgentResponse, AgentCommand, Problem, AgentRequest } from '../agent-link/protocol.js';
 import { contentOf } from '../host/data-directory.js';
 import { unloggedTables } from '../host/databases.js';
 import { openLocal, using } from '../host/connect.js';
+import { sharedRulesOf } from '../host/hba.js';
 import { followedBy, isStreaming, type Facts } from '../sql/facts.js';
+import { runJob } from './jobs/run-job.js';
 import { otherCluster, loginAdvice } from './maintenance/adoption.js';
 import { Archiving } from './maintenance/archiving.js';
 import { createMutex } from '../../../platform/mutex.js';
 import { pause } from '../../../platform/timers.js';
 import { OtherCluster, copy, detach, follow, promote, type Call } from './commands.js';
+import { ServerParameters } from './maintenance/parameters.js';
 import type { Upstream } from './passfile.js';
 import { isAdopted } from './rejoin/copy-data.js';
 import { Rejoin } from './rejoin/rejoin.js';
@@ -28,7 +32,7 @@ import { noteWaiting, syncNamesNow } from './maintenance/standbys.js';
 import { Watchdog } from './maintenance/watchdog.js';
 
 export interface AgentOptions extends PostmasterOptions {
-  readonly config: Pick<CoreConfig, 'servers' | 'voters' | 'minHealthyReplicas' | 'lease'>;
+  readonly config: Pick<CoreConfig, 'servers' | 'voters' | 'minHealthyReplicas' | 'lease'> & { readonly name: string };
   /** The members that root's file lists now. */
   readonly listed: () => Listed;
 }
@@ -44,6 +48,10 @@ export class Agent {
   readonly #context: AgentContext;
   readonly #watchdog: Watchdog;
   readonly #reconciler: Reconciler;
+  readonly #parameters: ServerParameters;
+  readonly #groupName: string;
+  /** A cancelled job may still be cleaning up. */
+  readonly #inJobOrder = createMutex();
   readonly #withLock = createMutex();
   readonly #listed: () => Listed;
   /** The group as the monitor reported it. `#group` is the trusted subset. */
@@ -69,7 +77,12 @@ export class Agent {
     this.#listed = options.listed;
     const group = (): GroupNote => this.#group;
     const [postmaster, sessions] = [new Postmaster(options), new Sessions(site)];
-    const hbaFence = new HbaFence({ site, sessions, members: () => [...group().servers, ...group().voters] });
+    const hbaFence = new HbaFence({
+      site,
+      sessions,
+      members: () => [...group().servers, ...group().voters],
+      sharedRules: () => (this.#lastContactAtMs === null ? null : sharedRulesOf(site)),
+    });
     const syncNames = (facts: Facts): string => {
       const hasWaited = noteWaiting({ site, group }, facts);
       return syncNamesNow({ site, group }, { ...facts, sync_names: '' }, { isLongAlone: false, hasWaited });
@@ -108,11 +121,22 @@ export class Agent {
       leaseMs: () => group().policy?.leaseMs ?? config.lease?.lengthMs ?? 0,
       changer: () => this.#changer(),
     });
+    this.#parameters = new ServerParameters(context);
+    this.#groupName = config.name;
+    this.#startLoops();
+  }
+
+  #startLoops(): void {
+    const [context, watchdog, { postmaster }] = [this.#context, this.#watchdog, this.#context];
     void this.#repeat(WATCHDOG_INTERVAL_MS, () => watchdog.check());
     // Only the monitor knows the current members.
     void this.#repeat(RECONCILE_INTERVAL_MS, async () =>
       this.#lastContactAtMs === null ? undefined : this.#reconciler.run(),
     );
+    void this.#repeat(RECONCILE_INTERVAL_MS, async () => {
+      if (watchdog.facts === null || postmaster.isRestarting || this.#lastContactAtMs === null) return;
+      await this.#parameters.reconcile(watchdog.facts);
+    });
     const archiving = new Archiving(context);
     void this.#repeat(RECONCILE_INTERVAL_MS, async () =>
       watchdog.facts === null || postmaster.isRestarting ? undefined : archiving.reconcile(watchdog.facts),
@@ -154,6 +178,8 @@ export class Agent {
     const { site, rejoin, postmaster } = this.#context;
     // A promotion repeats these settings, because it may overtake the status request that changed them.
     if ('commits' in command) Object.assign(site.settings, command.commits);
+    if ('shared' in command) Object.assign(site.settings, command.shared);
+    if (command.kind === 'job') return { kind: 'finished', result: await this.#runJob(command, call) };
     if (command.kind === 'status') return this.#onStatusRequest(command.group);
     if (command.kind === 'ended') return this.#confirmExit();
     if (command.kind === 'release') return this.#release(command.mayUnfence, call);
@@ -195,6 +221,17 @@ export class Agent {
       default:
         return command.kind === 'copy' ? copy(this.#context, command.master, call) : undefined;
     }
+  }
+
+  #runJob(
+    { job, highestTimeline }: Extract<AgentCommand, { kind: 'job' }>,
+    { signal, send }: Call,
+  ): Promise<JobResult> {
+    if (job.kind === 'reinit') requireTrusted(job.master, this.#context.site.server, this.#listed());
+    const onPercent = progressReporter((response) => send(response).catch(() => undefined));
+    const known = { parameters: this.#parameters, groupName: this.#groupName, highestTimeline };
+    const run = () => runJob({ ...this.#context, ...known, signal, onPercent }, job);
+    return job.kind === 'list' || job.kind === 'configuration' ? run() : this.#inJobOrder(run);
   }
 
   async #unfence({ leftMs }: Call, highestTimeline = 0): Promise<void> {
@@ -257,7 +294,11 @@ export class Agent {
 
   #status(process: AgentStatus['process']): AgentStatus {
     const unlisted = unlistedConcern(this.#reported, this.#context.site.server, this.#listed());
-    const concerns = [...this.#reconciler.concerns(), ...(unlisted === null ? [] : [unlisted])];
+    const concerns = [
+      ...this.#reconciler.concerns(),
+      ...(unlisted === null ? [] : [unlisted]),
+      ...this.#parameters.concerns,
+    ];
     return { kind: 'status', process, problem: this.#problem(), concerns };
   }
 

@@ -15,7 +15,7 @@ import { firstValue } from '../sql/session.js';
 import { within, pause } from '../../../platform/timers.js';
 import { copyLostRows } from './lost-rows/copy-lost-rows.js';
 import { compareWith, type Comparison } from './rejoin/compare.js';
-import { abortCrashedTransactions } from './server/crash-recovery.js';
+import { restartThroughSingleUser } from './server/single-user.js';
 import { conninfoTo, linkTo } from './server/files.js';
 import { endsOnOwnTimeline } from './server/local-wal.js';
 import { requireFullReplay, terminateReaders, terminateReceiver } from './server/promotion.js';
@@ -120,7 +120,7 @@ export async function copy(context: AgentContext, master: ServerId, { signal, se
     const isLocked = endsOnOwnTimeline(site) && firstValue(await sessions.slow().query(HAS_LOCKS)) === 't';
     // A server that is merely behind must not write WAL.
     if (isLocked && (await compareOrRefuse(context, master)).fork.bytes > 0) {
-      await abortCrashedTransactions(context);
+      await restartThroughSingleUser(context);
       await awaitReplay(context, signal);
     }
     if (context.writes.isPrimary(await sessions.facts())) throw new Error('is no longer a standby');

@@ -5,16 +5,18 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { pause } from '../../../platform/timers.js';
 import { STAYS_FENCED } from '../../contract/engine.js';
-import { readOrEmpty, standbySignal } from '../host/data-directory.js';
+import { standbySignal } from '../host/data-directory.js';
 import { SLOT_PREFIX, SLOT_WAL_FACTOR } from '../host/site.js';
 import { followedBy, isDetached, type Facts } from '../sql/facts.js';
 import { firstValue, listOf, literal } from '../sql/session.js';
 import type { AgentContext } from './maintenance/context.js';
 import { dropCopies, isManagedSlotNames } from './maintenance/foreign-slots.js';
+import { dropIdleSlots } from './maintenance/slots.js';
 import { isManagedSyncNames } from './maintenance/standbys.js';
 import { adoptionFile } from './rejoin/copy-data.js';
 import { forgetProgress } from './server/archive-status.js';
-import { asFoundMarker, flush, originalSettingsFile } from './server/files.js';
+import { asFoundMarker, flush, originalSettingsFile, settingsIn } from './server/files.js';
+import { recordFile } from './server/overrides.js';
 import { NO_STANDBY, type LeftMs } from './server/writes.js';
 
 const FAILOVER_SLOTS = `select from pg_replication_slots s where to_jsonb(s) @> '{"failover": true}'`;
@@ -41,7 +43,8 @@ export async function release(context: AgentContext, mayUnfence: boolean, leftMs
   await restoreSettings(context, keepsSlots);
   await hbaFence.remove();
   const markers = [adoptionFile(site), asFoundMarker(site), originalSettingsFile(site)];
-  for (const file of [...markers, join(site.workDir, 'synchronous')]) rmSync(file, { force: true });
+  for (const file of [...markers, join(site.workDir, 'synchronous'), recordFile(site, 'shared')])
+    rmSync(file, { force: true });
   await flush(site.workDir);
   sessions.close();
   log.info({ server: site.server }, 'database released');
@@ -73,11 +76,12 @@ async function stopRelyingOnQuorate({ sessions }: AgentContext, keepsSlots: bool
 }
 
 /** Nothing would advance or limit them any more. A standby gives up its slot when it is released itself. */
-async function dropSlots({ site, sessions }: AgentContext, leftMs: LeftMs): Promise<void> {
-  const ours = `from pg_replication_slots where starts_with(slot_name, '${SLOT_PREFIX}')`;
+async function dropSlots(context: AgentContext, leftMs: LeftMs): Promise<void> {
+  const { site, sessions } = context;
+  const ours = `starts_with(slot_name, '${SLOT_PREFIX}')`;
   for (const untilMs = site.timers.nowMs() + leftMs() / 2; ; await pause(site.timers, 100)) {
-    await sessions.slow().query(`select pg_drop_replication_slot(slot_name) ${ours} and not active`);
-    const left = await listOf(sessions.slow(), `select slot_name ${ours}`);
+    await dropIdleSlots(context, ours);
+    const left = await listOf(sessions.slow(), `select slot_name from pg_replication_slots where ${ours}`);
     if (left.length === 0) return;
     if (site.timers.nowMs() > untilMs)
       throw new Error(`waits for the release of the standby on slot ${left.join(', ')}`);
@@ -104,11 +108,4 @@ async function restoreSettings({ site, sessions }: AgentContext, keepsSlots: boo
       .slow()
       .query(own === undefined ? `alter system reset ${name}` : `alter system set ${name} = ${literal(own)}`);
   }
-}
-
-/** In the format that ALTER SYSTEM writes. */
-function settingsIn(file: string): ReadonlyMap<string, string> {
-  return new Map(
-    [...readOrEmpty(file).matchAll(/^(\w+) = '(.*)'$/gm)].map(([, name = '', value = '']) => [name, value]),
-  );
 }

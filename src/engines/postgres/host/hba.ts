@@ -49,9 +49,25 @@ export function isHbaFenced(file: string): boolean {
   return blockIn(file).includes(`\n ${FENCE[0]}`);
 }
 
+/** A shared rule for all users must not admit the group's role, which can read every file, from other hosts. */
+export function sharedRulesOf({ login, settings: { pg_hba } }: Site): readonly string[] {
+  return pg_hba.length === 0 ? [] : [`host all,replication ${identifier(login.user)} all reject`, ...pg_hba];
+}
+
+/** The rules of `postgres.pg_hba`, which end the block. */
+export function sharedRulesIn(file: string): readonly string[] {
+  return networkRules(blockIn(file).split(`${FENCE_TEST_USER} reject`)[1] ?? '');
+}
+
+function networkRules(text: string): readonly string[] {
+  return text.split('\n').filter((rule) => rule.startsWith('host'));
+}
+
 /** Whether the file begins with these rules. */
 export function hasRules(file: string, rules: readonly string[]): boolean {
-  return [true, false].some((isFenced) => readFileSync(file, 'latin1').startsWith(blockOf(rules, isFenced)));
+  return [true, false].some((isFenced) =>
+    readFileSync(file, 'latin1').startsWith(blockOf([...rules, ...sharedRulesIn(file)], isFenced)),
+  );
 }
 
 /**
@@ -67,11 +83,10 @@ export function writeHba(file: string, rules: readonly string[], isFenced: boole
   return true;
 }
 
-/** Reduces the block to the rules that admit the standbys. */
+/** Reduces the block to the rules that admit the standbys and the applications. */
 export function releaseHba(file: string): void {
   const text = readFileSync(file, 'latin1');
-  const kept = (block: string) => block.split('\n').filter((rule) => /^host(?:ssl)? postgres,replication /.test(rule));
-  const released = text.replace(BLOCK, (block) => [RELEASED, ...kept(block), END, ''].join('\n'));
+  const released = text.replace(BLOCK, (block) => [RELEASED, ...networkRules(block), END, ''].join('\n'));
   if (released !== text) replace(realpathSync(file), text, released);
 }
 

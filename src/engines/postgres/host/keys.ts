@@ -1,24 +1,15 @@
 // The configuration keys of a group with `engine: postgres`.
 
-import { isIP } from 'node:net';
 import * as z from 'zod/mini';
+import { MAX_MEMBERS } from '../../../../sentinel/index.js';
+import { joinAddress } from '../../../platform/endpoint/host-port.js';
 import { optional, optionalList, required, withDefault } from '../../../platform/values/key.js';
+import { duration } from '../../../platform/values/quantity.js';
 import type { Kind } from '../../../platform/values/reading.js';
 import { endpoint } from '../../../platform/values/address.js';
-import { flag, oneOf, text, wholeNumber } from '../../../platform/values/word.js';
+import { absolutePath, flag, oneOf, plainName, text, wholeNumber } from '../../../platform/values/word.js';
 import type { EngineSettings } from '../../contract/engine-kind.js';
-
-const absolutePath: Kind<string> = {
-  form: 'an absolute path',
-  read: (input) => {
-    const reading = text('a path').read(input);
-    if (!('value' in reading)) return reading;
-    const value = reading.value.replace(/\/+$/, '');
-    return value.startsWith('/')
-      ? { value }
-      : { problem: 'is not an absolute path', hint: 'a path that begins with /' };
-  },
-};
+import { MAX_SHARED, hbaRule, isNetwork, parameterMapping } from './shared-settings.js';
 
 const network: Kind<string> = {
   form: 'a network with its prefix length',
@@ -28,11 +19,40 @@ const network: Kind<string> = {
       : { problem: 'is not a network', hint: 'an address and a prefix length, as in 10.0.0.0/24' },
 };
 
-/** A single invalid network in `pg_hba.conf` prevents PostgreSQL from starting. */
-function isNetwork(input: string): boolean {
-  const [, address = '', bits] = /^([\da-fA-F:.]+)\/(\d{1,3})$/.exec(input) ?? [];
-  return isIP(address) !== 0 && Number(bits) <= (isIP(address) === 4 ? 32 : 128);
-}
+const pgbackrest = z.strictObject({
+  stanza: required(plainName, 'The pgBackRest stanza for backups and restores. Its `pg1` must be the local server.'),
+  program: withDefault(absolutePath, '/usr/bin/pgbackrest', 'The pgBackRest executable.'),
+  config_file: optional(absolutePath, 'the default of pgBackRest', 'Its configuration file.'),
+  backup_standby: withDefault(
+    flag,
+    false,
+    'Whether to back up from a standby. The stanza must then list the other hosts, as `pg2-host` and so on.',
+  ),
+  full_interval: optional(
+    duration('5m', '365d'),
+    'every backup is full',
+    'Backups are differential until the last full one is this old.',
+  ),
+  clone: withDefault(
+    flag,
+    false,
+    'Whether a clone begins with the newest backup, and fetches only the differences from the master.',
+  ),
+});
+
+/** The keys that the agent takes from its monitor, apart from those about commits. It validates them again. */
+export const SHARED_SETTINGS = {
+  parameters: optional(
+    parameterMapping,
+    'none',
+    'Server parameters for all servers, such as `{ max_connections: 200 }`. They override `postgresql.conf`.',
+  ),
+  pg_hba: optionalList(
+    hbaRule,
+    'Rules for `pg_hba.conf` on all servers. They precede the rules in that file.',
+    MAX_SHARED,
+  ),
+};
 
 const postgres = z.strictObject({
   data_dir: required(
@@ -71,6 +91,13 @@ const postgres = z.strictObject({
     'wait',
     'What commits do while too few standbys are connected for `acknowledgements`: wait, or continue asynchronously.',
   ),
+  never_synchronous: optionalList(
+    endpoint,
+    'Standbys that never count for `acknowledgements`. Same format as `servers`.',
+    MAX_MEMBERS,
+  ),
+  ...SHARED_SETTINGS,
+  pgbackrest: z.optional(pgbackrest),
   allow_from: optionalList(
     network,
     'Networks from which the Quorate role may log in, in addition to the member addresses.',
@@ -80,6 +107,8 @@ const postgres = z.strictObject({
     'PgBouncer instances to pause during a switchover, so that their clients see no error. Default port: 6432.',
   ),
 });
+
+export const POSTGRES_PORT = 5432;
 
 export const POSTGRES_KEYS = { postgres: z.optional(postgres) };
 
@@ -94,4 +123,8 @@ export function isPostgresGroup<T extends EngineSettings & { readonly engine: st
   group: T,
 ): group is T & PostgresGroup {
   return group.engine === 'postgres';
+}
+
+export function neverSynchronous({ never_synchronous }: PostgresSettings): readonly string[] {
+  return never_synchronous.map(({ host, port }) => joinAddress(host, port ?? POSTGRES_PORT));
 }

@@ -36,6 +36,7 @@ export async function missingSettings(site: Site, session: Session, hosts: numbe
   const now = (name: string): string => settings[name]?.value ?? '';
   return rulesOf({ site, hosts: Math.max(hosts, MIN_HOSTS), hasOtherSlots, now })
     .filter(([name, isMissing]) => isMissing && settings[name]?.source !== 'command line')
+    .filter(([name]) => site.settings.parameters?.[name] === undefined)
     .map(([name, , value, why]) => ({
       name,
       value: String(value),
@@ -124,12 +125,12 @@ export async function leftoverRecoveryTargets(site: Site, session: Session): Pro
 
 /** A virtual address is not yet assigned when the server starts, so it requires a wildcard. */
 export function listensOnRequiredAddresses(
-  { server, virtualAddresses, login }: Site,
+  { server, virtualAddresses, readerAddresses, login }: Site,
   listenAddresses: string,
 ): boolean {
   const listed = listenAddresses.split(',').map((each) => each.trim());
   const hasAll = (host: string): boolean =>
     listed.includes('*') || listed.includes(host.includes(':') ? '::' : '0.0.0.0');
   const { host } = splitAddress(listenerOf(server, login.resolver?.self));
-  return (hasAll(host) || listed.includes(host)) && virtualAddresses.every(hasAll);
+  return (hasAll(host) || listed.includes(host)) && [...virtualAddresses, ...readerAddresses].every(hasAll);
 }

@@ -1,6 +1,6 @@
 // Describes the local PostgreSQL installation: its paths, owner, credentials and settings.
 
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { createHash } from 'node:crypto';
 import type { ServerId } from '../../../../sentinel/index.js';
 import type { Timers } from '../../../platform/timers.js';
@@ -11,7 +11,7 @@ import type { Resolving } from '../../../platform/endpoint/resolver.js';
 
 export interface Site {
   readonly server: ServerId;
-  /** The agent overwrites the `CommitSettings` with those of its monitor. */
+  /** The agent overwrites the shared ones with those of its monitor. */
   readonly settings: PostgresSettings;
   readonly dataDir: string;
   /** Holds credentials, markers and partial clones. It is outside the data directory, so that copies exclude it. */
@@ -20,6 +20,7 @@ export interface Site {
   readonly owner: string;
   readonly login: Login;
   readonly virtualAddresses: readonly string[];
+  readonly readerAddresses: readonly string[];
   readonly timers: Timers;
   /** In a root process, runs a function as the owner. */
   readonly asOwner?: (run: () => void) => void;
@@ -37,6 +38,7 @@ export function siteOf(
     workDir: workDirOf(settings),
     login: loginOf(group, resolver),
     virtualAddresses: group.virtualAddresses?.map(({ address }) => address) ?? [],
+    readerAddresses: group.readerAddresses?.map(({ address }) => address) ?? [],
   };
 }
 
@@ -50,7 +52,7 @@ export function archiveGapFile({ workDir }: Site): string {
 }
 
 export function programOf({ settings }: Site, name: string): string {
-  return join(settings.bin_dir, name);
+  return resolve(settings.bin_dir, name);
 }
 
 /** The replication slot that retains WAL for a server. */

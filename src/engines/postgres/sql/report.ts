@@ -59,6 +59,7 @@ export function reportOf(reading: Reading): ServerReport {
     upstream: master && { master, isLinked, downMs: isLinked ? 0 : downMs, isSyncing: false, ...detached },
     replicas: master === null ? replicas.map(({ name }) => serverId(name)) : [],
     details: detailsOf(reading),
+    ...(master === null && location.ancestry[0].isRestored && { isRestored: true }),
     ...(hasFlag('as-found') ? { isNeverUnfenced: true } : {}),
     ...(isSync && reading.waitsWhenAlone ? { isSyncAssured: true } : {}),
     ...(reading.acknowledgements > 0 && !facts.is_standby ? synchronousFactsOf(facts) : {}),

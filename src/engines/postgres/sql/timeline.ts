@@ -6,6 +6,8 @@ import { MAX_ANCESTORS, type Position } from '../../../../sentinel/index.js';
 export interface Timeline {
   readonly number: number;
   readonly begin: number;
+  /** It began at the target of a point-in-time recovery, instead of at the end of the WAL. */
+  readonly isRestored?: true;
 }
 
 export interface WalLocation {
@@ -17,10 +19,11 @@ export interface WalLocation {
 
 /** Parses a history file. Each row names an ancestor and the LSN at which it ends. */
 export function ancestryOf(number: number, history: string): WalLocation['ancestry'] {
-  const rows = [...history.matchAll(/^\s*(\d+)\s+([\dA-F]+\/[\dA-F]+)/gim)];
+  const rows = [...history.matchAll(/^\s*(\d+)\s+([\dA-F]+\/[\dA-F]+)(.*)/gim)];
   const ends = rows.map(([, , lsn = '']) => offsetOf(lsn));
   const ancestors = rows.map(([, parent], index) => ({ number: Number(parent), begin: ends[index - 1] ?? 0 }));
-  return [{ number, begin: ends.at(-1) ?? 0 }, ...ancestors.toReversed()];
+  const isRestored = /^\s(?:before|after|at restore point|reached consistency)\b/.test(rows.at(-1)?.[3] ?? '');
+  return [{ number, begin: ends.at(-1) ?? 0, ...(isRestored && { isRestored }) }, ...ancestors.toReversed()];
 }
 
 /** Two promotions can choose the same timeline number, so the lineage also includes the fork offset. */

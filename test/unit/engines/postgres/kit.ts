@@ -18,7 +18,7 @@ export function settingsOf(keys: Readonly<Record<string, unknown>> = {}): Postgr
 /** The site of server 1. Its directories do not exist. */
 export function sampleSite(change: Partial<Site> = {}): Site {
   const login = { user: 'quorate', password: 'secret', tls: null };
-  const paths = { dataDir: '/pg/data', workDir: '/pg/data.quorate', virtualAddresses: [] };
+  const paths = { dataDir: '/pg/data', workDir: '/pg/data.quorate', virtualAddresses: [], readerAddresses: [] };
   const timers = createManualTimers();
   return { server: P(1), settings: settingsOf(), owner: 'postgres', login, timers, ...paths, ...change };
 }

@@ -35,7 +35,9 @@ export async function claimTablespaces(site: Site, master: Session): Promise<Tab
     if (!location.startsWith('/'))
       throw new Error(`the tablespace ${location} is an in-place tablespace, which is not supported`);
     if (!claimed.includes(directory) && namesIn(location).length > 0)
-      throw new Error(`the tablespace ${location} is not empty. If you do not need its files, remove them`);
+      throw new Error(
+        `the tablespace ${location} is not empty. If you do not need its files, remove them, or run ts reinit ${site.server}`,
+      );
     await mkdir(location, { recursive: true });
   }
   if (tablespaces.size > 0) await replaceFile(claimsFile(site), [...tablespaces.values()].join('\n'));
@@ -67,7 +69,7 @@ function claimsFile({ workDir }: Site): string {
   return join(workDir, 'clone-tablespaces');
 }
 
-function namesIn(directory: string): readonly string[] {
+export function namesIn(directory: string): readonly string[] {
   return existsSync(directory) ? readdirSync(directory) : [];
 }
 

@@ -1,7 +1,8 @@
 // Fetches a base backup from the master, with `pg_basebackup` or as a delta copy.
 
 import { existsSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { ServerId } from '../../../../../sentinel/index.js';
 import { splitAddress } from '../../../../platform/endpoint/host-port.js';
 import { errorCode, errorMessage } from '../../../../platform/errors.js';
@@ -10,6 +11,7 @@ import { using, queryServer } from '../../host/connect.js';
 import { slotOf, type Site } from '../../host/site.js';
 import { openSession } from '../../sql/session.js';
 import type { Log } from '../../../../platform/log.js';
+import { Repository } from '../pgbackrest/repository.js';
 import { conninfoTo } from '../server/files.js';
 import { runProgram } from '../server/run-program.js';
 import { BackupSource } from './backup-source.js';
@@ -45,8 +47,9 @@ export function sourceOf({ site, master }: Transfer): string {
 export async function fetchClone(transfer: Transfer): Promise<void> {
   const { site } = transfer;
   try {
-    const hasFiles = existsSync(cloneDir(site)) || contentOf(site) !== 'nothing';
-    if (!hasFiles || !(await tryDifferences(transfer))) await fetchAll(transfer);
+    const hasFiles = (): boolean => existsSync(cloneDir(site)) || contentOf(site) !== 'nothing';
+    if (!hasFiles() && site.settings.pgbackrest?.clone === true) await beginWithBackup(transfer);
+    if (!hasFiles() || !(await tryDifferences(transfer))) await fetchAll(transfer);
   } catch (error) {
     if (!/no space left on device|quota exceeded/i.test(errorMessage(error))) throw error;
     await discardClone(site);
@@ -54,6 +57,22 @@ export async function fetchClone(transfer: Transfer): Promise<void> {
     await mkdir(cloneDir(site));
     throw error;
   }
+}
+
+/** Whatever the backup lacks, including its tablespaces, then comes from the master. */
+async function beginWithBackup(transfer: Transfer): Promise<void> {
+  const { site, log } = transfer;
+  const scratch = join(site.workDir, 'clone-scratch');
+  try {
+    const repository = new Repository(site, transfer);
+    const backup = (await repository.catalog()).backups.findLast(({ problem }) => problem === null);
+    if (backup === undefined) throw new Error('the repository has no backup');
+    await rename(await repository.restore(backup, scratch), cloneDir(site));
+    log.info({ backup: backup.id }, 'clone begins with a backup');
+  } catch (error) {
+    log.warn({ reason: errorMessage(error) }, 'clone cannot use a backup');
+  }
+  await rm(scratch, { recursive: true, force: true });
 }
 
 /** Returns false, and removes the clone directory, if a delta copy is not possible from this master. */

@@ -45,15 +45,16 @@ async function whyNotFirst({ site, postmaster, sessions, group }: AgentContext):
     return `it is a standby of a server that Quorate has not prepared. Start Quorate on its primary's host, or ${orClone}`;
   const { servers, master } = group();
   if ((master ?? servers[0]) === site.server || (master === null && facts.standbys.length > 0)) return null;
-  return `it has an independent database. If that is the group's data, list this server first in servers. Otherwise ${orClone}`;
+  const remedy = master === null ? 'list this server first in servers' : `run ts adopt ${site.server}`;
+  return `it has an independent database. If that is the group's data, ${remedy}. Otherwise ${orClone}`;
 }
 
 export function loginAdvice({ owner }: Site, reason: string): string {
   return `its agent cannot log in (${reason}). It needs a superuser ${owner}, and this first line in pg_hba.conf: local all ${owner} peer`;
 }
 
-export function otherCluster({ dataDir }: Site, other: ServerId): Problem {
-  const detail = `it belongs to a different cluster than ${other} (system identifier mismatch). If you do not need its data, stop the server and empty ${dataDir} to have it cloned`;
+export function otherCluster({ server }: Site, other: ServerId): Problem {
+  const detail = `it belongs to a different cluster than ${other} (system identifier mismatch). To make this the data of the group: ts adopt ${server}. To have it cloned: ts reinit ${server}`;
   return { fault: 'other-cluster', detail };
 }
 

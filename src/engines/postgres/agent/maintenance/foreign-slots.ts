@@ -104,7 +104,8 @@ export async function configureSynchronization(
     firstValue(await sessions.slow().query('show synchronized_standby_slots')) ?? '',
   );
   await sessions.set({
-    ...(isNeeded && { hot_standby_feedback: 'on', sync_replication_slots: 'on' }),
+    ...(isNeeded && { sync_replication_slots: 'on' }),
+    ...(isNeeded && site.settings.parameters?.['hot_standby_feedback'] === undefined && { hot_standby_feedback: 'on' }),
     ...(isManaged && { synchronized_standby_slots: slots.toSorted().join() }),
   });
 }

@@ -2,6 +2,7 @@
 
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { neverSynchronous } from '../../host/keys.js';
 import { awaitedStandbys, type Facts } from '../../sql/facts.js';
 import { NO_STANDBY } from '../server/writes.js';
 import type { AgentContext } from './context.js';
@@ -29,11 +30,20 @@ export class StandbyTracker {
   }
 }
 
-/** The value of `synchronous_standby_names` that the configuration implies. */
-export function syncNamesOf({ site, group }: Pick<AgentContext, 'site' | 'group'>): string {
+/** The standbys whose acknowledgements count. */
+export function syncCandidates({ site, group }: Pick<AgentContext, 'site' | 'group'>): readonly string[] {
   const { servers, leaving } = group();
-  const others = servers.filter((server) => server !== site.server && server !== leaving).toSorted();
-  const { acknowledgements } = site.settings;
+  const barred = neverSynchronous(site.settings);
+  const standbys = servers.filter((server) => server !== site.server && server !== leaving).toSorted();
+  const wanted = standbys.filter((server) => !barred.includes(server));
+  // After the removal of a host, durability counts for more than the preference.
+  return wanted.length < site.settings.acknowledgements ? standbys : wanted;
+}
+
+/** The value of `synchronous_standby_names` that the configuration implies. */
+export function syncNamesOf(context: Pick<AgentContext, 'site' | 'group'>): string {
+  const others = syncCandidates(context);
+  const { acknowledgements } = context.site.settings;
   return acknowledgements === 0 || others.length === 0
     ? ''
     : `ANY ${acknowledgements} (${others.map((server) => `"${server}"`).join(', ')})`;
@@ -73,7 +83,7 @@ export function syncNamesNow(
     return facts.sync_names;
   if (acknowledgements === 0) return isManagedSyncNames(facts.sync_names) ? '' : facts.sync_names;
   if (facts.is_standby || (hasWaited && whenAlone === 'wait')) return syncNamesOf(context);
-  const members: readonly string[] = context.group().servers;
+  const members = syncCandidates(context);
   const streaming = facts.standbys.filter(({ name, state }) => state === 'streaming' && members.includes(name));
   if (facts.sync_names === '' && (isLongAlone || streaming.length < acknowledgements)) return '';
   return isLongAlone && whenAlone === 'continue' ? '' : syncNamesOf(context);

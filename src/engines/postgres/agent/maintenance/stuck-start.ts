@@ -8,7 +8,7 @@ import type { Site } from '../../host/site.js';
 import { followedBy, isDetached } from '../../sql/facts.js';
 import { lsnOf, offsetOf } from '../../sql/timeline.js';
 import { read } from '../rejoin/compare.js';
-import { abortCrashedTransactions } from '../server/crash-recovery.js';
+import { restartThroughSingleUser } from '../server/single-user.js';
 import { linkTo, setOffline, timelinesIn } from '../server/files.js';
 import { endsOnOwnTimeline, isInLocalWal } from '../server/local-wal.js';
 import { SERVER_PROGRAMS, isInState, processesIn, signal, titleOf } from '../server/processes.js';
@@ -51,7 +51,7 @@ export class StuckStart {
     if (!this.#isStillWaiting(running)) return;
     log.warn({ server: site.server }, 'aborting transactions left open by a crash');
     this.#recoveries += 1;
-    await abortCrashedTransactions(this.#context);
+    await restartThroughSingleUser(this.#context);
   }
 
   #isWaiting({ status }: PidFile): boolean {

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { cp, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { ServerId } from '../../../../../sentinel/index.js';
 import { contentOf, readOrEmpty, systemIdOf } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import { cloneDir, discardClone, releaseTablespaces } from '../clone/clone-directory.js';
@@ -10,6 +11,13 @@ import { fetchClone, sourceOf, type Transfer } from '../clone/fetch-clone.js';
 import { flush, linkTo, replaceFile, setOffline, startsAsStandby } from '../server/files.js';
 import { killAll } from '../server/processes.js';
 import { runProgram } from '../server/run-program.js';
+import {
+  finishInterruptedMove,
+  forgetWalDirectory,
+  hasWalDirectory,
+  noteWalDirectory,
+  useWalDirectory,
+} from './data-files.js';
 
 /** While this file exists, the data is partly rewound or abandoned, and the server must not run. */
 export function unusableMarker({ workDir }: Site): string {
@@ -79,11 +87,15 @@ export async function clone(transfer: Transfer, hadData: boolean): Promise<void>
   const old = oldDir(site);
   const wasEmpty = contentOf(site) === 'nothing';
   await killLeftoverPrograms(site);
+  await finishInterruptedMove(site);
   if (!wasEmpty && !existsSync(unusableMarker(site))) await saveLocalConfig(site);
   await fetchClone(transfer);
   await makeStandby(transfer, copy);
   if (!wasEmpty) await rm(old, { recursive: true, force: true });
   requireReplaceable(site, hadData);
+  if (!wasEmpty) await noteWalDirectory(site);
+  if (!wasEmpty && hasWalDirectory(site)) await markUnusable(site);
+  await useWalDirectory(site, copy.dataDir);
   await replaceFile(adoptionFile(site), systemIdOf(copy));
   await releaseTablespaces(site);
   if (!wasEmpty) await rename(site.dataDir, old);
@@ -91,6 +103,7 @@ export async function clone(transfer: Transfer, hadData: boolean): Promise<void>
   else if (existsSync(site.dataDir)) await rmdir(site.dataDir);
   await rename(copy.dataDir, site.dataDir);
   await flush(dirname(site.dataDir));
+  await forgetWalDirectory(site);
   await rm(unusableMarker(site), { force: true });
   await rm(old, { recursive: true, force: true });
 }
@@ -108,7 +121,10 @@ function oldDir({ workDir }: Site): string {
 }
 
 /** A copy includes the master's configuration files, and its socket lock if that is in the data directory. */
-async function makeStandby({ site, master }: Transfer, target: Site): Promise<void> {
+export async function makeStandby(
+  { site, master }: { site: Site; master: ServerId | null },
+  target: Site,
+): Promise<void> {
   const saved = savedFiles(site);
   for (const name of await readdir(saved).catch(() => [])) {
     await rm(join(target.dataDir, name), { force: true });
@@ -121,7 +137,7 @@ async function makeStandby({ site, master }: Transfer, target: Site): Promise<vo
   await startsAsStandby(target);
 }
 
-async function saveLocalConfig(site: Site): Promise<void> {
+export async function saveLocalConfig(site: Site): Promise<void> {
   await rm(savedFiles(site), { recursive: true, force: true });
   for (const name of (await readdir(site.dataDir)).filter((each) => /\.(?:conf|crt|key|pem)$/.test(each))) {
     await cp(join(site.dataDir, name), join(savedFiles(site), name), { verbatimSymlinks: true });

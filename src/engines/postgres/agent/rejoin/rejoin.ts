@@ -49,6 +49,7 @@ export class Rejoin {
   readonly #placeholder: Placeholder;
   readonly #withLock = createMutex();
   #job: Job | null = null;
+  #isReplacing = false;
 
   constructor(options: RejoinOptions) {
     this.#options = options;
@@ -58,11 +59,12 @@ export class Rejoin {
   /** Whether the data is missing or being replaced, so that the server cannot run. */
   isDataUnavailable(): boolean {
     const { site } = this.#options;
-    return this.#job !== null || contentOf(site) === 'nothing' || isUnusable(site);
+    return this.#isReplacing || this.#job !== null || contentOf(site) === 'nothing' || isUnusable(site);
   }
 
   /** Keeps a server without usable data down, and runs the placeholder instead. */
   async reconcile(): Promise<void> {
+    if (this.#isReplacing) return;
     if (!this.isDataUnavailable()) return this.#placeholder.close();
     if (this.#job === null && contentOf(this.#options.site) === 'database') await this.#options.postmaster.kill();
     if (this.isDataUnavailable()) this.#placeholder.open();
@@ -71,14 +73,15 @@ export class Rejoin {
   /** For a server without usable data. If a job for another master has not touched the data yet, it is just aborted. */
   follow(master: ServerId): void {
     const { site } = this.#options;
-    if (this.#job?.copy.master === master) return;
+    if (this.#isReplacing || this.#job?.copy.master === master) return;
     if (contentOf(site) !== 'nothing' && !isUnusable(site)) this.#job?.control.abort();
     else this.begin(master, 'cloning', null);
   }
 
   /** `timeline` is the last one replayed if the server has diverged; otherwise null. */
   begin(master: ServerId, method: CopyProgress['method'], timeline: number | null): void {
-    const { site, log, postmaster } = this.#options;
+    const { site, log } = this.#options;
+    if (this.#isReplacing) return;
     const job = { copy: { master, method, percent: 0 }, control: new AbortController() };
     this.#job?.control.abort();
     this.#job = job;
@@ -92,11 +95,27 @@ export class Rejoin {
       this.#job = null;
       this.failure = null;
       this.endedAtMs = site.timers.nowMs();
-      if (this.isDataUnavailable()) return;
-      this.#placeholder.close();
-      if (isAdopted(site)) postmaster.start();
-      else postmaster.release();
+      if (!this.isDataUnavailable()) this.#resume();
     });
+  }
+
+  /** Stops the server and any copy, and runs the work. The server then starts if it has the group's data. */
+  async whileStopped<T>(work: () => Promise<T>): Promise<T> {
+    this.#isReplacing = true;
+    this.#job?.control.abort();
+    try {
+      return await this.#withLock(() => this.#options.postmaster.stop().then(work));
+    } finally {
+      this.#isReplacing = false;
+      this.#resume();
+    }
+  }
+
+  #resume(): void {
+    const { site, postmaster } = this.#options;
+    this.#placeholder.close();
+    if (isAdopted(site) && !this.isDataUnavailable()) postmaster.start();
+    else postmaster.release();
   }
 
   /** Frees the space of an interrupted clone, which a healthy server will not resume. */

@@ -8,7 +8,7 @@ import { isHostName, splitAddress } from '../../../../platform/endpoint/host-por
 import { addressesOf } from '../../../../platform/endpoint/resolver.js';
 import { readOrEmpty, standbySignal } from '../../host/data-directory.js';
 import { slotOf, type Site } from '../../host/site.js';
-import { historyName } from '../../sql/timeline.js';
+import { historyName, isSegmentName } from '../../sql/timeline.js';
 import { DurableFile } from '../../../../platform/files/durable-file.js';
 import { nodeFileSystem } from '../../../../platform/files/file-system.js';
 
@@ -59,11 +59,17 @@ export async function setOffline({ dataDir }: Site, values: Readonly<Record<stri
   const file = join(dataDir, 'postgresql.auto.conf');
   const kept = readOrEmpty(file)
     .split('\n')
-    .filter((line) => line !== '' && !Object.hasOwn(values, /^\s*(\w*)/.exec(line)?.[1] ?? ''));
+    .filter((line) => line !== '' && !Object.hasOwn(values, /^\s*([\w.]*)/.exec(line)?.[1] ?? ''));
   const added = Object.entries(values).flatMap(([name, value]) =>
     value === null ? [] : `${name} = '${value.replace(/['\\]/g, '$&$&')}'`,
   );
   await replaceFile(file, `${[...kept, ...added].join('\n')}\n`);
+}
+
+/** Reads the format that ALTER SYSTEM writes. The names are in lower case. */
+export function settingsIn(file: string): ReadonlyMap<string, string> {
+  const lines = [...readOrEmpty(file).matchAll(/^([\w.]+) = '(.*)'$/gm)];
+  return new Map(lines.map(([, name = '', value = '']) => [name.toLowerCase(), value.replace(/(['\\])\1/g, '$1')]));
 }
 
 /** Writes libpq's credential files, which keep the password out of settings that other roles can read. */
@@ -129,9 +135,9 @@ export function timelinesIn({ dataDir }: Pick<Site, 'dataDir'>): {
   readonly withHistory: readonly number[];
 } {
   const names = readdirSync(join(dataDir, 'pg_wal'));
-  const numbersOf = (form: RegExp) =>
-    names.filter((name) => form.test(name)).map((name) => Number.parseInt(name.slice(0, 8), 16));
-  return { withWal: numbersOf(/^[\dA-F]{24}$/), withHistory: numbersOf(/^[\dA-F]{8}\.history$/) };
+  const numbersOf = (isWanted: (name: string) => boolean) =>
+    names.filter(isWanted).map((name) => Number.parseInt(name.slice(0, 8), 16));
+  return { withWal: numbersOf(isSegmentName), withHistory: numbersOf((name) => /^[\dA-F]{8}\.history$/.test(name)) };
 }
 
 export function segmentsOf({ dataDir }: Site, timeline: number): readonly string[] {
@@ -139,6 +145,9 @@ export function segmentsOf({ dataDir }: Site, timeline: number): readonly string
   const directory = join(dataDir, 'pg_wal');
   return readdirSync(directory).flatMap((name) => (form.test(name) ? join(directory, name) : []));
 }
+
+/** The history of a number that was skipped. Every server is past 0/1, so none can follow such a timeline. */
+export const UNUSED_TIMELINE = '1\t0/1\tnever used\n';
 
 export function historyFile({ dataDir }: Site, timeline: number): string {
   return join(dataDir, 'pg_wal', historyName(timeline));
@@ -162,8 +171,7 @@ export function reserveTimelines(
   for (; next <= highest || next % servers.length !== index; next += 1) {
     if (!withHistory.includes(next)) skipped.push(next);
   }
-  // Every server is past 0/1, so none can follow such a timeline.
-  for (const timeline of skipped) writeFileSync(historyFile(site, timeline), '1\t0/1\tnever used\n', { mode: 0o600 });
+  for (const timeline of skipped) writeFileSync(historyFile(site, timeline), UNUSED_TIMELINE, { mode: 0o600 });
   return { next, skipped };
 }
 

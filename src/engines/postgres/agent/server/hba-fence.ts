@@ -2,7 +2,7 @@
 
 import * as z from 'zod/mini';
 import { readPidFile } from '../../host/data-directory.js';
-import { isHbaFenced, releaseHba, rulesOf, writeHba, FENCE_TEST_USER } from '../../host/hba.js';
+import { FENCE_TEST_USER, isHbaFenced, releaseHba, rulesOf, sharedRulesIn, writeHba } from '../../host/hba.js';
 import type { Site } from '../../host/site.js';
 import { AGENT_NAME } from '../../sql/facts.js';
 import { firstValue, literal } from '../../sql/session.js';
@@ -19,6 +19,8 @@ export interface HbaFenceOptions {
   readonly sessions: Sessions;
   /** The servers and monitors of the group. */
   readonly members: () => readonly string[];
+  /** `postgres.pg_hba`; null until the monitor has sent it. */
+  readonly sharedRules: () => readonly string[] | null;
 }
 
 /** Returns an SQL condition that selects the sessions to terminate now. Throws to abort. */
@@ -159,8 +161,13 @@ export class HbaFence {
   }
 
   #write(isEnabled: boolean): boolean {
-    const { site, members } = this.#options;
-    const isChanged = writeHba(this.#file ?? '', rulesOf(site, members()), isEnabled);
+    const { site, members, sharedRules } = this.#options;
+    const file = this.#file ?? '';
+    const isChanged = writeHba(
+      file,
+      [...rulesOf(site, members()), ...(sharedRules() ?? sharedRulesIn(file))],
+      isEnabled,
+    );
     this.#isEnabled = isEnabled;
     return isChanged;
   }

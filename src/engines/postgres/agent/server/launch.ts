@@ -13,6 +13,7 @@ import { NO_RECOVERY_TARGET } from '../../sql/facts.js';
 import { asFoundMarker, forgetLaterTimelines, setOffline, startsAsStandby } from './files.js';
 import { HostStopping } from './launcher.js';
 import { removeUnfinishedSwitch } from './local-wal.js';
+import { overrideForOneStart, readRecord } from './overrides.js';
 import { isInState } from './processes.js';
 import { settlePromotion } from './promotion.js';
 import { pathOptions, readControl, readSetting, runProgram } from './run-program.js';
@@ -85,18 +86,30 @@ async function recoveryTargetsIn(site: Site): Promise<readonly (readonly [string
   return (await Promise.all(read)).flat();
 }
 
-/** Adapts a stopped standby's settings, which may have been copied with the data, to this host and to its master. */
+/** Adapts a stopped standby's settings, which may have been copied with the data, to this host. */
 export async function fitSettings(site: Site): Promise<void> {
   if (!existsSync(standbySignal(site))) return;
-  const control = await readControl(site);
   const port = String(splitAddress(site.server).port);
+  const values: Record<string, string> = {};
+  if (!listensOnRequiredAddresses(site, await readSetting(site, 'listen_addresses'))) values['listen_addresses'] = '*';
+  if ((await readSetting(site, 'port')) !== port) values['port'] = port;
+  await setOffline(site, values);
+}
+
+/** The limits that are configured lower than the last master's, with its values. A standby cannot start with those. */
+export async function mastersHigherLimits(site: Site): Promise<Readonly<Record<string, string>>> {
+  const control = await readControl(site);
   const values: Record<string, string> = {};
   for (const [name, label] of Object.entries(MASTERS_LIMITS)) {
     if (Number(await readSetting(site, name)) < Number(control(label))) values[name] = control(label);
   }
-  if (!listensOnRequiredAddresses(site, await readSetting(site, 'listen_addresses'))) values['listen_addresses'] = '*';
-  if ((await readSetting(site, 'port')) !== port) values['port'] = port;
-  await setOffline(site, values);
+  return values;
+}
+
+/** After a failed start, shared parameters fall back to the values with which the server last ran. */
+export async function overrideParameters(site: Site, hasFailed: boolean): Promise<void> {
+  if (hasFailed) await overrideForOneStart(site, readRecord(site, 'running'));
+  if (existsSync(standbySignal(site))) await overrideForOneStart(site, await mastersHigherLimits(site));
 }
 
 /** Resolves when the server is up. Rejects with the reason from its log. */
@@ -115,14 +128,14 @@ export function startByCommand({ settings }: Site, command: () => Promise<void>)
   return name === undefined ? command() : explainedBy(`/var/log/postgresql/postgresql-${version}-${name}.log`, command);
 }
 
-/** If `start` fails, rejects with the last fatal error that the server has logged since. */
-async function explainedBy(logFile: string, start: () => Promise<unknown>): Promise<void> {
+/** If `start` fails, rejects with the last fatal error that the server has logged since, or after `offset`. */
+export async function explainedBy(logFile: string, start: () => Promise<unknown>, offset?: number): Promise<void> {
   const size = (): Promise<number> =>
     stat(logFile).then(
       (found) => found.size,
       () => 0,
     );
-  const sizeBefore = await size();
+  const sizeBefore = offset ?? (await size());
   try {
     await start();
   } catch (cause) {

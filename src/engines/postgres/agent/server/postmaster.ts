@@ -5,7 +5,7 @@ import { readPidFile, type PidFile } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import type { Log } from '../../../../platform/log.js';
 import { pause, pollUntil } from '../../../../platform/timers.js';
-import { prepareStart, fitSettings, startByCommand, startByPgCtl } from './launch.js';
+import { fitSettings, overrideParameters, prepareStart, startByCommand, startByPgCtl } from './launch.js';
 import { HostStopping } from './launcher.js';
 import { SERVER_PROGRAMS, killAll, processesIn, signal, titleOf, worksIn } from './processes.js';
 import { readControl } from './run-program.js';
@@ -192,6 +192,8 @@ export class Postmaster {
     if (this.running() !== null) return;
     await this.kill();
     await prepareStart(site);
+    // If this fails and was needed, so does the start, which reports the reason.
+    await overrideParameters(site, this.failure !== null).catch(() => undefined);
     if (this.failure !== null) await fitSettings(site);
     await (startCommand === null ? startByPgCtl(site) : startByCommand(site, startCommand));
   }

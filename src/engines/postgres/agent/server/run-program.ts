@@ -14,6 +14,7 @@ export interface ProgramOptions {
 }
 
 const MAX_ERROR_LINES = 3;
+export const PROGRAM_ENVIRONMENT = { LC_ALL: 'C', PATH: '/usr/local/bin:/usr/bin:/bin' };
 
 /** Uses the C locale. Resolves with stdout; rejects with the last lines of stderr. */
 export async function runProgram(
@@ -24,7 +25,7 @@ export async function runProgram(
   const { signal, onLine, onPercent } = options;
   const child = spawn(programOf(site, name), args, {
     cwd: site.workDir,
-    env: { LC_ALL: 'C' },
+    env: PROGRAM_ENVIRONMENT,
     stdio: ['ignore', 'pipe', 'pipe'],
     signal,
   });
@@ -33,13 +34,18 @@ export async function runProgram(
   createInterface({ input: child.stdout }).on('line', onLine ?? ((line) => lines.push(line)));
   createInterface({ input: child.stderr }).on('line', (line) => {
     const percent = / kB \((\d+)%\)/.exec(line)?.[1];
-    if (percent === undefined) errorLines = [...errorLines, line.trim()].slice(-MAX_ERROR_LINES);
+    if (percent === undefined) errorLines = [...errorLines, line.trim()].filter(isTelling).slice(-MAX_ERROR_LINES);
     else onPercent?.(Number(percent));
   });
   await once(child, 'close');
   if (child.exitCode !== 0)
     throw new Error(errorLines.join(' ') || `${name} exited with ${child.exitCode ?? child.signalCode}`);
   return lines.join('\n');
+}
+
+/** pgBackRest follows an error with so many hints and retries that they would displace it. */
+function isTelling(line: string): boolean {
+  return !/^(?:HINT: |\[\w+] on (?:\d+ )?retr)/.test(line);
 }
 
 /** Returns a lookup by `pg_controldata` label. */

@@ -1,6 +1,6 @@
 // Compares the settings of two servers.
 
-import type { Row, Session } from '../sql/session.js';
+import type { Row, Session } from './session.js';
 
 /** Settings that are specific to a host, or to its server's current role. */
 const HOST_SETTINGS =

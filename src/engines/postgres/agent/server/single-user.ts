@@ -1,5 +1,6 @@
-// Aborts the transactions that a crash left open. A crashed primary restarts as a standby, which considers them still
-// running: it holds their locks, and rejects all connections if one had more than 64 subtransactions.
+// Does what only a start as a primary can, although every start is that of a standby. It records lower limits for the
+// standbys, and aborts the transactions that a crash left open. A standby considers those still running: it holds their
+// locks, and rejects all connections if one had more than 64 subtransactions.
 
 import { rmSync } from 'node:fs';
 import { standbySignal } from '../../host/data-directory.js';
@@ -14,7 +15,7 @@ import { pathOptions, runProgram } from './run-program.js';
  * Runs crash recovery in single-user mode. That writes a checkpoint and forces a rewind, so use it only when necessary.
  * Resolves when the server is down.
  */
-export function abortCrashedTransactions(context: {
+export function restartThroughSingleUser(context: {
   site: Site;
   postmaster: Postmaster;
   hbaFence: HbaFence;

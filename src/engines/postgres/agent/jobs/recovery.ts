@@ -1,0 +1,182 @@
+// Recovers a backup in a scratch directory, to verify it or to prepare a restore. The real server is not touched.
+
+import { existsSync } from 'node:fs';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import * as z from 'zod/mini';
+import { errorMessage } from '../../../../platform/errors.js';
+import { whileSpaceLasts } from '../../../../platform/disk/space.js';
+import { parseJson } from '../../../../platform/json.js';
+import { countText } from '../../../../platform/values/measure-text.js';
+import { isoTime } from '../../../../platform/values/times.js';
+import { isTime } from '../../../contract/jobs.js';
+import { readOrEmpty, standbySignal } from '../../host/data-directory.js';
+import { listInDatabases } from '../../host/databases.js';
+import { missingRole } from '../../host/role.js';
+import type { Site } from '../../host/site.js';
+import { firstValue, type Session } from '../../sql/session.js';
+import { ancestryOf, lsnOf, segmentOffset } from '../../sql/timeline.js';
+import { latestTimeline, planRecovery, type RecoveryPlan } from '../pgbackrest/recovery-plan.js';
+import { Repository, type Catalog } from '../pgbackrest/repository.js';
+import { requireMovable, tablespacesOf } from '../rejoin/data-files.js';
+import { UNUSED_TIMELINE, historyFile, replaceFile, timelinesIn } from '../server/files.js';
+import { SERVER_PROGRAMS, killAll } from '../server/processes.js';
+import { readControl } from '../server/run-program.js';
+import type { JobContext } from './context.js';
+import { withScratchServer, type ScratchServer } from './scratch-server.js';
+
+const preparedSchema = z.object({
+  name: z.string(),
+  text: z.string(),
+  /** The one that the recovery has begun, and the group's last. */
+  timeline: z.number(),
+  replaced: z.number(),
+  tablespaces: z.record(z.string(), z.string()),
+});
+export type Prepared = z.output<typeof preparedSchema>;
+
+export function scratchDir({ workDir }: Site): string {
+  return join(workDir, 'scratch');
+}
+
+/** A killed agent may have left a server in it. */
+export async function removeScratch(site: Site): Promise<void> {
+  await killAll(join(scratchDir(site), 'data'), SERVER_PROGRAMS, site.timers);
+  await rm(preparedFile(site), { force: true });
+  await rm(scratchDir(site), { recursive: true, force: true });
+}
+
+export async function verifyBackup(context: JobContext, id: string): Promise<string> {
+  const { text } = await recover(context, id, { fsync: 'off' });
+  await removeScratch(context.site);
+  return text;
+}
+
+/** Leaves a stopped database on a new timeline, which the monitors can log in to. */
+export async function prepareRestore(context: JobContext, name: string): Promise<string> {
+  const { site, sessions } = context;
+  // Recovery stops at a time only when it meets a later commit. Without a primary, the archive is all there is.
+  const archiveAll = async (): Promise<void> => {
+    await sessions.slow().query('set local synchronous_commit = local; select txid_current()');
+    await new Repository(site, context).awaitArchive();
+  };
+  if (name === 'latest' || isTime(name)) await archiveAll().catch(() => undefined);
+  const prepared = await recover(context, name, {});
+  for (const location of Object.values(prepared.tablespaces)) await mkdir(location, { recursive: true });
+  await requireMovable(site);
+  await replaceFile(preparedFile(site), JSON.stringify(prepared));
+  return prepared.text;
+}
+
+/** Null if there is no such database, or if a failover has taken its timeline since. */
+export function preparedRestore({ site, highestTimeline }: JobContext, name: string): Prepared | null {
+  const { data } = preparedSchema.safeParse(parseJson(readOrEmpty(preparedFile(site))));
+  return data?.name === name && (isInstalled(site) || data.timeline > highestTimeline) ? data : null;
+}
+
+/** Whether the prepared database has become the data directory. */
+export function isInstalled(site: Site): boolean {
+  return !existsSync(join(scratchDir(site), 'data'));
+}
+
+function preparedFile(site: Site): string {
+  return join(scratchDir(site), 'prepared.json');
+}
+
+/** Leaves nothing after a failure. */
+async function recover(context: JobContext, name: string, settings: ScratchServer['settings']): Promise<Prepared> {
+  const { site } = context;
+  await removeScratch(site);
+  try {
+    const watched = { directory: site.workDir, signal: context.signal, timers: site.timers };
+    return await whileSpaceLasts(watched, (signal) => restoreAndReplay({ ...context, signal }, name, settings));
+  } catch (cause) {
+    await removeScratch(site);
+    if (!isTime(name) || !errorMessage(cause).includes('before configured recovery target')) throw cause;
+    throw new Error(`the archive ends, or has a gap, before ${name}. To recover all that it has: ts restore latest`, {
+      cause,
+    });
+  }
+}
+
+async function restoreAndReplay(context: JobContext, name: string, more: ScratchServer['settings']): Promise<Prepared> {
+  const { site, groupName } = context;
+  const repository = new Repository(site, context);
+  const catalog = await repository.catalog();
+  const histories = await repository.histories(catalog);
+  const plan = planRecovery(name, catalog.backups, histories);
+  const { group = groupName, tablespaces } = await repository.describe(plan.backup.id);
+  if (group !== groupName) throw new Error(`${plan.backup.id} belongs to the group ${group}`);
+  requireKnownTablespaces(site, tablespaces);
+  const dataDir = await repository.restore(plan.backup, scratchDir(site));
+  const replaced = latestTimeline(catalog.backups, histories);
+  await prepareRecovery({ ...site, dataDir }, plan, histories, Math.max(context.highestTimeline, replaced));
+  const settings = { ...recoverySettings(plan), restore_command: repository.restoreCommand(dataDir), ...more };
+  return withScratchServer(context, { dataDir, directory: scratchDir(site), settings }, async (session, scratch) => {
+    const timeline = Math.max(...timelinesIn(scratch).withHistory);
+    if (name === 'latest') await requireWholeArchive(scratch, timeline, catalog);
+    const text = `Backup ${plan.backup.id} can be restored: ${await describeContent(scratch, session)}.`;
+    await admitMonitors(site, session);
+    return { name, text, timeline, replaced, tablespaces: Object.fromEntries(tablespaces) };
+  });
+}
+
+/** The replay of CREATE TABLESPACE would write into the files of the real server. */
+function requireKnownTablespaces({ dataDir }: Site, known: ReadonlyMap<string, string>): void {
+  const [, files] = [...tablespacesOf(dataDir)].find(([link]) => !known.has(basename(link))) ?? [];
+  if (files !== undefined)
+    throw new Error(
+      `the tablespace ${dirname(files)} is newer than the backup, which therefore cannot be recovered beside this server: see docs/guides/backups.md#restore-by-hand`,
+    );
+}
+
+/** With a history file for every number up to `highest`, the new timeline is above all that the group has had. */
+async function prepareRecovery(
+  scratch: Site,
+  { timeline }: RecoveryPlan,
+  histories: ReadonlyMap<number, string>,
+  highest: number,
+): Promise<void> {
+  for (let unused = timeline + 1; unused <= highest; unused += 1)
+    await writeFile(historyFile(scratch, unused), UNUSED_TIMELINE);
+  for (const [number, history] of histories) await writeFile(historyFile(scratch, number), history);
+  await rm(standbySignal(scratch), { force: true });
+  await writeFile(join(scratch.dataDir, 'recovery.signal'), '');
+}
+
+function recoverySettings({ backup, timeline, target }: RecoveryPlan): ScratchServer['settings'] {
+  return {
+    recovery_target_timeline: timeline === backup.timeline ? 'current' : String(timeline),
+    recovery_target_action: 'promote',
+    ...(target === 'immediate' && { recovery_target: target }),
+    ...(isTime(target) && { recovery_target_time: isoTime(Date.parse(target)).replace('T', ' ').replace('Z', '+00') }),
+    // The first segments of the new timeline have yet to be archived.
+    wal_keep_size: '256MB',
+  };
+}
+
+/** PostgreSQL takes the first missing file for the end of the archive. */
+async function requireWholeArchive(scratch: Site, timeline: number, { archive }: Catalog): Promise<void> {
+  const [{ begin }] = ancestryOf(timeline, readOrEmpty(historyFile(scratch, timeline)));
+  const [last, segmentBytes] = [archive?.max ?? null, Number((await readControl(scratch))('Bytes per WAL segment'))];
+  if (last !== null && begin < segmentOffset(last, segmentBytes) - segmentBytes / 2)
+    throw new Error(
+      `the archive has a gap at ${lsnOf(begin)}, before ${last}. Restore a backup by its ID, or to the last time in ${scratch.workDir}/scratch.log`,
+    );
+}
+
+async function describeContent(scratch: Site, session: Session): Promise<string> {
+  const tables = await listInDatabases(
+    scratch,
+    session,
+    "select current_database() || ' ' || relid from pg_stat_user_tables",
+  );
+  const seconds = firstValue(await session.query('select extract(epoch from pg_last_xact_replay_timestamp())'));
+  const commit = seconds === null ? '' : `, and its last commit is from ${isoTime(1000 * Number(seconds))}`;
+  return `a scratch server has ${countText(tables.length, 'table')}${commit}`;
+}
+
+/** The database may be from before a rotation, or from before Quorate. */
+export async function admitMonitors({ login }: Site, session: Session): Promise<void> {
+  for (const statement of await missingRole(session, login)) await session.query(statement);
+}

@@ -1,0 +1,199 @@
+// Runs pgBackRest (https://pgbackrest.org/command.html) on the first repository of the group's stanza. Needs version 2.41.
+
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import * as z from 'zod/mini';
+import { requireSpace } from '../../../../platform/disk/space.js';
+import type { Backup, JobControl, JobOf } from '../../../contract/jobs.js';
+import type { PostgresSettings } from '../../host/keys.js';
+import type { Site } from '../../host/site.js';
+import { offsetOf } from '../../sql/timeline.js';
+import { runProgram } from '../server/run-program.js';
+
+const backupSchema = z.object({
+  label: z.string(),
+  type: z.enum(['full', 'diff', 'incr']),
+  timestamp: z.object({ start: z.number(), stop: z.number() }),
+  info: z.object({ size: z.number() }),
+  database: z.object({ id: z.number() }),
+  archive: z.object({ stop: z.nullable(z.string()) }),
+  lsn: z.optional(z.object({ stop: z.string() })),
+  annotation: z.optional(z.record(z.string(), z.string())),
+  tablespace: z.nullish(z.array(z.object({ oid: z.number(), destination: z.string() }))),
+});
+
+const infoSchema = z.tuple([
+  z.object({
+    status: z.object({ code: z.number(), message: z.string() }),
+    repo: z.array(z.object({ status: z.object({ message: z.string() }) })),
+    db: z.array(z.object({ id: z.number(), version: z.string() })),
+    archive: z.array(z.object({ id: z.string(), max: z.nullable(z.string()), database: z.object({ id: z.number() }) })),
+    backup: z.array(backupSchema),
+  }),
+]);
+
+/** Other codes mean that the stanza is missing or unreadable. */
+const STATUS = { ok: 0, noBackup: 2 };
+
+export interface StoredBackup extends Backup {
+  /** Where its WAL ends. */
+  readonly timeline: number;
+  readonly offset: number;
+}
+
+export interface Catalog {
+  /** Oldest first. */
+  readonly backups: readonly StoredBackup[];
+  /** The directory of the current database's WAL, and its highest segment. */
+  readonly archive: { readonly id: string; readonly max: string | null } | undefined;
+}
+
+export class Repository {
+  readonly #site: Site;
+  readonly #control: JobControl;
+  readonly #settings: NonNullable<PostgresSettings['pgbackrest']>;
+
+  constructor(site: Site, control: JobControl) {
+    if (site.settings.pgbackrest === undefined)
+      throw new Error('its agent has no postgres.pgbackrest: add that to quorate.yaml, and restart quorate-postgres');
+    this.#site = site;
+    this.#control = control;
+    this.#settings = site.settings.pgbackrest;
+  }
+
+  async catalog(): Promise<Catalog> {
+    const { db, archive, backup } = await this.#info();
+    const current = Math.max(...db.map(({ id }) => id));
+    const versionOf = (id: number) => db.find((each) => each.id === id)?.version;
+    const backups = backup.map(({ label, type, timestamp, info, database, archive: wal, lsn }) => ({
+      id: label,
+      type,
+      startedUnixMs: 1000 * timestamp.start,
+      finishedUnixMs: 1000 * timestamp.stop,
+      bytes: info.size,
+      problem:
+        database.id === current ? null : `it is from PostgreSQL ${versionOf(database.id)}, before a stanza-upgrade`,
+      timeline: Number.parseInt(wal.stop?.slice(0, 8) ?? '1', 16),
+      offset: offsetOf(lsn?.stop ?? '0/0'),
+    }));
+    return { backups, archive: archive.find(({ database }) => database.id === current) };
+  }
+
+  /** A backup that Quorate has not taken has no group and no configuration. `tablespaces` maps OIDs to locations. */
+  async describe(id: string) {
+    const { annotation = {}, tablespace } =
+      (await this.#info(`--set=${id}`)).backup.find(({ label }) => label === id) ?? {};
+    return {
+      group: annotation['quorate-group'],
+      configuration: Buffer.from(annotation['quorate-configuration'] ?? '', 'base64url').toString(),
+      tablespaces: new Map(tablespace?.map(({ oid, destination }) => [String(oid), destination])),
+    };
+  }
+
+  async backUp(group: string, { configuration, expires }: JobOf<'backup'>, isOnStandby: boolean): Promise<void> {
+    const lastFull = (await this.catalog()).backups.findLast(({ type }) => type === 'full');
+    const isFull = Date.now() - (lastFull?.startedUnixMs ?? 0) >= (this.#settings.full_interval ?? 0);
+    await this.#runWithProgress([
+      'backup',
+      '--repo=1',
+      `--type=${isFull ? 'full' : 'diff'}`,
+      '--start-fast',
+      isOnStandby ? '--backup-standby' : '--no-backup-standby',
+      ...(expires ? ['--no-expire-auto'] : []),
+      `--annotation=quorate-group=${group}`,
+      `--annotation=quorate-configuration=${Buffer.from(configuration).toString('base64url')}`,
+    ]);
+  }
+
+  /** Removes the oldest full backups with their WAL, as far as neither they nor their dependents are to be kept. */
+  async expire(ids: readonly string[]): Promise<void> {
+    const { backups } = await this.catalog();
+    const oldest = backups.findIndex(({ id }) => !ids.includes(id));
+    const count = 1 + backups.slice(oldest + 1).filter(({ type }) => type === 'full').length;
+    await this.#run(['expire', '--repo=1', '--repo1-retention-full-type=count', `--repo1-retention-full=${count}`]);
+  }
+
+  /** Has the primary end its segment, and waits until the archive has it. */
+  async awaitArchive(): Promise<void> {
+    await this.#run(['check', '--archive-timeout=10']);
+  }
+
+  /** Replaces `scratch`, and returns the data directory in it. Whatever pgbackrest.conf says, nothing else is written. */
+  async restore({ id, bytes }: Backup, scratch: string): Promise<string> {
+    const dataDir = join(scratch, 'data');
+    await rm(scratch, { recursive: true, force: true });
+    await mkdir(dataDir, { recursive: true });
+    await requireSpace(scratch, bytes);
+    const oids = [...(await this.describe(id)).tablespaces.keys()];
+    await this.#runWithProgress([
+      'restore',
+      '--repo=1',
+      `--set=${id}`,
+      '--type=none',
+      `--pg1-path=${dataDir}`,
+      `--spool-path=${scratch}/spool`,
+      '--no-link-all',
+      '--reset-link-map',
+      '--reset-db-include',
+      '--reset-db-exclude',
+      ...(oids.length === 0
+        ? ['--reset-tablespace-map']
+        : oids.map((oid) => `--tablespace-map=${oid}=${scratch}/tablespaces/${oid}`)),
+    ]);
+    return dataDir;
+  }
+
+  /** For a server in that data directory. */
+  restoreCommand(dataDir: string): string {
+    const words = this.#command(['archive-get', '--no-archive-async', `--pg1-path=${dataDir}`]);
+    return `${words.map((word) => `'${word.replaceAll("'", "'\\''").replaceAll('%', '%%')}'`).join(' ')} %f "%p"`;
+  }
+
+  /** The archived history files, by timeline, in ascending order. */
+  async histories({ archive }: Catalog): Promise<ReadonlyMap<number, string>> {
+    const histories = new Map<number, string>();
+    if (archive === undefined) return histories;
+    const directory = `archive/${this.#settings.stanza}/${archive.id}`;
+    for (const name of (await this.#run(['repo-ls', '--repo=1', directory])).match(/^[\dA-F]{8}\.history$/gm) ?? [])
+      histories.set(
+        Number.parseInt(name, 16),
+        `${await this.#run(['repo-get', '--repo=1', `${directory}/${name}`])}\n`,
+      );
+    return histories;
+  }
+
+  async #info(...options: readonly string[]) {
+    const [stanza] = infoSchema.parse(JSON.parse(await this.#run(['info', '--repo=1', '--output=json', ...options])));
+    if (Object.values(STATUS).includes(stanza.status.code)) return stanza;
+    const [name, { message }] = [this.#settings.stanza, stanza.repo[0]?.status ?? stanza.status];
+    throw new Error(
+      `pgBackRest reports "${message.split('\n')[0]}". Check that the repository is available. To create it, run on the master: pgbackrest --stanza=${name} stanza-create`,
+    );
+  }
+
+  #command(args: readonly string[]): readonly string[] {
+    const { program, config_file: file, stanza } = this.#settings;
+    return [
+      program,
+      ...(file === undefined ? [] : [`--config=${file}`]),
+      `--stanza=${stanza}`,
+      '--log-level-stderr=error',
+      ...args,
+    ];
+  }
+
+  #run(args: readonly string[]): Promise<string> {
+    return runProgram(this.#site, this.#command(['--log-level-console=off', ...args]), {
+      signal: this.#control.signal,
+    });
+  }
+
+  async #runWithProgress(args: readonly string[]): Promise<void> {
+    const { signal, onPercent } = this.#control;
+    const onLine = (line: string): void => {
+      const percent = /, (\d+)[\d.]*%\)/.exec(line)?.[1];
+      if (percent !== undefined) onPercent(Number(percent));
+    };
+    await runProgram(this.#site, this.#command(['--log-level-console=detail', ...args]), { signal, onLine });
+  }
+}
