@@ -102,3 +102,27 @@ groups:
         annotations:
           summary: '{{ $value }} notifications to {{ $labels.channel }} for group {{ $labels.group }} have not been delivered'
           description: '`ts show notifications` shows the cause. Delivery resumes as soon as the receiver accepts them.'
+
+      - alert: QuorateBackupTooOld
+        expr: time() - max by (group) (quorate_backup_timestamp_seconds) > 2 * max by (group) (quorate_backup_interval_seconds)
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'Group {{ $labels.group }} has had no good backup for two intervals'
+          description: '`ts status` shows the cause. Fix it, and run `ts backup --verify`.'
+
+      - alert: QuorateBackupFailing
+        expr: max by (group) (quorate_backup_failing) == 1
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'A backup of group {{ $labels.group }}, or its verification, has failed'
+          description: '`ts status` shows the cause. Fix it, and run `ts backup --verify`.'
+
+      - alert: QuorateArchivingFailing
+        expr: max by (group) (quorate_archiving_failing) == 1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'Group {{ $labels.group }} cannot archive its WAL, which fills the disk of its master'
+          description: 'The server log has the error of archive_command. Never delete files in pg_wal.'

@@ -45,14 +45,16 @@ export interface HostView {
 
 /** A separate step, so that the live stream can refresh each group on its own. */
 export function createGroupViews(options: {
-  supervisor: Pick<Supervisor, 'groupNames' | 'settings' | 'forecast' | 'events'>;
+  supervisor: Pick<Supervisor, 'groupNames' | 'settings' | 'forecast' | 'events' | 'statistics'>;
   nowUnixMs: () => number;
 }): (snapshot: GroupSnapshot) => GroupView {
   const { supervisor } = options;
   const documentOf = createGroupDocuments(options);
   return (snapshot) => {
     const addresses = supervisor.settings(snapshot.group)?.virtualAddresses?.map(({ address }) => address) ?? [];
-    const overview = groupOverview(documentOf(snapshot), addresses);
+    const { backup, readerHost } = supervisor.statistics(snapshot.group) ?? {};
+    const extras = { ...(backup && { backup }), ...(readerHost !== undefined && { reader_address_host: readerHost }) };
+    const overview = { ...groupOverview(documentOf(snapshot), addresses), ...extras };
     return {
       snapshot,
       overview,

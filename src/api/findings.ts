@@ -12,7 +12,7 @@ import { documentSchema, string, stringOrNull, type Infer } from './schema.js';
 import { bySeverity, SEVERITIES } from './severity.js';
 
 export const findingSchema = documentSchema(() => ({
-  /** For programs: `host-unreachable`, `monitor-down`, `group`, `starting`, `upgrade-ready`, or the kind of a [note](#notes) or of a [finding about a host's file](../guides/configuration.md#the-file-on-each-host). */
+  /** For programs: `host-unreachable`, `monitor-down`, `group`, `backup`, `starting`, `upgrade-ready`, or the kind of a [note](#notes) or of a [finding about a host's file](../guides/configuration.md#the-file-on-each-host). */
   kind: string,
   /** `critical`, `warning`, or `notice` if it affects neither clients nor failover. */
   severity: z.enum(SEVERITIES),
@@ -34,8 +34,10 @@ const FINDERS: readonly ((cluster: ClusterView) => readonly Finding[])[] = [
   drainedHosts,
   pauses,
   otherNotes,
+  backupProblems,
   (cluster) => hostFiles(cluster).filter((finding) => !isShortage(finding)),
   failingChannels,
+  engineNotices,
   unfinishedUpgrade,
 ];
 
@@ -137,7 +139,7 @@ function problemOf(group: GroupView, { hosts }: ClusterView) {
   const isExplained =
     severity === 'critical'
       ? hasLoss && own.length === 0
-      : hasLoss || notes.some(({ kind }) => kind !== 'channel-failing');
+      : hasLoss || notes.some(({ kind }) => kind !== 'channel-failing' && kind !== 'notice');
   if (servers.length === 0 && isExplained) return null;
   const outcome = outcomeOf(
     group,
@@ -175,7 +177,7 @@ function ownNotes(group: GroupView, hosts: readonly HostView[]) {
     if (note.kind === 'paused') return !note.isMasterDown;
     if (note.kind === 'monitorAbsent') return hosts.some((host) => isLost(host) && isOn(host, note.monitor));
     if (note.kind === 'hostDrained') return hosts.some((host) => host.state === 'drained' && isOn(host, note.monitor));
-    return note.kind === 'channelFailing';
+    return note.kind === 'channelFailing' || note.kind === 'notice';
   };
   const { snapshot, overview } = group;
   return snapshot.notes.flatMap((note, index) => (isCovered(note) ? [] : (overview.notes[index] ?? [])));
@@ -261,6 +263,21 @@ function failingChannels({ groups }: ClusterView): readonly Finding[] {
     advice: 'Clients and failover are not affected. To see the backlog: ts show notifications',
     groups: same.map(({ group }) => group),
   }));
+}
+
+function backupProblems({ groups }: ClusterView): readonly Finding[] {
+  return groups.flatMap(({ overview: { group, backup } }) => {
+    const [text, advice] = [backup?.problem ?? null, `Fix the cause, and run: ts backup --verify --group ${group}`];
+    return text === null ? [] : { kind: 'backup', severity: 'warning', text, advice, groups: [group] };
+  });
+}
+
+function engineNotices({ groups }: ClusterView): readonly Finding[] {
+  return groups.flatMap(({ overview: { group, notes } }) =>
+    notes.flatMap(({ kind, text }) =>
+      kind === 'notice' ? { kind, severity: kind, text, advice: null, groups: [group] } : [],
+    ),
+  );
 }
 
 function unfinishedUpgrade({ upgrade: { state, text } }: ClusterView): readonly Finding[] {

@@ -37,7 +37,7 @@ function isHealthy({ phase, notes, servers, monitors }: GroupSnapshot): boolean 
   return (
     phase === 'stable' &&
     // A failing notification channel affects neither clients nor failover.
-    notes.every(({ kind }) => kind === 'channelFailing') &&
+    notes.every(({ kind }) => kind === 'channelFailing' || kind === 'notice') &&
     servers.every(({ status }) => status.kind === 'ok') &&
     monitors.every(({ isLive, muted }) => isLive && muted === null)
   );

@@ -2,6 +2,7 @@
 
 import * as z from 'zod/mini';
 import { splitAddress } from '../platform/endpoint/host-port.js';
+import { backupSummarySchema } from './backups.js';
 import { factDocumentSchema } from './fact.js';
 import { GROUP_STATUSES } from './group-status.js';
 import type { GroupDocument } from './group.js';
@@ -32,6 +33,10 @@ export const groupOverviewSchema = documentSchema(() => ({
   virtual_addresses: z.array(string),
   /** The host that they are assigned to, according to the lease; null if no host can hold them. */
   virtual_address_host: stringOrNull,
+  /** The host that has the reader addresses; absent if none has. */
+  reader_address_host: z.optional(string),
+  /** Absent if the group has neither backups nor a schedule. */
+  backup: z.optional(backupSummarySchema),
   /** The hosts of the group's monitors. */
   monitor_hosts: z.array(string),
   /** The servers, sorted by address. */

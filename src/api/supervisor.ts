@@ -18,6 +18,7 @@ import { AppError } from '../platform/errors.js';
 import type { Answer } from '../texts/refusals.js';
 import type { Labels } from '../texts/status-text.js';
 import type { AccessPolicy } from '../config/cluster/access.js';
+import type { BackupSummary, BackupsDocument } from './backups.js';
 import type {
   AccessRequest,
   ConfigChangeDocument,
@@ -29,6 +30,7 @@ import type {
 import type { ReportedEvent } from './event-id.js';
 import type { EventDocument } from './event.js';
 import type { HostDocument } from './host.js';
+import type { JobDocument, JobRequest } from './job.js';
 import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from './join.js';
 import type { ChannelDocument, ChannelTest } from './notifications.js';
 import type { ReleaseDocument, ReleaseRequest } from './release.js';
@@ -69,6 +71,7 @@ export interface Supervisor {
   readonly host: HostControl;
   readonly cluster: ClusterControl;
   readonly joining: JoinControl;
+  readonly jobs: JobRunner;
   /**
    * Takes all hosts through the steps of a rotation.
    * @throws AppError E_NOT_READY, E_NOT_ELIGIBLE, E_CONFLICT, E_USAGE, or E_BUSY if a later attempt may succeed
@@ -101,6 +104,19 @@ export interface Supervisor {
   /** The state of the virtual addresses on this host; undefined if the group is not running. */
   addresses(group: string): Promise<readonly VirtualAddressReport[] | undefined>;
   statistics(group: string): GroupStatistics | undefined;
+}
+
+/** Runs one job at a time for each group on this host. */
+export interface JobRunner {
+  /**
+   * Returns the running job if it is the same.
+   * @throws AppError E_ENGINE_OPERATION, E_IS_MASTER, E_UNSAFE, E_CONFLICT, or E_BUSY if a later attempt may succeed
+   */
+  start(group: string, request: JobRequest): JobDocument;
+  /** Waits up to a second for the end of the job. Undefined if it is unknown. */
+  find(id: string): Promise<JobDocument | undefined>;
+  /** Lists them anew. Rejects with AppError E_ENGINE_OPERATION. */
+  backups(group: string): Promise<BackupsDocument>;
 }
 
 /** Serves the hosts that join, and root on this host. */
@@ -175,6 +191,7 @@ export interface GroupSettings {
   readonly parallelSyncs: number;
   readonly labels?: Labels;
   readonly rejoin?: 'automatic' | 'manual';
+  readonly neverRead?: readonly ServerId[];
   readonly virtualAddresses?: readonly { readonly address: string }[];
 }
 
@@ -192,6 +209,10 @@ export interface AppliedSettings extends Pick<GroupSettings, 'downAfterMs' | 'pa
 export interface GroupStatistics {
   /** The duration of each server's latest probe, by `host:port`; null before the first reply. */
   readonly probeMs: ReadonlyMap<string, number | null>;
+  /** Absent if the group has neither backups nor a schedule. */
+  readonly backup?: BackupSummary | undefined;
+  /** The host that a majority has chosen for the reader addresses. */
+  readonly readerHost?: string | undefined;
 }
 
 const MAX_LISTED = 32;

@@ -5,7 +5,7 @@ import { isLoopback, splitAddress } from '../platform/endpoint/host-port.js';
 import { listenerOf, type Resolver } from '../platform/endpoint/resolver.js';
 import { HooksMover } from '../host/virtual-address/hooks-mover.js';
 import type { VirtualAddressFinding, VirtualAddressMover } from '../host/virtual-address/mover.js';
-import { QuorateMover } from '../host/virtual-address/own/quorate-mover.js';
+import { QuorateMover, type QuorateMoverOptions } from '../host/virtual-address/own/quorate-mover.js';
 import { createRunCommand } from '../platform/processes/run-command.js';
 import { unallowedIn } from '../config/allowlist.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
@@ -119,6 +119,17 @@ export class GroupBuilder {
     const mover = await moverOf({ ...this.#options, config: file.keepalived === null ? config : file }, group);
     await mover?.start();
     return mover;
+  }
+
+  /** Not started yet. */
+  readerMover(group: GroupConfig): VirtualAddressMover {
+    const log = (text: string | null): void =>
+      void (text !== null && this.#options.log.warn({ group: group.name, text }, 'virtual address'));
+    return ownMover(this.#options, group, {
+      addresses: group.readerAddresses ?? [],
+      onFinding: ({ text }) => log(text),
+      onWarning: log,
+    });
   }
 
   /** Probes the servers of a led group once, without changing them. Empty unless any monitor can act on them. */
@@ -268,8 +279,8 @@ function lostAndFoundOf(options: BuildGroupOptions, group: GroupConfig, store: L
 }
 
 async function moverOf(options: WithConfig, group: GroupConfig): Promise<VirtualAddressMover | null> {
-  const { timers, log, onVirtualAddress, onVirtualAddressWarning } = options;
-  const { name, addressMode, virtualAddresses: addresses, addressHooks: hooks, servers, voters } = group;
+  const { timers, onVirtualAddress, onVirtualAddressWarning } = options;
+  const { name, addressMode, virtualAddresses: addresses, addressHooks: hooks } = group;
   if (addresses.length === 0) return null;
   const onFinding = (finding: VirtualAddressFinding): void => onVirtualAddress(name, finding);
   if (addressMode === 'hooks' && hooks !== null) {
@@ -280,18 +291,22 @@ async function moverOf(options: WithConfig, group: GroupConfig): Promise<Virtual
     const { keepalivedMoverOf } = await import('../host/virtual-address/keepalived/build-keepalived-mover.js');
     return keepalivedMoverOf(options, group);
   }
+  return ownMover(options, group, { addresses, onFinding, onWarning: (text) => onVirtualAddressWarning(name, text) });
+}
+
+function ownMover(
+  { resolver, timers, log }: BuildGroupOptions,
+  { servers, voters, virtualAddressConflict }: GroupConfig,
+  given: Pick<QuorateMoverOptions, 'addresses' | 'onFinding' | 'onWarning'>,
+): VirtualAddressMover {
   const hosts = [...new Set([...servers, ...voters].map((id) => splitAddress(id).host))];
-  const onWarning = (text: string | null): void => onVirtualAddressWarning(name, text);
-  const overridesConflicts = group.virtualAddressConflict === 'override';
   return new QuorateMover({
-    resolver: options.resolver,
-    addresses,
+    ...given,
+    resolver,
     hosts,
-    overridesConflicts,
+    overridesConflicts: virtualAddressConflict === 'override',
     timers,
     log,
-    onFinding,
-    onWarning,
   });
 }
 

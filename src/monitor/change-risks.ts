@@ -4,10 +4,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { hostOf, type GroupSnapshot, type ProbeResult, type ServerId } from '../../sentinel/index.js';
 import { isServing } from '../api/group-status.js';
 import { virtualAddressText, type GroupConfig } from '../config/config.js';
+import { minServers } from '../config/min-servers.js';
 import { engineOf } from '../engines/registry.js';
 import { pollUntil, type Timers } from '../platform/timers.js';
 import { countText } from '../platform/values/measure-text.js';
-import { minServers } from './host-control.js';
 
 const SUSPICION_TIMEOUT_MS = 2000;
 

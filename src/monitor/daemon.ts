@@ -16,7 +16,7 @@ import {
   type Note,
 } from '../../sentinel/index.js';
 import { requestEvent } from '../api/event.js';
-import type { Supervisor } from '../api/supervisor.js';
+import type { GroupStatistics, Supervisor } from '../api/supervisor.js';
 import { groupKey } from '../config/cluster/revision.js';
 import { hostsIn, type MonitorConfig, type ReceiverConfig } from '../config/config.js';
 import type { EventFile } from '../events/history/event-file.js';
@@ -25,6 +25,7 @@ import type { ProgressFile } from '../events/notifications/progress-file.js';
 import { PeerLinks, type PeerInfo } from '../net/peers/links.js';
 import { Machines } from '../net/peers/machines.js';
 import { createWantedPeers } from '../net/peers/wanted-peers.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { Log } from '../platform/log.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 import { LEVELS } from '../platform/version.js';
@@ -45,8 +46,10 @@ import type { Group, Stop } from './group.js';
 import { Groups } from './groups.js';
 import { HostController } from './host-control.js';
 import type { TrackedFile } from './host-file.js';
+import { Jobs } from './jobs/jobs.js';
 import { Joining } from './joining.js';
 import { createRequests } from './pending-requests.js';
+import { ReaderAddresses } from './reader-addresses.js';
 import { createRelays, type Relays } from './relay.js';
 import { releaseGroups } from './release-control.js';
 import { Releases } from './releases.js';
@@ -104,6 +107,8 @@ export class Daemon {
   readonly #joining: Joining;
   readonly #releases: Releases;
   readonly #machines: Machines;
+  readonly #jobs: Jobs;
+  readonly #readers: ReaderAddresses;
   readonly #wanted;
   #builder: GroupBuilder | null = null;
   #hasStarted = false;
@@ -166,11 +171,10 @@ export class Daemon {
     this.#controller = this.#createController();
     this.#rotation = this.#createRotation();
     this.#joining = this.#createJoining();
-    this.#relays = createRelays({
-      timers,
-      send,
-      linkedIn: (group) => this.#votersOf(group).filter((voter) => this.links.isLinked(voter)),
-    });
+    const linkedIn = (group: string) => this.#votersOf(group).filter((voter) => this.links.isLinked(voter));
+    this.#relays = createRelays({ timers, send, linkedIn });
+    this.#jobs = this.#createJobs();
+    this.#readers = this.#createReaderAddresses();
     this.supervisor = this.#createSupervisor();
     this.#machines = this.#createMachines();
     this.links = this.#createLinks();
@@ -215,6 +219,7 @@ export class Daemon {
     this.#hasStarted = true;
     this.#cluster.start();
     this.#rotation.start();
+    this.#jobs.startSchedule();
     file.watch(() => this.#applier.report());
   }
 
@@ -247,7 +252,8 @@ export class Daemon {
     this.#options.file.close();
     this.#rotation.close();
     this.#controller.close();
-    await Promise.all([this.#cluster.close(), this.#applier.close().then(() => this.#groups.close(stop))]);
+    const closeGroups = () => Promise.all([this.#groups.close(stop), this.#readers.close()]);
+    await Promise.all([this.#jobs.close(), this.#cluster.close(), this.#applier.close().then(closeGroups)]);
     await this.#releases.close();
     await this.#events.close();
     await Promise.all([this.links.close(), this.addresses.close()]);
@@ -428,6 +434,30 @@ export class Daemon {
     });
   }
 
+  #createJobs(): Jobs {
+    return new Jobs({
+      ...this.#options,
+      self: this.#self,
+      directory: dirname(this.config().stateFile),
+      groups: this.#groups,
+      hosts: () => this.#cluster.hosts(),
+      isLinked: (host) => this.links.isLinked(host),
+      document: () => this.#cluster.revision().document,
+      resolver: this.addresses,
+      send: (to, message) => this.links.sendOnTopic(to, message),
+    });
+  }
+
+  #createReaderAddresses(): ReaderAddresses {
+    return new ReaderAddresses({
+      ...this.#options,
+      self: this.#self,
+      groups: this.#groups,
+      openMover: (group) => this.#builder?.readerMover(group),
+      send: (to, message) => this.links.sendOnTopic(to, message),
+    });
+  }
+
   #createEventFunnel(): EventFunnel {
     return createEventFunnel({
       ...this.#options,
@@ -477,9 +507,15 @@ export class Daemon {
           ? this.#cores.feed({ kind: 'received', from, message })
           : this.#feed(key, { kind: 'received', from, message }),
       onTopicMessage: (from, message) =>
-        [this.#events, this.#relays, this.#reports, this.#rotation, this.#releases].forEach((part) =>
-          part.receive(from, message),
-        ),
+        [
+          this.#events,
+          this.#relays,
+          this.#reports,
+          this.#rotation,
+          this.#releases,
+          this.#jobs.reports,
+          this.#readers,
+        ].forEach((part) => part.receive(from, message)),
       onContacted: (peer) => this.#feedAll({ kind: 'contacted', peer }),
       onDuplicate: (peer, names) => this.#duplicates.found(peer, names),
       onLinked: (peer, info) => {
@@ -488,6 +524,7 @@ export class Daemon {
         this.#events.greet(peer);
         this.#reports.greet(peer);
         this.#releases.greet(peer);
+        this.#jobs.reports.greet(peer);
       },
       onUnlinked: (peer, reason, isClosed) => {
         log.info({ peer, reason }, 'link lost');
@@ -509,6 +546,23 @@ export class Daemon {
     return [...(snapshot?.notes ?? []).filter((note) => !isReplaced(note)), ...refused];
   }
 
+  #snapshot(group: string): GroupSnapshot | undefined {
+    const snapshot = this.#groups.get(group)?.snapshot();
+    const ofShell = [...this.#events.notifier.notes(group), ...(this.#readers.of(group)?.notes ?? [])];
+    return snapshot && this.#duplicates.addTo({ ...snapshot, notes: [...this.#withRefusals(snapshot), ...ofShell] });
+  }
+
+  #statistics(group: string): GroupStatistics | undefined {
+    const [running, holder] = [this.#groups.get(group), this.#readers.of(group)?.holder];
+    return (
+      running && {
+        probeMs: running.probeMs(),
+        backup: this.#jobs.summary(group),
+        readerHost: holder && splitAddress(holder).host,
+      }
+    );
+  }
+
   #createSupervisor(): Supervisor {
     const { nowUnixMs, runId, version } = this.#options;
     const config = this.config();
@@ -519,11 +573,7 @@ export class Daemon {
       version,
       startedUnixMs: nowUnixMs(),
       groupNames: () => this.#applier.groupNames(),
-      snapshot: (group) => {
-        const snapshot = this.#groups.get(group)?.snapshot();
-        const notes = [...this.#withRefusals(snapshot), ...this.#events.notifier.notes(group)];
-        return snapshot && this.#duplicates.addTo({ ...snapshot, notes });
-      },
+      snapshot: (group) => this.#snapshot(group),
       clientMaster: (group) => this.#groups.get(group)?.clientMaster() ?? null,
       forecast: (group) => this.#groups.get(group)?.forecast() ?? null,
       preview: (group, change) =>
@@ -538,6 +588,7 @@ export class Daemon {
       host: this.#host,
       cluster: this.#controller,
       joining: this.#joining,
+      jobs: this.#jobs,
       rotate: (request) => this.#rotation.rotate(request),
       release: (request) => this.#release(request),
       listen: (listener) => this.#events.listen(listener),
@@ -563,10 +614,7 @@ export class Daemon {
         return hasFailed;
       },
       addresses: async (group) => await this.#groups.get(group)?.addresses(),
-      statistics: (group) => {
-        const running = this.#groups.get(group);
-        return running && { probeMs: running.probeMs() };
-      },
+      statistics: (group) => this.#statistics(group),
     };
   }
 }

@@ -24,6 +24,7 @@ import {
   type ServerId,
   type State,
 } from '../../sentinel/index.js';
+import type { Job, JobControl, JobResult } from '../engines/contract/jobs.js';
 import type { VirtualAddressMover, VirtualAddressReport } from '../host/virtual-address/mover.js';
 import type {
   Caution,
@@ -39,6 +40,7 @@ import type { Watchdog } from '../host/fence/watchdog.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import type { EngineSettings } from '../engines/contract/engine-kind.js';
 import { CoreLoop, type CoreLoopOptions, type ServerEffect } from './core-loop.js';
+import type { JobGroup } from './jobs/jobs.js';
 import { actOnServer } from './server-action.js';
 import { engineNotifier } from './engine-notifier.js';
 
@@ -55,11 +57,10 @@ export interface GroupOptions extends CoreLoopOptions {
 }
 
 /** A led or watched group on this monitor. */
-export interface Group {
+export interface Group extends JobGroup {
   readonly steering?: Steering | undefined;
   /** The effects start before this returns, unless the monitor is busy or more input is likely to follow. */
   feed(input: Input): void;
-  snapshot(): GroupSnapshot;
   clientMaster(): GroupSnapshot['clientMaster'];
   /** What a failure would lead to now; null for a watched group. */
   forecast(): Forecast | null;
@@ -151,6 +152,10 @@ export class LedGroup implements Group {
 
   changePassword(server: ServerId, change: PasswordChange): Promise<ActionResult> | undefined {
     return this.#reach(server).changePassword?.(change);
+  }
+
+  runJob(server: ServerId, job: Job, control: JobControl): Promise<JobResult> | undefined {
+    return this.#reach(server).runJob?.(job, control);
   }
 
   probeMs(): ReadonlyMap<ServerId, number | null> {

@@ -237,7 +237,9 @@ function settingsOf({ group, applied: { config } }: Running): AppliedSettings {
 
 /** The settings from which a led group's engine and fences are built. */
 function fixedPartOf({ entry, config }: Wanted): unknown {
-  const own = Object.entries(splitEntry('groups', entry).own).filter(([key]) => !ADDRESS_KEYS.includes(key));
+  const own = Object.entries(splitEntry('groups', entry).own).filter(
+    ([key]) => !ADDRESS_KEYS.includes(key) && key !== 'backup',
+  );
   // A renewed certificate has the same path.
   return { ...Object.fromEntries(own), tls: JSON.stringify(config.tls), watchdog: entry['watchdog'] ?? true };
 }

@@ -6,8 +6,8 @@ import type { Change, GroupSnapshot, Input, Preview, PreviewedChange, ServerId }
 import { ledBlocker, localServers, serversBlocker, type HostDocument, type HostGroupDocument } from '../api/host.js';
 import type { DrainClaim, HostControl } from '../api/supervisor.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
+import { minServers } from '../config/min-servers.js';
 import type { Steering } from '../engines/contract/engine.js';
-import { engineOf } from '../engines/registry.js';
 import { errorMessage } from '../platform/errors.js';
 import { answerOf, type Answer } from '../texts/refusals.js';
 import { isServing } from '../api/group-status.js';
@@ -157,18 +157,6 @@ export class HostController implements HostControl {
 
 const NOTHING = 'Nothing to do.';
 const STARTING = 'the monitor is still starting';
-
-/** The master, and the replicas without which it refuses writes. */
-export function minServers(
-  { engine, minHealthyReplicas, acknowledgements = 0 }: GroupConfig,
-  { servers }: GroupSnapshot,
-): number {
-  const kind = engineOf(engine);
-  if (kind.elects === 'servers' || !kind.hasData) return 1;
-  return (
-    1 + Math.max(acknowledgements, minHealthyReplicas ?? (servers.length > 2 ? Math.floor(servers.length / 2) : 0))
-  );
-}
 
 /** Moves the local server from first to last in the order; otherwise it would be marked failed after its restart. */
 function localLast(snapshot: GroupSnapshot): ServerId[] | null {

@@ -106,7 +106,7 @@ function effectsOf(config: GroupConfig | undefined, snapshot: GroupSnapshot | un
   if (config === undefined) return ['It is removed from the cluster configuration, and its servers are released.'];
   const kind = engineOf(config.engine);
   if (config.isWatched || kind.elects === 'servers') return ['Quorate stops watching it. Its servers are not changed.'];
-  const addresses = config.virtualAddresses.map(
+  const addresses = [...config.virtualAddresses, ...(config.readerAddresses ?? [])].map(
     (each) => `The virtual address ${virtualAddressText(each)} is removed.`,
   );
   if (kind.releaseEffects === undefined) return ['Its master stops working, because it loses its lease.', ...addresses];

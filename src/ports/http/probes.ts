@@ -31,15 +31,19 @@ export const PROBES: readonly Probe[] = [
   serverProbe('/primary', 'is the master and accepts writes', acceptsWrites),
   serverProbe('/master', 'passes `/primary`', acceptsWrites),
   serverProbe('/read-write', 'passes `/primary`', acceptsWrites),
-  serverProbe('/replica', 'is a replica that is connected to the master and has finished syncing', isLinkedReplica),
+  serverProbe(
+    '/replica',
+    'is a replica that is connected to the master and has finished syncing, and is not in `never_read`',
+    isReadable,
+  ),
   serverProbe(
     '/read-only',
     'passes `/replica`, or is the master, even if it refuses writes',
-    (local, maxLagBytes) => isMaster(local) || isLinkedReplica(local, maxLagBytes),
+    (local, ...limits) => isMaster(local) || isReadable(local, ...limits),
   ),
   serverProbe(
     '/readiness',
-    'passes `/primary` or `/replica`',
+    'passes `/primary` or `/replica`, whatever `never_read` says',
     (local, maxLagBytes) => acceptsWrites(local) || isLinkedReplica(local, maxLagBytes),
   ),
   serverProbe('/health', 'is running', isRunning),
@@ -50,10 +54,14 @@ export const PROBES: readonly Probe[] = [
 ];
 
 /** A null `maxLagBytes` allows any lag. */
-type Test<Server> = (local: Server, maxLagBytes: number | null) => boolean;
+type Test<Server> = (local: Server, maxLagBytes: number | null, neverRead: readonly string[]) => boolean;
+
+function isReadable(local: LocalServer, maxLagBytes: number | null, neverRead: readonly string[]): boolean {
+  return isLinkedReplica(local, maxLagBytes) && !neverRead.includes(local.server.server);
+}
 
 function serverProbe(path: string, summary: string, test: Test<LocalServer>): Probe {
-  return probe(path, summary, (local, maxLagBytes) => local !== null && test(local, maxLagBytes));
+  return probe(path, summary, (local, ...limits) => local !== null && test(local, ...limits));
 }
 
 function probe(path: string, summary: string, test: Test<LocalServer | null>): Probe {
@@ -63,7 +71,10 @@ function probe(path: string, summary: string, test: Test<LocalServer | null>): P
     const group = query.get('group') ?? supervisor.groupNames()[0] ?? '';
     respond({ supervisor, request, response, group }, (snapshot) => {
       const local = findLocalServer(snapshot);
-      return { status: test(local, maxLagBytes) ? 200 : 503, body: probeDocument(snapshot, local) };
+      return {
+        status: test(local, maxLagBytes, supervisor.settings(group)?.neverRead ?? []) ? 200 : 503,
+        body: probeDocument(snapshot, local),
+      };
     });
   };
   return { path, summary, query: ['group', 'lag'], handle };

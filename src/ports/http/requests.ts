@@ -15,10 +15,12 @@ import {
   type ServerId,
 } from '../../../sentinel/index.js';
 import type { HostChange } from '../../api/config.js';
+import { REQUESTED_JOBS } from '../../api/job.js';
 import { REQUESTED_STEPS } from '../../api/rotation.js';
 import { AUTHORIZATION_QUERY, KEY_NAME } from '../../api/signed-request.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { ROLES } from '../../config/cluster/access.js';
+import { BACKUP_NAME } from '../../engines/contract/jobs.js';
 import { joinAddress, parseAddress, readHost, splitAddress } from '../../platform/endpoint/host-port.js';
 import { MAX_REVISION_BYTES } from '../../config/cluster/revision.js';
 import { AppError } from '../../platform/errors.js';
@@ -86,6 +88,37 @@ export const serverBody = {
     server: addressField,
   }),
   example: '{"server": "10.0.0.5"}',
+};
+
+const NOT_A_BACKUP = 'must be the ID of a backup, a time, or latest';
+const backupField = z.string(NOT_A_BACKUP).check(z.regex(BACKUP_NAME, NOT_A_BACKUP));
+
+export const jobBody = {
+  schema: z.strictObject({
+    /** `backup`, `verify`, `configuration` (the one stored with a backup) or `restart`. These need `admin`: `reinit`, and the steps of a restore, `prepare`, `save` and `load`. */
+    kind: z.enum(REQUESTED_JOBS, `must be one of ${REQUESTED_JOBS.join(', ')}`),
+    /** The ID of a backup. For `prepare` with pgBackRest, also `latest` or a time in UTC. */
+    backup: z.optional(backupField),
+    /** Takes a replica out of service even if the master needs it. */
+    force: z.optional(z.boolean('must be true or false')),
+    /** Only checks whether the job would start. */
+    dry_run: z.optional(z.boolean('must be true or false')),
+  }),
+  example: '{"kind": "backup"}',
+};
+
+export const restoreBody = {
+  schema: z.strictObject({
+    /** The server that gets the new data, and becomes master. */
+    server: addressField,
+    /** The server whose present data is saved. */
+    saved: addressField,
+    /** As for the job `prepare`. Null if the server has the new data already. */
+    backup: z.nullable(backupField),
+    /** `saving` begins the restore, `loading` follows the job `save`, and `loaded` the job `load`. A forced failover to `server` comes next. */
+    step: z.enum(['saving', 'loading', 'loaded'], 'must be saving, loading or loaded'),
+  }),
+  example: '{"server": "10.0.0.6", "saved": "10.0.0.5", "backup": null, "step": "saving"}',
 };
 
 export const pauseBody = {

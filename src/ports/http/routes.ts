@@ -2,6 +2,7 @@
 // from this list; `npm run docs` regenerates the tables.
 
 import type { Change } from '../../../sentinel/index.js';
+import { backupsDocumentSchema } from '../../api/backups.js';
 import { doneDocumentSchema, nonceDocumentSchema, type DoneDocument } from '../../api/change.js';
 import { checkDocumentSchema } from '../../api/check.js';
 import { configChangeDocumentSchema, configDocumentSchema, type ConfigChangeDocument } from '../../api/config.js';
@@ -11,6 +12,7 @@ import { factDocument, factDocumentSchema, type FactDocument } from '../../api/f
 import { groupDocumentSchema, groupsDocumentSchema } from '../../api/group.js';
 import { eventsDocumentSchema, historyDocumentSchema } from '../../api/history.js';
 import { hostDocumentSchema, withGroupsNamed } from '../../api/host.js';
+import { jobDocumentSchema } from '../../api/job.js';
 import { membersDocumentSchema, offerDocumentSchema } from '../../api/join.js';
 import { keysDocument, keysDocumentSchema } from '../../api/keys.js';
 import { lostDocumentSchema } from '../../api/lost.js';
@@ -31,6 +33,9 @@ import { previewText } from '../../texts/forecast-text.js';
 import { answerOf, type Answer } from '../../texts/refusals.js';
 import { operatorText } from '../../texts/request-text.js';
 import {
+  LIMIT_QUERY,
+  PREVIEW_QUERY,
+  STREAM_QUERY,
   addBody,
   addChange,
   anonymousBody,
@@ -45,22 +50,21 @@ import {
   hostBody,
   hostChange,
   invitationBody,
+  jobBody,
   joinBody,
-  LIMIT_QUERY,
   limitOf,
   orderBody,
   orderChange,
   pauseBody,
-  PREVIEW_QUERY,
   previewedChange,
-  removeChange,
-  resolveServer,
-  revokeKeyBody,
   rebalanceBody,
   releaseBody,
+  removeChange,
+  resolveServer,
+  restoreBody,
+  revokeKeyBody,
   rotateBody,
   serverBody,
-  STREAM_QUERY,
 } from './requests.js';
 import { groupRoute, route, type Call, type GroupCall, type Route } from './route.js';
 import { plainAddress } from '../../net/client-limits/sender.js';
@@ -219,6 +223,63 @@ export const ROUTES: readonly Route[] = [
     body: emptyBody,
     response: doneDocumentSchema,
     handle: (call) => submit(call, { kind: 'pause', pause: null }),
+  }),
+  groupRoute({
+    method: 'GET',
+    path: '/backups',
+    permission: 'read',
+    summary: 'The [backups](../guides/backups.md) that this host can reach.',
+    response: backupsDocumentSchema,
+    handle: ({ supervisor, group }) => supervisor.jobs.backups(group),
+  }),
+  groupRoute({
+    method: 'POST',
+    path: '/jobs/start',
+    permission: 'operate',
+    summary: 'Starts a job on this host, such as a backup.',
+    body: jobBody,
+    response: jobDocumentSchema,
+    handle: ({ supervisor, group, access, request }, body) => {
+      if (['prepare', 'save', 'load', 'reinit'].includes(body.kind)) access.requireRole(request, 'admin');
+      return supervisor.jobs.start(group, body);
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/api/v1/jobs/:id',
+    permission: 'read',
+    summary: 'The progress or result of a job. Waits up to a second for its end.',
+    response: jobDocumentSchema,
+    handle: async ({ supervisor, request }) => {
+      const job = await supervisor.jobs.find(String(request.params['id']));
+      if (job === undefined)
+        throw new AppError('E_ENGINE_OPERATION', 'the job is unknown: its monitor may have restarted');
+      return job;
+    },
+  }),
+  groupRoute({
+    method: 'POST',
+    path: '/restore/step',
+    permission: 'admin',
+    summary: 'Begins a restore, which stops all writes, or records its progress. Used by `ts restore`.',
+    body: restoreBody,
+    response: doneDocumentSchema,
+    handle: (call, body) => {
+      const member = (address: string) => resolveServer(address, call.snapshot.order);
+      return submit(call, {
+        kind: 'restore',
+        restore: { ...body, server: member(body.server), saved: member(body.saved) },
+      });
+    },
+  }),
+  groupRoute({
+    method: 'POST',
+    path: '/restore/end',
+    permission: 'admin',
+    summary: 'Completes or aborts a restore.',
+    body: emptyBody,
+    response: doneDocumentSchema,
+    handle: (call) => submit(call, { kind: 'restore', restore: null }),
   }),
   groupRoute({
     method: 'GET',

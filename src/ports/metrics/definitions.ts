@@ -8,6 +8,7 @@ import type {
   LeadershipState,
   ServerSnapshot,
 } from '../../../sentinel/index.js';
+import type { BackupSummary } from '../../api/backups.js';
 import { groupStatus } from '../../api/group-status.js';
 import type { ChannelDocument } from '../../api/notifications.js';
 import type { GroupStatistics } from '../../api/supervisor.js';
@@ -186,6 +187,31 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'Number of problems that the engine has detected.',
       ({ notes }) => notes.filter(({ kind }) => kind === 'concern' || kind === 'serverFaulty').length,
     ),
+    backupGauge(
+      'quorate_backup_timestamp_seconds',
+      'When the last good backup began, in Unix time; 0 if there is none.',
+      ({ last_good_at }) => unixSeconds(last_good_at),
+    ),
+    backupGauge(
+      'quorate_backup_verified_timestamp_seconds',
+      'The same for the last backup that a scratch server has restored.',
+      ({ last_verified_at }) => unixSeconds(last_verified_at),
+    ),
+    backupGauge(
+      'quorate_backup_interval_seconds',
+      'The interval of the backup schedule.',
+      ({ interval_seconds }) => interval_seconds,
+    ),
+    backupGauge(
+      'quorate_backup_failing',
+      'Whether a backup has failed or is overdue, or its verification has failed.',
+      ({ problem }) => problem !== null,
+    ),
+    groupGauge('quorate_archiving_failing', 'Whether a PostgreSQL server cannot archive its WAL.', ({ servers }) =>
+      servers.some(({ views }) =>
+        views.some(({ view }) => view.concerns?.some(({ word }) => word === 'archiving fails') === true),
+      ),
+    ),
     groupGauge('quorate_paused', 'Whether automatic failover is paused.', ({ notes }) =>
       notes.some(({ kind }) => kind === 'paused'),
     ),
@@ -354,6 +380,18 @@ function groupGauge(name: Metric['name'], help: string, valueOf: (snapshot: Grou
     labels: ['group'],
     read: ({ groups }) => groups.flatMap(({ snapshot }) => samplesOf({ group: snapshot.group }, valueOf(snapshot))),
   };
+}
+
+function backupGauge(name: Metric['name'], help: string, valueOf: (summary: BackupSummary) => GaugeValue): Metric {
+  const read: ScrapedMetric['read'] = ({ groups }) =>
+    groups.flatMap(({ snapshot: { group }, statistics }) =>
+      statistics?.backup ? samplesOf({ group }, valueOf(statistics.backup)) : [],
+    );
+  return { name, kind: 'gauge', help, labels: ['group'], read };
+}
+
+function unixSeconds(time: string | null): number {
+  return time === null ? 0 : Date.parse(time) / 1000;
 }
 
 function serverGauge(

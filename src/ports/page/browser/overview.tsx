@@ -9,6 +9,7 @@ import type { StatusDocument, StatusHost } from '../../../api/status.js';
 import { withLocalTimes } from '../../../platform/values/times.js';
 import { Icon, Banner } from './banner.js';
 import { bandsOf, columnsFor } from './bands.js';
+import { ageText } from './format.js';
 import { searchGroups } from './search.js';
 
 interface OverviewProps {
@@ -115,13 +116,20 @@ export function HostGrid({ status: { hosts, groups } }: { status: StatusDocument
 }
 
 function GroupHeader({ group: overview }: { group: GroupOverview }) {
-  const { group, engine, state, severity, virtual_addresses, virtual_address_host } = overview;
+  const { group, engine, state, severity, virtual_addresses, virtual_address_host, backup } = overview;
   return (
     <th scope="col" class={severity}>
       <a href={`#group=${encodeURIComponent(group)}`}>{group}</a>
       <small>{engine}</small>
       {state !== 'ok' && <small class="state">{state.replace('-', ' ')}</small>}
       {virtual_addresses.length > 0 && virtual_address_host === null && <small class="state">no address</small>}
+      {backup && (
+        <small class={backup.problem === null ? '' : 'state'}>
+          {backup.last_good_at === null
+            ? 'no backup'
+            : `backup ${ageText(Date.now() - Date.parse(backup.last_good_at))} old`}
+        </small>
+      )}
     </th>
   );
 }
@@ -165,6 +173,7 @@ function Cell({ group, host }: { group: GroupOverview; host: string }) {
           {label}
         </div>
       ))}
+      {group.reader_address_host === host && <small class="address">reader address</small>}
       {group.virtual_address_host === host &&
         group.virtual_addresses.map((address) => (
           <small key={address} class="address" title="Virtual address">

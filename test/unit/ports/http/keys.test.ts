@@ -58,7 +58,17 @@ describe('a monitor with access keys that denies anonymous reads', () => {
       return allowed;
     };
     expect(await allowedTo(READER)).to.deep.equal([]);
-    const inGroup = ['order', 'failover', 'pause', 'resume', 'notifications/test', 'drain', 'undrain', 'rebalance'];
+    const inGroup = [
+      'order',
+      'failover',
+      'pause',
+      'resume',
+      'notifications/test',
+      'drain',
+      'undrain',
+      'rebalance',
+      'jobs/start',
+    ];
     expect(await allowedTo(OPERATOR)).to.have.members([
       ...inGroup.map((path) => `${GROUP}/${path}`),
       '/api/v1/host/drain',
@@ -73,6 +83,13 @@ describe('a monitor with access keys that denies anonymous reads', () => {
       expect((await send(ADMIN, `${GROUP}/failover`, body)).status).to.equal(200);
     }
     expect(bed.supervisor.requests).to.have.length(2);
+  });
+
+  it('lets only an administrator start the jobs that replace data', async () => {
+    for (const kind of ['prepare', 'save', 'load', 'reinit']) {
+      expect(refusalOf(await send(OPERATOR, `${GROUP}/jobs/start`, { kind }))).to.include('needs the role admin');
+      expect((await send(ADMIN, `${GROUP}/jobs/start`, { kind })).status).to.equal(200);
+    }
   });
 
   it('audits the name of a key only if its holder has signed', async () => {

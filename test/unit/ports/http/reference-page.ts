@@ -1,6 +1,7 @@
 // Regenerates the parts of docs/reference/http.md between `<!-- generated: NAME -->` and `<!-- end -->`. NAME is `routes`,
 // `query`, `bodies`, `probes`, or a key of DOCUMENTS.
 
+import { backupsDocumentSchema } from '../../../../src/api/backups.js';
 import { doneDocumentSchema, nonceDocumentSchema } from '../../../../src/api/change.js';
 import { checkDocumentSchema } from '../../../../src/api/check.js';
 import { configChangeDocumentSchema, configDocumentSchema } from '../../../../src/api/config.js';
@@ -11,6 +12,7 @@ import { factDocumentSchema } from '../../../../src/api/fact.js';
 import { groupDocumentSchema, groupsDocumentSchema, monitorDocumentSchema } from '../../../../src/api/group.js';
 import { eventsDocumentSchema, historyDocumentSchema, timelineEntrySchema } from '../../../../src/api/history.js';
 import { hostDocumentSchema } from '../../../../src/api/host.js';
+import { jobDocumentSchema } from '../../../../src/api/job.js';
 import { lagDocumentSchema } from '../../../../src/api/live.js';
 import { membersDocumentSchema, offerDocumentSchema } from '../../../../src/api/join.js';
 import { keysDocumentSchema } from '../../../../src/api/keys.js';
@@ -57,6 +59,8 @@ const DOCUMENTS: Readonly<Record<string, Schema>> = {
   members: membersDocumentSchema,
   offer: offerDocumentSchema,
   upgrade: upgradeDocumentSchema,
+  backups: backupsDocumentSchema,
+  job: jobDocumentSchema,
   lost: lostDocumentSchema,
   manifest: manifestSchema,
   addresses: virtualAddressesDocumentSchema,

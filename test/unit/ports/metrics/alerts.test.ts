@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { serverId, type GroupSnapshot } from '../../../../sentinel/index.js';
+import type { BackupSummary } from '../../../../src/api/backups.js';
 import type { FenceAttempt } from '../../../../src/host/fence/method.js';
 import { Metrics } from '../../../../src/ports/metrics/metrics.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
@@ -8,6 +9,7 @@ import { createFakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
 import { inlineCode } from '../../../kit/source/markdown.js';
 import { sampleSnapshot, sampleView } from '../../../kit/monitor/sample-snapshot.js';
 import { readText } from '../../../kit/source/source-tree.js';
+import { viewOf } from '../../../kit/worlds/lab.js';
 import { AlertTrial } from './alert-trial.js';
 
 const LEASE = { isOn: true, localMonitor: null, heldMs: null, promises: [] };
@@ -21,11 +23,19 @@ interface Report {
   readonly methods?: readonly FenceAttempt[];
   /** The number of events queued for a webhook. */
   readonly pending?: number;
+  readonly backup?: BackupSummary;
 }
 
-async function scrapeOf({ snapshot = {}, isWritable = true, methods = [], pending = 0 }: Report): Promise<string> {
+async function scrapeOf({
+  snapshot = {},
+  isWritable = true,
+  methods = [],
+  pending = 0,
+  backup,
+}: Report): Promise<string> {
   const supervisor = createFakeSupervisor([{ ...HEALTHY, ...snapshot }], {
     notifications: () => [{ channel: 'webhook', pending, sender: null, last_sent_at: null, problem: null }],
+    statistics: () => ({ probeMs: new Map(), backup }),
     listenToFenceAttempts: (listener) => {
       queueMicrotask(() => methods.forEach((method) => listener('telemetry', method)));
       return () => undefined;
@@ -45,6 +55,10 @@ const serversWhere = (server: string, changes: Partial<GroupSnapshot['servers'][
   HEALTHY.servers.map((each) => (each.server === server ? { ...each, ...changes } : each));
 const monitorsWithout = (host: string) =>
   HEALTHY.monitors.map((each) => (each.monitor.startsWith(host) ? { ...each, isLive: false } : each));
+const backup = { last_good_at: null, last_verified_at: null, interval_seconds: 300, problem: 'It failed.' };
+const views = [
+  { monitor: HEALTHY.self, view: viewOf(MASTER, { concerns: [{ word: 'archiving fails', text: null }] }) },
+];
 const refusing: Report = { isWritable: false };
 const partitioned: Report = {
   snapshot: { hasQuorum: false, monitors: monitorsWithout('10.0.0.6') },
@@ -100,6 +114,16 @@ const FAULTS: readonly (readonly [string, readonly (Report | null)[], Readonly<R
     ['a fence fails for the first time', [{ methods: [failedMethod] }, {}, {}], { 0: ['QuorateFenceFailed'] }],
     ['a replica is down', [replicaDown, replicaDown, replicaDown], { 295: [], 300: ['QuorateServerDown'] }],
     ['diverged writes cannot be saved', [diverged, {}, {}], { 55: [], 60: ['QuorateDivergedWritesNotSaved'] }],
+    [
+      'backups begin to fail',
+      [{ backup }, {}, {}],
+      { 895: [], 900: ['QuorateBackupFailing'], 1500: ['QuorateBackupTooOld', 'QuorateBackupFailing'] },
+    ],
+    [
+      'archiving begins to fail',
+      [{ snapshot: { servers: serversWhere(MASTER, { views }) } }, {}, {}],
+      { 295: [], 300: ['QuorateArchivingFailing'] },
+    ],
     [
       'a webhook stops accepting events',
       [{ pending: 3 }, { pending: 3 }, null],

@@ -1,0 +1,191 @@
+// Where and when backups are taken and verified, and which are kept. Every monitor derives the same from the same
+// reports. If their views differ for a moment, the worst outcome is one backup too many.
+
+import {
+  hostOf,
+  type GroupSnapshot,
+  type MonitorId,
+  type Restore,
+  type ServerSnapshot,
+} from '../../../sentinel/index.js';
+import type { BackupSummary, BackupsDocument } from '../../api/backups.js';
+import { isDrained, isServing } from '../../api/group-status.js';
+import type { JobRequest } from '../../api/job.js';
+import type { BackupSettings } from '../../config/file/schema.js';
+import type { Backup } from '../../engines/contract/jobs.js';
+import { splitAddress } from '../../platform/endpoint/host-port.js';
+import { isoTime, toSeconds } from '../../platform/values/times.js';
+import type { Attempt, BackupReport } from './backup-reports.js';
+
+export interface BackupFacts {
+  readonly group: string;
+  readonly settings: BackupSettings;
+  readonly method: BackupsDocument['method'];
+  /** Whether only the master can be backed up. */
+  readonly needsMaster: boolean;
+  readonly reports: ReadonlyMap<MonitorId, BackupReport>;
+  readonly nowUnixMs: number;
+}
+
+export interface KnownBackup extends Backup {
+  readonly verification: Attempt | undefined;
+}
+
+/** The least interval, and the delay before a host tries again. */
+const RETRY_MS = 5 * 60_000;
+const DEFAULT_KEEP = 7;
+/** How long the data that a restore has replaced is kept at least. */
+const MIN_SAVED_MS = 7 * 24 * 3_600_000;
+
+/** Oldest first. All hosts see the same repository, so its latest listing counts. */
+export function knownBackups({ method, reports }: BackupFacts): readonly KnownBackup[] {
+  const all = [...reports.values()].toSorted((a, b) => a.listedUnixMs - b.listedUnixMs);
+  const listed = (method === 'repository' ? all.slice(-1) : all).flatMap(({ backups }) => backups);
+  return [...new Map(listed.map((backup) => [backup.id, backup])).values()]
+    .map((backup) => ({ ...backup, verification: latest(all.map(({ verifications }) => verifications[backup.id])) }))
+    .toSorted((a, b) => a.startedUnixMs - b.startedUnixMs);
+}
+
+/** The servers that could be backed up, best first: replicas from the end of the order, and then the master. */
+export function sourcesIn({ servers, order }: GroupSnapshot): readonly ServerSnapshot[] {
+  const rank = ({ role, server }: ServerSnapshot): number => (role === 'master' ? 1 : -order.indexOf(server));
+  const isUsable = (server: ServerSnapshot): boolean =>
+    server.role === 'master' ? !server.isSdown && !server.isOdown : server.role === 'replica' && isServing(server);
+  return servers.filter(isUsable).toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** The host that takes the next backup. One that has failed since the last backup gives way to the others. */
+export function nextHost(facts: BackupFacts, snapshot: GroupSnapshot): MonitorId | undefined {
+  const sinceUnixMs = newest(facts)?.finishedUnixMs ?? 0;
+  const failedAt = (host: MonitorId): number => {
+    const { problem = null, atUnixMs = 0 } = facts.reports.get(host)?.attempt ?? {};
+    return problem !== null && atUnixMs > sinceUnixMs ? atUnixMs : 0;
+  };
+  return hostsFor(facts, snapshot).toSorted((a, b) => failedAt(a) - failedAt(b))[0];
+}
+
+function hostsFor({ settings, method, needsMaster }: BackupFacts, snapshot: GroupSnapshot): readonly MonitorId[] {
+  const sources = sourcesIn(snapshot).filter(({ role }) => !needsMaster || role === 'master');
+  const live = snapshot.monitors.flatMap(({ monitor, isLive }) => (isLive ? monitor : [])).toSorted();
+  const beside = sources.flatMap(({ server }) => live.filter((monitor) => hostOf(monitor) === hostOf(server)));
+  const isWanted = (monitor: MonitorId): boolean => splitAddress(monitor).host === settings.host;
+  const remote =
+    method === 'repository' || sources.length === 0 ? [] : live.filter((each) => isWanted(each) || beside.length === 0);
+  const rank = (monitor: MonitorId): number => (isDrained(snapshot, monitor) ? 2 : Number(!isWanted(monitor)));
+  return [...beside, ...remote].toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** What the schedule asks of this monitor now. The snapshot is costly, and rarely needed. */
+export function dueJob(facts: BackupFacts, snapshotOf: () => GroupSnapshot): JobRequest | null {
+  const { settings, reports, method, nowUnixMs } = facts;
+  const { interval, verify_interval = interval } = settings;
+  const isDue = (lastUnixMs: number, everyMs: number | undefined): boolean =>
+    everyMs !== undefined && lastUnixMs < nowUnixMs - ((nowUnixMs - settings.at) % everyMs);
+  const last = newest(facts);
+  const verified = latest(knownBackups(facts).map(({ verification }) => verification));
+  const needsBackup = isDue(last?.startedUnixMs ?? 0, interval);
+  const isUnverified = last !== undefined && last.verification === undefined && settings.verify && canVerify(facts);
+  const needsProof =
+    isUnverified &&
+    (verify_interval === interval ? interval !== undefined : isDue(verified?.atUnixMs ?? 0, verify_interval));
+  if (!needsBackup && !needsProof) return null;
+  const snapshot = snapshotOf();
+  const { self, monitors, hasQuorum } = snapshot;
+  const isIdle = monitors.every(({ monitor, isLive }) => !isLive || reports.get(monitor)?.isBusy === false);
+  if (!hasQuorum || !isIdle || restoreIn(snapshot) !== undefined) return null;
+  const holds = (host: MonitorId): boolean =>
+    method === 'repository' || reports.get(host)?.backups.some(({ id }) => id === last?.id) === true;
+  const verifier = needsProof ? hostsFor({ ...facts, needsMaster: false }, snapshot).find(holds) : undefined;
+  if (verifier !== undefined) return verifier === self ? { kind: 'verify', backup: last?.id } : null;
+  const { problem = null, atUnixMs = 0 } = reports.get(self)?.attempt ?? {};
+  const mustWait = problem !== null && Math.abs(nowUnixMs - atUnixMs) < RETRY_MS;
+  return needsBackup && !mustWait && nextHost(facts, snapshot) === self ? { kind: 'backup' } : null;
+}
+
+export function canVerify({ method, settings }: BackupFacts): boolean {
+  return method !== 'command' || settings.verify_command.length > 0;
+}
+
+export function restoreIn({ notes }: GroupSnapshot): Restore | undefined {
+  return notes.find((note) => note.kind === 'restoring');
+}
+
+/** Whether Quorate, rather than the repository, removes old backups. */
+export function expires({ method, settings }: BackupFacts): boolean {
+  return method !== 'repository' || (settings.keep ?? settings.max_age) !== undefined;
+}
+
+/** Only later good backups push one out, and the last verified one always stays. So no failure removes a good backup. */
+export function expiredBackups(facts: BackupFacts): readonly string[] {
+  const {
+    max_age = Number.POSITIVE_INFINITY,
+    keep = Number.isFinite(max_age) ? Number.POSITIVE_INFINITY : DEFAULT_KEEP,
+  } = facts.settings;
+  if (!expires(facts) || lastFailure(facts) !== undefined) return [];
+  const all = knownBackups(facts).filter((backup) => isPast(backup, facts));
+  const good = all.filter(isGood);
+  const failed = all.filter((backup) => !isGood(backup) && backup.problem === null && backup.type !== 'saved');
+  const isPushedOutBy = (later: readonly Backup[], { startedUnixMs }: Backup): boolean =>
+    startedUnixMs < Math.max(later.at(-keep)?.startedUnixMs ?? 0, (later.at(-1)?.startedUnixMs ?? 0) - max_age);
+  const proven = good.findLast(({ verification }) => verification !== undefined);
+  const isProtected = (backup: KnownBackup): boolean =>
+    backup === proven || (backup.type === 'saved' && facts.nowUnixMs - backup.startedUnixMs < MIN_SAVED_MS);
+  // A verification may fail for lack of memory, so those backups get the same limits among themselves.
+  const isExpired = (backup: KnownBackup): boolean =>
+    isPushedOutBy(good, backup) || (isPushedOutBy(failed, backup) && failed.includes(backup));
+  return all.filter((backup) => isExpired(backup) && !isProtected(backup)).map(({ id }) => id);
+}
+
+/** Undefined if there is nothing to say. */
+export function backupSummary(facts: BackupFacts): BackupSummary | undefined {
+  const good = knownBackups(facts).filter((backup) => isGood(backup) && isPast(backup, facts));
+  const [problem, { interval = null }] = [problemOf(facts), facts.settings];
+  if (good.length === 0 && problem === null && interval === null) return undefined;
+  const timeOf = (backup: Backup | undefined) => (backup === undefined ? null : isoTime(backup.startedUnixMs));
+  return {
+    last_good_at: timeOf(good.at(-1)),
+    last_verified_at: timeOf(good.findLast(({ verification }) => verification !== undefined)),
+    interval_seconds: toSeconds(interval),
+    problem,
+  };
+}
+
+/** Without a schedule, the operator has seen the failure of their command. */
+function problemOf(facts: BackupFacts): string | null {
+  const { group, settings, nowUnixMs } = facts;
+  const failure = settings.interval === undefined ? undefined : lastFailure(facts);
+  if (failure !== undefined)
+    return `The backup of ${group} failed at ${isoTime(failure.atUnixMs)}: ${failure.problem}.`;
+  const tried = knownBackups(facts).findLast(({ verification }) => verification !== undefined);
+  const reason = tried?.verification?.problem ?? null;
+  if (reason !== null) return `The verification of backup ${tried?.id} of ${group} failed: ${reason}.`;
+  const lastUnixMs = newest(facts)?.startedUnixMs ?? nowUnixMs;
+  const isOverdue = nowUnixMs - lastUnixMs > 2 * (settings.interval ?? Number.POSITIVE_INFINITY);
+  return isOverdue ? `${group} has not been backed up since ${isoTime(lastUnixMs)}.` : null;
+}
+
+function lastFailure(facts: BackupFacts): Attempt | undefined {
+  const attempt = latest([...facts.reports.values()].map((report) => report.attempt));
+  return attempt?.problem === null || (attempt?.atUnixMs ?? 0) < (newest(facts)?.startedUnixMs ?? 0)
+    ? undefined
+    : attempt;
+}
+
+function newest(facts: BackupFacts): KnownBackup | undefined {
+  return knownBackups(facts).findLast(
+    (backup) => backup.type !== 'saved' && backup.problem === null && isPast(backup, facts),
+  );
+}
+
+/** A backup from a host whose clock was far ahead must neither stop the schedule nor make the others look old. */
+function isPast({ startedUnixMs }: Backup, { nowUnixMs }: BackupFacts): boolean {
+  return startedUnixMs < nowUnixMs + RETRY_MS;
+}
+
+function isGood({ type, problem, verification }: KnownBackup): boolean {
+  return type !== 'saved' && (problem ?? verification?.problem ?? null) === null;
+}
+
+function latest(attempts: readonly (Attempt | null | undefined)[]): Attempt | undefined {
+  return attempts.flatMap((attempt) => attempt ?? []).toSorted((a, b) => b.atUnixMs - a.atUnixMs)[0];
+}

@@ -1,0 +1,391 @@
+// Runs this host's jobs, for operators and for the backup schedule, and records what they did to the backups.
+
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { hostOf, type GroupSnapshot, type MonitorId, type ServerId } from '../../../sentinel/index.js';
+import type { BackupDocument, BackupSummary, BackupsDocument } from '../../api/backups.js';
+import type { JobDocument, JobRequest } from '../../api/job.js';
+import { findLocalServer } from '../../api/probe.js';
+import type { JobRunner } from '../../api/supervisor.js';
+import type { ClusterDocument } from '../../config/cluster/document.js';
+import type { GroupConfig } from '../../config/config.js';
+import { DEFAULT_BACKUP_SETTINGS } from '../../config/file/schema.js';
+import type { Backup, Job, JobControl, JobResult } from '../../engines/contract/jobs.js';
+import { engineOf } from '../../engines/registry.js';
+import { runInWorker, type WorkerRequest } from '../../host/backups/worker-link.js';
+import { splitAddress } from '../../platform/endpoint/host-port.js';
+import type { Resolver } from '../../platform/endpoint/resolver.js';
+import { AppError, errorMessage } from '../../platform/errors.js';
+import { createMutex } from '../../platform/mutex.js';
+import { mapInSlices, pause, within, type Cancel, type Timers } from '../../platform/timers.js';
+import { durationText } from '../../platform/values/measure-text.js';
+import { isoTime } from '../../platform/values/times.js';
+import {
+  backupSummary,
+  dueJob,
+  expiredBackups,
+  knownBackups,
+  nextHost,
+  restoreIn,
+  type BackupFacts,
+} from './backup-policy.js';
+import {
+  BackupReports,
+  EMPTY_REPORT,
+  type Attempt,
+  type BackupReport,
+  type BackupReportsOptions,
+} from './backup-reports.js';
+import { backupMethodOf, jobFor, serverJobsOf } from './job-checks.js';
+
+export interface JobsOptions extends Omit<BackupReportsOptions, 'file'> {
+  /** The monitor's `data_dir`. */
+  readonly directory: string;
+  readonly groups: {
+    configs(): readonly GroupConfig[];
+    settings(name: string): GroupConfig | undefined;
+    get(name: string): JobGroup | undefined;
+  };
+  readonly hosts: () => readonly MonitorId[];
+  readonly isLinked: (host: MonitorId) => boolean;
+  readonly document: () => ClusterDocument;
+  readonly resolver: Resolver;
+  readonly runId: string;
+  readonly timers: Timers;
+  readonly nowUnixMs: () => number;
+}
+
+export interface JobGroup {
+  snapshot(): GroupSnapshot;
+  /** Absent for a watched group, and undefined if the server runs no jobs. */
+  runJob?(server: ServerId, job: Job, control: JobControl): Promise<JobResult> | undefined;
+}
+
+interface Started {
+  readonly job: Job;
+  readonly control: AbortController;
+  readonly ended: Promise<void>;
+  document: JobDocument;
+}
+
+const SCHEDULE_INTERVAL_MS = 2000;
+/** Other programs may add and remove backups. */
+const RELIST_MS = 3_600_000;
+const LIST_TIMEOUT_MS = 20_000;
+/** The schedule stays out of the way of a command that consists of several jobs. */
+const AFTER_REQUEST_MS = 60_000;
+const MAX_REMEMBERED = 100;
+/** Of a larger configuration, a backup gets only its own group. It must fit into a command line. */
+const MAX_CONFIGURATION_LENGTH = 24_000;
+
+export class Jobs implements JobRunner {
+  readonly reports: BackupReports;
+  readonly #options: JobsOptions;
+  readonly #byId = new Map<string, Started>();
+  /** The following are by group. */
+  readonly #running = new Map<string, Started>();
+  readonly #listings = new Map<string, Promise<void>>();
+  readonly #relistAtMs = new Map<string, number>();
+  readonly #quietUntilMs = new Map<string, number>();
+  /** The IDs that this host has last tried to remove. */
+  readonly #expired = new Map<string, string>();
+  /** Anyone who may read can ask for a listing. */
+  readonly #inListOrder = createMutex();
+  readonly #closing = new AbortController();
+  #cancelSchedule: Cancel = () => undefined;
+
+  constructor(options: JobsOptions) {
+    this.#options = options;
+    this.reports = new BackupReports({ ...options, file: join(options.directory, 'backups.json') });
+  }
+
+  /** Scheduled jobs run one at a time, over all groups. */
+  startSchedule(): void {
+    const { timers, groups } = this.#options;
+    if (this.#closing.signal.aborted) return;
+    this.#cancelSchedule = timers.after(SCHEDULE_INTERVAL_MS, () => {
+      const concerned = groups.configs().filter(({ name, backup }) => (backup ?? this.reports.of(name)) !== undefined);
+      void mapInSlices(timers, concerned, ({ name }) => this.#attendTo(name)).then(() => this.startSchedule());
+    });
+  }
+
+  start(group: string, request: JobRequest): JobDocument {
+    const { timers } = this.#options;
+    const job = this.#jobFor(group, request);
+    if (request.dry_run === true) return { ...newDocument(job), state: 'done' };
+    const isReading = job.kind === 'configuration';
+    const running = isReading ? undefined : this.#running.get(group);
+    if (isDeepStrictEqual(running?.job, job) && running !== undefined) return running.document;
+    if (running !== undefined) {
+      if (isRoutine(running.job) && !isRoutine(job))
+        running.control.abort(new Error(`cancelled for a ${job.kind} job`));
+      throw new AppError('E_BUSY', `${hostOf(this.#options.self)} is running a ${running.job.kind} job for ${group}`);
+    }
+    const { document, ended } = this.#begin(group, job, isReading);
+    if (!isRoutine(job) && !isReading)
+      void ended.then(() => this.#quietUntilMs.set(group, timers.nowMs() + AFTER_REQUEST_MS));
+    return document;
+  }
+
+  async find(id: string): Promise<JobDocument | undefined> {
+    const started = this.#byId.get(id);
+    if (started !== undefined)
+      await within({ timers: this.#options.timers, timeoutMs: 1000, work: started.ended, onTimeout: () => undefined });
+    return started?.document;
+  }
+
+  async backups(group: string): Promise<BackupsDocument> {
+    await this.#list(group).catch((cause: unknown) => {
+      throw new AppError('E_ENGINE_OPERATION', `cannot list the backups of ${group}: ${errorMessage(cause)}`, {
+        cause,
+      });
+    });
+    const facts = this.#factsOf(this.#configOf(group));
+    const verifications = new Map(knownBackups(facts).map(({ id, verification }) => [id, verification]));
+    const backups = (this.reports.of(group)?.backups ?? []).map((backup) =>
+      backupDocument(backup, verifications.get(backup.id)),
+    );
+    const host = nextHost(facts, this.#snapshotOf(group));
+    return { group, method: facts.method, next_host: host === undefined ? null : splitAddress(host).host, backups };
+  }
+
+  summary(group: string): BackupSummary | undefined {
+    const { groups, hosts } = this.#options;
+    const config = groups.settings(group);
+    const isConcerned =
+      config?.backup !== undefined || hosts().some((host) => this.reports.of(group, host) !== undefined);
+    return config !== undefined && isConcerned ? backupSummary(this.#factsOf(config)) : undefined;
+  }
+
+  close(): Promise<void> {
+    this.#closing.abort();
+    this.#cancelSchedule();
+    return this.reports.close();
+  }
+
+  /** Never rejects. */
+  async #attendTo(group: string): Promise<void> {
+    const { timers, groups } = this.#options;
+    if (timers.nowMs() >= (this.#relistAtMs.get(group) ?? 0)) {
+      await this.#list(group).catch(() => undefined);
+      // The others wait for a first report.
+      if (this.reports.of(group) === undefined) this.#report(group, {});
+    }
+    const config = groups.settings(group);
+    if (config === undefined || this.#running.has(group) || timers.nowMs() < (this.#quietUntilMs.get(group) ?? 0))
+      return;
+    try {
+      const request = dueJob(this.#factsOf(config), () => this.#snapshotOf(group));
+      const job = request === null ? this.#expiry(config) : this.#jobFor(group, request);
+      if (job !== null) await this.#begin(group, job).ended;
+    } catch (error) {
+      this.#report(group, { attempt: this.#attempt(errorMessage(error)) });
+    }
+  }
+
+  /** The backups of an unreachable host may be lost, so they do not count. A repository is left to its last writer. */
+  #expiry(config: GroupConfig): Job | null {
+    const { self, isLinked } = this.#options;
+    const [facts, own = EMPTY_REPORT] = [this.#factsOf(config), this.reports.of(config.name)];
+    const reports = new Map([...facts.reports].filter(([host]) => host === self || isLinked(host)));
+    const isLater = ({ attempt }: BackupReport): boolean => (attempt?.atUnixMs ?? 0) > (own.attempt?.atUnixMs ?? -1);
+    if ([...reports.values()].some((each) => each.isBusy || (facts.method === 'repository' && isLater(each))))
+      return null;
+    const backups = expiredBackups({ ...facts, reports }).filter((id) =>
+      own.backups.some((backup) => backup.id === id),
+    );
+    if (backups.length === 0 || backups.join() === this.#expired.get(config.name)) return null;
+    if (restoreIn(this.#snapshotOf(config.name)) !== undefined) return null;
+    this.#expired.set(config.name, backups.join());
+    return { kind: 'expire', backups };
+  }
+
+  #jobFor(group: string, request: JobRequest): Job {
+    const configuration = (): string => {
+      const document = this.#options.document();
+      const texts = [document, { groups: document.groups.filter(({ name }) => name === group) }].map((each) =>
+        JSON.stringify(each),
+      );
+      return texts.find(({ length }) => length <= MAX_CONFIGURATION_LENGTH) ?? '';
+    };
+    const config = this.#configOf(group);
+    return jobFor(request, { config, snapshot: this.#snapshotOf(group), facts: this.#factsOf(config), configuration });
+  }
+
+  #begin(group: string, job: Job, isConcurrent = false): Started {
+    const control = new AbortController();
+    const onPercent = (percent: number): void => void (started.document = { ...started.document, percent });
+    const ended = this.#complete(group, job, { signal: control.signal, onPercent }).then((outcome) => {
+      started.document = { ...started.document, ...outcome };
+      if (!isConcurrent) this.#running.delete(group);
+    });
+    const started: Started = { job, control, ended, document: newDocument(job) };
+    if (!isConcurrent) this.#running.set(group, started);
+    this.#byId.set(started.document.id, started);
+    for (const [id, { document }] of [...this.#byId].slice(0, -MAX_REMEMBERED))
+      if (document.state !== 'running') this.#byId.delete(id);
+    return started;
+  }
+
+  /** Never rejects. */
+  async #complete(group: string, job: Job, control: JobControl): Promise<Partial<JobDocument>> {
+    const { log } = this.#options;
+    const isReported = isRoutine(job) || job.kind === 'prepare' || job.kind === 'save';
+    if (isReported) this.#report(group, { isBusy: true });
+    const result = await this.#execute(group, job, control).catch(errorMessage);
+    const problem = typeof result === 'string' ? result.slice(0, 500).replace(/\.$/, '') : null;
+    if (problem === null) log.info({ group, job: job.kind }, 'job done');
+    else log.warn({ group, job: job.kind, reason: problem }, 'job failed');
+    if (isReported) {
+      await this.#list(group).catch(() => undefined);
+      this.#report(group, { isBusy: false, ...(!control.signal.aborted && this.#recordOf(group, job, problem)) });
+    }
+    return typeof result === 'string'
+      ? { state: 'failed', text: result }
+      : { state: 'done', text: result.text, awaits_master: result.awaitsMaster === true };
+  }
+
+  #recordOf(group: string, job: Job, problem: string | null): Partial<BackupReport> {
+    if (job.kind !== 'verify') return job.kind === 'backup' ? { attempt: this.#attempt(problem) } : {};
+    const { backups, verifications } = this.reports.of(group) ?? EMPTY_REPORT;
+    const kept = Object.entries(verifications).filter(([id]) => backups.some((backup) => backup.id === id));
+    return { verifications: { ...Object.fromEntries(kept), [job.backup]: this.#attempt(problem) } };
+  }
+
+  #attempt(problem: string | null): Attempt {
+    const { self, nowUnixMs } = this.#options;
+    return { atUnixMs: nowUnixMs(), problem: problem && `on ${hostOf(self)}, ${problem}` };
+  }
+
+  /** Callers share a listing that has not begun yet. */
+  #list(group: string): Promise<void> {
+    const { timers, nowUnixMs } = this.#options;
+    const list = async (): Promise<void> => {
+      await pause(timers, 0);
+      this.#listings.delete(group);
+      this.#relistAtMs.set(group, timers.nowMs() + RELIST_MS);
+      if (!this.#mayHaveBackups(this.#configOf(group))) return;
+      const listedUnixMs = nowUnixMs();
+      const { backups = [] } = await this.#execute(
+        group,
+        { kind: 'list' },
+        { signal: new AbortController().signal, onPercent: () => undefined },
+      );
+      if (!isDeepStrictEqual(backups, this.reports.of(group)?.backups)) this.#report(group, { backups, listedUnixMs });
+    };
+    const listing = this.#listings.get(group) ?? this.#inListOrder(list);
+    this.#listings.set(group, listing);
+    return listing;
+  }
+
+  #mayHaveBackups(config: GroupConfig): boolean {
+    const method = backupMethodOf(config);
+    if (method === 'repository') return findLocalServer(this.#snapshotOf(config.name)) !== null;
+    const isKnown = config.backup?.directory !== undefined || (this.reports.of(config.name)?.backups.length ?? 0) > 0;
+    return method !== null && (isKnown || existsSync(this.#directoryOf(config)));
+  }
+
+  async #execute(group: string, job: Job, { signal: cancelled, onPercent }: JobControl): Promise<JobResult> {
+    const { groups, timers } = this.#options;
+    const [config, local] = [this.#configOf(group), findLocalServer(this.#snapshotOf(group))?.server.server ?? null];
+    const timeoutMs = job.kind === 'list' ? LIST_TIMEOUT_MS : (config.backup ?? DEFAULT_BACKUP_SETTINGS).timeout;
+    const late = new AbortController();
+    const cancel = timers.after(timeoutMs, () => late.abort(new Error(`timed out after ${durationText(timeoutMs)}`)));
+    const control = { signal: AbortSignal.any([cancelled, late.signal, this.#closing.signal]), onPercent };
+    try {
+      if (!serverJobsOf(config).includes(job.kind))
+        return await runInWorker(await this.#workerRequest(config, job, local), control);
+      const result = local === null ? undefined : await groups.get(group)?.runJob?.(local, job, control);
+      if (result === undefined) throw new Error(`this host has no server of ${group}`);
+      return result;
+    } catch (error) {
+      control.signal.throwIfAborted();
+      throw error;
+    } finally {
+      cancel();
+    }
+  }
+
+  async #workerRequest(config: GroupConfig, job: Job, local: ServerId | null): Promise<WorkerRequest> {
+    const { resolver, runId } = this.#options;
+    const { name: group, engine, engineKeys, auth, tls, backup: settings = DEFAULT_BACKUP_SETTINGS } = config;
+    const server = 'source' in job ? job.source : local;
+    return {
+      job,
+      group,
+      engine,
+      engineKeys,
+      tls,
+      settings,
+      runId,
+      local,
+      directory: this.#directoryOf(config),
+      auth: auth && { user: auth.user, password: auth.password },
+      self: { address: resolver.self.address, listen: resolver.self.listen },
+      localAddress: resolver.localAddress(),
+      address: server === null ? null : await resolver.find(splitAddress(server).host),
+    };
+  }
+
+  #directoryOf({ name, backup }: GroupConfig): string {
+    return resolve(backup?.directory ?? join(this.#options.directory, 'backups'), name);
+  }
+
+  #report(group: string, changes: Partial<BackupReport>): void {
+    if (!this.#closing.signal.aborted) this.reports.update(group, changes);
+  }
+
+  #factsOf(config: GroupConfig): BackupFacts {
+    const { hosts, nowUnixMs } = this.#options;
+    const [kind, method] = [engineOf(config.engine), backupMethodOf(config)];
+    const reports = hosts().flatMap((host) => {
+      const report = this.reports.of(config.name, host);
+      return report === undefined ? [] : [[host, report] as const];
+    });
+    return {
+      group: config.name,
+      settings: config.backup ?? DEFAULT_BACKUP_SETTINGS,
+      method,
+      needsMaster:
+        method === 'repository' && kind.elects === 'monitors' && kind.backsUpReplicas?.(config.engineKeys) !== true,
+      reports: new Map(reports),
+      nowUnixMs: nowUnixMs(),
+    };
+  }
+
+  #configOf(group: string): GroupConfig {
+    return this.#options.groups.settings(group) ?? stopped(group);
+  }
+
+  #snapshotOf(group: string): GroupSnapshot {
+    return this.#options.groups.get(group)?.snapshot() ?? stopped(group);
+  }
+}
+
+/** These give way to the others, which an operator is waiting for. */
+function isRoutine({ kind }: Job): boolean {
+  return kind === 'backup' || kind === 'verify' || kind === 'expire';
+}
+
+function newDocument({ kind }: Job): JobDocument {
+  return { id: randomUUID(), kind, state: 'running', percent: null, text: '', awaits_master: false };
+}
+
+function backupDocument(
+  { startedUnixMs, finishedUnixMs, ...backup }: Backup,
+  verification: Attempt | undefined,
+): BackupDocument {
+  return {
+    ...backup,
+    started_at: isoTime(startedUnixMs),
+    finished_at: isoTime(finishedUnixMs),
+    verified_at: verification === undefined ? null : isoTime(verification.atUnixMs),
+    verification_problem: verification?.problem ?? null,
+  };
+}
+
+function stopped(group: string): never {
+  throw new AppError('E_STARTING', `${group} is not running on this host`);
+}
