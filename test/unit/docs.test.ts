@@ -140,7 +140,12 @@ function isCommand(command: string): boolean {
 function isTs(words: readonly string[]): boolean {
   if (words.length === 0 || /^[-<[]/.test(words[0] ?? '')) return true;
   if (words[0] === 'help') return isTs(words.slice(1));
-  const command = COMMANDS.find(({ name }) => name === words.slice(0, name.split(' ').length).join(' '));
+  const command =
+    COMMANDS.find(({ name }) => name === words.slice(0, name.split(' ').length).join(' ')) ??
+    COMMANDS.find(
+      ({ name, isDefault }) =>
+        isDefault === true && name.startsWith(`${words[0]} `) && words[1]?.startsWith('--') === true,
+    );
   if (command === undefined) return COMMANDS.some(({ name }) => name.startsWith(`${words.join(' ')} `));
   const allowed = ['--help', ...flagsOf(command)];
   const own = words.includes('--') ? words.slice(0, words.indexOf('--')) : words;

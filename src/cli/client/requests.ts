@@ -174,3 +174,7 @@ export function fetchCheck(client: MonitorClient, group: string): Promise<CheckD
 export function fetchDiagnosis(client: MonitorClient): Promise<DiagnosisDocument> {
   return client.get('/api/v1/diagnosis', diagnosisDocumentSchema, { isSigned: true });
 }
+
+export function requireQuorum({ group, has_quorum }: GroupDocument): void {
+  if (!has_quorum) throw new AppError('E_NO_QUORUM', `${group} has no quorum`, { hint: 'See ts check quorum.' });
+}

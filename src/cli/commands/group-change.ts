@@ -112,7 +112,3 @@ function applyChange(io: Io, options: ChangeOptions, { describe, send }: GroupCh
     return printable(`Would request to ${describe(group)}. The monitors may still refuse.`);
   });
 }
-
-export function requireQuorum({ group, has_quorum }: GroupDocument): void {
-  if (!has_quorum) throw new AppError('E_NO_QUORUM', `${group} has no quorum`, { hint: 'See ts check quorum.' });
-}

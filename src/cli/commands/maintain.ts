@@ -2,6 +2,7 @@
 
 import { AppError } from '../../platform/errors.js';
 import { groupPath } from '../client/requests.js';
+import { DATA_COMMANDS } from './data.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, YES, type Entry } from './definition.js';
 import { changeGroup } from './group-change.js';
 import { LOST } from './lost.js';
@@ -83,6 +84,7 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
       });
     },
   }),
+  ...DATA_COMMANDS,
   LOST,
   defineCommand({
     name: 'reset-cluster',

@@ -8,16 +8,17 @@ import { renderDone, renderJson } from '../terminal/json-output.js';
 import { withMonitor, type GroupOptions, type ChangeOptions } from '../client/session.js';
 import { orderAdvice } from './order-advice.js';
 import {
-  fetchGroups,
-  resolveGroup,
-  requestOrder,
-  previewOrder,
   fetchDiagnosis,
-  requestFailover,
-  previewFailover,
+  fetchGroups,
   groupPath,
+  previewFailover,
+  previewOrder,
+  requestFailover,
+  requestOrder,
   requestPause,
   requestResume,
+  requireQuorum,
+  resolveGroup,
   type FailoverBody,
 } from '../client/requests.js';
 import { findServer } from '../client/find-server.js';
@@ -27,7 +28,7 @@ import { retry } from '../client/retry.js';
 import { doneDocumentSchema } from '../../api/change.js';
 import { factDocumentSchema } from '../../api/fact.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, YES, type Entry, type OptionsOf } from './definition.js';
-import { changeLedGroups, requireQuorum } from './group-change.js';
+import { changeLedGroups } from './group-change.js';
 
 const SWITCHOVER_OPTIONS = {
   ...GROUP,

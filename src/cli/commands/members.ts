@@ -5,7 +5,7 @@ import { AppError } from '../../platform/errors.js';
 import { parseAddress, joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Io } from '../terminal/io.js';
 import { withMonitor, type ChangeOptions } from '../client/session.js';
-import { requestAddMember, requestRemoveMember, fetchGroup } from '../client/requests.js';
+import { fetchGroup, requestAddMember, requestRemoveMember, requireQuorum } from '../client/requests.js';
 import { isWatched, type GroupDocument } from '../../api/group.js';
 import { pause, systemTimers, type Timers } from '../../platform/timers.js';
 import type { MonitorClient } from '../client/monitor-client.js';
@@ -13,7 +13,7 @@ import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, type Entry } from 
 import { editConfig, fetchConfig, requestHosts } from '../client/cluster-config.js';
 import { ADD_GROUP, REMOVE_GROUP } from './config.js';
 import { readTimeoutMs } from '../terminal/timeout.js';
-import { changeCluster, requireQuorum, type GroupChange } from './group-change.js';
+import { changeCluster, type GroupChange } from './group-change.js';
 
 export const MEMBER_COMMANDS: readonly Entry[] = [
   {

@@ -3,7 +3,7 @@
 import { AppError } from '../../platform/errors.js';
 import { pause, systemTimers } from '../../platform/timers.js';
 import { formatAge } from '../tables/age.js';
-import { localTime } from '../../platform/values/times.js';
+import { localTime, readIsoTime } from '../../platform/values/times.js';
 import type { Io } from '../terminal/io.js';
 
 /**
@@ -18,13 +18,6 @@ export function readTime(text: string, nowUnixMs: number): number {
   throw new AppError('E_USAGE', `--at: "${text}" ${problem}`, {
     hint: 'Use a format such as 03:00, 2027-01-15T03:00 or 2027-01-15T03:00Z.',
   });
-}
-
-/** Returns NaN if invalid. The time zone defaults to the local one. */
-function readIsoTime(text: string): number {
-  const [, date = '', day] = /^(\d{4}-\d\d-(\d\d))T\d\d:\d\d/.exec(text) ?? [];
-  // Date turns 30 February into a day in March.
-  return new Date(date).getUTCDate() === Number(day) ? Date.parse(text) : Number.NaN;
 }
 
 function nextTime(hours: number, minutes: number, nowUnixMs: number): number {

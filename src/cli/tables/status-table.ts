@@ -10,6 +10,7 @@ import { printable } from '../../platform/values/printable.js';
 import { withLocalTimes } from '../../platform/values/times.js';
 import { paint, type Color, type Style } from '../terminal/style.js';
 import { wrapText } from '../terminal/wrap.js';
+import { formatAge } from './age.js';
 import { stateColor } from './state-color.js';
 import { layOutTable, type Cell, type TableLines } from './text-table.js';
 
@@ -24,7 +25,7 @@ export function renderStatus(status: StatusDocument, style: Required<Style>, now
   const unhealthy = status.groups.filter(({ severity }) => severity !== 'ok').toSorted(bySeverity);
   const groups = isShortened ? unhealthy.slice(0, MAX_ROWS) : status.groups;
   const findings = isAll ? status.findings : status.findings.slice(0, MAX_FINDINGS);
-  const { head, rows } = layOutGroups({ ...status, groups }, style);
+  const { head, rows } = layOutGroups({ ...status, groups }, style, nowUnixMs);
   const omitted = [
     [status.findings.length - findings.length, 'more finding'],
     [unhealthy.length - groups.length, 'more unhealthy group'],
@@ -60,7 +61,8 @@ export function findingLines(
   ];
 }
 
-export function layOutGroups({ hosts, groups }: StatusDocument, style: Style): TableLines {
+export function layOutGroups({ hosts, groups }: StatusDocument, style: Style, nowUnixMs: number): TableLines {
+  const hasBackups = groups.some(({ backup }) => backup !== undefined);
   const hasAddresses = groups.some(({ virtual_addresses }) => virtual_addresses.length > 0);
   const headers = ['Group', 'Engine', 'State', ...hosts.map(({ name }) => printable(name))];
   const rows = groups.map((group): readonly Cell[] => [
@@ -69,17 +71,34 @@ export function layOutGroups({ hosts, groups }: StatusDocument, style: Style): T
     { text: group.state, color: stateColor(group.state) },
     ...hosts.map(({ host }) => hostCell(group, host)),
     ...(hasAddresses ? [addressCell(group)] : []),
+    ...(hasBackups ? [backupCell(group, nowUnixMs)] : []),
   ]);
-  return layOutTable(hasAddresses ? [...headers, 'Address (*)'] : headers, rows, style);
+  return layOutTable(
+    [...headers, ...(hasAddresses ? ['Address (*)'] : []), ...(hasBackups ? ['Backup Age'] : [])],
+    rows,
+    style,
+  );
 }
 
 function hostCell(group: GroupOverview, host: string): Cell {
   const servers = group.servers.filter((server) => server.host === host);
   if (servers.length === 0) return group.monitor_hosts.includes(host) ? 'monitor' : '-';
-  const text = servers.map(({ label }) => label).join(', ') + (group.virtual_address_host === host ? '*' : '');
+  const marks =
+    (group.virtual_address_host === host ? '*' : '') + (group.reader_address_host === host ? ' (readers)' : '');
+  const text = servers.map(({ label }) => label).join(', ') + marks;
   const problem = servers.find(({ severity }) => severity !== 'ok');
   if (problem !== undefined) return { text, color: COLORS[problem.severity] };
   return servers.some(({ role }) => role === 'master') ? { text, color: 'green' } : text;
+}
+
+function backupCell({ backup }: GroupOverview, nowUnixMs: number): Cell {
+  if (backup === undefined) return '-';
+  const { last_good_at: at, last_verified_at, problem } = backup;
+  const text =
+    at === null
+      ? 'none'
+      : formatAge((nowUnixMs - Date.parse(at)) / 1000) + (at === last_verified_at ? ', verified' : '');
+  return problem === null ? text : { text, color: 'yellow' };
 }
 
 function addressCell({ virtual_addresses, virtual_address_host }: GroupOverview): Cell {

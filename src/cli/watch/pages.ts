@@ -53,7 +53,7 @@ const NO_MARK = '  ';
 /** The groups and the findings, with a marker on the selected item. */
 function renderGroups({ snapshot: { status }, cursor }: WatchState, options: PageOptions): PageLines {
   const style = { ...options, width: options.width - MARK.length };
-  const { head, rows } = layOutGroups(status, style);
+  const { head, rows } = layOutGroups(status, style, options.nowUnixMs);
   const findings = status.findings.map((finding) => ['', ...findingLines(finding, style, options.nowUnixMs)]);
   const items = [...rows, ...findings, ['', ...hostLines(status, style)]];
   return listPage({ head, rows: items }, cursor, rows.length + findings.length);

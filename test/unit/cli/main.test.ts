@@ -27,7 +27,7 @@ describe('ts', () => {
       expect(lines).to.include.members(['Look:', 'Move the master:', 'Maintain:', 'Set up:', 'Tools:']);
       expect(stdout).to.not.include('show lease');
       for (const flags of Object.keys(GLOBAL_OPTIONS)) expect(stdout).to.include(flags);
-      expect(lines.length).to.be.below(70);
+      expect(lines.length).to.be.below(75);
       expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
       expect(exitCode).to.equal(0);
     });

@@ -47,7 +47,9 @@ function faultOf(document: GroupDocument, drained: string | null): string | null
   const { group, state, phase, servers } = document;
   // A failing notification channel does not endanger the service.
   const isHarmless = ({ kind, monitor }: FactDocument): boolean =>
-    kind === 'channel-failing' || (kind === 'host-drained' && splitAddress(String(monitor)).host === drained);
+    kind === 'channel-failing' ||
+    kind === 'notice' ||
+    (kind === 'host-drained' && splitAddress(String(monitor)).host === drained);
   const notes = document.notes.filter((note) => !isHarmless(note));
   const isOnlyNoted = state === 'degraded' && phase === 'stable' && notes.length === 0;
   const isAllUp =

@@ -1,0 +1,99 @@
+// The commands that restart servers, and that back up, restore and rebuild their data.
+
+import { DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, YES, defineCommand, type Entry, type Family } from './definition.js';
+
+const FORCE = { '--force': 'proceed even if writes stop without the replica' };
+const UNSAVED = { '--force': 'proceed even if the present data cannot be saved' };
+
+const BACKUP: Family = {
+  name: 'backup',
+  summary: 'take, list or verify backups',
+  commands: [
+    defineCommand({
+      name: 'backup create',
+      summary: 'back up each group, on a replica if possible',
+      example: 'backup create --verify',
+      options: { ...GROUP, '--verify': 'then restore it into a scratch server', ...DRY_RUN, ...JSON_OUTPUT },
+      isDefault: true,
+      isChange: true,
+      run: async (io, options) => (await import('./data/backup.js')).createBackups(io, options),
+    }),
+    defineCommand({
+      name: 'backup list',
+      summary: 'list the backups on all hosts',
+      example: 'backup list',
+      options: { ...GROUP, ...JSON_OUTPUT },
+      run: async (io, options) => (await import('./data/backup.js')).listBackups(io, options),
+    }),
+    defineCommand({
+      name: 'backup verify',
+      args: '[id]',
+      summary: 'restore a backup into a scratch server',
+      example: 'backup verify',
+      options: { ...GROUP, ...JSON_OUTPUT },
+      run: async (io, options, id) => (await import('./data/backup.js')).verifyBackup(io, options, id),
+    }),
+    defineCommand({
+      name: 'backup config',
+      args: '[id]',
+      summary: 'print the cluster configuration in a backup',
+      example: 'backup config',
+      options: { ...GROUP, ...JSON_OUTPUT },
+      run: async (io, options, id) => (await import('./data/backup.js')).printConfiguration(io, options, id),
+    }),
+  ],
+};
+
+export const DATA_COMMANDS: readonly Entry[] = [
+  defineCommand({
+    name: 'restart',
+    args: '[address]',
+    summary: 'restart PostgreSQL servers in the right order',
+    example: 'restart',
+    options: { ...GROUP, ...FORCE, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
+    completes: 'servers',
+    isChange: true,
+    run: async (io, options, address) => (await import('./data/restart.js')).restart(io, options, address),
+  }),
+  BACKUP,
+  defineCommand({
+    name: 'restore',
+    args: '[id]',
+    summary: 'put a group back to a backup, or to a point in time',
+    example: 'restore latest --dry-run',
+    options: {
+      ...GROUP,
+      '--time <time>': 'recover PostgreSQL up to this time',
+      '--settings': "also restore the group's shared settings",
+      '--resume': 'continue an interrupted restore',
+      '--abort': 'end an interrupted restore',
+      ...UNSAVED,
+      ...YES,
+      ...TIMEOUT,
+      ...DRY_RUN,
+      ...JSON_OUTPUT,
+    },
+    isChange: true,
+    run: async (io, options, id) => (await import('./data/restore.js')).restore(io, options, id),
+  }),
+  defineCommand({
+    name: 'adopt',
+    args: '<address>',
+    summary: "make one server's data that of its whole group",
+    example: 'adopt 10.0.0.5 --dry-run',
+    options: { ...GROUP, ...UNSAVED, ...YES, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
+    completes: 'servers',
+    isChange: true,
+    run: async (io, options, address) => (await import('./data/restore.js')).adopt(io, options, address),
+  }),
+  defineCommand({
+    name: 'reinit',
+    args: '<address>',
+    summary: "discard a replica's data, and copy it anew",
+    example: 'reinit 10.0.0.7',
+    options: { ...GROUP, ...FORCE, ...YES, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
+    completes: 'servers',
+    isChange: true,
+    run: async (io, options, address) => (await import('./data/reinit.js')).reinit(io, options, address),
+  }),
+];
