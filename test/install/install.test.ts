@@ -3,7 +3,7 @@ import { readText } from '../kit/source/source-tree.js';
 import { waitFor } from '../kit/wait-for.js';
 import { sharedNowMs } from '../kit/lab/clients/client-plan.js';
 import { requireLab } from '../kit/lab/hosts/permission.js';
-import type { Write } from '../kit/lab/writes/write-history.js';
+import { longestGap, type Write } from '../kit/lab/writes/write-history.js';
 import { InstallSite } from './site.js';
 
 const HOOK_TIMEOUT_MS = 900_000;
@@ -100,7 +100,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
 
   it('give their services no more privileges than the guide says', async () => {
     const units = [...readText('docs/start/install.md').matchAll(/^\| `(quorate\S+\.service)` \|.*\| ([\d.]+) \|$/gm)];
-    expect(units).to.have.length(8);
+    expect(units).to.have.length(9);
     for (const [, unit = '', exposure] of units) {
       const output = await site.host('10.0.0.5').run(`systemd-analyze security --no-pager ${unit} | tail -1`);
       expect(output).to.include(`: ${exposure} OK`);
@@ -182,6 +182,18 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     expect(await ping()).to.equal('silent\n');
     expect(await ask('unblock', 6379)).to.match(/^done /);
     expect(await ping()).to.equal('PONG\n');
+  });
+
+  it('are backed up and restored as the guide says', async () => {
+    const redis = async (command: string) => (await site.master()).run(`redis-cli ${PASSWORD} ${command}`);
+    await redis('SET order 1');
+    expect(await site.follow('docs/guides/backups.md#Take a backup')).to.match(/full .*\d +verified/);
+    await redis('DEL order');
+    await site.follow('docs/guides/backups.md#Restore');
+    await site.settle();
+    expect(await redis('GET order')).to.equal('1\n');
+    await site.follow('docs/guides/backups.md#Schedule');
+    await site.host('10.0.0.5').run('ts config unset backup');
   });
 
   it('save the writes that only the old master has, including those in its append-only file', async () => {
@@ -368,8 +380,3 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     await waitFor('Redis', async () => (await other.run(`redis-cli -h ${host.address} ${PASSWORD} PING`)) === 'PONG\n');
   });
 });
-
-function longestGap(writes: readonly Write[]): number {
-  const times = writes.filter(({ outcome }) => outcome === 'acknowledged').map(({ endedMs }) => endedMs);
-  return Math.max(...times.map((time, place) => time - (times[place - 1] ?? time)));
-}

@@ -19,7 +19,7 @@ const ADDRESSES = ['10.0.0.5', '10.0.0.6', '10.0.0.7'];
 const CLIENT_HOST = ADDRESSES.length + 1;
 const HOME = 'root';
 /** For `InstallSite.open`. */
-export const POSTGRES_PACKAGES = ['postgresql', 'pgbouncer', 'nftables'];
+export const POSTGRES_PACKAGES = ['postgresql', 'pgbouncer', 'pgbackrest', 'nftables'];
 
 /** Three stock hosts that are installed by the guides, and a client that writes all the time. */
 export class InstallSite {
@@ -59,14 +59,14 @@ export class InstallSite {
   }
 
   /** Runs the commands of a page, in order. @returns their output */
-  async follow(page: string, edit = (script: string) => script): Promise<string> {
+  async follow(page: string, edit = (script: string) => script, { hasDowntime = false } = {}): Promise<string> {
     const outputs: string[] = [];
     for (const { on, script, isInTurn } of guideSteps(page, ADDRESSES)) {
       const run = (address: string) => this.host(address).run(asTyped(edit(script), outputs));
       if (on === 'checkout') await this.deliver(await builtPackage(script));
       else if (isInTurn) for (const address of on) outputs.push(await run(address));
       else outputs.push(...(await Promise.all(on.map(run))));
-      if (/\b(?:enable --now|restart|start) .*quorated|^ts join/.test(script)) await this.settle();
+      if (!hasDowntime && /\b(?:enable --now|restart|start) .*quorated|^ts join/.test(script)) await this.settle();
     }
     return outputs.join('');
   }

@@ -10,6 +10,7 @@ import { reportText, violationsOf } from '../../test/kit/lab/writes/set-report.j
 import { SOAK_FAULTS } from './faults.js';
 import { readSoakOptions, SOAK_USAGE, type SoakOptions } from './options.js';
 import { soakPostgres } from './postgres.js';
+import { soakRestores } from './restores.js';
 import { runRound, type Round } from './round.js';
 import { randomOf } from '../random.js';
 
@@ -25,7 +26,7 @@ async function main(options: SoakOptions): Promise<number> {
     return obstacle === null ? 0 : 1;
   }
   say(`soak: ${options.minutes} minutes, seed ${options.seed}`);
-  if (options.engine === 'postgres') return soakPostgres(options);
+  if (options.engine === 'postgres') return (options.hasRestores ? soakRestores : soakPostgres)(options);
   const lab = await openLab({ program: quoratedProgram() });
   try {
     return await soak(lab, options);

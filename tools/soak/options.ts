@@ -6,6 +6,8 @@ export interface SoakOptions {
   readonly engine: 'redis' | 'postgres';
   /** PostgreSQL only: use synchronous replication throughout. */
   readonly isSync: boolean;
+  /** PostgreSQL only: take backups, and restore to random times at the end. */
+  readonly hasRestores: boolean;
   readonly minutes: number;
   /** Determines the faults. Their effects also depend on the machine's timing. */
   readonly seed: number;
@@ -19,6 +21,7 @@ if two masters accepted writes, or if a write was lost that a master with a majo
 
   --engine E    redis (default) or postgres; PostgreSQL replicates asynchronously for the first half, then synchronously
   --sync        with postgres: replicate synchronously throughout
+  --restores    with postgres: archive and back up meanwhile, then restore to ten random times and compare the rows
   --minutes N   duration (default: 10, or 30 with postgres; maximum: 600)
   --seed N      reproduce the faults of an earlier run
 `;
@@ -29,6 +32,7 @@ export function readSoakOptions(args: readonly string[], anySeed: number): SoakO
     options: {
       engine: { type: 'string', default: 'redis' },
       sync: { type: 'boolean', default: false },
+      restores: { type: 'boolean', default: false },
       minutes: { type: 'string' },
       seed: { type: 'string', default: String(anySeed) },
       help: { type: 'boolean', default: false },
@@ -43,5 +47,6 @@ export function readSoakOptions(args: readonly string[], anySeed: number): SoakO
   const { engine } = values;
   if (engine !== 'redis' && engine !== 'postgres') throw new Error(`--engine must be redis or postgres, not ${engine}`);
   if (values.sync && engine !== 'postgres') throw new Error('--sync requires --engine postgres');
-  return { engine, isSync: values.sync, minutes, seed, wantsHelp: values.help };
+  if (values.restores && engine !== 'postgres') throw new Error('--restores requires --engine postgres');
+  return { engine, isSync: values.sync, hasRestores: values.restores, minutes, seed, wantsHelp: values.help };
 }

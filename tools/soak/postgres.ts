@@ -118,7 +118,7 @@ async function runBatch(lab: PostgresLab, { random, untilMs, isSync, totals }: B
   ];
 }
 
-async function runRound(lab: PostgresLab, random: Random): Promise<void> {
+export async function runRound(lab: PostgresLab, random: Random): Promise<void> {
   const master = await lab.master();
   const names: string[] = [];
   const strike = async (faults: Readonly<Record<string, Inject>>): Promise<string> => {

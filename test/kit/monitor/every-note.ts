@@ -14,6 +14,9 @@ type NoteOf<K extends Note['kind']> = K extends VirtualAddressNote['kind']
 const NOTES: { readonly [K in Note['kind']]: Omit<NoteOf<K>, 'kind'> } = {
   removed: { group, monitor, server, atUnixMs: 1_800_000_000_000 },
   notMember: { group, monitor },
+  restoring: { server, saved: server, backup: 'latest', step: 'saving' },
+  restoredByHand: { server },
+  notice: { problem: 'A change of max_connections needs a restart' },
   paused: { untilUnixMs: 1_800_000_000_000, reason: 'new disks', isMasterDown: false },
   lossUnconfirmed: { master: server, delayMs: 60_000 },
   serverFailed: { server, by: monitor, atUnixMs: 1_800_000_000_000, master: serverId('10.0.0.6:6379') },

@@ -8,6 +8,7 @@ const PLAIN = namesOf<PlainStatus>({
   noQuorum: 1,
   waiting: 1,
   claimsMaster: 1,
+  restoredByHand: 1,
   beingPromoted: 1,
   notMaster: 1,
   unfenceable: 1,
@@ -42,6 +43,7 @@ const DOUBTS = namesOf<Exclude<Evidence, 'fenced' | 'unfence-failed'>>({
   silent: 1,
   loading: 1,
   'role-mismatch': 1,
+  restore: 1,
   'crash-loop': 1,
 });
 const STOPS: Readonly<Record<WriteStop['cause'], WriteStop>> = {

@@ -1,6 +1,7 @@
 // A supervisor without servers, whose responses the test sets.
 
 import { epoch, type Change, type GroupSnapshot, type EventData, type ServerId } from '../../../sentinel/index.js';
+import type { JobDocument } from '../../../src/api/job.js';
 import type { CrashPoint, Supervisor } from '../../../src/api/supervisor.js';
 import type { ConfigRequest, HostChange } from '../../../src/api/config.js';
 import { createEventIds } from '../../../src/api/event-id.js';
@@ -134,6 +135,11 @@ export function createFakeSupervisor(
     simulateFailure: (points) => {
       fake.crashPoints = points;
     },
+    jobs: {
+      start: (_group, { kind }) => ({ ...JOB, kind }),
+      find: async () => JOB,
+      backups: async (group) => ({ group, method: 'files', next_host: '10.0.0.7', backups: [] }),
+    },
     statistics: () => ({ probeMs: new Map([['10.0.0.5:6379', 2.5]]) }),
     ...changes,
   };
@@ -146,3 +152,5 @@ const SETTINGS = {
   downAfterMs: 5000,
   parallelSyncs: 1,
 };
+
+const JOB: JobDocument = { id: '1', kind: 'backup', state: 'done', percent: null, text: '', awaits_master: false };

@@ -1,12 +1,11 @@
 import { expect } from 'chai';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
+import { ROWS } from '../../kit/lab/postgres/numbered-rows.js';
 import { Repository, archiveAll } from '../../kit/lab/postgres/pgbackrest.js';
 import { tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 import { waitFor } from '../../kit/wait-for.js';
-
-const ROWS = "select string_agg(value::text, ' ' order by value) from public.writes";
 
 describe('a WAL archive in pgBackRest', () => {
   let lab: PostgresLab;

@@ -205,6 +205,7 @@ async function startVolume({ id, directory, socket, server, isListed }: Host): P
     ...changes,
     check: script('check'),
     position: script('position'),
+    reinit: [],
     check_interval: 100,
     timeout: TIMEOUT_MS,
   };

@@ -10,7 +10,7 @@ import { throughLocalMonitor } from '../../kit/contract/through-local-monitor.js
 const fixture: EngineFixture = {
   createEngine: () =>
     redisKind.open(
-      { auth: null, tls: null, engineKeys: { replica_timeout: 10_000, renamed_commands: [] } },
+      { auth: null, tls: null, engineKeys: { replica_timeout: 10_000, renamed_commands: [], scratch_server: [] } },
       { clientName: 'quorate-test', timers: systemTimers },
     ),
   startMaster: async () => contractServer(await startRedis({ host: freshHost(), port: 6379 })),

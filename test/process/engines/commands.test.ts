@@ -30,7 +30,14 @@ describe('a pair of shared volumes with the engine command', () => {
       ];
       const [program = '', ...words] = command['promote'] ?? [];
       symlinkSync(program, promoter(n));
-      const programs = { ...command, check, promote: [promoter(n), ...words], timeout: '1s' };
+      const reinit = [
+        'sh',
+        '-c',
+        `sleep 1.2 && rm ${volumes.path(n, 'stray')} && exec "$@"`,
+        'reinit',
+        ...(command['follow'] ?? []),
+      ];
+      const programs = { ...command, check, reinit, promote: [promoter(n), ...words], timeout: '1s' };
       return [{ ...volumes.group, virtual_addresses: [], down_after: '2s', command: programs }];
     });
     for (const n of [1, 2]) agents.push(await fleet.run(n, GROUP));
@@ -54,6 +61,13 @@ describe('a pair of shared volumes with the engine command', () => {
     await fleet.order(3, 'failover');
     expect(await served()).to.equal(2);
     expect(existsSync(volumes.path(2, 'export', 'last'))).to.equal(true);
+  });
+
+  it('rebuilds a replica with a program that may exceed the timeout of the others', async () => {
+    const replica = 3 - (await served());
+    writeFileSync(volumes.path(replica, 'stray'), '');
+    expect(await fleet.ts(1, 'reinit', fleet.address(replica), '--yes')).to.include({ code: 0 });
+    expect(existsSync(volumes.path(replica, 'stray'))).to.equal(false);
   });
 
   it('fails over when the check fails, and lets the old master rejoin', async () => {

@@ -42,10 +42,16 @@ export function filesOf(
 export function writeConfig(
   { address, dir, server }: Files,
   all: readonly Files[],
-  { group, postgres }: PostgresLabOptions,
+  { group, postgres, pgbackrest }: PostgresLabOptions,
 ) {
   writeFileSync(join(dir, 'secret'), 'the secret of the lab\n', { mode: 0o600 });
-  const settings = { monitor: { secret_file: 'secret' }, group: { ...server.groupKeys(postgres), ...group } };
+  const repository = pgbackrest && {
+    pgbackrest: { stanza: 'main', config_file: join(server.home, 'pgbackrest.conf'), ...pgbackrest },
+  };
+  const settings = {
+    monitor: { secret_file: 'secret' },
+    group: { ...server.groupKeys({ ...postgres, ...repository }), ...group },
+  };
   const addresses = all.map((each) => each.address);
   const launch = prepareQuorated({ quorated: join(BIN, 'quorated'), settings })({
     address,

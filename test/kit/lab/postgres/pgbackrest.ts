@@ -30,6 +30,10 @@ export class Repository {
     return repository;
   }
 
+  get path(): string {
+    return join(this.#scratch.home, 'repository');
+  }
+
   backUp({ server }: Files): Promise<string> {
     return pgbackrest(server, 'backup', '--type=full', '--start-fast');
   }
@@ -60,7 +64,7 @@ export class Repository {
 
   #configure(server: PostgresHost): void {
     const { home, dataDir, configFile } = server;
-    const repository = [`repo1-path=${this.#scratch.home}/repository`, 'repo1-retention-full=9', 'repo1-bundle=y'];
+    const repository = [`repo1-path=${this.path}`, 'repo1-retention-full=9', 'repo1-bundle=y'];
     const local = ['compress-type=lz4', 'log-level-file=off', `lock-path=${home}/lock`, `spool-path=${home}/spool`];
     const stanza = ['[main]', `pg1-path=${dataDir}`, `pg1-socket-path=${home}`];
     writeFileSync(join(home, 'pgbackrest.conf'), ['[global]', ...repository, ...local, ...stanza, ''].join('\n'));
@@ -82,7 +86,7 @@ export async function archiveAll(server: PostgresHost): Promise<void> {
   await waitFor('the archiver', isDone, 50_000);
 }
 
-function pgbackrest(server: PostgresHost, ...args: readonly string[]): Promise<string> {
+export function pgbackrest(server: PostgresHost, ...args: readonly string[]): Promise<string> {
   const { uid, gid } = server.owner;
   return runCommand(
     'setpriv',

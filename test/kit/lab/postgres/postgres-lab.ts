@@ -32,6 +32,8 @@ export interface PostgresLabOptions {
   /** Extra keys for the group, and under `postgres`. */
   readonly group?: Readonly<Record<string, unknown>>;
   readonly postgres?: Readonly<Record<string, unknown>>;
+  /** Keys under `postgres.pgbackrest`, for a `Repository` that `prepare` creates. */
+  readonly pgbackrest?: Readonly<Record<string, unknown>>;
   /** Extra postgresql.conf lines. */
   readonly lines?: readonly string[];
   /** Selects a PostgreSQL version. */
@@ -288,4 +290,11 @@ function textOf({ state, master, servers, notes }: GroupDocument): string {
     ...servers.map(({ host, status }) => `${host} ${status.text}`),
     ...notes.map(({ text }) => text),
   ].join('; ');
+}
+
+/** Like `tsOn`, but rejects unless the command succeeds. Resolves with its standard output. */
+export async function succeedOn(host: Files, ...args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await tsOn(host, ...args);
+  if (code !== 0) throw new Error(`ts ${args.join(' ')} exited with ${code}:\n${stdout}${stderr}`);
+  return stdout;
 }

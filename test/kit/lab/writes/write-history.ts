@@ -26,3 +26,8 @@ export function readHistory(client: string, text: string): readonly Write[] {
     return [{ client, ...numbers, server, outcome: outcome as Write['outcome'], code }];
   });
 }
+
+export function longestGap(writes: readonly Write[]): number {
+  const times = writes.filter(({ outcome }) => outcome === 'acknowledged').map(({ endedMs }) => endedMs);
+  return Math.max(...times.map((time, place) => time - (times[place - 1] ?? time)));
+}

@@ -1,6 +1,10 @@
+import { mkdtempSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
+import { redisBackupTool } from '../../../../../src/engines/redis/backup/backup-tool.js';
 import { AppError } from '../../../../../src/platform/errors.js';
 import type { RedisTls } from '../../../../../src/engines/redis/connection/socket.js';
+import { systemTimers } from '../../../../../src/platform/timers.js';
 import { answered, done } from '../../../../kit/contract/engine-contract.js';
 import { makeCertificates, type Certificates } from '../../../../kit/certificates.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
@@ -40,6 +44,41 @@ describe('Redis over TLS', () => {
       ],
     });
   };
+
+  it('can be backed up and restored, with a password and an append-only file', async () => {
+    const server = await startTls(hosts[0]);
+    const cli = (...args: string[]) => server.cli('--no-auth-warning', '-a', 'secret', ...args);
+    await server.cli('CONFIG', 'SET', 'appendonly', 'yes', 'requirepass', 'secret');
+    const tool = redisBackupTool(
+      {
+        auth: { user: null, password: 'secret' },
+        tls: { ...tls, isVerified: true },
+        engineKeys: { renamed_commands: [], scratch_server: [] },
+      },
+      {
+        local: server.id,
+        timers: systemTimers,
+        searchPath: process.env['PATH'] ?? '',
+        signal: new AbortController().signal,
+        onPercent: () => undefined,
+      },
+    );
+    const directory = mkdtempSync(join(server.dir, 'backup'));
+    await cli('SET', 'key', 'old');
+    await tool.take(directory, { kind: 'backup', source: server.id, configuration: '', expires: true });
+    expect(await tool.verify(directory)).to.equal('a scratch server has loaded 1 key');
+    await cli('SET', 'key', 'new');
+    await tool.load?.(directory);
+    await server.restart();
+    expect([await cli('GET', 'key'), await cli('CONFIG', 'GET', 'tls-replication')]).to.deep.equal([
+      'old',
+      'tls-replication\nyes',
+    ]);
+    expect(await cli('SET', 'key', 'lost')).to.contain('NOREPLICAS');
+
+    truncateSync(join(directory, 'dump.rdb'), 100);
+    expect(await tool.verify(directory).catch(String)).to.contain('a scratch server cannot load it');
+  });
 
   it('can probe, promote and follow', async () => {
     const master = await startTls(hosts[0]);

@@ -1,0 +1,55 @@
+import { readdirSync } from 'node:fs';
+import { expect } from 'chai';
+import { firstValue } from '../../../src/engines/postgres/sql/session.js';
+import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
+import { addRow, rowsIn } from '../../kit/lab/postgres/numbered-rows.js';
+import { Repository } from '../../kit/lab/postgres/pgbackrest.js';
+import { type PostgresLab, CLIENT_HOST, succeedOn, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { expectSound, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
+
+describe('a PostgreSQL group with pgBackRest', () => {
+  let lab: PostgresLab;
+  let master: PostgresLabHost;
+  usePostgresLab(
+    {
+      lines: ['archive_mode = on'],
+      pgbackrest: {},
+      postgres: { acknowledgements: 1 },
+      prepare: async (hosts) => void (await Repository.create(hosts)),
+    },
+    (opened, found) => ([lab, master] = [opened, found]),
+  );
+
+  it('is restored to a time, then to a later one that this had discarded, and keeps a whole archive', async () => {
+    expect(await succeedOn(master, 'backup', '--verify')).to.match(/can be restored: a scratch server has \d+ table/);
+    expect(await succeedOn(master, 'status')).to.match(/Backup Age[^]*s, verified/);
+    const first = await addRow(master, 1);
+    await succeedOn(master, 'switchover');
+    master = await lab.settle();
+    const second = await addRow(master, 2);
+    await addRow(master, 3);
+
+    const printed = await succeedOn(master, 'restore', '--time', first, '--yes');
+    expect(await rowsIn(lab)).to.equal('1');
+    expect(readdirSync(/is in (\S+)\. Remove/.exec(printed)?.[1] ?? '')).to.include('PG_VERSION');
+    await addRow(master, 4);
+    await succeedOn(master, 'restore', '--time', second, '--yes');
+    expect(await rowsIn(lab)).to.equal('1 2');
+    await addRow(master, 5);
+    await succeedOn(master, 'restore', 'latest', '--yes');
+    expect(await rowsIn(lab)).to.equal('1 2 5');
+  });
+
+  it('raises and lowers max_connections on all servers, and loses no commit', async () => {
+    await master.server.sql('truncate public.writes', APP);
+    await lab.writers.start('following', { on: CLIENT_HOST, servers: lab.servers });
+    for (const value of ['150', '60']) {
+      await succeedOn(master, 'config', 'set', 'postgres.parameters.max_connections', value);
+      await lab.shows(master, /^ok.*(ok, pending restart.*){3}max_connections needs a restart/);
+      expect(await succeedOn(master, 'restart')).not.to.contain('warning');
+      for (const { server } of lab.hosts) expect(firstValue(await server.sql('show max_connections'))).to.equal(value);
+      await lab.shows(master, /^ok(?!.*restart)/);
+    }
+    await expectSound(lab);
+  });
+});

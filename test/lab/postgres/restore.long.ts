@@ -1,0 +1,177 @@
+import { spawn } from 'node:child_process';
+import { appendFileSync, mkdtempSync, rmSync, truncateSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { firstValue } from '../../../src/engines/postgres/sql/session.js';
+import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
+import { requireLab } from '../../kit/lab/hosts/permission.js';
+import { BIN, type Files } from '../../kit/lab/postgres/host-files.js';
+import { ROWS, addRow, rowsIn } from '../../kit/lab/postgres/numbered-rows.js';
+import { Repository, archiveAll, pgbackrest } from '../../kit/lab/postgres/pgbackrest.js';
+import {
+  type PostgresLab,
+  openPostgresLab,
+  succeedOn,
+  tsOn,
+  type PostgresLabHost,
+} from '../../kit/lab/postgres/postgres-lab.js';
+import { agentLogDuring, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
+import { runCommand } from '../../kit/run-command.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+const ARCHIVING = { lines: ['archive_mode = on'] };
+
+describe('restores of PostgreSQL', () => {
+  let lab: PostgresLab;
+  let master: PostgresLabHost;
+  let repository: Repository;
+  usePostgresLab(
+    {
+      ...ARCHIVING,
+      pgbackrest: { clone: true },
+      group: { backup: { keep: 2 } },
+      prepare: async (hosts) => void (repository = await Repository.create(hosts)),
+    },
+    (opened, found) => ([lab, master] = [opened, found]),
+  );
+  let backup: string;
+  beforeEach(async () => {
+    await master.server.sql('truncate public.writes', APP);
+    backup = /^Backup (\S+)/.exec(await succeedOn(master, 'backup'))?.[1] ?? '';
+  });
+
+  it('are refused outside the archive and from a damaged backup, while writes continue', async () => {
+    const refusal = async (...args: string[]) => (await tsOn(master, 'restore', '--yes', ...args)).stderr;
+    const { version } = await lab.table(master);
+    repository.setAvailable(false);
+    expect(await refusal('--time', await addRow(master, 1))).to.contain('the archive ends, or has a gap');
+    repository.setAvailable(true);
+    await archiveAll(master.server);
+    expect(await refusal('--time', '2001-01-01T00:00Z')).to.contain('has no backup from before');
+    truncateSync(join(repository.path, 'backup/main', backup, 'bundle/1'), 1000);
+    expect(await refusal(backup)).to.match(/ERROR[^]*Nothing was changed/);
+    expect(await tsOn(master, 'backup', 'verify')).to.include({ code: 1 });
+    expect((await tsOn(master, 'status')).stdout).to.contain(`The verification of backup ${backup}`);
+    expect(await lab.table(master)).to.include({ version });
+    expect(await rowsIn(lab)).to.equal('1');
+  });
+
+  it('continue after the loss of ts and a power cut of the master', async () => {
+    const time = await addRow(master, 1);
+    await addRow(master, 2);
+    const [program, ...args] = [...master.inside, join(BIN, 'ts'), '--config', join(master.dir, 'quorate.yaml')];
+    const first = spawn(program, [...args, 'restore', '--time', time, '--yes'], { stdio: 'ignore' });
+    await lab.shows(master, /loads the data/, 60_000).finally(() => first.kill('SIGKILL'));
+    await lab.crash(master);
+    await lab.repair();
+    await lab.shows(master, /^no-master.*ts restore --resume/);
+    await succeedOn(lab.others(master)[0], 'restore', '--resume');
+    expect(await rowsIn(lab)).to.equal('1');
+  });
+
+  it('reach a host that was down meanwhile', async () => {
+    await addRow(master, 1);
+    await lab.awaitSameRows(master);
+    await lab.crash(lab.others(master)[0]);
+    expect(await succeedOn(master, 'restore', backup, '--yes')).to.contain('still has the former data');
+    await lab.repair();
+    expect(await rowsIn(lab)).to.equal(null);
+  });
+
+  it('by hand wait for the operator, who adopts them', async () => {
+    const { server, agent, inside, address } = master;
+    const time = await addRow(master, 1);
+    await addRow(master, 2);
+    await agent.stop(3000);
+    await server.run(['pg_ctl', 'stop', '-s', '-D', server.dataDir]);
+    await waitFor('a failover', async () => (await lab.master(master)) !== master);
+    await pgbackrest(
+      server,
+      'restore',
+      '--delta',
+      '--type=time',
+      `--target=${time}`,
+      '--target-action=promote',
+      '--archive-mode=off',
+    );
+    await server.start(inside);
+    await agent.restart();
+    await lab.shows(master, new RegExp(`${address} restored by hand.*ts adopt ${address}`));
+    await waitFor('its archive_mode to be reset', () => server.sql('alter system reset archive_mode').then(() => true));
+    await succeedOn(master, 'adopt', address, '--yes');
+    expect(await rowsIn(lab)).to.equal('1');
+    await addRow(master, 3);
+    await archiveAll(server);
+    expect(firstValue(await repository.restored(ROWS))).to.equal('1 3');
+  });
+
+  it('provide most of the data for a clone', async () => {
+    const [replica] = lab.others(master);
+    await addRow(master, 1);
+    const log = await agentLogDuring(replica, () => succeedOn(master, 'reinit', replica.address, '--yes'));
+    const [, fetched = 0, reused = 0] = /"fetchedBytes":(\d+),"reusedBytes":(\d+)/.exec(log)?.map(Number) ?? [];
+    expect(reused).to.be.above(10 * fetched);
+    expect(await rowsIn(lab)).to.equal('1');
+  });
+
+  it('can choose from as many backups as backup.keep allows', async () => {
+    await succeedOn(master, 'backup');
+    await succeedOn(master, 'backup');
+    await waitFor(
+      'two backups',
+      async () => (await succeedOn(master, 'backup', 'list')).match(/ full /g)?.length === 2,
+      90_000,
+    );
+  });
+});
+
+describe('a backup from a PostgreSQL standby', () => {
+  it('restores the data and the settings on three new hosts', async function () {
+    requireLab(this);
+    this.timeout(240_000);
+    const copy = mkdtempSync(join(tmpdir(), 'quorate-repository-'));
+    let path = '';
+    const prepare = async (hosts: readonly Files[]) => void ({ path } = await Repository.create(hosts));
+    let lab = await openPostgresLab({
+      ...ARCHIVING,
+      prepare,
+      pgbackrest: { backup_standby: true },
+      postgres: { parameters: { work_mem: '9MB' } },
+    });
+    try {
+      const master = await lab.settle();
+      // The hosts share a file system, so pgBackRest needs no SSH.
+      appendFileSync(
+        join(lab.host(3).server.home, 'pgbackrest.conf'),
+        `pg2-path=${master.server.dataDir}\npg2-socket-path=${master.server.home}\n`,
+      );
+      expect(await succeedOn(master, 'backup')).to.contain(`of ${lab.host(3).name}`);
+      await addRow(master, 1);
+      await archiveAll(master.server);
+      await runCommand('cp', ['-aT', path, copy]);
+      lab.close();
+
+      lab = await openPostgresLab({
+        ...ARCHIVING,
+        pgbackrest: {},
+        group: { auth: { password: 'of the new hosts' } },
+        prepare: async (hosts) => {
+          await prepare(hosts);
+          await runCommand('cp', ['-aT', copy, path]);
+        },
+      });
+      await lab.shows(lab.host(1), /\.2 ok; \S+ ok/, 60_000);
+      await succeedOn(lab.host(1), 'restore', 'latest', '--settings', '--yes');
+      expect(await rowsIn(lab)).to.equal('1');
+      await waitFor('the parameter', async () => firstValue(await lab.host(2).server.sql('show work_mem')) === '9MB');
+      await succeedOn(lab.host(1), 'backup', '--verify');
+    } catch (error) {
+      process.stderr.write(lab.logTail());
+      throw error;
+    } finally {
+      lab.close();
+      rmSync(copy, { recursive: true });
+    }
+  });
+});
