@@ -28,7 +28,9 @@ describe('a database administrator on three stock Debian hosts', function () {
   after(() => site?.close());
 
   const sql = async (host: DebianHost, statement: string): Promise<string> =>
-    (await host.run(`cd / && runuser -u postgres -- psql -qAt -p 5432 app -c "${statement}"`)).trim();
+    (
+      await host.run(`cd / && runuser -u postgres -- psql -qAt -h /run/postgresql -p 5432 app -c "${statement}"`)
+    ).trim();
   async function expectEverywhere(query: string, value: string): Promise<void> {
     for (const host of site.hosts)
       await waitFor(`${value} on ${host.address}`, async () => (await sql(host, query)) === value);

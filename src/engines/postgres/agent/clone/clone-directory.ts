@@ -24,7 +24,8 @@ export function cloneDir({ workDir }: Site): string {
 
 /**
  * Tablespaces are outside the clone directory, at the same paths as on the master. A clone claims only those that it
- * finds empty, and records them for its next attempt. Throws if one contains other files.
+ * finds empty, and records them for its next attempt. Throws if one contains files other than those of another major
+ * version, which pg_upgrade leaves.
  */
 export async function claimTablespaces(site: Site, master: Session): Promise<Tablespaces> {
   const rows = await master.query(TABLESPACES);
@@ -34,7 +35,8 @@ export async function claimTablespaces(site: Site, master: Session): Promise<Tab
     const location = dirname(directory);
     if (!location.startsWith('/'))
       throw new Error(`the tablespace ${location} is an in-place tablespace, which is not supported`);
-    if (!claimed.includes(directory) && namesIn(location).length > 0)
+    const isOtherVersion = (name: string): boolean => /^PG_\d+_\d+$/.test(name) && join(location, name) !== directory;
+    if (!claimed.includes(directory) && !namesIn(location).every(isOtherVersion))
       throw new Error(
         `the tablespace ${location} is not empty. If you do not need its files, remove them, or run ts reinit ${site.server}`,
       );

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { ServerId } from '../../../../../sentinel/index.js';
 import { splitAddress } from '../../../../platform/endpoint/host-port.js';
 import { errorCode, errorMessage } from '../../../../platform/errors.js';
@@ -15,7 +15,7 @@ import { Repository } from '../pgbackrest/repository.js';
 import { conninfoTo } from '../server/files.js';
 import { runProgram } from '../server/run-program.js';
 import { BackupSource } from './backup-source.js';
-import { claimTablespaces, cloneDir, discardClone } from './clone-directory.js';
+import { claimTablespaces, cloneDir, discardClone, namesIn } from './clone-directory.js';
 import { DeltaCopy, WalRemoved, type TransferStats } from './delta-copy.js';
 
 /** A copy from a master to this host, while the local server is down. */
@@ -95,11 +95,14 @@ async function tryDifferences(transfer: Transfer): Promise<boolean> {
 async function fetchAll(transfer: Transfer): Promise<void> {
   const { site, master } = transfer;
   const slot = slotOf(site.server);
-  await queryServer(site, master, async (session) => {
+  const tablespaces = await queryServer(site, master, async (session) => {
     if ((await session.query(`select from pg_replication_slots where slot_name = '${slot}'`)).length === 0)
       throw new Error(`the master has no slot ${slot} yet: check that its agent is running`);
-    await claimTablespaces(site, session);
+    return claimTablespaces(site, session);
   });
+  // pg_basebackup refuses a location that another version shares.
+  if ([...tablespaces.values()].some((directory) => namesIn(dirname(directory)).length > 0))
+    return void (await fetchDifferences(transfer));
   const options = ['--progress', '--checkpoint=fast', '--no-manifest', '--no-password', '--no-clean', '--slot', slot];
   await runProgram(site, ['pg_basebackup', ...options, '-D', cloneDir(site), '-d', sourceOf(transfer)], transfer);
 }
