@@ -17,14 +17,17 @@ export interface Write {
 
 const LINE = /^(acknowledged|refused|unknown) (\d+) ([\d.]+) ([\d.]+) (\S+)(?: (\S+))?$/;
 
-/** Reads a client's log; the last line may be incomplete if the client was killed. */
+/** Reads a client's log; an incomplete last line, which may end within an address, is ignored. */
 export function readHistory(client: string, text: string): readonly Write[] {
-  return text.split('\n').flatMap((line) => {
-    const [, outcome, value, sent, ended, server = '', code = ''] = LINE.exec(line) ?? [];
-    if (outcome === undefined) return [];
-    const numbers = { value: Number(value), sentMs: Number(sent), endedMs: Number(ended) };
-    return [{ client, ...numbers, server, outcome: outcome as Write['outcome'], code }];
-  });
+  return text
+    .split('\n')
+    .slice(0, -1)
+    .flatMap((line) => {
+      const [, outcome, value, sent, ended, server = '', code = ''] = LINE.exec(line) ?? [];
+      if (outcome === undefined) return [];
+      const numbers = { value: Number(value), sentMs: Number(sent), endedMs: Number(ended) };
+      return [{ client, ...numbers, server, outcome: outcome as Write['outcome'], code }];
+    });
 }
 
 export function longestGap(writes: readonly Write[]): number {

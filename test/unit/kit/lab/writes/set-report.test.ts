@@ -8,7 +8,7 @@ const LOG = [
   'refused 2 30.000 31.000 a:1 NOREPLICAS',
   'unknown 3 40.000 45.000 a:1',
   'acknowledged 4 400.000 401.000 b:1',
-  'acknowledged 5 410.000 4',
+  'acknowledged 5 410.000 411.000 b',
 ].join('\n');
 
 describe('the lab report', () => {
