@@ -86,6 +86,8 @@ function lastLines(logFile: string): string {
 
 /** What the threads of a process wait for, and its open files: the only trace of one that hangs before it logs. */
 function waitsOf(pid: number): string {
-  const script = `ps -L -o stat,time,wchan:30,comm -p ${pid}; ls -l /proc/${pid}/fd`;
+  const isStuck = `grep -q futex /proc/${pid}/wchan && [ $(ps -o etimes= -p ${pid}) -gt 20 ]`;
+  const stacks = `${isStuck} && timeout 20 gdb -q -batch -p ${pid} -ex "thread apply all backtrace 20"`;
+  const script = `ps -L -o stat,time,wchan:30,comm -p ${pid}; ls -l /proc/${pid}/fd; ${stacks}`;
   return spawnSync('sh', ['-c', script], { encoding: 'utf8' }).stdout;
 }
