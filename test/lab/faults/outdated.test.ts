@@ -6,7 +6,7 @@ import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
 import { openLab } from '../../kit/lab/open-lab.js';
 import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { documentOf } from '../../kit/lab/settling.js';
-import { expectSound } from '../../kit/lab/use-lab.js';
+import { expectSound, waitForConfiguredLease } from '../../kit/lab/use-lab.js';
 
 describe('a monitor that was paused during a failover, in a group without a watchdog,', () => {
   let lab: Lab;
@@ -26,6 +26,7 @@ describe('a monitor that was paused during a failover, in a group without a watc
     await lab.startClient('beside', { on: old.number, to: old.number });
     await lab.startClient('following', { on: lab.clientHost });
     await lab.waitForAcknowledged('following', { by: old.number });
+    await waitForConfiguredLease(lab);
     old.monitor.kill('SIGSTOP');
     await lab.waitFor('the others to notice', async () => {
       const status = (await documentOf(other)).servers.find(({ host }) => host === old.address)?.status.text;
