@@ -3,6 +3,7 @@
 import { isPresent, localMonitorOf, livenessMs, mutedReason } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { View } from '../model/message.js';
+import type { ServerHealth } from '../state/detector.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
@@ -11,31 +12,41 @@ export function evaluateLocalMonitor(state: State): void {
   const { groupState } = state.record;
   if (state.config.lease === null || groupState === null || healthOf(state, groupState.master).isDown) return;
   const localMonitor = localMonitorOf(state, groupState.master);
-  const answeredAtMs = healthOf(state, groupState.master).answeredAtMs ?? 0;
+  const health = healthOf(state, groupState.master);
   // The local monitor's last heartbeat counts, even if its host has been silent since.
   const reported = localMonitor === null ? undefined : state.peers.get(localMonitor)?.heartbeat?.views;
   const canLogIn = reported?.some((view) => view.server === groupState.master && isLockedOut(view)) !== true;
   const isGuarded =
-    localMonitor !== null &&
-    canLogIn &&
-    (isPresent(state, localMonitor) || mayBeGuarded(state, localMonitor, answeredAtMs));
+    localMonitor !== null && canLogIn && (isPresent(state, localMonitor) || isHostSilent(state, localMonitor, health));
   state.unfenceableSinceMs = isGuarded ? null : (state.unfenceableSinceMs ?? state.now);
+  if (state.now >= hostCheckAtMs(state)) health.nextProbeAtMs = Math.min(health.nextProbeAtMs, state.now);
 }
 
 /**
- * If the whole host is silent, its monitor may still be running and able to fence. If only the monitor exited, it is
- * not.
+ * When a master that has responded so far must be probed, to tell a hung local monitor from a lost host. The watchdog
+ * may silence it before its next regular probe.
  */
-function mayBeGuarded(state: State, localMonitor: MonitorId, answeredAtMs: number): boolean {
-  return state.peers.get(localMonitor)?.hasClosed !== true && answeredAtMs <= guardedUntilMs(state, localMonitor);
+export function hostCheckAtMs(state: State): number {
+  const master = state.record.groupState?.master;
+  if (master === undefined || state.config.lease === null || state.unfenceableSinceMs !== null)
+    return Number.POSITIVE_INFINITY;
+  const localMonitor = localMonitorOf(state, master) ?? state.config.self;
+  const isKnown = localMonitor === state.config.self || healthOf(state, master).unansweredSinceMs !== null;
+  return isKnown ? Number.POSITIVE_INFINITY : missedAtMs(state, localMonitor);
+}
+
+/**
+ * Whether the server fell silent together with its local monitor, which may then still be running and able to fence.
+ */
+function isHostSilent(state: State, localMonitor: MonitorId, { answeredAtMs }: ServerHealth): boolean {
+  return state.peers.get(localMonitor)?.hasClosed !== true && (answeredAtMs ?? 0) < missedAtMs(state, localMonitor);
 }
 
 /** Whether the server responds without a local monitor that could lead. One that has just started soon can. */
 export function isUnattended(state: State, server: ServerId): boolean {
   const localMonitor = localMonitorOf(state, server);
   if (localMonitor === null) return true;
-  if (!isPresent(state, localMonitor))
-    return !mayBeGuarded(state, localMonitor, healthOf(state, server).answeredAtMs ?? 0);
+  if (!isPresent(state, localMonitor)) return !isHostSilent(state, localMonitor, healthOf(state, server));
   const muted = mutedReason(state, localMonitor);
   return muted !== null && muted.kind !== 'noState';
 }
@@ -55,17 +66,10 @@ export function isLocalMonitorGone(state: State, server: ServerId): boolean {
   return peer?.hasClosed === true || state.now - lastMs >= GONE_LEASES * (state.config.lease?.lengthMs ?? 0);
 }
 
-/**
- * Until when a local monitor that is silent now may still have guarded its server; -Infinity if it was not heard in
- * this run.
- */
-function guardedUntilMs(state: State, localMonitor: MonitorId): number {
-  const { given } = state.lease;
-  const promisedMs = given?.localMonitor === localMonitor ? given.untilMs : Number.NEGATIVE_INFINITY;
-  const peer = state.peers.get(localMonitor);
-  const heardUntilMs =
-    (peer?.heardAtMs ?? Number.NEGATIVE_INFINITY) + (peer === undefined ? 0 : livenessMs(state, peer));
-  return Math.max(promisedMs, heardUntilMs);
+/** When the monitor's silence makes it absent; -Infinity if it was not heard in this run. */
+function missedAtMs(state: State, monitor: MonitorId): number {
+  const peer = state.peers.get(monitor);
+  return (peer?.heardAtMs ?? Number.NEGATIVE_INFINITY) + (peer === undefined ? 0 : livenessMs(state, peer));
 }
 
 /**

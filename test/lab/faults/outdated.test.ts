@@ -3,22 +3,14 @@ import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import type { Lab } from '../../kit/lab/lab.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
-import { openLab } from '../../kit/lab/open-lab.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { documentOf } from '../../kit/lab/settling.js';
-import { expectSound, waitForConfiguredLease } from '../../kit/lab/use-lab.js';
+import { expectSound, useLab } from '../../kit/lab/use-lab.js';
 
 describe('a monitor that was paused during a failover, in a group without a watchdog,', () => {
   let lab: Lab;
 
-  before(async function () {
-    requireLab(this);
-    // The other monitors wait for this time before they replace an unfenceable master.
-    lab = await openLab({ program: quoratedProgram({ replica_timeout: '2s', watchdog: false }) });
-    await lab.settle();
-  });
-
-  after(() => lab?.close());
+  // The other monitors wait for this time before they replace an unfenceable master.
+  useLab({ program: quoratedProgram({ replica_timeout: '2s', watchdog: false }) }, (opened) => (lab = opened));
 
   it('does not undo the failover because of its stale group state', async () => {
     const old = await lab.master();
@@ -26,13 +18,12 @@ describe('a monitor that was paused during a failover, in a group without a watc
     await lab.startClient('beside', { on: old.number, to: old.number });
     await lab.startClient('following', { on: lab.clientHost });
     await lab.waitForAcknowledged('following', { by: old.number });
-    await waitForConfiguredLease(lab);
     old.monitor.kill('SIGSTOP');
     await lab.waitFor('the others to notice', async () => {
       const status = (await documentOf(other)).servers.find(({ host }) => host === old.address)?.status.text;
       return status === 'unfenceable' ? null : `it is ${status}`;
     });
-    // The master keeps accepting writes after its lease expires. Two failures within one lease need the watchdog.
+    // The master keeps accepting writes after its lease expires.
     await lab.waitForAcknowledged('beside', { by: old.number, sinceMs: sharedNowMs() + 1500 });
     const cutMs = lab.cut(between([old.number], lab.others(old.number)));
     const isByOther = () => lab.writes('following').some((write) => isAfter(write, lab.serverName(old.number), cutMs));

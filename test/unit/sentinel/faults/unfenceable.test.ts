@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { minReplicas } from '../../../../sentinel/members/members.js';
+import { isPresent, minReplicas } from '../../../../sentinel/members/members.js';
 import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
 import { hasOneMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
 import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
@@ -68,6 +68,33 @@ describe('a master whose local monitor is dead', () => {
     world.run(1000);
     expect(world.server(5).isUp).to.equal(false);
   });
+});
+
+describe('a master whose local monitor hangs', () => {
+  const long = { ...lease, lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 };
+  /** Heartbeats and probes have their own phases. */
+  for (const offsetMs of [0, 300, 600, 900, 1200]) {
+    const hungWorld = (hasWatchdog: boolean): World => {
+      const world = new World({ hasWatchdog, settings: { lease: long, downAfterMs: 5000 } });
+      world.runUntil('a healthy group', () => isHealthy(world));
+      world.run(20_000 + offsetMs);
+      world.pause(5);
+      world.runUntil('the monitor is missed', () => !isPresent(world.state(6), world.monitor(5)));
+      return world;
+    };
+    const failoverMs = (world: World) => world.runUntil('a new master', () => world.server(6).role === 'master');
+
+    it(`stops by itself before it is replaced, if it is partitioned before the lease expires (${offsetMs} ms)`, () => {
+      const world = hungWorld(false);
+      world.run(100);
+      world.network.cut(5);
+      expect(failoverMs(world)).to.be.at.least(long.unfenceableMs);
+    });
+
+    it(`stops by itself before it is replaced, since the watchdog spares Unix sockets (${offsetMs} ms)`, () => {
+      expect(failoverMs(hungWorld(true))).to.be.at.least(long.unfenceableMs);
+    });
+  }
 });
 
 describe('a successor whose local monitor is dead', () => {
