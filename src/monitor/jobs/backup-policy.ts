@@ -24,6 +24,8 @@ export interface BackupFacts {
   /** Whether only the master can be backed up. */
   readonly needsMaster: boolean;
   readonly reports: ReadonlyMap<MonitorId, BackupReport>;
+  /** What `knownBackups` makes of the reports. */
+  readonly backups: readonly KnownBackup[];
   readonly nowUnixMs: number;
 }
 
@@ -31,14 +33,15 @@ export interface KnownBackup extends Backup {
   readonly verification: Attempt | undefined;
 }
 
-/** The least interval, and the delay before a host tries again. */
+/** The delay before a host tries again. */
 const RETRY_MS = 5 * 60_000;
+const MAX_CLOCK_SKEW_MS = 5 * 60_000;
 const DEFAULT_KEEP = 7;
 /** How long the data that a restore has replaced is kept at least. */
 const MIN_SAVED_MS = 7 * 24 * 3_600_000;
 
 /** Oldest first. All hosts see the same repository, so its latest listing counts. */
-export function knownBackups({ method, reports }: BackupFacts): readonly KnownBackup[] {
+export function knownBackups(method: BackupFacts['method'], reports: BackupFacts['reports']): readonly KnownBackup[] {
   const all = [...reports.values()].toSorted((a, b) => a.listedUnixMs - b.listedUnixMs);
   const listed = (method === 'repository' ? all.slice(-1) : all).flatMap(({ backups }) => backups);
   return [...new Map(listed.map((backup) => [backup.id, backup])).values()]
@@ -82,7 +85,7 @@ export function dueJob(facts: BackupFacts, snapshotOf: () => GroupSnapshot): Job
   const isDue = (lastUnixMs: number, everyMs: number | undefined): boolean =>
     everyMs !== undefined && lastUnixMs < nowUnixMs - ((nowUnixMs - settings.at) % everyMs);
   const last = newest(facts);
-  const verified = latest(knownBackups(facts).map(({ verification }) => verification));
+  const verified = latest(facts.backups.map(({ verification }) => verification));
   const needsBackup = isDue(last?.startedUnixMs ?? 0, interval);
   const isUnverified = last !== undefined && last.verification === undefined && settings.verify && canVerify(facts);
   const needsProof =
@@ -122,7 +125,7 @@ export function expiredBackups(facts: BackupFacts): readonly string[] {
     keep = Number.isFinite(max_age) ? Number.POSITIVE_INFINITY : DEFAULT_KEEP,
   } = facts.settings;
   if (!expires(facts) || lastFailure(facts) !== undefined) return [];
-  const all = knownBackups(facts).filter((backup) => isPast(backup, facts));
+  const all = facts.backups.filter((backup) => isPast(backup, facts));
   const good = all.filter(isGood);
   const failed = all.filter((backup) => !isGood(backup) && backup.problem === null && backup.type !== 'saved');
   const isPushedOutBy = (later: readonly Backup[], { startedUnixMs }: Backup): boolean =>
@@ -138,7 +141,7 @@ export function expiredBackups(facts: BackupFacts): readonly string[] {
 
 /** Undefined if there is nothing to say. */
 export function backupSummary(facts: BackupFacts): BackupSummary | undefined {
-  const good = knownBackups(facts).filter((backup) => isGood(backup) && isPast(backup, facts));
+  const good = facts.backups.filter((backup) => isGood(backup) && isPast(backup, facts));
   const [problem, { interval = null }] = [problemOf(facts), facts.settings];
   if (good.length === 0 && problem === null && interval === null) return undefined;
   const timeOf = (backup: Backup | undefined) => (backup === undefined ? null : isoTime(backup.startedUnixMs));
@@ -156,7 +159,7 @@ function problemOf(facts: BackupFacts): string | null {
   const failure = settings.interval === undefined ? undefined : lastFailure(facts);
   if (failure !== undefined)
     return `The backup of ${group} failed at ${isoTime(failure.atUnixMs)}: ${failure.problem}.`;
-  const tried = knownBackups(facts).findLast(({ verification }) => verification !== undefined);
+  const tried = facts.backups.findLast(({ verification }) => verification !== undefined);
   const reason = tried?.verification?.problem ?? null;
   if (reason !== null) return `The verification of backup ${tried?.id} of ${group} failed: ${reason}.`;
   const lastUnixMs = newest(facts)?.startedUnixMs ?? nowUnixMs;
@@ -172,14 +175,14 @@ function lastFailure(facts: BackupFacts): Attempt | undefined {
 }
 
 function newest(facts: BackupFacts): KnownBackup | undefined {
-  return knownBackups(facts).findLast(
+  return facts.backups.findLast(
     (backup) => backup.type !== 'saved' && backup.problem === null && isPast(backup, facts),
   );
 }
 
 /** A backup from a host whose clock was far ahead must neither stop the schedule nor make the others look old. */
 function isPast({ startedUnixMs }: Backup, { nowUnixMs }: BackupFacts): boolean {
-  return startedUnixMs < nowUnixMs + RETRY_MS;
+  return startedUnixMs < nowUnixMs + MAX_CLOCK_SKEW_MS;
 }
 
 function isGood({ type, problem, verification }: KnownBackup): boolean {

@@ -143,7 +143,7 @@ export class Jobs implements JobRunner {
       });
     });
     const facts = this.#factsOf(this.#configOf(group));
-    const verifications = new Map(knownBackups(facts).map(({ id, verification }) => [id, verification]));
+    const verifications = new Map(facts.backups.map(({ id, verification }) => [id, verification]));
     const backups = (this.reports.of(group)?.backups ?? []).map((backup) =>
       backupDocument(backup, verifications.get(backup.id)),
     );
@@ -187,15 +187,13 @@ export class Jobs implements JobRunner {
 
   /** The backups of an unreachable host may be lost, so they do not count. A repository is left to its last writer. */
   #expiry(config: GroupConfig): Job | null {
-    const { self, isLinked } = this.#options;
-    const [facts, own = EMPTY_REPORT] = [this.#factsOf(config), this.reports.of(config.name)];
-    const reports = new Map([...facts.reports].filter(([host]) => host === self || isLinked(host)));
+    const { self, hosts, isLinked } = this.#options;
+    const reachable = hosts().filter((host) => host === self || isLinked(host));
+    const [facts, own = EMPTY_REPORT] = [this.#factsOf(config, reachable), this.reports.of(config.name)];
     const isLater = ({ attempt }: BackupReport): boolean => (attempt?.atUnixMs ?? 0) > (own.attempt?.atUnixMs ?? -1);
-    if ([...reports.values()].some((each) => each.isBusy || (facts.method === 'repository' && isLater(each))))
+    if ([...facts.reports.values()].some((each) => each.isBusy || (facts.method === 'repository' && isLater(each))))
       return null;
-    const backups = expiredBackups({ ...facts, reports }).filter((id) =>
-      own.backups.some((backup) => backup.id === id),
-    );
+    const backups = expiredBackups(facts).filter((id) => own.backups.some((backup) => backup.id === id));
     if (backups.length === 0 || backups.join() === this.#expired.get(config.name)) return null;
     if (restoreIn(this.#snapshotOf(config.name)) !== undefined) return null;
     this.#expired.set(config.name, backups.join());
@@ -337,21 +335,22 @@ export class Jobs implements JobRunner {
     if (!this.#closing.signal.aborted) this.reports.update(group, changes);
   }
 
-  #factsOf(config: GroupConfig): BackupFacts {
-    const { hosts, nowUnixMs } = this.#options;
+  #factsOf(config: GroupConfig, hosts = this.#options.hosts()): BackupFacts {
     const [kind, method] = [engineOf(config.engine), backupMethodOf(config)];
-    const reports = hosts().flatMap((host) => {
+    const reports = new Map<MonitorId, BackupReport>();
+    for (const host of hosts) {
       const report = this.reports.of(config.name, host);
-      return report === undefined ? [] : [[host, report] as const];
-    });
+      if (report !== undefined) reports.set(host, report);
+    }
     return {
       group: config.name,
       settings: config.backup ?? DEFAULT_BACKUP_SETTINGS,
       method,
       needsMaster:
         method === 'repository' && kind.elects === 'monitors' && kind.backsUpReplicas?.(config.engineKeys) !== true,
-      reports: new Map(reports),
-      nowUnixMs: nowUnixMs(),
+      reports,
+      backups: knownBackups(method, reports),
+      nowUnixMs: this.#options.nowUnixMs(),
     };
   }
 

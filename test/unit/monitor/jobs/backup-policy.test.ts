@@ -2,7 +2,13 @@ import { expect } from 'chai';
 import type { GroupSnapshot } from '../../../../sentinel/index.js';
 import { DEFAULT_BACKUP_SETTINGS, type BackupSettings } from '../../../../src/config/file/schema.js';
 import type { Backup } from '../../../../src/engines/contract/jobs.js';
-import { backupSummary, dueJob, expiredBackups, type BackupFacts } from '../../../../src/monitor/jobs/backup-policy.js';
+import {
+  backupSummary,
+  dueJob,
+  expiredBackups,
+  knownBackups,
+  type BackupFacts,
+} from '../../../../src/monitor/jobs/backup-policy.js';
 import { EMPTY_REPORT, type BackupReport } from '../../../../src/monitor/jobs/backup-reports.js';
 import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { M } from '../../../kit/worlds/lab.js';
@@ -35,7 +41,17 @@ function factsOf(
 ): BackupFacts {
   const reports = new Map([5, 6, 7].map((n) => [M(n), { ...EMPTY_REPORT, ...byHost[n] }]));
   const all = { ...DEFAULT_BACKUP_SETTINGS, ...settings };
-  return { group: 'shop', settings: all, method: 'files', needsMaster: false, reports, nowUnixMs: NOW, ...more };
+  const backups = knownBackups(more.method ?? 'files', reports);
+  return {
+    group: 'shop',
+    settings: all,
+    method: 'files',
+    needsMaster: false,
+    reports,
+    backups,
+    nowUnixMs: NOW,
+    ...more,
+  };
 }
 
 describe('the backup schedule', () => {
