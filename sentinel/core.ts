@@ -291,6 +291,8 @@ function onInput(state: State, input: Input): void {
       return onVirtualAddressIncident(state, input);
     case 'virtualAddressWarning':
       return onVirtualAddressWarning(state, input.text);
+    case 'backupFailed':
+      return emitEvent(state, input);
     case 'requested':
       return onRequest(state, input.id, input.change, null);
     case 'persisted':

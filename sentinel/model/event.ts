@@ -51,6 +51,7 @@ export type EventData =
       readonly server: ServerId;
       readonly text: string;
     }
+  | { readonly kind: 'backupFailed'; readonly text: string }
   | { readonly kind: 'monitorConnected' | 'monitorDisconnected'; readonly monitor: MonitorId }
   | { readonly kind: 'monitorMuted'; readonly monitor: MonitorId; readonly cause: MuteCause }
   | {

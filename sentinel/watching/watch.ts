@@ -94,6 +94,8 @@ function onInput(watch: Watch, input: Input): void {
       watch.isDrained = input.isDrained;
       watch.reported = null;
       return;
+    case 'backupFailed':
+      return emitEvent(watch, input);
     case 'requested': {
       const outcome = { kind: 'onlyWatched', group: watch.config.group } as const;
       return void watch.effects.push({ kind: 'answer', id: input.id, outcome });

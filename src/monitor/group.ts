@@ -59,8 +59,6 @@ export interface GroupOptions extends CoreLoopOptions {
 /** A led or watched group on this monitor. */
 export interface Group extends JobGroup {
   readonly steering?: Steering | undefined;
-  /** The effects start before this returns, unless the monitor is busy or more input is likely to follow. */
-  feed(input: Input): void;
   clientMaster(): GroupSnapshot['clientMaster'];
   /** What a failure would lead to now; null for a watched group. */
   forecast(): Forecast | null;

@@ -481,6 +481,16 @@ const RECONCILIATION = {
   },
 } satisfies Partial<Definitions>;
 
+const BACKUPS = {
+  backupFailed: {
+    description:
+      'A [backup](../guides/backups.md), its upload or its verification failed on this host. Failed retries are not reported.',
+    text: ({ text }) => text,
+    channel: '+backup-failed',
+    payload: withDetail,
+  },
+} satisfies Partial<Definitions>;
+
 const MONITORS = {
   monitorConnected: {
     description: 'This monitor started receiving heartbeats from another monitor.',
@@ -540,6 +550,7 @@ export const EVENT_SECTIONS: Readonly<Record<string, Readonly<Record<string, Eve
   Fencing: FENCING,
   'Virtual addresses': ADDRESSES,
   Reconciliation: RECONCILIATION,
+  Backups: BACKUPS,
   Monitors: MONITORS,
 };
 
@@ -551,6 +562,7 @@ export const EVENTS: Readonly<Record<Kind, EventDefinition>> = {
   ...FENCING,
   ...ADDRESSES,
   ...RECONCILIATION,
+  ...BACKUPS,
   ...MONITORS,
 };
 

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { hostOf, type GroupSnapshot, type MonitorId, type ServerId } from '../../../sentinel/index.js';
+import { hostOf, type Input, type GroupSnapshot, type MonitorId, type ServerId } from '../../../sentinel/index.js';
 import type { BackupDocument, BackupSummary, BackupsDocument } from '../../api/backups.js';
 import type { JobDocument, JobRequest } from '../../api/job.js';
 import { findLocalServer } from '../../api/probe.js';
@@ -58,6 +58,8 @@ export interface JobsOptions extends Omit<BackupReportsOptions, 'file'> {
 }
 
 export interface JobGroup {
+  /** The effects start before this returns, unless the monitor is busy or more input is likely to follow. */
+  feed(input: Input): void;
   snapshot(): GroupSnapshot;
   /** Absent for a watched group, and undefined if the server runs no jobs. */
   runJob?(server: ServerId, job: Job, control: JobControl): Promise<JobResult> | undefined;
@@ -76,6 +78,8 @@ const RELIST_MS = 3_600_000;
 const LIST_TIMEOUT_MS = 20_000;
 /** The schedule stays out of the way of a command that consists of several jobs. */
 const AFTER_REQUEST_MS = 60_000;
+/** A backup that fails this soon after another is taken for a retry. */
+const SAME_FAILURE_MS = 3_600_000;
 const MAX_REMEMBERED = 100;
 /** Of a larger configuration, a backup gets only its own group. It must fit into a command line. */
 const MAX_CONFIGURATION_LENGTH = 24_000;
@@ -181,7 +185,7 @@ export class Jobs implements JobRunner {
       const job = request === null ? this.#expiry(config) : this.#jobFor(group, request);
       if (job !== null) await this.#begin(group, job).ended;
     } catch (error) {
-      this.#report(group, { attempt: this.#attempt(errorMessage(error)) });
+      this.#recordBackup(group, errorMessage(error));
     }
   }
 
@@ -238,18 +242,33 @@ export class Jobs implements JobRunner {
     else log.warn({ group, job: job.kind, reason: problem }, 'job failed');
     if (isReported) {
       await this.#list(group).catch(() => undefined);
-      this.#report(group, { isBusy: false, ...(!control.signal.aborted && this.#recordOf(group, job, problem)) });
+      if (job.kind === 'backup' && !control.signal.aborted) this.#recordBackup(group, problem);
+      if (job.kind === 'verify' && !control.signal.aborted) this.#recordVerification(group, job.backup, problem);
+      this.#report(group, { isBusy: false });
     }
     return typeof result === 'string'
       ? { state: 'failed', text: result }
       : { state: 'done', text: result.text, awaits_master: result.awaitsMaster === true };
   }
 
-  #recordOf(group: string, job: Job, problem: string | null): Partial<BackupReport> {
-    if (job.kind !== 'verify') return job.kind === 'backup' ? { attempt: this.#attempt(problem) } : {};
+  #recordBackup(group: string, problem: string | null): void {
+    const [before, attempt] = [this.reports.of(group)?.attempt ?? null, this.#attempt(problem)];
+    const isRetry = before !== null && before.problem !== null && attempt.atUnixMs - before.atUnixMs < SAME_FAILURE_MS;
+    if (!isRetry) this.#maybeNotify(group, 'the backup', attempt);
+    this.#report(group, { attempt });
+  }
+
+  #recordVerification(group: string, backup: string, problem: string | null): void {
     const { backups, verifications } = this.reports.of(group) ?? EMPTY_REPORT;
-    const kept = Object.entries(verifications).filter(([id]) => backups.some((backup) => backup.id === id));
-    return { verifications: { ...Object.fromEntries(kept), [job.backup]: this.#attempt(problem) } };
+    const kept = Object.entries(verifications).filter(([id]) => backups.some((each) => each.id === id));
+    const attempt = this.#attempt(problem);
+    this.#maybeNotify(group, `the verification of backup ${backup}`, attempt);
+    this.#report(group, { verifications: { ...Object.fromEntries(kept), [backup]: attempt } });
+  }
+
+  #maybeNotify(group: string, subject: string, { problem }: Attempt): void {
+    if (problem === null || this.#closing.signal.aborted) return;
+    this.#options.groups.get(group)?.feed({ kind: 'backupFailed', text: `${subject} failed: ${problem}` });
   }
 
   #attempt(problem: string | null): Attempt {

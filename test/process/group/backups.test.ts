@@ -59,6 +59,7 @@ describe('the backups of a Redis group', function () {
     for (const _ of [1, 2])
       await waitFor('a failure', async () => (await bed.ts(1, 'backup')).stderr.includes('upload_command failed'));
     await waitFor('a finding', async () => (await bed.ts(1, 'status')).stdout.includes('upload_command failed'));
+    await waitFor('an event', async () => /the backup failed: .*upload_command/.test(await ts('history')));
     expect(await listed())
       .to.include(first)
       .and.to.have.length(3);
@@ -76,6 +77,8 @@ describe('the backups of a Redis group', function () {
     const refusal = async () => (await bed.ts(1, 'restore', id, '--yes')).stderr;
     writeFileSync(file, readFileSync(file).fill(0, 100, 104));
     expect(await refusal()).to.contain('dump.rdb has a wrong checksum');
+    await bed.ts(1, 'backup', 'verify', id);
+    await waitFor('an event', async () => (await ts('history')).includes(`verification of backup ${id} failed`));
     truncateSync(file, 50);
     expect(await refusal()).to.match(/dump.rdb has 50 of \d+ bytes/);
     writeFileSync(manifest, readFileSync(manifest, 'utf8').replace(GROUP, 'sessions'));
