@@ -37,14 +37,7 @@ export async function countKeys(
     for (; !end.signal.aborted; await pause(timers, 100)) {
       const info = parseInfo(await infoAt(unixsocket));
       onPercent(Number(info.get('loading_loaded_perc') ?? 0));
-      const counts = [...info].flatMap(([name, value]) =>
-        /^db\d+$/.test(name) ? Number(parsePairs(value).get('keys')) : [],
-      );
-      if (info.get('loading') === '0')
-        return `a scratch server has loaded ${countText(
-          counts.reduce((a, b) => a + b, 0),
-          'key',
-        )}`;
+      if (info.get('loading') === '0') return `a scratch server has loaded ${countText(keysIn(info), 'key')}`;
     }
     const warnings = (await readFile(logfile, 'utf8').catch(() => '')).match(/(?<= # )(?!WARNING).*/g) ?? [];
     throw new Error(`a scratch server cannot load it: ${[(await exit).problem, ...warnings.slice(-2)].join('; ')}`);
@@ -53,6 +46,11 @@ export async function countKeys(
     await exit;
     await rm(dir, { recursive: true, force: true });
   }
+}
+
+function keysIn(info: ReadonlyMap<string, string>): number {
+  const databases = [...info].filter(([name]) => /^db\d+$/.test(name));
+  return databases.reduce((sum, [, value]) => sum + Number(parsePairs(value).get('keys')), 0);
 }
 
 /** Empty while the server is not listening. */

@@ -60,26 +60,24 @@ export async function withScratchServer<T>(
   closeSync(log);
   await once(child, 'spawn');
   const exit = once(child, 'exit');
+  const awaitReady = async (): Promise<void> => {
+    for (; !isReady(scratch, child.pid); await pause(site.timers, 20)) {
+      cancelled.throwIfAborted();
+      if (child.exitCode !== null || child.signalCode !== null) throw new Error('the scratch server has exited');
+    }
+  };
   try {
-    await explainedBy(
-      logFile,
-      async () => {
-        for (
-          ;
-          readPidFile(scratch)?.pid !== child.pid || readPidFile(scratch)?.status !== 'ready';
-          await pause(site.timers, 20)
-        ) {
-          cancelled.throwIfAborted();
-          if (child.exitCode !== null || child.signalCode !== null) throw new Error('the scratch server has exited');
-        }
-      },
-      0,
-    );
+    await explainedBy(logFile, awaitReady, 0);
     return await using(openLocal(scratch), (session) => use(session, scratch));
   } finally {
     child.kill(cancelled.aborted ? 'SIGQUIT' : 'SIGINT');
     await exit;
   }
+}
+
+function isReady(scratch: Site, pid: number | undefined): boolean {
+  const found = readPidFile(scratch);
+  return found?.status === 'ready' && found.pid === pid;
 }
 
 /** The host's configuration file names the paths of the real server. */
