@@ -57,6 +57,19 @@ describe('restores of PostgreSQL', () => {
     expect(await rowsIn(lab)).to.equal('1');
   });
 
+  for (const rows of ['1', null])
+    it(`undo a DROP DATABASE, with ${rows === null ? 'no' : 'a'} commit since the backup`, async () => {
+      await master.server.sql('create database shop');
+      await succeedOn(master, 'backup');
+      if (rows !== null) await addRow(master, 1);
+      const time = firstValue(await master.server.sql('select clock_timestamp() from pg_sleep(1)')) ?? '';
+      await master.server.sql('drop database shop');
+      expect(await succeedOn(master, 'restore', '--time', time, '--yes')).not.to.contain('Unusable');
+      expect(await rowsIn(lab)).to.equal(rows);
+      expect(firstValue(await master.server.sql('select current_database()', 'shop'))).to.equal('shop');
+      await master.server.sql('drop database shop with (force)');
+    });
+
   it('continue after the loss of ts and a power cut of the master', async () => {
     const time = await addRow(master, 1);
     await addRow(master, 2);
@@ -126,7 +139,7 @@ describe('restores of PostgreSQL', () => {
   });
 });
 
-describe('a backup from a PostgreSQL standby', () => {
+describe('a differential backup from a PostgreSQL standby', () => {
   it('restores the data and the settings on three new hosts', async function () {
     requireLab(this);
     this.timeout(240_000);
@@ -136,7 +149,7 @@ describe('a backup from a PostgreSQL standby', () => {
     let lab = await openPostgresLab({
       ...ARCHIVING,
       prepare,
-      pgbackrest: { backup_standby: true },
+      pgbackrest: { backup_standby: true, full_interval: '7d' },
       postgres: { parameters: { work_mem: '9MB' } },
     });
     try {
@@ -147,6 +160,8 @@ describe('a backup from a PostgreSQL standby', () => {
         `pg2-path=${master.server.dataDir}\npg2-socket-path=${master.server.home}\n`,
       );
       expect(await succeedOn(master, 'backup')).to.contain(`of ${lab.host(3).name}`);
+      await succeedOn(master, 'backup');
+      expect((await succeedOn(master, 'backup', 'list')).match(/full|diff/g)).to.deep.equal(['full', 'diff']);
       await addRow(master, 1);
       await archiveAll(master.server);
       await runCommand('cp', ['-aT', path, copy]);

@@ -4,13 +4,19 @@ import { listOf, type Session } from '../sql/session.js';
 import { openLocal, using } from './connect.js';
 import type { Site } from './site.js';
 
+/** DROP DATABASE sets this mark and removes the files before it commits. */
+const IS_INVALID = '(datconnlimit = -2)';
+
+/** Those whose DROP DATABASE has begun, but is not committed. */
+export function invalidDatabases(session: Session): Promise<readonly string[]> {
+  return listOf(session, `select datname from pg_database where ${IS_INVALID} order by 1`);
+}
+
 /** The query's distinct values across the first 100 databases. */
 export async function listInDatabases(site: Site, session: Session, query: string): Promise<readonly string[]> {
   const found = new Set<string>();
-  for (const database of await listOf(
-    session,
-    'select datname from pg_database where datallowconn order by 1 limit 100',
-  )) {
+  const usable = `select datname from pg_database where datallowconn and not ${IS_INVALID} order by 1 limit 100`;
+  for (const database of await listOf(session, usable)) {
     for (const name of await using(openLocal(site, { database }), (each) => listOf(each, query))) found.add(name);
   }
   return [...found];

@@ -11,9 +11,10 @@ import { countText } from '../../../../platform/values/measure-text.js';
 import { isoTime } from '../../../../platform/values/times.js';
 import { isTime } from '../../../contract/jobs.js';
 import { readOrEmpty, standbySignal } from '../../host/data-directory.js';
-import { listInDatabases } from '../../host/databases.js';
+import { invalidDatabases, listInDatabases } from '../../host/databases.js';
 import { missingRole } from '../../host/role.js';
 import type { Site } from '../../host/site.js';
+import { namesText } from '../../sql/differences.js';
 import { firstValue, type Session } from '../../sql/session.js';
 import { ancestryOf, lsnOf, segmentOffset } from '../../sql/timeline.js';
 import { latestTimeline, planRecovery, type RecoveryPlan } from '../pgbackrest/recovery-plan.js';
@@ -35,6 +36,15 @@ const preparedSchema = z.object({
 });
 export type Prepared = z.output<typeof preparedSchema>;
 
+interface Recovered extends Prepared {
+  /** Where the replay ended, as an LSN, and the time of the last commit before that. */
+  readonly end: string;
+  readonly lastCommit: string | null;
+  readonly invalid: readonly string[];
+}
+
+type Settings = ScratchServer['settings'];
+
 export function scratchDir({ workDir }: Site): string {
   return join(workDir, 'scratch');
 }
@@ -47,6 +57,8 @@ export async function removeScratch(site: Site): Promise<void> {
 }
 
 export async function verifyBackup(context: JobContext, id: string): Promise<string> {
+  const { corrupt } = await new Repository(context.site, context).describe(id);
+  if (corrupt.length > 0) throw new Error(`the server had wrong page checksums in ${namesText(corrupt)}`);
   const { text } = await recover(context, id, { fsync: 'off' });
   await removeScratch(context.site);
   return text;
@@ -84,12 +96,12 @@ function preparedFile(site: Site): string {
 }
 
 /** Leaves nothing after a failure. */
-async function recover(context: JobContext, name: string, settings: ScratchServer['settings']): Promise<Prepared> {
+async function recover(context: JobContext, name: string, settings: Settings): Promise<Prepared> {
   const { site } = context;
   await removeScratch(site);
   try {
     const watched = { directory: site.workDir, signal: context.signal, timers: site.timers };
-    return await whileSpaceLasts(watched, (signal) => restoreAndReplay({ ...context, signal }, name, settings));
+    return await whileSpaceLasts(watched, (signal) => recoverIntact({ ...context, signal }, name, settings));
   } catch (cause) {
     await removeScratch(site);
     if (!isTime(name) || !errorMessage(cause).includes('before configured recovery target')) throw cause;
@@ -99,7 +111,28 @@ async function recover(context: JobContext, name: string, settings: ScratchServe
   }
 }
 
-async function restoreAndReplay(context: JobContext, name: string, more: ScratchServer['settings']): Promise<Prepared> {
+/**
+ * Recovery to a time replays everything before the first later commit. If that is a DROP DATABASE, the files are gone by
+ * then. A second recovery finds the position of the last earlier commit, and a third one ends with it.
+ */
+async function recoverIntact(context: JobContext, name: string, more: Settings): Promise<Prepared> {
+  const upTo = (target: Settings) => restoreAndReplay(context, name, { ...target, ...more });
+  if (!isTime(name)) return upTo(name === 'latest' ? {} : END_OF_BACKUP);
+  const first = await upTo({ recovery_target_time: isoTime(Date.parse(name)).replace('T', ' ').replace('Z', '+00') });
+  if (first.invalid.length === 0) return first;
+  if (first.lastCommit === null) return upTo(END_OF_BACKUP);
+  try {
+    const { end } = await upTo({ recovery_target_time: first.lastCommit, recovery_target_inclusive: 'off' });
+    return await upTo({ recovery_target_lsn: end });
+  } catch (error) {
+    if (errorMessage(error).includes('before consistent recovery point')) return upTo(END_OF_BACKUP);
+    throw error;
+  }
+}
+
+const END_OF_BACKUP = { recovery_target: 'immediate' };
+
+async function restoreAndReplay(context: JobContext, name: string, more: Settings): Promise<Recovered> {
   const { site, groupName } = context;
   const repository = new Repository(site, context);
   const catalog = await repository.catalog();
@@ -114,10 +147,20 @@ async function restoreAndReplay(context: JobContext, name: string, more: Scratch
   const settings = { ...recoverySettings(plan), restore_command: repository.restoreCommand(dataDir), ...more };
   return withScratchServer(context, { dataDir, directory: scratchDir(site), settings }, async (session, scratch) => {
     const timeline = Math.max(...timelinesIn(scratch).withHistory);
-    if (name === 'latest') await requireWholeArchive(scratch, timeline, catalog);
-    const text = `Backup ${plan.backup.id} can be restored: ${await describeContent(scratch, session)}.`;
+    const [{ begin }] = ancestryOf(timeline, readOrEmpty(historyFile(scratch, timeline)));
+    if (name === 'latest') await requireWholeArchive(scratch, begin, catalog);
+    const { summary, ...content } = await readContent(scratch, session);
+    const text = `Backup ${plan.backup.id} can be restored: ${summary}.`;
     await admitMonitors(site, session);
-    return { name, text, timeline, replaced, tablespaces: Object.fromEntries(tablespaces) };
+    return {
+      name,
+      text,
+      timeline,
+      replaced,
+      tablespaces: Object.fromEntries(tablespaces),
+      end: lsnOf(begin),
+      ...content,
+    };
   });
 }
 
@@ -144,36 +187,36 @@ async function prepareRecovery(
   await writeFile(join(scratch.dataDir, 'recovery.signal'), '');
 }
 
-function recoverySettings({ backup, timeline, target }: RecoveryPlan): ScratchServer['settings'] {
+function recoverySettings({ backup, timeline }: RecoveryPlan): Settings {
   return {
     recovery_target_timeline: timeline === backup.timeline ? 'current' : String(timeline),
     recovery_target_action: 'promote',
-    ...(target === 'immediate' && { recovery_target: target }),
-    ...(isTime(target) && { recovery_target_time: isoTime(Date.parse(target)).replace('T', ' ').replace('Z', '+00') }),
     // The first segments of the new timeline have yet to be archived.
     wal_keep_size: '256MB',
   };
 }
 
 /** PostgreSQL takes the first missing file for the end of the archive. */
-async function requireWholeArchive(scratch: Site, timeline: number, { archive }: Catalog): Promise<void> {
-  const [{ begin }] = ancestryOf(timeline, readOrEmpty(historyFile(scratch, timeline)));
+async function requireWholeArchive(scratch: Site, end: number, { archive }: Catalog): Promise<void> {
   const [last, segmentBytes] = [archive?.max ?? null, Number((await readControl(scratch))('Bytes per WAL segment'))];
-  if (last !== null && begin < segmentOffset(last, segmentBytes) - segmentBytes / 2)
+  if (last !== null && end < segmentOffset(last, segmentBytes) - segmentBytes / 2)
     throw new Error(
-      `the archive has a gap at ${lsnOf(begin)}, before ${last}. Restore a backup by its ID, or to the last time in ${scratch.workDir}/scratch.log`,
+      `the archive has a gap at ${lsnOf(end)}, before ${last}. Restore a backup by its ID, or to the last time in ${scratch.workDir}/scratch.log`,
     );
 }
 
-async function describeContent(scratch: Site, session: Session): Promise<string> {
+const LAST_COMMIT = `select to_char(pg_last_xact_replay_timestamp() at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS.US') || '+00'`;
+
+async function readContent(scratch: Site, session: Session) {
   const tables = await listInDatabases(
     scratch,
     session,
     "select current_database() || ' ' || relid from pg_stat_user_tables",
   );
-  const seconds = firstValue(await session.query('select extract(epoch from pg_last_xact_replay_timestamp())'));
-  const commit = seconds === null ? '' : `, and its last commit is from ${isoTime(1000 * Number(seconds))}`;
-  return `a scratch server has ${countText(tables.length, 'table')}${commit}`;
+  const [lastCommit, invalid] = [firstValue(await session.query(LAST_COMMIT)), await invalidDatabases(session)];
+  const commit = lastCommit === null ? '' : `, and its last commit is from ${lastCommit}`;
+  const lost = invalid.length === 0 ? '' : `. Unusable, because DROP DATABASE had begun: ${invalid.join(', ')}`;
+  return { lastCommit, invalid, summary: `a scratch server has ${countText(tables.length, 'table')}${commit}${lost}` };
 }
 
 /** The database may be from before a rotation, or from before Quorate. */

@@ -10,8 +10,6 @@ import type { StoredBackup } from './repository.js';
 export interface RecoveryPlan {
   readonly backup: StoredBackup;
   readonly timeline: number;
-  /** `immediate`: the end of the backup. `latest`: the end of the archive. Otherwise a time in ISO 8601. */
-  readonly target: string;
 }
 
 /** History files by timeline, in ascending order. */
@@ -25,7 +23,7 @@ export function planRecovery(name: string, backups: readonly StoredBackup[], his
   if (name !== 'latest' && !isTime(name)) {
     const backup = backups.find(({ id }) => id === name);
     if (backup?.problem !== null) throw new Error(backup?.problem ?? `the repository has no backup ${name}`);
-    return { backup, timeline: backup.timeline, target: 'immediate' };
+    return { backup, timeline: backup.timeline };
   }
   const unixMs = name === 'latest' ? Number.POSITIVE_INFINITY : Date.parse(name);
   const usable = backups.filter(({ problem }) => problem === null);
@@ -38,7 +36,7 @@ export function planRecovery(name: string, backups: readonly StoredBackup[], his
     );
   const backup = usable.findLast((each) => isAncestor(each) && each.finishedUnixMs + ROUNDING_MS <= unixMs);
   if (backup === undefined) throw new Error(`no backup leads to ${name}: see ts backup list`);
-  return { backup, timeline, target: name };
+  return { backup, timeline };
 }
 
 /** A timeline that began before archiving did has no history file. */

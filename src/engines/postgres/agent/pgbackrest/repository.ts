@@ -19,6 +19,7 @@ const backupSchema = z.object({
   archive: z.object({ stop: z.nullable(z.string()) }),
   lsn: z.optional(z.object({ stop: z.string() })),
   annotation: z.optional(z.record(z.string(), z.string())),
+  'error-list': z.optional(z.array(z.string())),
   tablespace: z.nullish(z.array(z.object({ oid: z.number(), destination: z.string() }))),
 });
 
@@ -81,11 +82,16 @@ export class Repository {
 
   /** A backup that Quorate has not taken has no group and no configuration. `tablespaces` maps OIDs to locations. */
   async describe(id: string) {
-    const { annotation = {}, tablespace } =
-      (await this.#info(`--set=${id}`)).backup.find(({ label }) => label === id) ?? {};
+    const {
+      annotation = {},
+      tablespace,
+      'error-list': corrupt = [],
+    } = (await this.#info(`--set=${id}`)).backup.find(({ label }) => label === id) ?? {};
     return {
       group: annotation['quorate-group'],
       configuration: Buffer.from(annotation['quorate-configuration'] ?? '', 'base64url').toString(),
+      /** The files in which pgBackRest has found wrong page checksums. */
+      corrupt,
       tablespaces: new Map(tablespace?.map(({ oid, destination }) => [String(oid), destination])),
     };
   }
