@@ -12,10 +12,11 @@ import type { CopySink } from '../../contract/diverged-writes.js';
 import type { ServerAccess } from '../../contract/engine-kind.js';
 import type { BackupTool, BackupToolOptions, JobControl } from '../../contract/jobs.js';
 import type { RenamedCommands } from '../connection/renamed.js';
+import { settingOf } from '../connection/reply.js';
 import { prepareTls } from '../connection/socket.js';
 import { copyData, syncContextOf, type SyncContext } from '../copy/copy-diverged-writes.js';
 import { openReplicationSocket } from '../copy/replication-socket.js';
-import { createSession, type SessionOptions } from '../session/session.js';
+import { createSession, type RedisPeer, type SessionOptions } from '../session/session.js';
 import { loadSnapshot } from './load-snapshot.js';
 import { countKeys } from './scratch-server.js';
 
@@ -39,9 +40,21 @@ export function redisBackupTool({ auth, tls, engineKeys }: Settings, options: Ba
   return {
     take: (directory, { kind, source }) =>
       takeSnapshot(accessTo(source), join(directory, SNAPSHOT), kind === 'save', options),
-    verify: (directory) => countKeys(join(directory, SNAPSHOT), engineKeys.scratch_server, options),
+    verify: async (directory) => {
+      const databases = local && (await countDatabases(accessTo(local)));
+      return countKeys(join(directory, SNAPSHOT), { program: engineKeys.scratch_server, databases }, options);
+    },
     ...(local && { load: (directory) => loadSnapshot(accessTo(local), join(directory, SNAPSHOT), options) }),
   };
+}
+
+/** A server exits if a snapshot has more. Null if it does not say. */
+async function countDatabases(access: SessionOptions): Promise<string | null> {
+  const session = createSession(access);
+  const task = async ({ link }: RedisPeer) => settingOf(await link.call('CONFIG', 'GET', 'databases'));
+  const count = await session.run({ kind: 'query', timeoutMs: 2000, task, otherwise: () => null });
+  await session.close();
+  return count;
 }
 
 const WRITE_BUFFER_BYTES = 4 * 1024 * 1024;

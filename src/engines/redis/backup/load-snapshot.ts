@@ -26,6 +26,8 @@ interface Offer extends JobControl {
   readonly lineage: string;
   /** The server's `masterauth`, without which another local user could fetch the snapshot. */
   password: string | null;
+  /** The transfer waits for this. */
+  readonly onConnected: () => Promise<void>;
   state: 'waiting' | 'sending' | 'closed';
 }
 
@@ -42,11 +44,18 @@ export async function loadSnapshot(access: SessionOptions, file: string, control
     });
     if (!result.isDone) throw new Error(`the server ${result.reason}`);
   };
+  const requireTls = async ({ link }: RedisPeer): Promise<ActionResult> => {
+    if (tls !== null)
+      await Promise.all([link.call('CONFIG', 'SET', 'tls-replication', 'yes'), link.call('CONFIG', 'REWRITE')]);
+    return { isDone: true, position: null };
+  };
   const offer: Offer = {
     ...control,
     file,
     lineage: randomBytes(20).toString('hex'),
     password: auth.password,
+    // Now, because this process may not survive a long transfer.
+    onConnected: () => act(requireTls),
     state: 'waiting',
   };
   const listener = createServer((socket) => serve(socket.unref(), offer)).listen(0, LOOPBACK);
@@ -62,7 +71,7 @@ export async function loadSnapshot(access: SessionOptions, file: string, control
     await awaitLoad(session, offer, access.timers);
   } finally {
     await act(async (peer) => {
-      if (tls !== null) await peer.link.call('CONFIG', 'SET', 'tls-replication', 'yes');
+      await requireTls(peer);
       return promote(peer, { unfences: false, limits: null });
     }).finally(() => {
       listener.close();
@@ -118,6 +127,7 @@ function serve(socket: Socket, offer: Offer): void {
 async function send(socket: Socket, offer: Offer): Promise<void> {
   offer.state = 'sending';
   socket.on('close', () => (offer.state = 'closed'));
+  await offer.onConnected();
   const { size } = await stat(offer.file);
   socket.write(`+FULLRESYNC ${offer.lineage} 0\r\n$${size}\r\n`);
   const input = createReadStream(offer.file).on('data', () => offer.onPercent((100 * input.bytesRead) / size));

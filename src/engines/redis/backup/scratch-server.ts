@@ -15,10 +15,10 @@ const PROGRAMS = ['redis-server', 'valkey-server'];
 /** The job's own timeout is shorter. */
 const TIMEOUT_MS = 8 * 24 * 3_600_000;
 
-/** Describes what the server has loaded. `configured` is `scratch_server`. */
+/** Describes what the server has loaded. `program` is `scratch_server`. */
 export async function countKeys(
   file: string,
-  configured: readonly string[],
+  { program: configured, databases }: { readonly program: readonly string[]; readonly databases: string | null },
   { signal, timers, onPercent, searchPath }: BackupToolOptions,
 ): Promise<string> {
   const found = PROGRAMS.filter((name) => whyNotRun(name, searchPath) === null).slice(0, 1);
@@ -28,7 +28,7 @@ export async function countKeys(
   const dir = await mkdtemp(join(tmpdir(), 'quorate-scratch-'));
   await symlink(file, join(dir, 'dump.rdb'));
   const [unixsocket, logfile] = [join(dir, 'socket'), join(dir, 'log')];
-  const settings = { port: '0', dir, unixsocket, logfile, save: '', databases: '1024' };
+  const settings = { port: '0', dir, unixsocket, logfile, save: '', databases: databases ?? '1024' };
   const command = [...program, ...Object.entries(settings).flatMap(([name, value]) => [`--${name}`, value])];
   const end = new AbortController();
   const exit = runToEnd({ command, timeoutMs: TIMEOUT_MS, signal: AbortSignal.any([signal, end.signal]), timers });
