@@ -118,11 +118,13 @@ export class Jobs implements JobRunner {
   start(group: string, request: JobRequest): JobDocument {
     const { timers } = this.#options;
     const job = this.#jobFor(group, request);
-    if (request.dry_run === true) return { ...newDocument(job), state: 'done' };
     const isReading = job.kind === 'configuration';
     const running = isReading ? undefined : this.#running.get(group);
-    if (isDeepStrictEqual(running?.job, job) && running !== undefined) return running.document;
+    const isSame = isDeepStrictEqual(running?.job, job);
+    if (request.dry_run === true && (running === undefined || isSame || isRoutine(running.job)))
+      return { ...newDocument(job), state: 'done' };
     if (running !== undefined) {
+      if (isSame) return running.document;
       if (isRoutine(running.job) && !isRoutine(job))
         running.control.abort(new Error(`cancelled for a ${job.kind} job`));
       throw new AppError('E_BUSY', `${hostOf(this.#options.self)} is running a ${running.job.kind} job for ${group}`);

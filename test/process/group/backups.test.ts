@@ -93,11 +93,11 @@ describe('the backups of a Redis group', function () {
     await set('new');
     expect(await bed.ts(1, 'restore', 'latest')).to.include({ code: 64 });
     expect(await ts('restore', 'latest', '--dry-run')).to.contain('The present data is saved');
+    const before = await master();
     const saved = backupIn(await ts('restore', 'latest', '--yes'));
     await expectEverywhere('old');
     await bed.settle();
-    await ts('switchover', bed.address(1));
-    await bed.settle();
+    expect(await master()).to.equal(before);
     await ts('restore', saved.id, '--yes');
     await expectEverywhere('new');
     await set('later');

@@ -8,7 +8,7 @@ import { pause, systemTimers } from '../../../platform/timers.js';
 import { printable } from '../../../platform/values/printable.js';
 import { findServer } from '../../client/find-server.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
-import { fetchGroup, fetchGroups, groupPath, resolveGroup } from '../../client/requests.js';
+import { fetchGroup, fetchGroups, groupPath, requestOrder, resolveGroup } from '../../client/requests.js';
 import { retry } from '../../client/retry.js';
 import { withMonitor, type ChangeOptions } from '../../client/session.js';
 import { confirm } from '../../terminal/confirm.js';
@@ -83,6 +83,15 @@ export class Operation {
   change(path: string, body: object, codes: readonly ErrorCode[] = []): Promise<string> {
     return this.#patiently(['E_BUSY', 'E_NO_QUORUM', ...codes], () =>
       withMonitor(this.io, this.options, (client) => post(client, groupPath(this.options.group) + path, body)),
+    );
+  }
+
+  /** Switches over, and keeps the order of the other servers. */
+  async switchTo(address: string): Promise<string> {
+    const { group, server } = findServer([await this.read()], address);
+    const order = [server.server, ...group.order.filter((name) => name !== server.server)];
+    return this.#patiently(['E_BUSY'], () =>
+      withMonitor(this.io, this.options, (client) => requestOrder(client, group.group, order)),
     );
   }
 

@@ -13,7 +13,12 @@ export async function restart(io: Io, options: OperationOptions, address: string
     address === undefined ? [await Operation.open(io, options)] : await Operation.at(io, options, address);
   const { servers } = await operation.read();
   const selected = only === undefined ? servers : [only];
-  for (const { host } of selected) await operation.check(host, { kind: 'restart', force: options.force });
+  for (const { host } of selected)
+    await operation.check(host, { kind: 'restart', force: options.force }).catch((error: unknown) => {
+      throw errorCode(error) === 'E_UNREACHABLE'
+        ? withAdvice(error, 'To restart another server: ts restart ADDRESS')
+        : error;
+    });
   const [master, replicas] = [
     selected.find(({ role }) => role === 'master'),
     selected.filter(({ role }) => role !== 'master'),

@@ -7,7 +7,7 @@ import { differenceText, withValue } from '../../../config/cluster/changes.js';
 import { groupsIn } from '../../../config/cluster/document.js';
 import { valueAt } from '../../../config/file/path.js';
 import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
-import { AppError, errorMessage } from '../../../platform/errors.js';
+import { AppError, errorCode, errorMessage } from '../../../platform/errors.js';
 import { sizeText } from '../../../platform/values/measure-text.js';
 import { restoreSchema } from '../../../platform/values/schemas.js';
 import { isoTime, readIsoTime, zonedTime } from '../../../platform/values/times.js';
@@ -113,6 +113,11 @@ function savesData({ server, saved, backup }: Restore): boolean {
   return backup !== null || saved !== server;
 }
 
+/** Whether a server becomes master only because its host has the backup. It may be one that must not stay master. */
+function movesMaster({ server, saved, backup }: Restore): boolean {
+  return backup !== null && saved !== server;
+}
+
 /** Returns the restore as it was recorded; null if the operator has not confirmed the plan. */
 async function begin(
   operation: Operation,
@@ -130,6 +135,7 @@ async function begin(
     ...(savesData(plan) ? [`  The present data is saved from ${plan.saved}.`] : []),
     `  ${plan.server} ${plan.backup === null ? '' : 'loads the backup, and '}becomes master.`,
     ...(others.length === 0 ? [] : [`  The data of ${others.join(', ')} is replaced with a copy.`]),
+    ...(movesMaster(plan) ? [`  A switchover makes ${plan.saved} master.`] : []),
   ];
   if (!(await operation.confirm([...headlines, ...steps]))) return null;
   await prepare(operation, plan).catch((error: unknown) => {
@@ -152,6 +158,7 @@ async function continueOrAbort(
   else if (operation.options.dryRun === true)
     operation.say(`The restore would ${isAbort ? 'end' : 'continue'} at the step "${plan.step}".`);
   else if (isAbort) {
+    if (plan.step === 'loading' && operation.options.force !== true) await requireIdle(operation, plan);
     await operation.change('/restore/end', {});
     operation.say(
       `The restore has ended. ${plan.step === 'rebuilding' ? 'The group keeps the new data' : 'The group continues with the best data that its servers have'}: see ts show server.`,
@@ -165,6 +172,15 @@ async function continueOrAbort(
     return complete(operation, plan, stored?.apply);
   }
   return operation.finish(operation.options.dryRun !== true);
+}
+
+/** A load would continue after the end of the restore. A host that is lost must not prevent that end. */
+async function requireIdle(operation: Operation, { server, backup }: Restore): Promise<void> {
+  try {
+    await operation.check(hostIn(server), { kind: 'prepare', backup: backup ?? undefined });
+  } catch (error) {
+    if (errorCode(error) === 'E_BUSY') throw withAdvice(error, 'Wait until it has ended, or add --force.');
+  }
 }
 
 function needsLoad({ step }: Restore): boolean {
@@ -195,6 +211,10 @@ async function complete(operation: Operation, plan: Restore, applySettings?: () 
     .catch((error: unknown) => {
       throw withAdvice(error, 'The master has the new data, and the replicas continue to copy it.');
     });
+  if (movesMaster(plan)) {
+    const warn = (error: unknown) => `warning: ${plan.server} stays master: ${errorMessage(error)}`;
+    operation.say(await operation.switchTo(plan.saved).catch(warn));
+  }
   operation.say(`${options.group} runs on the new data.`);
   return operation.finish(true);
 }
