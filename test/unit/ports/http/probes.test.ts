@@ -139,6 +139,17 @@ describe('the probes for load balancers', () => {
     });
   }
 
+  it('keep readers away from a replica in never_read, which stays ready', async () => {
+    const { supervisor } = bed;
+    const settings = supervisor.settings.bind(supervisor);
+    supervisor.snapshots = [asReplica()];
+    const given = settings('telemetry');
+    supervisor.settings = () => given && { ...given, neverRead: [OWN] };
+    const statuses = await Promise.all(['/replica', '/read-only', '/readiness'].map((path) => statusOf(path)));
+    supervisor.settings = settings;
+    expect(statuses).to.deep.equal([503, 503, 200]);
+  });
+
   it('fail a lag limit if the lag is unknown', async () => {
     bed.supervisor.snapshots = [asReplica({ server: { lagBytes: null } })];
     expect([await statusOf('/replica'), await statusOf('/replica?lag=1GB')]).to.deep.equal([200, 503]);
