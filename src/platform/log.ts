@@ -18,7 +18,7 @@ type Without<K extends string> = { readonly [Each in K]?: never };
 export interface OwnedLog {
   readonly log: Log;
   readonly setLevel: (level: LogOptions['level']) => void;
-  /** Flushes the backlog. Waits indefinitely for a stalled reader. */
+  /** Flushes the backlog. Waits indefinitely for a stalled reader. Later lines are discarded. */
   readonly close: () => Promise<void>;
   /** Oldest first, including lines that could not be written. */
   readonly lastLines: () => readonly string[];
@@ -42,17 +42,18 @@ export function createLog({ level, descriptor = STDOUT, name, onFault }: LogOpti
   const base = { pid: process.pid, monitor: name };
   const serializers = { err: (error: unknown) => loggedError(error) };
   const lastLines = new LogTail();
+  let closed: Promise<void> | null = null;
   const write = (line: string): void => {
     lastLines.add(line);
-    stream.write(line);
+    if (closed === null) stream.write(line);
   };
   const log = pino({ level, base, serializers, timestamp: stdTimeFunctions.isoTime }, { write });
   reportDroppedLines(stream, log);
   const close = () =>
-    new Promise<void>((resolve) => {
+    (closed ??= new Promise<void>((resolve) => {
       stream.once('close', resolve);
       stream.end();
-    });
+    }));
   return { log, setLevel: (changed) => void (log.level = changed), close, lastLines: () => lastLines.read() };
 }
 

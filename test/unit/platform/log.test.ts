@@ -38,6 +38,14 @@ describe('createLog', () => {
     ]);
   });
 
+  it('discards a line that comes after the close, as when a child process ends late', async () => {
+    const owned = open('log');
+    await owned.close();
+    owned.log.warn({}, 'late');
+    await owned.close();
+    expect(readFileSync(join(directory, 'log'), 'utf8')).to.equal('');
+  });
+
   it('logs the message and the stack of an error, but never the arguments of a command', async () => {
     const owned = open('log');
     const cause = Object.assign(new Error('ERR unknown command `auth`, with args beginning with: `watchword` '), {
