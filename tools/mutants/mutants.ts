@@ -426,4 +426,16 @@ export const MUTANTS: readonly Mutant[] = [
     "state.config.lease === null || !isRuleOn(state.config, 'fence-before-promote')",
     'state.config !== null',
   ),
+  mutant(
+    'a restore saves and loads only after a quorum has seen the master fenced',
+    'detection/restored.ts',
+    "report?.role !== 'master' || report.isFenced === true",
+    'report !== undefined',
+  ),
+  mutant(
+    'no server is repointed during a restore',
+    'repair/reconcile.ts',
+    'isAwaitingVoters(state) || currentRestore(state) !== null',
+    'isAwaitingVoters(state)',
+  ),
 ];

@@ -1,11 +1,15 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import type { Change, Restore } from '../../../../sentinel/index.js';
+import { inspect, type Change, type Restore } from '../../../../sentinel/index.js';
 import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
 import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
-import type { Observer } from '../../../../src/simulator/model/cluster.js';
+import type { Cluster, Observer } from '../../../../src/simulator/model/cluster.js';
 import { isHealthy, summaryOf, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { isAwake } from '../../../../src/simulator/model/host.js';
+import type { ModelServer } from '../../../../src/simulator/model/model-server.js';
+import { newestGroupState } from '../../../../src/simulator/model/voters.js';
 import { injectFault, repair } from '../../../../src/simulator/scenario/faults.js';
+import { startClients } from '../../../../src/simulator/world/clients.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { Lab, S, viewOf } from '../../../kit/worlds/lab.js';
 import { CORE_CHECKERS, plans, runs } from '../../../kit/worlds/random-faults.js';
@@ -21,8 +25,8 @@ const watchRestore = (): Observer => ({
   },
 });
 
-function healthyWorld(seed = 1): World {
-  const watch = [...CORE_CHECKERS, watchWriters, watchLeases, watchRestore];
+function healthyWorld(seed = 1, more: typeof CORE_CHECKERS = []): World {
+  const watch = [...CORE_CHECKERS, watchWriters, watchLeases, watchRestore, ...more];
   const world = new World({ seed, settings: { lease: LEASE }, hasWatchdog: true, watch });
   for (const server of world.servers.values()) server.startsFenced = true;
   world.run(3000);
@@ -71,6 +75,17 @@ describe('a restore', () => {
     expect(lab.sent('voteRequest')[0]).to.include({ purpose: 'failover' });
   });
 
+  it('saves the present data only after a slow master is fenced', () => {
+    const operator = new Operator(7, true);
+    const world = healthyWorld(1, [operator.watch]);
+    world.server(5).slowMs = 200;
+    for (let tries = 0; tries < 300 && !operator.isLoaded; tries += 1) {
+      operator.proceed(world, 5);
+      world.run(10);
+    }
+    expect(operator.isLoaded).to.equal(true);
+  });
+
   it('accepts only its next step', () => {
     const world = healthyWorld();
     request(world, stepOn(7, 'loading'));
@@ -91,31 +106,92 @@ describe('a restore', () => {
       expect([stepIn(world), writableServers(world)]).to.deep.equal([undefined, [S(master)]]);
     });
 
-  it('never has two masters under random faults, and can be finished afterwards', function () {
+  it('under random faults never has two masters, can be finished, and is never undone', function () {
     this.timeout(600_000);
-    const nextOf = (step: Restore['step'] | undefined, n: number): Change =>
-      ({
-        none: stepOn(n, 'saving'),
-        saving: stepOn(n, 'loading'),
-        loading: stepOn(n, 'loaded'),
-        loaded: force(n),
-        rebuilding: END,
-      })[step ?? 'none'];
     const property = fc.property(plans(3, 16), ({ seed, events }) => {
-      const [world, target] = [healthyWorld(seed), 5 + (seed % 3)];
+      const operator = new Operator(5 + (seed % 3), seed % 2 === 0);
+      const world = healthyWorld(seed, [operator.watch]);
+      startClients(world, 500);
       for (const [index, { fault, thenMs }] of events.entries()) {
-        const asked = 5 + (index % 3);
-        world.request(asked, `restore ${index}`, nextOf(stepIn(world, asked), target));
+        operator.proceed(world, 5 + (index % 3));
         world.run(thenMs);
         injectFault(world, fault, index);
       }
       repair(world);
-      world.run(20_000);
-      for (let tries = 0; tries < 10 && stepIn(world) !== undefined; tries += 1)
-        request(world, nextOf(stepIn(world), target));
-      world.run(20_000);
-      expect(writableServers(world), summaryOf(world)).to.have.length(1);
+      const isFinished = () => operator.isLoaded && newestGroupState(world)?.restore === undefined;
+      for (let tries = 0; tries < 15 && !isFinished(); tries += 1) {
+        operator.proceed(world, 6);
+        world.run(4000);
+      }
+      expect(isFinished(), summaryOf(world)).to.equal(true);
+      world.runUntil('a healthy group', () => isHealthy(world), 60_000);
     });
     fc.assert(property, runs(1));
   });
 });
+
+/** Takes the steps of `ts restore`. Once the present data is saved, a write to it would be lost without a trace. */
+class Operator {
+  readonly watch = ({ servers }: Cluster): Observer => ({
+    afterEvent: () => {
+      for (const { id, lineages, isWritable } of servers.values())
+        if (this.#isSaved && isWritable && lineages[0]?.lineage !== this.#restored)
+          throw new Error(`${id} accepts writes to the replaced data`);
+    },
+  });
+  readonly #target: number;
+  /** False if the replicas cannot be reached in the last step. */
+  readonly #rebuilds: boolean;
+  #isSaved = false;
+  #restored: string | null = null;
+
+  constructor(target: number, rebuilds: boolean) {
+    this.#target = target;
+    this.#rebuilds = rebuilds;
+  }
+
+  get isLoaded(): boolean {
+    return this.#restored !== null;
+  }
+
+  proceed(world: World, asked: number): void {
+    const change = this.#work(world, stepIn(world, asked));
+    if (change !== null) world.request(asked, `restore ${world.now}`, change);
+  }
+
+  /** Does the job of the step, and returns the request that ends it; null if the job must wait. */
+  #work(world: World, step: Restore['step'] | undefined): Change | null {
+    const server = world.server(this.#target);
+    switch (step) {
+      case undefined:
+        return this.#isSaved ? null : stepOn(server.n, 'saving');
+      case 'saving':
+        this.#isSaved ||= mayRunJob(world, 5, step);
+        return this.#isSaved ? stepOn(server.n, 'loading') : null;
+      case 'loading':
+        if (!this.isLoaded && mayRunJob(world, server.n, step)) this.#load(server);
+        return this.isLoaded ? stepOn(server.n, 'loaded') : null;
+      case 'loaded':
+        return force(server.n);
+      case 'rebuilding':
+        for (const other of world.servers.values())
+          if (other !== server && this.#rebuilds && mayRunJob(world, other.n, step)) other.follow(server.id);
+        return END;
+    }
+  }
+
+  #load(server: ModelServer): void {
+    server.restart('master');
+    server.lose();
+    server.write(1000);
+    this.#restored = server.position.lineage;
+  }
+}
+
+/** A monitor saves and loads while the master is down for a quorum, and rebuilds a replica while it is up. */
+function mayRunJob(world: World, n: number, step: Restore['step']): boolean {
+  const host = world.host(n);
+  if (host.state === null || !isAwake(host) || stepIn(world, n) !== step) return false;
+  const { hasQuorum, master, servers } = inspect(host.state);
+  return hasQuorum && servers.some(({ server, isOdown }) => server === master && isOdown !== (step === 'rebuilding'));
+}
