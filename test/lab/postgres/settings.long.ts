@@ -28,6 +28,22 @@ describe('the shared settings of PostgreSQL', () => {
     await everywhere('show work_mem', '4MB');
   });
 
+  it('may make transactions serializable, which a standby refuses', async () => {
+    await set('parameters.default_transaction_isolation', 'serializable');
+    await everywhere("select setting from pg_file_settings where name ~ 'isolation'", 'serializable');
+    await succeedOn(master, 'switchover');
+    await lab.settle();
+    await unset('parameters');
+    await everywhere("select count(*) from pg_file_settings where name ~ 'isolation'", '0');
+  });
+
+  it('need no restart any more once the change is withdrawn', async () => {
+    await set('parameters.max_files_per_process', '900');
+    await lab.shows(master, /pending restart/);
+    await unset('parameters');
+    await waitFor('no pending restart', async () => !(await tsOn(master, 'show', 'server')).stdout.includes('pending'));
+  });
+
   it('are reported if the server refuses them, or if they could name a file', async () => {
     await set('parameters', '{ checkpoint_segments: 32, work_mem: much, krb_server_keyfile: /tmp/x }');
     await lab.shows(

@@ -69,10 +69,14 @@ export async function passwordOf(login: Login): Promise<string> {
   return (await passwordsOf(login))[0] ?? '';
 }
 
-/** Keepalives free the connection slot of a dead peer. The `search_path` stops users from shadowing functions. */
+/**
+ * Keepalives free the connection slot of a dead peer. The `search_path` stops users from shadowing functions. A standby
+ * refuses every query if the default isolation is serializable.
+ */
 const SETTINGS =
   '-c tcp_keepalives_idle=5 -c tcp_keepalives_interval=2 -c tcp_keepalives_count=3 -c tcp_user_timeout=15000 ' +
-  '-c search_path=pg_catalog -c statement_timeout=0 -c default_transaction_read_only=off -c synchronous_commit=local';
+  '-c search_path=pg_catalog -c statement_timeout=0 -c lock_timeout=0 -c synchronous_commit=local ' +
+  '-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed';
 
 /** Loads the driver lazily, because most monitors never need it. */
 export function openSession(options: SessionOptions): Session {

@@ -17,6 +17,10 @@ const RECHECK_INTERVAL_MS = 10_000;
 const MAY_DIFFER =
   /^(?:hot_standby_feedback|sync_replication_slots|max_slot_wal_keep_size|restore_command|recovery_.*)$/;
 
+/** PostgreSQL leaves the mark on a parameter that was added to a file, and removed again. */
+const PENDING = `select name, setting from pg_settings where pending_restart
+  and (source = 'configuration file' or lower(name) in (select lower(name) from pg_file_settings)) order by 1`;
+
 export class ServerParameters {
   concerns: readonly Concern[] = [];
   readonly #context: AgentContext;
@@ -54,9 +58,7 @@ export class ServerParameters {
     return this.#withLock(async () => {
       const { site, sessions } = this.#context;
       const refusals = await this.#write();
-      const rows = await sessions
-        .slow()
-        .query('select name, setting from pg_settings where pending_restart order by 1');
+      const rows = await sessions.slow().query(PENDING);
       const running = rows.map(({ name, setting }) => [name ?? '', setting ?? null] as const);
       await writeRecord(
         site,
