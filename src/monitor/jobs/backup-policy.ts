@@ -118,11 +118,14 @@ export function expires({ method, settings }: BackupFacts): boolean {
   return method !== 'repository' || (settings.keep ?? settings.max_age) !== undefined;
 }
 
-/** Only later good backups push one out, and the last verified one always stays. So no failure removes a good backup. */
+/** Only later good backups push one out, and the last verified one stays. So no failure removes a good backup. */
 export function expiredBackups(facts: BackupFacts): readonly string[] {
   const {
     max_age = Number.POSITIVE_INFINITY,
     keep = Number.isFinite(max_age) ? Number.POSITIVE_INFINITY : DEFAULT_KEEP,
+    interval,
+    verify,
+    verify_interval,
   } = facts.settings;
   if (!expires(facts) || lastFailure(facts) !== undefined) return [];
   const all = facts.backups.filter((backup) => isPast(backup, facts));
@@ -130,7 +133,9 @@ export function expiredBackups(facts: BackupFacts): readonly string[] {
   const failed = all.filter((backup) => !isGood(backup) && backup.problem === null && backup.type !== 'saved');
   const isPushedOutBy = (later: readonly Backup[], { startedUnixMs }: Backup): boolean =>
     startedUnixMs < Math.max(later.at(-keep)?.startedUnixMs ?? 0, (later.at(-1)?.startedUnixMs ?? 0) - max_age);
-  const proven = good.findLast(({ verification }) => verification !== undefined);
+  // A repository keeps everything after its oldest backup, so one that was verified once must not stay for ever.
+  const isProofKept = facts.method !== 'repository' || (verify && (verify_interval ?? interval) !== undefined);
+  const proven = good.findLast(({ verification }) => isProofKept && verification !== undefined);
   const isProtected = (backup: KnownBackup): boolean =>
     backup === proven || (backup.type === 'saved' && facts.nowUnixMs - backup.startedUnixMs < MIN_SAVED_MS);
   // A verification may fail for lack of memory, so those backups get the same limits among themselves.

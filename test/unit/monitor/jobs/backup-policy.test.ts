@@ -112,6 +112,15 @@ describe('the retention of backups', () => {
       factsOf({ keep: 1 }, { 7: { backups, verifications: verified(null, 1, 2) } }),
       '1,3',
     ],
+    ...(
+      [
+        ['keeps it in a repository while verifications are scheduled', { interval: DAY }, '2,3'],
+        ['does not let it hold a repository for ever otherwise', { interval: DAY, verify: false }, '1,2,3'],
+      ] as const
+    ).map(([title, settings, expected]) => {
+      const reports = { 7: { backups, verifications: verified(null, 1) } };
+      return [title, factsOf({ keep: 1, ...settings }, reports, { method: 'repository' }), expected] as const;
+    }),
     ['removes nothing after a failure', factsOf({ keep: 1 }, { 6: FAILED, 7: { backups } }), ''],
     [
       'lets no bad backup push out a good one',
