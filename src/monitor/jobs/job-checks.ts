@@ -1,12 +1,12 @@
 // Turns an operator's request into a job for this host, or refuses it. The group state, not the request, says which
 // data a restore may replace.
 
-import { hostOf, type GroupSnapshot, type ServerSnapshot } from '../../../sentinel/index.js';
+import { hostOf, type GroupSnapshot, type ServerId, type ServerSnapshot } from '../../../sentinel/index.js';
 import type { BackupsDocument } from '../../api/backups.js';
 import { isServing } from '../../api/group-status.js';
 import { serversBlocker } from '../../api/host.js';
 import type { JobRequest } from '../../api/job.js';
-import { findLocalServer } from '../../api/probe.js';
+import { findLocalServer, isRunning } from '../../api/probe.js';
 import type { GroupConfig } from '../../config/config.js';
 import { minServers } from '../../config/min-servers.js';
 import type { Job } from '../../engines/contract/jobs.js';
@@ -71,6 +71,7 @@ function restoreJob(kind: 'prepare' | 'save' | 'load', backup: string | null, si
   const [{ server }, restore] = [localServerIn(snapshot), restoreIn(snapshot)];
   if (kind === 'prepare') {
     if (restore !== undefined && restore.backup !== backup) throw restoreInProgress();
+    if (restore === undefined && !serverJobsOf(config).includes('load')) requireRunning(snapshot, server, backup);
     return { kind, backup, isResumed: restore !== undefined };
   }
   const isDue =
@@ -83,6 +84,14 @@ function restoreJob(kind: 'prepare' | 'save' | 'load', backup: string | null, si
   return kind === 'save'
     ? { kind, source: server, configuration: configuration() }
     : { kind, backup: restore?.backup ?? null };
+}
+
+/** A server without an agent must load the data itself. */
+function requireRunning(snapshot: GroupSnapshot, server: ServerId, backup: string | null): void {
+  const local = findLocalServer(snapshot);
+  if (local !== null && isRunning(local)) return;
+  const otherwise = backup === null ? '' : ", or copy the backup's directory to the same place on another host";
+  throw new AppError('E_ENGINE_OPERATION', `${server} is not running`, { hint: `Start it${otherwise}.` });
 }
 
 function serverJob({ kind, force = false, dry_run = false }: JobRequest, { config, snapshot }: JobSituation): Job {

@@ -87,6 +87,20 @@ describe('the backups of a Redis group', function () {
     await expectEverywhere('present');
   });
 
+  it('are refused if the server beside them is down, while writes continue', async () => {
+    const printed = await ts('backup');
+    const n = bed.addresses.findIndex((address) => printed.includes(` on ${address}.`)) + 1;
+    await bed.server(n).kill('SIGTERM');
+    await bed.waitForStatus(n, /down/, n);
+    for (const command of [
+      ['restore', backupIn(printed).id],
+      ['adopt', bed.address(n)],
+    ])
+      expect((await bed.ts(1, ...command, '--yes')).stderr).to.contain('is not running');
+    expect(await bed.redis(await master(), 'SET', 'key', 'present')).to.equal('OK');
+    await bed.server(n).restart();
+  });
+
   it('replace the data of all servers, which is saved first and can be restored in turn', async () => {
     await set('old');
     await ts('backup');
