@@ -23,17 +23,19 @@ export async function restart(io: Io, options: OperationOptions, address: string
     selected.find(({ role }) => role === 'master'),
     selected.filter(({ role }) => role !== 'master'),
   ];
-  const canSwitch = master !== undefined && (await hasSuccessor(operation));
+  const switchover = master === undefined ? null : await previewSwitchover(operation);
+  const canSwitch = switchover !== null;
   if (options.dryRun === true) {
     for (const { server } of replicas) operation.say(`${server} would be restarted.`);
     const how = canSwitch
       ? 'by a switchover, or in place if a limit such as max_connections was lowered'
       : 'in place, which stops writes';
     if (master !== undefined) operation.say(`The master ${master.server} would be restarted ${how}.`);
+    operation.say(switchover ?? '');
     return operation.finish(false);
   }
   let waiting = await restartEach(operation, replicas);
-  if (master !== undefined && canSwitch && waiting.length === 0) {
+  if (canSwitch && waiting.length === 0) {
     operation.say(await operation.change('/failover', { planned: true }, ['E_NO_REPLICA']));
     await operation.awaitServers(servers.filter(isInService).map(({ host }) => host));
   } else if (master !== undefined) {
@@ -49,12 +51,12 @@ export async function restart(io: Io, options: OperationOptions, address: string
   return operation.finish(true);
 }
 
-async function hasSuccessor({ io, options }: Operation): Promise<boolean> {
+/** Null if there is no successor. */
+async function previewSwitchover({ io, options }: Operation): Promise<string | null> {
   try {
-    await withMonitor(io, options, (client) => previewFailover(client, options.group, { planned: true }));
-    return true;
+    return await withMonitor(io, options, (client) => previewFailover(client, options.group, { planned: true }));
   } catch (error) {
-    if (errorCode(error) === 'E_NO_REPLICA') return false;
+    if (errorCode(error) === 'E_NO_REPLICA') return null;
     throw error;
   }
 }
