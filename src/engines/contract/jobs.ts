@@ -29,6 +29,8 @@ export const jobSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('prepare'), backup: z.nullable(backup), isResumed: z.boolean() }),
   z.object({ kind: z.literal('save'), source: serverSchema, configuration: z.string() }),
   z.object({ kind: z.literal('load'), backup: z.nullable(backup) }),
+  /** Removes what `prepare` has left, after a restore that has ended or has never begun. */
+  z.object({ kind: z.literal('discard') }),
   /** Discards the local server's data, and begins a copy of the master's. */
   z.object({ kind: z.literal('reinit'), master: serverSchema }),
   z.object({ kind: z.literal('restart'), isMaster: z.boolean() }),

@@ -7,7 +7,7 @@ import { POSTGRES_KEYS, POSTGRES_PORT, STANDBY_SILENCE_MS, neverSynchronous } fr
 /** Covers the agent's 500 ms check interval, the standbys' 1 s reply interval, and the fence itself. */
 const FENCE_MARGIN_MS = 2000;
 
-const SERVER_JOBS = ['prepare', 'save', 'load', 'reinit', 'restart'] as const;
+const SERVER_JOBS = ['prepare', 'save', 'load', 'discard', 'reinit', 'restart'] as const;
 const REPOSITORY_JOBS = ['list', 'backup', 'expire', 'verify', 'configuration'] as const;
 
 export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {

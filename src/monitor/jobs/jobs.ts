@@ -95,6 +95,8 @@ export class Jobs implements JobRunner {
   readonly #quietUntilMs = new Map<string, number>();
   /** The IDs that this host has last tried to remove. */
   readonly #expired = new Map<string, string>();
+  /** The groups for which a `prepare` job may have left a copy of the data. */
+  readonly #prepared = new Set<string>();
   /** Anyone who may read can ask for a listing. */
   readonly #inListOrder = createMutex();
   readonly #closing = new AbortController();
@@ -129,6 +131,7 @@ export class Jobs implements JobRunner {
         running.control.abort(new Error(`cancelled for a ${job.kind} job`));
       throw new AppError('E_BUSY', `${hostOf(this.#options.self)} is running a ${running.job.kind} job for ${group}`);
     }
+    if (job.kind === 'prepare') this.#prepared.add(group);
     const { document, ended } = this.#begin(group, job, isReading);
     if (!isRoutine(job) && !isReading)
       void ended.then(() => this.#quietUntilMs.set(group, timers.nowMs() + AFTER_REQUEST_MS));
@@ -184,11 +187,18 @@ export class Jobs implements JobRunner {
       return;
     try {
       const request = dueJob(this.#factsOf(config), () => this.#snapshotOf(group));
-      const job = request === null ? this.#expiry(config) : this.#jobFor(group, request);
+      const job = request === null ? (this.#discard(config) ?? this.#expiry(config)) : this.#jobFor(group, request);
       if (job !== null) await this.#begin(group, job).ended;
     } catch (error) {
       this.#recordBackup(group, errorMessage(error));
     }
+  }
+
+  #discard(config: GroupConfig): Job | null {
+    const { name } = config;
+    if (!this.#prepared.has(name) || restoreIn(this.#snapshotOf(name)) !== undefined) return null;
+    this.#prepared.delete(name);
+    return serverJobsOf(config).includes('discard') ? { kind: 'discard' } : null;
   }
 
   /** The backups of an unreachable host may be lost, so they do not count. A repository is left to its last writer. */
@@ -386,7 +396,7 @@ export class Jobs implements JobRunner {
 
 /** These give way to the others, which an operator is waiting for. */
 function isRoutine({ kind }: Job): boolean {
-  return kind === 'backup' || kind === 'verify' || kind === 'expire';
+  return kind === 'backup' || kind === 'verify' || kind === 'expire' || kind === 'discard';
 }
 
 function newDocument({ kind }: Job): JobDocument {

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { appendFileSync, mkdtempSync, rmSync, truncateSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, rmSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -92,13 +92,33 @@ describe('restores of PostgreSQL', () => {
     expect(await rowsIn(lab)).to.equal(null);
   });
 
-  it('by hand wait for the operator, who adopts them', async () => {
+  it('can be undone on a database without writes, to the moment before', async () => {
+    const time = await addRow(master, 1);
+    await succeedOn(master, 'restore', backup, '--yes');
+    expect(await rowsIn(lab)).to.equal(null);
+    await succeedOn(master, 'restore', '--time', time, '--yes');
+    expect(await rowsIn(lab)).to.equal('1');
+  });
+
+  it('replay prepared transactions that the settings of the backup do not allow', async () => {
+    await succeedOn(master, 'config', 'set', 'postgres.parameters.max_prepared_transactions', '5');
+    await succeedOn(master, 'restart');
+    const now = await lab.settle();
+    await now.server.sql("begin; insert into public.writes values ('test', 1); prepare transaction 'one'", APP);
+    await now.server.sql("commit prepared 'one'", APP);
+    await succeedOn(now, 'restore', '--time', await addRow(now, 2), '--yes');
+    expect(await rowsIn(lab)).to.equal('1 2');
+  });
+
+  /** Adds the rows 1 and 2, and then puts the master back to the first. */
+  async function restoreByHand(...options: readonly string[]): Promise<void> {
     const { server, agent, inside, address } = master;
     const time = await addRow(master, 1);
     await addRow(master, 2);
     await agent.stop(3000);
     await server.run(['pg_ctl', 'stop', '-s', '-D', server.dataDir]);
     await waitFor('a failover', async () => (await lab.master(master)) !== master);
+    await archiveAll((await lab.master(master)).server);
     await pgbackrest(
       server,
       'restore',
@@ -106,17 +126,40 @@ describe('restores of PostgreSQL', () => {
       '--type=time',
       `--target=${time}`,
       '--target-action=promote',
-      '--archive-mode=off',
+      ...options,
     );
     await server.start(inside);
     await agent.restart();
     await lab.shows(master, new RegExp(`${address} restored by hand.*ts adopt ${address}`));
+  }
+
+  it('do not follow the timeline of a restore by hand that was discarded', async () => {
+    await restoreByHand();
+    await archiveAll(master.server);
+    await succeedOn(master, 'reinit', master.address, '--yes');
+    await addRow(await lab.settle(), 3);
+    await succeedOn(master, 'restore', 'latest', '--yes');
+    expect(await rowsIn(lab)).to.equal('1 2 3');
+  });
+
+  it('by hand wait for the operator, who adopts them', async () => {
+    const { server, address } = master;
+    await restoreByHand('--archive-mode=off');
     await waitFor('its archive_mode to be reset', () => server.sql('alter system reset archive_mode').then(() => true));
     await succeedOn(master, 'adopt', address, '--yes');
     expect(await rowsIn(lab)).to.equal('1');
     await addRow(master, 3);
     await archiveAll(server);
     expect(firstValue(await repository.restored(ROWS))).to.equal('1 3');
+  });
+
+  it('leave no copy of the data if they are given up after the trial', async () => {
+    const scratch = `${master.server.dataDir}.quorate/scratch`;
+    const [program, ...args] = [...master.inside, join(BIN, 'ts'), '--config', join(master.dir, 'quorate.yaml')];
+    const child = spawn(program, [...args, 'restore', backup, '--yes'], { stdio: 'ignore' });
+    await waitFor('a copy', () => existsSync(scratch)).finally(() => child.kill('SIGKILL'));
+    await waitFor('a finished trial', () => existsSync(join(scratch, 'prepared.json')), 30_000);
+    await waitFor('its removal', () => !existsSync(scratch), 90_000);
   });
 
   it('provide most of the data for a clone', async () => {

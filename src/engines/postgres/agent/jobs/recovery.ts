@@ -10,11 +10,13 @@ import { parseJson } from '../../../../platform/json.js';
 import { countText } from '../../../../platform/values/measure-text.js';
 import { isoTime } from '../../../../platform/values/times.js';
 import { isTime } from '../../../contract/jobs.js';
+import { openLocal, using } from '../../host/connect.js';
 import { readOrEmpty, standbySignal } from '../../host/data-directory.js';
 import { invalidDatabases, listInDatabases } from '../../host/databases.js';
 import { missingRole } from '../../host/role.js';
 import type { Site } from '../../host/site.js';
 import { namesText } from '../../sql/differences.js';
+import { readerOf } from '../../sql/facts.js';
 import { firstValue, type Session } from '../../sql/session.js';
 import { ancestryOf, lsnOf, segmentOffset } from '../../sql/timeline.js';
 import { latestTimeline, planRecovery, type RecoveryPlan } from '../pgbackrest/recovery-plan.js';
@@ -24,14 +26,15 @@ import { UNUSED_TIMELINE, historyFile, replaceFile, timelinesIn } from '../serve
 import { SERVER_PROGRAMS, killAll } from '../server/processes.js';
 import { readControl } from '../server/run-program.js';
 import type { JobContext } from './context.js';
-import { withScratchServer, type ScratchServer } from './scratch-server.js';
+import { scratchLog, withScratchServer, type ScratchServer } from './scratch-server.js';
 
 const preparedSchema = z.object({
   name: z.string(),
   text: z.string(),
-  /** The one that the recovery has begun, and the group's last. */
+  /** The one that the recovery has begun, the group's last, and the highest in the repository. */
   timeline: z.number(),
   replaced: z.number(),
+  archived: z.number(),
   tablespaces: z.record(z.string(), z.string()),
 });
 export type Prepared = z.output<typeof preparedSchema>;
@@ -66,18 +69,25 @@ export async function verifyBackup(context: JobContext, id: string): Promise<str
 
 /** Leaves a stopped database on a new timeline, which the monitors can log in to. */
 export async function prepareRestore(context: JobContext, name: string): Promise<string> {
-  const { site, sessions } = context;
-  // Recovery stops at a time only when it meets a later commit. Without a primary, the archive is all there is.
-  const archiveAll = async (): Promise<void> => {
-    await sessions.slow().query('set local synchronous_commit = local; select txid_current()');
-    await new Repository(site, context).awaitArchive();
-  };
-  if (name === 'latest' || isTime(name)) await archiveAll().catch(() => undefined);
+  const { site } = context;
+  // Without a primary, the archive is all there is.
+  if ((name === 'latest' || isTime(name)) && (await commitNothing(context)))
+    await new Repository(site, context).awaitArchive().catch(() => undefined);
   const prepared = await recover(context, name, {});
   for (const location of Object.values(prepared.tablespaces)) await mkdir(location, { recursive: true });
   await requireMovable(site);
   await replaceFile(preparedFile(site), JSON.stringify(prepared));
   return prepared.text;
+}
+
+/** Recovery stops at a time only when it meets a later commit. Resolves with false if the server is not a primary. */
+export async function commitNothing({ sessions }: JobContext): Promise<boolean> {
+  try {
+    await sessions.slow().query('select txid_current()');
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Null if there is no such database, or if a failover has taken its timeline since. */
@@ -105,9 +115,10 @@ async function recover(context: JobContext, name: string, settings: Settings): P
   } catch (cause) {
     await removeScratch(site);
     if (!isTime(name) || !errorMessage(cause).includes('before configured recovery target')) throw cause;
-    throw new Error(`the archive ends, or has a gap, before ${name}. To recover all that it has: ts restore latest`, {
-      cause,
-    });
+    const [, last] = /last completed transaction was at log time (.+)/.exec(readOrEmpty(scratchLog(site))) ?? [];
+    const advice =
+      last === undefined ? 'Restore a backup by its ID' : `Its last commit is from ${last}: give an earlier time`;
+    throw new Error(`the archive ends, or has a gap, before ${name}. ${advice}`, { cause });
   }
 }
 
@@ -137,18 +148,19 @@ async function restoreAndReplay(context: JobContext, name: string, more: Setting
   const repository = new Repository(site, context);
   const catalog = await repository.catalog();
   const histories = await repository.histories(catalog);
-  const plan = planRecovery(name, catalog.backups, histories);
+  const archived = latestTimeline(catalog.backups, histories);
+  const replaced = latestTimeline(catalog.backups, histories, await primarysAncestry(site, catalog));
+  const plan = planRecovery(name, catalog.backups, histories, replaced);
   const { group = groupName, tablespaces } = await repository.describe(plan.backup.id);
   if (group !== groupName) throw new Error(`${plan.backup.id} belongs to the group ${group}`);
   requireKnownTablespaces(site, tablespaces);
   const dataDir = await repository.restore(plan.backup, scratchDir(site));
-  const replaced = latestTimeline(catalog.backups, histories);
-  await prepareRecovery({ ...site, dataDir }, plan, histories, Math.max(context.highestTimeline, replaced));
+  await prepareRecovery({ ...site, dataDir }, plan, histories, Math.max(context.highestTimeline, archived));
   const settings = { ...recoverySettings(plan), restore_command: repository.restoreCommand(dataDir), ...more };
   return withScratchServer(context, { dataDir, directory: scratchDir(site), settings }, async (session, scratch) => {
     const timeline = Math.max(...timelinesIn(scratch).withHistory);
     const [{ begin }] = ancestryOf(timeline, readOrEmpty(historyFile(scratch, timeline)));
-    if (name === 'latest') await requireWholeArchive(scratch, begin, catalog);
+    if (name === 'latest') await requireWholeArchive(scratch, begin, await repository.lastSegment(catalog, replaced));
     const { summary, ...content } = await readContent(scratch, session);
     const text = `Backup ${plan.backup.id} can be restored: ${summary}.`;
     await admitMonitors(site, session);
@@ -157,11 +169,27 @@ async function restoreAndReplay(context: JobContext, name: string, more: Setting
       text,
       timeline,
       replaced,
+      archived,
       tablespaces: Object.fromEntries(tablespaces),
       end: lsnOf(begin),
       ...content,
     };
   });
+}
+
+/** The timelines of the local server; null unless it runs as a primary of the repository's database. */
+async function primarysAncestry(site: Site, { systemId }: Catalog): Promise<readonly number[] | null> {
+  try {
+    return await using(openLocal(site, { isReplication: true }), async (session) => {
+      const reader = readerOf(session);
+      const [{ is_standby }, location] = [await reader.facts(), await reader.location()];
+      return is_standby || Number(location.systemId) !== systemId
+        ? null
+        : location.ancestry.map(({ number }) => number);
+    });
+  } catch {
+    return null;
+  }
 }
 
 /** The replay of CREATE TABLESPACE would write into the files of the real server. */
@@ -197,11 +225,11 @@ function recoverySettings({ backup, timeline }: RecoveryPlan): Settings {
 }
 
 /** PostgreSQL takes the first missing file for the end of the archive. */
-async function requireWholeArchive(scratch: Site, end: number, { archive }: Catalog): Promise<void> {
-  const [last, segmentBytes] = [archive?.max ?? null, Number((await readControl(scratch))('Bytes per WAL segment'))];
-  if (last !== null && end < segmentOffset(last, segmentBytes) - segmentBytes / 2)
+async function requireWholeArchive(scratch: Site, end: number, last: string | undefined): Promise<void> {
+  const segmentBytes = Number((await readControl(scratch))('Bytes per WAL segment'));
+  if (last !== undefined && end < segmentOffset(last, segmentBytes) - segmentBytes / 2)
     throw new Error(
-      `the archive has a gap at ${lsnOf(end)}, before ${last}. Restore a backup by its ID, or to the last time in ${scratch.workDir}/scratch.log`,
+      `the archive has a gap at ${lsnOf(end)}, before ${last}. Restore a backup by its ID, or to the last time in ${scratchLog(scratch)}`,
     );
 }
 

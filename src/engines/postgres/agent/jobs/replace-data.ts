@@ -35,13 +35,24 @@ import { fitSettings } from '../server/launch.js';
 import { forgetOwnTimeline } from '../server/local-wal.js';
 import { runProgram } from '../server/run-program.js';
 import type { JobContext } from './context.js';
-import { admitMonitors, isInstalled, preparedRestore, removeScratch, scratchDir, type Prepared } from './recovery.js';
+import {
+  admitMonitors,
+  commitNothing,
+  isInstalled,
+  preparedRestore,
+  removeScratch,
+  scratchDir,
+  type Prepared,
+} from './recovery.js';
 import { awaitStart } from './restart.js';
 import { withScratchServer } from './scratch-server.js';
 
 /** The database is moved aside only when it is replaced, so that an aborted restore finds it in place. */
-export async function saveData({ site }: JobContext): Promise<void> {
+export async function saveData(context: JobContext): Promise<void> {
+  const { site } = context;
   await requireMovable(site);
+  // So a later restore can return to the moment before this one.
+  await commitNothing(context);
   await replaceFile(keepMarker(site), '');
 }
 
@@ -57,7 +68,7 @@ export async function loadRestore(context: JobContext, name: string): Promise<st
   const text = await rejoin.whileStopped(async () => {
     const saved = isInstalled(site) ? '' : await retire(site, true);
     if (!isInstalled(site)) await install(site, prepared);
-    await saveProgress(site, { file: historyName(prepared.replaced + 1), segment: '' });
+    await saveProgress(site, { file: historyName(prepared.archived + 1), segment: '' });
     await acceptDatabase(site);
     return saved;
   });

@@ -4,7 +4,7 @@ import { sizeText } from '../../../../platform/values/measure-text.js';
 import type { Job, JobOf, JobResult } from '../../../contract/jobs.js';
 import { Repository } from '../pgbackrest/repository.js';
 import type { JobContext } from './context.js';
-import { prepareRestore, preparedRestore, verifyBackup } from './recovery.js';
+import { prepareRestore, preparedRestore, removeScratch, verifyBackup } from './recovery.js';
 import { checkOwnData, loadOwnData, loadRestore, reinitialize, saveData } from './replace-data.js';
 import { restartServer } from './restart.js';
 
@@ -33,6 +33,9 @@ export async function runJob(context: JobContext, job: Job): Promise<JobResult> 
       return {
         text: await (job.backup === null ? loadOwnData(context).then(() => '') : loadRestore(context, job.backup)),
       };
+    case 'discard':
+      await removeScratch(context.site);
+      return { text: '' };
     case 'reinit':
       return { text: await reinitialize(context, job.master) };
     case 'restart':

@@ -50,8 +50,8 @@ export async function withScratchServer<T>(
   server: ScratchServer,
   use: (session: Session, scratch: Site) => Promise<T>,
 ): Promise<T> {
-  const [scratch, logFile] = [{ ...site, dataDir: server.dataDir }, join(site.workDir, 'scratch.log')];
-  const options = Object.entries(await settingsOf(scratch, server)).map(([name, value]) => `--${name}=${value}`);
+  const [scratch, logFile] = [{ ...site, dataDir: server.dataDir }, scratchLog(site)];
+  const options = Object.entries(await settingsOf(site, scratch, server)).map(([name, value]) => `--${name}=${value}`);
   const log = openSync(logFile, 'w');
   const child = spawn(programOf(site, 'postgres'), [...pathOptions(scratch), ...options], {
     env: PROGRAM_ENVIRONMENT,
@@ -75,19 +75,24 @@ export async function withScratchServer<T>(
   }
 }
 
+export function scratchLog({ workDir }: Site): string {
+  return join(workDir, 'scratch.log');
+}
+
 function isReady(scratch: Site, pid: number | undefined): boolean {
   const found = readPidFile(scratch);
   return found?.status === 'ready' && found.pid === pid;
 }
 
 /** The host's configuration file names the paths of the real server. */
-async function settingsOf(scratch: Site, { dataDir, directory, settings }: ScratchServer) {
+async function settingsOf(site: Site, scratch: Site, { dataDir, directory, settings }: ScratchServer) {
   await mkdir(directory, { recursive: true });
   await writeFile(join(directory, 'pg_hba.conf'), 'local all all peer\n');
-  const prepared = [
-    (await readControl(scratch))(MASTERS_LIMITS.max_prepared_transactions),
-    await readSetting(scratch, 'max_prepared_transactions').catch(() => 0),
-  ];
+  // The limit may have been raised since the backup.
+  const prepared = await Promise.all([
+    readControl(scratch).then((control) => control(MASTERS_LIMITS.max_prepared_transactions)),
+    ...[scratch, site].map((each) => readSetting(each, 'max_prepared_transactions').catch(() => 0)),
+  ]);
   return {
     ...ISOLATION,
     data_directory: dataDir,

@@ -18,8 +18,13 @@ type Histories = ReadonlyMap<number, string>;
 /** pgBackRest records the end of a backup in whole seconds. */
 const ROUNDING_MS = 1000;
 
-/** `name` is a backup's ID, a time, or `latest`. Throws if nothing in the repository can serve it. */
-export function planRecovery(name: string, backups: readonly StoredBackup[], histories: Histories): RecoveryPlan {
+/** `name` is a backup's ID, a time, or `latest`. `current` is the group's timeline. Throws if nothing can serve it. */
+export function planRecovery(
+  name: string,
+  backups: readonly StoredBackup[],
+  histories: Histories,
+  current: number,
+): RecoveryPlan {
   if (name !== 'latest' && !isTime(name)) {
     const backup = backups.find(({ id }) => id === name);
     if (backup?.problem !== null) throw new Error(backup?.problem ?? `the repository has no backup ${name}`);
@@ -27,7 +32,7 @@ export function planRecovery(name: string, backups: readonly StoredBackup[], his
   }
   const unixMs = name === 'latest' ? Number.POSITIVE_INFINITY : Date.parse(name);
   const usable = backups.filter(({ problem }) => problem === null);
-  const timeline = timelineAt(unixMs, latestTimeline(usable, histories), histories);
+  const timeline = timelineAt(unixMs, current, histories);
   const ancestry = ancestryOf(timeline, histories.get(timeline) ?? '');
   const isAncestor = (backup: StoredBackup): boolean =>
     ancestry.some(
@@ -39,10 +44,18 @@ export function planRecovery(name: string, backups: readonly StoredBackup[], his
   return { backup, timeline };
 }
 
-/** A timeline that began before archiving did has no history file. */
-export function latestTimeline(backups: readonly StoredBackup[], histories: Histories): number {
+/**
+ * The highest in the repository, among the master's `ancestry` if that is known: a discarded restore may have left a
+ * higher one. A timeline that began before archiving did has no history file.
+ */
+export function latestTimeline(
+  backups: readonly StoredBackup[],
+  histories: Histories,
+  ancestry: readonly number[] | null = null,
+): number {
   const used = [...histories].flatMap(([timeline, history]) => (history === UNUSED_TIMELINE ? [] : timeline));
-  return Math.max(1, ...used, ...backups.flatMap(({ timeline, problem }) => (problem === null ? timeline : [])));
+  const known = [...used, ...backups.flatMap(({ timeline, problem }) => (problem === null ? timeline : []))];
+  return Math.max(1, ...known.filter((timeline) => ancestry?.includes(timeline) ?? true));
 }
 
 /** Extends the reason in the last entry of a history file, which all later timelines inherit. */

@@ -27,8 +27,8 @@ const infoSchema = z.tuple([
   z.object({
     status: z.object({ code: z.number(), message: z.string() }),
     repo: z.array(z.object({ status: z.object({ message: z.string() }) })),
-    db: z.array(z.object({ id: z.number(), version: z.string() })),
-    archive: z.array(z.object({ id: z.string(), max: z.nullable(z.string()), database: z.object({ id: z.number() }) })),
+    db: z.array(z.object({ id: z.number(), version: z.string(), 'system-id': z.float64() })),
+    archive: z.array(z.object({ id: z.string(), database: z.object({ id: z.number() }) })),
     backup: z.array(backupSchema),
   }),
 ]);
@@ -45,8 +45,10 @@ export interface StoredBackup extends Backup {
 export interface Catalog {
   /** Oldest first. */
   readonly backups: readonly StoredBackup[];
-  /** The directory of the current database's WAL, and its highest segment. */
-  readonly archive: { readonly id: string; readonly max: string | null } | undefined;
+  /** Of the current database, rounded to 53 bits. */
+  readonly systemId: number | undefined;
+  /** The directory of its WAL; null while there is none. */
+  readonly archive: string | null;
 }
 
 export class Repository {
@@ -77,7 +79,12 @@ export class Repository {
       timeline: Number.parseInt(wal.stop?.slice(0, 8) ?? '1', 16),
       offset: offsetOf(lsn?.stop ?? '0/0'),
     }));
-    return { backups, archive: archive.find(({ database }) => database.id === current) };
+    const directory = archive.find(({ database }) => database.id === current)?.id;
+    return {
+      backups,
+      systemId: db.find(({ id }) => id === current)?.['system-id'],
+      archive: directory === undefined ? null : `archive/${this.#settings.stanza}/${directory}`,
+    };
   }
 
   /** A backup that Quorate has not taken has no group and no configuration. `tablespaces` maps OIDs to locations. */
@@ -158,14 +165,21 @@ export class Repository {
   /** The archived history files, by timeline, in ascending order. */
   async histories({ archive }: Catalog): Promise<ReadonlyMap<number, string>> {
     const histories = new Map<number, string>();
-    if (archive === undefined) return histories;
-    const directory = `archive/${this.#settings.stanza}/${archive.id}`;
-    for (const name of (await this.#run(['repo-ls', '--repo=1', directory])).match(/^[\dA-F]{8}\.history$/gm) ?? [])
-      histories.set(
-        Number.parseInt(name, 16),
-        `${await this.#run(['repo-get', '--repo=1', `${directory}/${name}`])}\n`,
-      );
+    for (const name of await this.#list(archive, /^[\dA-F]{8}\.history$/gm))
+      histories.set(Number.parseInt(name, 16), `${await this.#run(['repo-get', '--repo=1', `${archive}/${name}`])}\n`);
     return histories;
+  }
+
+  /** The name of the last archived segment, of this timeline or a lower one. */
+  async lastSegment({ archive }: Catalog, timeline: number): Promise<string | undefined> {
+    const directories = await this.#list(archive, /^[\dA-F]{16}$/gm);
+    const last = directories.findLast((name) => Number.parseInt(name.slice(0, 8), 16) <= timeline);
+    return last && (await this.#list(`${archive}/${last}`, /^[\dA-F]{24}(?=-)/gm)).at(-1);
+  }
+
+  /** In ascending order. */
+  async #list(directory: string | null, names: RegExp): Promise<readonly string[]> {
+    return directory === null ? [] : ((await this.#run(['repo-ls', '--repo=1', directory])).match(names) ?? []);
   }
 
   async #info(...options: readonly string[]) {

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import {
+  latestTimeline,
   planRecovery,
   withReplacement,
 } from '../../../../../../src/engines/postgres/agent/pgbackrest/recovery-plan.js';
@@ -30,11 +31,15 @@ describe('the plan of a recovery', () => {
     ['stays on the timeline of a named backup', 'at200', ['at200', 1]],
   ] as const)
     it(title, () => {
-      const { backup, timeline } = planRecovery(name, backups, histories);
+      const { backup, timeline } = planRecovery(name, backups, histories, latestTimeline(backups, histories));
       expect([backup.id, timeline]).to.deep.equal(expected);
     });
 
+  it('ignores a higher timeline that the master does not descend from', () => {
+    expect(latestTimeline(backups, histories, [6, 3, 1])).to.equal(3);
+  });
+
   it('refuses a time at which no backup was surely complete', () => {
-    expect(() => planRecovery(isoTime(100_500), backups, histories)).to.throw('no backup leads to');
+    expect(() => planRecovery(isoTime(100_500), backups, histories, 4)).to.throw('no backup leads to');
   });
 });
