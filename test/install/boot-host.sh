@@ -3,7 +3,8 @@
 # host and in a mount namespace of its own, so that nothing stays mounted when it ends.
 set -e
 cd "$1"
-mkdir -p over work root cgroup
+# All hosts share /mnt, as they would a network file system.
+mkdir -p over work root cgroup ../mnt
 mount -t overlay overlay -o "lowerdir=$2,upperdir=over,workdir=work" root
 # Each host needs its own control group. Otherwise systemd takes the processes of another host for those of its units.
 own=$(sed -n 's/^0:://p' /proc/self/cgroup)
@@ -21,4 +22,4 @@ mount --rbind /sys/fs/cgroup cgroup
 mount -t sysfs sysfs /sys
 mount --move cgroup /sys/fs/cgroup
 exec systemd-nspawn --quiet --boot --register=no --keep-unit --resolv-conf=off --capability=CAP_NET_ADMIN,CAP_NET_RAW \
-  --directory=root
+  --directory=root --bind="$PWD/../mnt:/mnt"

@@ -57,12 +57,12 @@ describe('a database administrator on three stock Debian hosts', function () {
     await first.run('ts switchover 10.0.0.5');
   });
 
-  it('backs such a group up, and undoes a wrong DELETE', async () => {
+  it('backs such a group up from a standby, and undoes a wrong DELETE', async () => {
     await site.follow(`${BACKUPS}#PostgreSQL`);
-    // These hosts share no file system, so only the first has the repository.
+    await site.follow(`${BACKUPS}#Back up from a standby`);
     await first.run('ts switchover 10.0.0.5');
     await site.settle(90_000);
-    await first.run('ts backup --verify');
+    expect(await first.run('ts backup --verify')).to.match(/^Backup \S+ of 10\.0\.0\.[67]/m);
     const time = await sql(first, 'select clock_timestamp() from pg_sleep(1)');
     await sql(first, 'delete from orders');
     await first.run(`ts restore --time '${time}' --yes`);
