@@ -19,6 +19,7 @@ import {
   isUnusable,
   makeStandby,
   saveLocalConfig,
+  savedFiles,
   unusableMarker,
 } from '../rejoin/copy-data.js';
 import {
@@ -133,7 +134,11 @@ export async function reinitialize({ site, rejoin }: JobContext, master: ServerI
 
 /** Empties the data directory. Says where its database is, if that is kept. */
 async function retire(site: Site, isKept: boolean): Promise<string> {
-  if (isAdopted(site) && !isUnusable(site)) await saveLocalConfig(site);
+  if (isAdopted(site) && !isUnusable(site)) {
+    await saveLocalConfig(site);
+    // A restore by hand leaves it there. With it, the new standby would find that restore's timeline, and fail to start.
+    await setOffline({ ...site, dataDir: savedFiles(site) }, { restore_command: null });
+  }
   await discardClone(site);
   const aside = isKept ? await setDataAside(site) : await removeData(site).then(() => null);
   await rm(keepMarker(site), { force: true });

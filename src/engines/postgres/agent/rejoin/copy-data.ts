@@ -145,7 +145,7 @@ export async function saveLocalConfig(site: Site): Promise<void> {
   }
 }
 
-function savedFiles({ workDir }: Site): string {
+export function savedFiles({ workDir }: Site): string {
   return join(workDir, 'own-settings');
 }
 
