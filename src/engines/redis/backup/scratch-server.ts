@@ -15,6 +15,9 @@ const PROGRAMS = ['redis-server', 'valkey-server'];
 /** The job's own timeout is shorter. */
 const TIMEOUT_MS = 8 * 24 * 3_600_000;
 
+const MODULE_ADVICE =
+  'Add this to the group in quorate.yaml on each host, and reload quorated: scratch_server: [redis-server, --loadmodule, PATH]';
+
 /** Describes what the server has loaded. `program` is `scratch_server`. */
 export async function countKeys(
   file: string,
@@ -40,7 +43,9 @@ export async function countKeys(
       if (info.get('loading') === '0') return `a scratch server has loaded ${countText(keysIn(info), 'key')}`;
     }
     const warnings = (await readFile(logfile, 'utf8').catch(() => '')).match(/(?<= # )(?!WARNING).*/g) ?? [];
-    throw new Error(`a scratch server cannot load it: ${[(await exit).problem, ...warnings.slice(-2)].join('; ')}`);
+    const reason = [(await exit).problem ?? [], warnings.slice(-2)].flat().join('; ');
+    const advice = /module/i.test(reason) ? `. ${MODULE_ADVICE}` : '';
+    throw new Error(`a scratch server cannot load it: ${reason}${advice}`);
   } finally {
     end.abort();
     await exit;
