@@ -34,6 +34,7 @@ export async function restart(io: Io, options: OperationOptions, address: string
     operation.say(switchover ?? '');
     return operation.finish(false);
   }
+  if (canSwitch) operation.say(`Forecast for the last step: ${switchover}`);
   let waiting = await restartEach(operation, replicas);
   if (canSwitch && waiting.length === 0) {
     operation.say(await operation.change('/failover', { planned: true }, ['E_NO_REPLICA']));
