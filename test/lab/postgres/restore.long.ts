@@ -118,7 +118,9 @@ describe('restores of PostgreSQL', () => {
     await agent.stop(3000);
     await server.run(['pg_ctl', 'stop', '-s', '-D', server.dataDir]);
     await waitFor('a failover', async () => (await lab.master(master)) !== master);
-    await archiveAll((await lab.master(master)).server);
+    const { server: successor } = await lab.master(master);
+    await waitFor('the promotion', async () => (await successor.sql('select where pg_is_in_recovery()')).length === 0);
+    await archiveAll(successor);
     await pgbackrest(
       server,
       'restore',

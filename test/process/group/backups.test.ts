@@ -85,6 +85,8 @@ describe('the backups of a Redis group', function () {
     expect(await refusal()).to.contain('belongs to the redis group sessions');
     expect(await bed.document(1)).to.include({ version });
     await expectEverywhere('present');
+    await ts('backup', '--verify');
+    await waitFor('the finding to end', async () => (await bed.ts(1, 'status')).code === 0);
   });
 
   it('are refused if the server beside them is down, while writes continue', async () => {
