@@ -116,9 +116,11 @@ async function recover(context: JobContext, name: string, settings: Settings): P
     await removeScratch(site);
     if (!isTime(name) || !errorMessage(cause).includes('before configured recovery target')) throw cause;
     const [, last] = /last completed transaction was at log time (.+)/.exec(readOrEmpty(scratchLog(site))) ?? [];
-    const advice =
-      last === undefined ? 'Restore a backup by its ID' : `Its last commit is from ${last}: give an earlier time`;
-    throw new Error(`the archive ends, or has a gap, before ${name}. ${advice}`, { cause });
+    const earlier = last === undefined ? 'the ID of a backup' : `a time before its last commit, ${last}`;
+    throw new Error(
+      `the archive ends, or has a gap, before ${name}. Give ${earlier}. Unless the group has been restored since, ts restore latest recovers all that is there`,
+      { cause },
+    );
   }
 }
 
