@@ -111,16 +111,14 @@ describe('restores of PostgreSQL', () => {
   });
 
   /** Adds the rows 1 and 2, and then puts the master back to the first. */
-  async function restoreByHand(...options: readonly string[]): Promise<void> {
+  async function restoreByHand(archiveMode: 'preserve' | 'off'): Promise<void> {
     const { server, agent, inside, address } = master;
     const time = await addRow(master, 1);
     await addRow(master, 2);
     await agent.stop(3000);
     await server.run(['pg_ctl', 'stop', '-s', '-D', server.dataDir]);
     await waitFor('a failover', async () => (await lab.master(master)) !== master);
-    const { server: successor } = await lab.master(master);
-    await waitFor('the promotion', async () => (await successor.sql('select where pg_is_in_recovery()')).length === 0);
-    await archiveAll(successor);
+    await archiveOnceUp(await lab.master(master));
     await pgbackrest(
       server,
       'restore',
@@ -128,16 +126,16 @@ describe('restores of PostgreSQL', () => {
       '--type=time',
       `--target=${time}`,
       '--target-action=promote',
-      ...options,
+      `--archive-mode=${archiveMode}`,
     );
     await server.start(inside);
+    if (archiveMode === 'preserve') await archiveOnceUp(master);
     await agent.restart();
     await lab.shows(master, new RegExp(`${address} restored by hand.*ts adopt ${address}`));
   }
 
   it('do not follow the timeline of a restore by hand that was discarded', async () => {
-    await restoreByHand();
-    await archiveAll(master.server);
+    await restoreByHand('preserve');
     await succeedOn(master, 'reinit', master.address, '--yes');
     await addRow(await lab.settle(), 3);
     await succeedOn(master, 'restore', 'latest', '--yes');
@@ -146,7 +144,7 @@ describe('restores of PostgreSQL', () => {
 
   it('by hand wait for the operator, who adopts them', async () => {
     const { server, address } = master;
-    await restoreByHand('--archive-mode=off');
+    await restoreByHand('off');
     await waitFor('its archive_mode to be reset', () => server.sql('alter system reset archive_mode').then(() => true));
     await succeedOn(master, 'adopt', address, '--yes');
     expect(await rowsIn(lab)).to.equal('1');
@@ -159,7 +157,7 @@ describe('restores of PostgreSQL', () => {
     const scratch = `${master.server.dataDir}.quorate/scratch`;
     const [program, ...args] = [...master.inside, join(BIN, 'ts'), '--config', join(master.dir, 'quorate.yaml')];
     const child = spawn(program, [...args, 'restore', backup, '--yes'], { stdio: 'ignore' });
-    await waitFor('a copy', () => existsSync(scratch)).finally(() => child.kill('SIGKILL'));
+    await waitFor('a copy', () => existsSync(join(scratch, 'data'))).finally(() => child.kill('SIGKILL'));
     await waitFor('a finished trial', () => existsSync(join(scratch, 'prepared.json')), 30_000);
     await waitFor('its removal', () => !existsSync(scratch), 90_000);
   });
@@ -235,3 +233,8 @@ describe('a differential backup from a PostgreSQL standby', () => {
     }
   });
 });
+
+async function archiveOnceUp({ server }: Files): Promise<void> {
+  await waitFor('a primary', () => server.sql('select pg_switch_wal()').then(() => true));
+  await archiveAll(server);
+}
