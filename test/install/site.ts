@@ -21,6 +21,11 @@ const HOME = 'root';
 /** For `InstallSite.open`. */
 export const POSTGRES_PACKAGES = ['postgresql', 'pgbouncer', 'pgbackrest', 'nftables'];
 
+const DIAGNOSIS = `set +e
+journalctl -u 'quorate*' -u 'postgresql*' -o short-precise -n 60 | cut -c1-400
+tail -n 30 /var/log/postgresql/*.log /var/log/redis/*.log 2> /dev/null
+systemctl list-jobs; nft list ruleset; ps -ef`;
+
 /** Three stock hosts that are installed by the guides, and a client that writes all the time. */
 export class InstallSite {
   readonly hosts: readonly DebianHost[];
@@ -80,7 +85,9 @@ export class InstallSite {
         last = output;
         return code === 0;
       };
-      await waitFor('a table without a fault', isWell, timeoutMs).catch((cause: unknown) => {
+      await waitFor('a table without a fault', isWell, timeoutMs).catch(async (cause: unknown) => {
+        for (const each of this.hosts)
+          process.stderr.write(`--- ${each.address}\n${(await each.attempt(DIAGNOSIS)).output}`);
         throw new Error(`on ${host.address}:\n${last}`, { cause });
       });
     }
