@@ -4,6 +4,7 @@ import {
   mkdirSync,
   readFileSync,
   readdirSync,
+  readlinkSync,
   renameSync,
   statSync,
   statfsSync,
@@ -158,7 +159,7 @@ describe('a clone of PostgreSQL', () => {
     });
   }
 
-  it('works if pg_wal is a link on both hosts, and leaves the files behind its own link alone', async () => {
+  it('works if pg_wal is a link on both hosts, and keeps its own WAL directory', async () => {
     const group = groupOf();
     const master = await group.startMaster(TABLES);
     const linkWal = async (host: AgentHost): Promise<string> => {
@@ -176,13 +177,14 @@ describe('a clone of PostgreSQL', () => {
     const standby = await group.beginClone(group.hosts[1], master);
     await expectSameData(master, standby);
     const target = await linkWal(standby);
-    const names = readdirSync(target);
+    writeFileSync(join(target, 'stale'), '');
     writeFileSync(inWorkDir(standby, 'unusable'), '');
     await master.files.sql('delete from public.keys; update public.busy set count = 1');
     await group.beginClone(standby, master);
     await expectSameData(master, standby);
     expect(amountOf(standby, 'reusedBytes')).to.be.above(0);
-    expect(readdirSync(target)).to.deep.equal(names);
+    expect(readlinkSync(join(standby.files.dataDir, 'pg_wal'))).to.equal(target);
+    expect(readdirSync(target)).not.to.include('stale');
   });
 
   it('starts over if the role is missing the privileges to continue', async () => {
