@@ -5,10 +5,11 @@
 import {
   createCipheriv,
   createDecipheriv,
+  createPrivateKey,
   createPublicKey,
   diffieHellman,
-  generateKeyPairSync,
   hkdfSync,
+  randomBytes,
   type KeyObject,
 } from 'node:crypto';
 
@@ -22,10 +23,15 @@ export interface SealKey {
 /** Each key encrypts one message. */
 const NONCE = Buffer.alloc(12);
 const TAG_BYTES = 16;
+/** Precedes the 32 bytes of an X25519 private key in PKCS #8 (RFC 8410). */
+const PKCS8_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
 export function createSealKey(): SealKey {
-  const { publicKey, privateKey } = generateKeyPairSync('x25519');
-  return { publicKey: publicKey.export({ format: 'jwk' }).x ?? '', privateKey };
+  // Not generateKeyPairSync: Node holds a key's mutex while it exports a JWK, and takes it again when the garbage
+  // collector frees the job that generated the key. A collection during the export blocks the process for ever.
+  const key = Buffer.concat([PKCS8_PREFIX, randomBytes(32)]);
+  const privateKey = createPrivateKey({ key, format: 'der', type: 'pkcs8' });
+  return { publicKey: privateKey.export({ format: 'jwk' }).x ?? '', privateKey };
 }
 
 /** The recipient needs one of the secrets, or none if there are none. Throws if `publicKey` is malformed. */

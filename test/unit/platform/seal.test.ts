@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { expect } from 'chai';
 import { createSealKey, seal, unseal } from '../../../src/platform/seal.js';
 
@@ -21,5 +22,23 @@ describe('a sealed value', () => {
     const changed = `${box.startsWith('A') ? 'B' : 'A'}${box.slice(1)}`;
     for (const text of ['', '.', sender, `${sender}.AA`, `${sender}.${changed}`, `${'A'.repeat(43)}.${box}`])
       expect(unseal(text, key, ['old']), text).to.equal(null);
+  });
+});
+
+describe('a seal key', () => {
+  it('is created without a deadlock, wherever a garbage collection falls', () => {
+    // Each round leaves one more word of the young generation free, so the collection moves through the whole call.
+    const script = `
+      import { getHeapSpaceStatistics } from 'node:v8';
+      import { createSealKey } from './src/platform/seal.ts';
+      const free = () => getHeapSpaceStatistics().find((each) => each.space_name === 'new_space').space_available_size;
+      for (let left = 0; left < 8192; left += 8) {
+        while (free() > 65536) globalThis.garbage = new Array(4096);
+        globalThis.garbage = new Array(Math.max(0, free() - left) >> 3);
+        createSealKey();
+      }`;
+    const args = ['--max-semi-space-size=1', '--import', 'tsx', '--input-type=module', '--eval', script];
+    const { status, signal, stderr } = spawnSync(process.execPath, args, { timeout: 50_000, killSignal: 'SIGKILL' });
+    expect({ status, signal }, String(stderr)).to.deep.equal({ status: 0, signal: null });
   });
 });
