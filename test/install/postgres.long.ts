@@ -108,6 +108,26 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     expect(await sql(ANY_MASTER, "select nextval('orders_id_seq') > max(id) from orders")).to.equal('t');
   });
 
+  it('rejoin a killed master whose port was blocked, because its agent was down', async () => {
+    const old = await master();
+    await old.run(`systemctl stop quorate-postgres && kill -KILL ${PID}`);
+    await awaitOtherThan(old);
+    await old.run('nft list table inet quorate && systemctl start quorate-postgres');
+  });
+
+  it('rejoin a killed master whose watchdog is armed by a renewal that had timed out', async () => {
+    const old = await master();
+    // Of the two instances, the one that renews is the first to have an unread request.
+    const stalled = await old.run(`pkill -STOP -x quorate-block
+      until pid=$(ss -xpH | awk '$3 > 0' | grep -oP '^.*?"quorate-block",pid=\\K\\d+'); do sleep 0.1; done
+      pgrep -x quorate-block | grep -vx $pid | xargs kill -CONT
+      kill -KILL ${PID}; printf $pid`);
+    await awaitOtherThan(old);
+    await settle();
+    await old.run(`kill -CONT ${stalled}; while test -e /proc/${stalled}; do sleep 0.1; done`);
+    await waitFor('a reader', async () => (await sql(`host=${old.address}`, COUNT)) === '100000', SETTLE_TIMEOUT_MS);
+  });
+
   it('replace a hung master', async () => {
     const old = await master();
     await old.run(`kill -STOP ${PID} $(cat /proc/${PID}/task/*/children)`);
