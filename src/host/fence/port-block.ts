@@ -51,12 +51,15 @@ export function createPortBlock(open: () => LineCoprocess, self?: ThisHost): Por
   };
 }
 
+/** A stalled program may apply a block long after its timeout. Listings are at least a second apart. */
+const LISTINGS_AFTER_TIMEOUT = 120;
+
 /** Takes the servers as `quorate-block` knows them, and returns an outcome for each. Calls must not overlap. */
 class ListenerBlocks {
   readonly #open: () => LineCoprocess;
   readonly #blocked = new Set<ServerId>();
-  /** Servers whose request timed out. The block may be in place, or may still take effect. */
-  readonly #uncertain = new Set<ServerId>();
+  /** Servers whose block may be in place, or may still take effect, with the number of listings that are still due. */
+  readonly #uncertain = new Map<ServerId, number>();
 
   constructor(open: () => LineCoprocess) {
     this.#open = open;
@@ -74,7 +77,7 @@ class ListenerBlocks {
     const outcomes = await this.#ask('block', servers, timeoutMs);
     for (const [server, { result }] of outcomes) {
       if (result === 'done') this.#blocked.add(server);
-      if (result === 'failed') this.#uncertain.add(server);
+      if (result === 'failed') this.#uncertain.set(server, LISTINGS_AFTER_TIMEOUT);
     }
     return servers.flatMap((server) => outcomes.get(server) ?? []);
   }
@@ -83,8 +86,8 @@ class ListenerBlocks {
     const uncertain = servers.filter((server) => this.#uncertain.has(server));
     if (uncertain.length > 0) await this.#list(uncertain, timeoutMs);
     const blocked = servers.filter((server) => this.isBlocked(server));
-    const outcomes = await this.#ask('block', blocked, timeoutMs);
-    return servers.map((server) => outcomes.get(server) ?? done('is not known to be blocked'));
+    const outcomes = await this.block(blocked, timeoutMs);
+    return servers.map((server) => outcomes[blocked.indexOf(server)] ?? done('is not known to be blocked'));
   }
 
   async unblock(servers: readonly ServerId[], timeoutMs: number): Promise<readonly FenceOutcome[]> {
@@ -130,7 +133,11 @@ class ListenerBlocks {
     const outcome = outcomeOf(await this.#open().ask('list', timeoutMs));
     const listed = outcome.result === 'done' ? outcome.detail.split(' ').filter((each) => each !== '') : [];
     for (const server of listed) this.#blocked.add(serverId(server));
-    for (const server of servers) this.#uncertain[outcome.result === 'failed' ? 'add' : 'delete'](server);
+    for (const server of servers) {
+      const due = (this.#uncertain.get(server) ?? 1) - Number(outcome.result !== 'failed');
+      if (due > 0) this.#uncertain.set(server, due);
+      else this.#uncertain.delete(server);
+    }
     return outcome;
   }
 }

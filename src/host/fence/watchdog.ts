@@ -25,6 +25,8 @@ export class Watchdog {
   #repeatAtMs = Number.POSITIVE_INFINITY;
   /** The latest time at which the kernel stops the traffic; infinite unless known to be armed. */
   #expiresAtMs = Number.POSITIVE_INFINITY;
+  /** When a renewal last failed. A stalled program may execute it at any later time, even after a disarm. */
+  #renewalFailedAtMs = Number.NEGATIVE_INFINITY;
   #sending: Promise<void> | null = null;
   #failure: string | null = null;
 
@@ -104,13 +106,19 @@ export class Watchdog {
     if (failure !== null && this.#failure === null) log.warn({ server, reason: failure }, 'watchdog failed');
     if (failure === null && this.#failure !== null) log.info({ server }, 'watchdog recovered');
     this.#failure = failure;
-    // "untried": another group prevents opening the device, so it may still turn out to be faulty.
-    const isProvisional = command.kind === 'expire' || detail === 'untried';
-    const delayMs = failure !== null ? RETRY_MS : isProvisional ? ADMISSION_MS / 2 : Number.POSITIVE_INFINITY;
-    this.#repeatAtMs = timers.nowMs() + delayMs;
+    if (failure !== null && command.kind === 'renew') this.#renewalFailedAtMs = timers.nowMs();
+    this.#repeatAtMs = timers.nowMs() + (failure === null ? this.#repeatAfterMs(command, detail) : RETRY_MS);
     if (result === 'done' && command.kind !== 'expire') this.#expiresAtMs = untilOf(command);
     // An earlier run of the monitor may have armed the port.
     if (result === 'done' && detail === 'expired') this.#expiresAtMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** For a command that has succeeded. After a failed renewal, a disarm is repeated at doubling intervals. */
+  #repeatAfterMs({ kind }: WatchdogCommand, detail: string): number {
+    // "untried": another group prevents opening the device, so it may still turn out to be faulty.
+    if (kind === 'expire' || detail === 'untried') return ADMISSION_MS / 2;
+    if (kind === 'renew') return Number.POSITIVE_INFINITY;
+    return Math.max(RETRY_MS, this.#options.timers.nowMs() - this.#renewalFailedAtMs);
   }
 }
 

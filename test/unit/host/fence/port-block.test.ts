@@ -46,6 +46,23 @@ describe('the list of blocked servers', () => {
     expect(portBlock.isBlocked(SERVER4)).to.equal(true);
   });
 
+  for (const [request, ...before] of [
+    ['a block', 'failed late', 'done '],
+    ['its renewal', 'done is blocked', 'failed late'],
+  ]) {
+    it(`is still read when ${request} takes effect many listings after its timeout`, async () => {
+      const empty = Array.from({ length: 30 }, () => 'done ');
+      const { portBlock } = blockWith(...before, 'done is unblocked', ...empty, `done ${SERVER4}`, 'done is blocked');
+      await portBlock.block(SERVER4, TIMEOUT_MS);
+      await portBlock.renew(SERVER4, TIMEOUT_MS);
+      await portBlock.unblock(SERVER4, TIMEOUT_MS);
+      for (let times = 0; times < empty.length; times += 1) await portBlock.renew(SERVER4, TIMEOUT_MS);
+      expect(portBlock.isBlocked(SERVER4)).to.equal(false);
+      await portBlock.renew(SERVER4, TIMEOUT_MS);
+      expect(portBlock.isBlocked(SERVER4)).to.equal(true);
+    });
+  }
+
   it('changes for many servers in one request, and for each server in order', async () => {
     const { asked, portBlock } = blockWith('done is blocked', 'done is unblocked', 'done is blocked');
     await Promise.all([

@@ -73,6 +73,22 @@ describe('the packet filter', () => {
     }
     expect(relied).to.deep.equal([false, true, false, true, false]);
   });
+
+  it('is disarmed again, ever more rarely, after a renewal that a stalled program may yet execute', async () => {
+    const timers = createManualTimers();
+    const [startMs, disarmedAtMs] = [timers.nowMs(), [] as number[]];
+    const ask = async (request: string): Promise<ProgramAnswer> => {
+      if (request.startsWith('renew')) return { isAnswered: false, reason: 'no answer' };
+      disarmedAtMs.push(timers.nowMs() - startMs);
+      return { isAnswered: true, line: 'done' };
+    };
+    const program = new WatchdogProgram({ open: () => ({ ask }), timers });
+    const watchdog = new Watchdog({ program, timers, log: listLog([]) });
+    await concernsAfter(watchdog, { kind: 'renew', server: REDIS, untilMs: 5000 });
+    for (; timers.nowMs() - startMs < 20_000; timers.advance(1000))
+      await concernsAfter(watchdog, { kind: 'disarm', server: REDIS });
+    expect(disarmedAtMs).to.deep.equal([0, 1000, 2000, 4000, 8000, 16_000]);
+  });
 });
 
 describe('the watchdogs of many groups', () => {
