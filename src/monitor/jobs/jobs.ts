@@ -95,8 +95,9 @@ export class Jobs implements JobRunner {
   readonly #quietUntilMs = new Map<string, number>();
   /** The IDs that this host has last tried to remove. */
   readonly #expired = new Map<string, string>();
-  /** The groups for which a `prepare` job may have left a copy of the data. */
-  readonly #prepared = new Set<string>();
+  /** For any other group, a `prepare` job of this or an earlier run may have left a copy of the data. */
+  readonly #discarded = new Set<string>();
+  readonly #startedAtMs: number;
   /** Anyone who may read can ask for a listing. */
   readonly #inListOrder = createMutex();
   readonly #closing = new AbortController();
@@ -104,6 +105,7 @@ export class Jobs implements JobRunner {
 
   constructor(options: JobsOptions) {
     this.#options = options;
+    this.#startedAtMs = options.timers.nowMs();
     this.reports = new BackupReports({ ...options, file: join(options.directory, 'backups.json') });
   }
 
@@ -131,7 +133,7 @@ export class Jobs implements JobRunner {
         running.control.abort(new Error(`cancelled for a ${job.kind} job`));
       throw new AppError('E_BUSY', `${hostOf(this.#options.self)} is running a ${running.job.kind} job for ${group}`);
     }
-    if (job.kind === 'prepare') this.#prepared.add(group);
+    if (job.kind === 'prepare') this.#discarded.delete(group);
     const { document, ended } = this.#begin(group, job, isReading);
     if (!isRoutine(job) && !isReading)
       void ended.then(() => this.#quietUntilMs.set(group, timers.nowMs() + AFTER_REQUEST_MS));
@@ -196,9 +198,11 @@ export class Jobs implements JobRunner {
 
   #discard(config: GroupConfig): Job | null {
     const { name } = config;
-    if (!this.#prepared.has(name) || restoreIn(this.#snapshotOf(name)) !== undefined) return null;
-    this.#prepared.delete(name);
-    return serverJobsOf(config).includes('discard') ? { kind: 'discard' } : null;
+    if (this.#discarded.has(name) || this.#options.timers.nowMs() - this.#startedAtMs < AFTER_REQUEST_MS) return null;
+    const snapshot = this.#snapshotOf(name);
+    if (!snapshot.hasQuorum || restoreIn(snapshot) !== undefined) return null;
+    this.#discarded.add(name);
+    return serverJobsOf(config).includes('discard') && findLocalServer(snapshot) !== null ? { kind: 'discard' } : null;
   }
 
   /** The backups of an unreachable host may be lost, so they do not count. A repository is left to its last writer. */
