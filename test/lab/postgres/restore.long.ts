@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { appendFileSync, existsSync, mkdtempSync, rmSync, truncateSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -138,7 +138,7 @@ describe('restores of PostgreSQL', () => {
     await restoreByHand('preserve');
     await succeedOn(master, 'reinit', master.address, '--yes');
     await addRow(await lab.settle(), 3);
-    await succeedOn(master, 'restore', 'latest', '--yes');
+    expect(await succeedOn(master, 'restore', 'latest', '--yes')).not.to.contain('highest timeline');
     expect(await rowsIn(lab)).to.equal('1 2 3');
   });
 
@@ -153,13 +153,18 @@ describe('restores of PostgreSQL', () => {
     expect(firstValue(await repository.restored(ROWS))).to.equal('1 3');
   });
 
-  it('leave no copy of the data if they are given up after the trial', async () => {
-    const scratch = `${master.server.dataDir}.quorate/scratch`;
+  it('leave no copy of the data if they are given up after the trial, also before a restart of the monitor', async () => {
+    const [other] = lab.others(master);
+    const [scratch, earlier] = [`${master.server.dataDir}.quorate/scratch`, `${other.server.dataDir}.quorate/scratch`];
+    await other.monitor.stop(5000);
+    mkdirSync(earlier);
+    await other.monitor.restart();
+    await lab.settle();
     const [program, ...args] = [...master.inside, join(BIN, 'ts'), '--config', join(master.dir, 'quorate.yaml')];
     const child = spawn(program, [...args, 'restore', backup, '--yes'], { stdio: 'ignore' });
     await waitFor('a copy', () => existsSync(join(scratch, 'data'))).finally(() => child.kill('SIGKILL'));
     await waitFor('a finished trial', () => existsSync(join(scratch, 'prepared.json')), 30_000);
-    await waitFor('its removal', () => !existsSync(scratch), 90_000);
+    await waitFor('their removal', () => !existsSync(scratch) && !existsSync(earlier), 90_000);
   });
 
   it('provide most of the data for a clone', async () => {
@@ -220,7 +225,7 @@ describe('a differential backup from a PostgreSQL standby', () => {
         },
       });
       await lab.shows(lab.host(1), /\.2 ok; \S+ ok/, 60_000);
-      await succeedOn(lab.host(1), 'restore', 'latest', '--settings', '--yes');
+      expect(await succeedOn(lab.host(1), 'restore', 'latest', '--settings', '--yes')).to.contain('highest timeline');
       expect(await rowsIn(lab)).to.equal('1');
       await waitFor('the parameter', async () => firstValue(await lab.host(2).server.sql('show work_mem')) === '9MB');
       await succeedOn(lab.host(1), 'backup', '--verify');

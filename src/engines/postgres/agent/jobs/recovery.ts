@@ -151,7 +151,8 @@ async function restoreAndReplay(context: JobContext, name: string, more: Setting
   const catalog = await repository.catalog();
   const histories = await repository.histories(catalog);
   const archived = latestTimeline(catalog.backups, histories);
-  const replaced = latestTimeline(catalog.backups, histories, await primarysAncestry(site, catalog));
+  const ancestry = await primarysAncestry(site, catalog);
+  const replaced = latestTimeline(catalog.backups, histories, ancestry);
   const plan = planRecovery(name, catalog.backups, histories, replaced);
   const { group = groupName, tablespaces } = await repository.describe(plan.backup.id);
   if (group !== groupName) throw new Error(`${plan.backup.id} belongs to the group ${group}`);
@@ -164,7 +165,11 @@ async function restoreAndReplay(context: JobContext, name: string, more: Setting
     const [{ begin }] = ancestryOf(timeline, readOrEmpty(historyFile(scratch, timeline)));
     if (name === 'latest') await requireWholeArchive(scratch, begin, await repository.lastSegment(catalog, replaced));
     const { summary, ...content } = await readContent(scratch, session);
-    const text = `Backup ${plan.backup.id} can be restored: ${summary}.`;
+    const assumption =
+      ancestry === null && name !== plan.backup.id
+        ? ` No master of this database responded here, so the repository's highest timeline, ${replaced}, was taken for the group's.`
+        : '';
+    const text = `Backup ${plan.backup.id} can be restored: ${summary}.${assumption}`;
     await admitMonitors(site, session);
     return {
       name,

@@ -51,7 +51,7 @@ export async function withScratchServer<T>(
   use: (session: Session, scratch: Site) => Promise<T>,
 ): Promise<T> {
   const [scratch, logFile] = [{ ...site, dataDir: server.dataDir }, scratchLog(site)];
-  const options = Object.entries(await settingsOf(site, scratch, server)).map(([name, value]) => `--${name}=${value}`);
+  const options = Object.entries(await settingsOf(site, server)).map(([name, value]) => `--${name}=${value}`);
   const log = openSync(logFile, 'w');
   const child = spawn(programOf(site, 'postgres'), [...pathOptions(scratch), ...options], {
     env: PROGRAM_ENVIRONMENT,
@@ -85,7 +85,8 @@ function isReady(scratch: Site, pid: number | undefined): boolean {
 }
 
 /** The host's configuration file names the paths of the real server. */
-async function settingsOf(site: Site, scratch: Site, { dataDir, directory, settings }: ScratchServer) {
+async function settingsOf(site: Site, { dataDir, directory, settings }: ScratchServer) {
+  const scratch = { ...site, dataDir };
   await mkdir(directory, { recursive: true });
   await writeFile(join(directory, 'pg_hba.conf'), 'local all all peer\n');
   // The limit may have been raised since the backup.
