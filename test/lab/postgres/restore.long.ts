@@ -157,7 +157,7 @@ describe('restores of PostgreSQL', () => {
     const [other] = lab.others(master);
     const [scratch, earlier] = [`${master.server.dataDir}.quorate/scratch`, `${other.server.dataDir}.quorate/scratch`];
     await other.monitor.stop(5000);
-    mkdirSync(earlier);
+    mkdirSync(earlier, { recursive: true });
     await other.monitor.restart();
     await lab.settle();
     const [program, ...args] = [...master.inside, join(BIN, 'ts'), '--config', join(master.dir, 'quorate.yaml')];
