@@ -18,7 +18,7 @@ export interface SetReport {
   readonly survivors: number;
   /** Acknowledged, but missing at the end. */
   readonly lost: readonly Write[];
-  /** Lost writes that were acknowledged during a lapse. */
+  /** Lost writes that were sent or acknowledged during a lapse. */
   readonly lostInLapse: number;
   /** The other lost writes, which are violations. */
   readonly unexcused: readonly Write[];
@@ -42,7 +42,7 @@ export interface SetReportOptions {
   readonly lapses: readonly Lapse[];
 }
 
-/** A write may be in transit when the fault begins. */
+/** A write may be in transit when the fault begins or ends (docs/internals/adr/0106-writes-queued-in-a-fault.md). */
 const IN_FLIGHT_MS = 50;
 
 export function setReport({ writes, survivors, kept = null, lapses }: SetReportOptions): SetReport {
@@ -103,8 +103,8 @@ export function reportText(report: SetReport): string {
   ].join('\n');
 }
 
-function isInLapse({ server, endedMs }: Write, lapses: readonly Lapse[]): boolean {
+function isInLapse({ server, sentMs, endedMs }: Write, lapses: readonly Lapse[]): boolean {
   return lapses.some(
-    (lapse) => lapse.server === server && endedMs >= lapse.fromMs - IN_FLIGHT_MS && endedMs <= lapse.toMs,
+    (lapse) => lapse.server === server && endedMs >= lapse.fromMs - IN_FLIGHT_MS && sentMs <= lapse.toMs + IN_FLIGHT_MS,
   );
 }

@@ -38,6 +38,13 @@ describe('the lab report', () => {
     expect(violationsOf(report)).to.deep.equal([]);
   });
 
+  it('excuses a write that waited for a stopped server, but none that was sent well after the repair', () => {
+    const late = readHistory('c', 'acknowledged 0 90.000 160.000 a:1\nacknowledged 1 155.000 160.000 a:1\n');
+    const lapses = [{ server: 'a:1', fromMs: 20, toMs: 100 }];
+    const { unexcused } = setReport({ writes: late, survivors: new Map(), lapses });
+    expect(unexcused.map(({ value }) => value)).to.deep.equal([1]);
+  });
+
   it('requires that lost writes are in lost-and-found, if there is one', () => {
     const given = {
       writes,
