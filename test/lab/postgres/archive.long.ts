@@ -73,6 +73,30 @@ describe('a WAL archive whose command refuses to overwrite a file', function () 
     ).to.deep.equal([first]);
   });
 
+  it('is not offered an old segment again, although the standby had not finished streaming it', async () => {
+    const { master, standby } = await start('max_wal_size = 4MB', 'min_wal_size = 2MB');
+    rmSync(inArchive('outage'));
+    const [first = ''] = await fill(master, standby, 1);
+    await archiveAll(master.files);
+    await master.write('next');
+    await knowsBacklog(
+      standby,
+      firstValue(await master.files.sql('select pg_walfile_name(pg_current_wal_lsn())')) ?? '',
+    );
+    await master.close();
+    const wal = join(standby.files.dataDir, 'pg_wal');
+    rmSync(join(wal, `archive_status/${first}.done`));
+    await standby.updateGroup({ servers: [standby.id], master: standby.id });
+    await promote(standby);
+    await waitFor('its removal', async () => {
+      await standby.write('more');
+      await standby.files.sql('select pg_switch_wal(); checkpoint');
+      return !existsSync(join(wal, first)) || existsSync(join(wal, `archive_status/${first}.ready`));
+    });
+    expect(existsSync(join(wal, first)), 'is queued').to.equal(false);
+    await archiveAll(standby.files);
+  });
+
   it('gets a file that failed at first, although the agent has restarted since', async () => {
     const { master, standby } = await start();
     const names = await fill(master, standby, 2);

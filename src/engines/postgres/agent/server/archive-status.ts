@@ -20,7 +20,8 @@ export interface ArchiveProgress {
  * Suffixes in `pg_wal/archive_status`. `inherited` is ours, and PostgreSQL ignores it: a former master may have archived
  * the file already.
  */
-type Marker = 'ready' | 'done' | 'inherited';
+const MARKERS = ['done', 'ready', 'inherited'] as const;
+type Marker = (typeof MARKERS)[number];
 
 export function readProgress(site: Site): ArchiveProgress {
   const [file = '', segment = ''] = readOrEmpty(progressFile(site)).split(' ');
@@ -48,11 +49,16 @@ export function inheritBacklog(site: Site, { received, replayed, segment_bytes: 
   const end = Math.max(offsetOf(received ?? '0/0'), offsetOf(replayed ?? '0/0'));
   // A timeline's last segment is incomplete, and the next timeline begins with a copy of it.
   const firsts = segments.filter((name, index) => name.slice(0, 8) !== segments[index - 1]?.slice(0, 8));
-  const isComplete = (name: string): boolean =>
-    beginOf(name) + segmentBytes <= end && !firsts.some((first) => first > name && beginOf(first) <= beginOf(name));
+  const isSuperseded = (name: string) => firsts.some((first) => first > name && beginOf(first) <= beginOf(name));
+  const isComplete = (name: string): boolean => beginOf(name) + segmentBytes <= end && !isSuperseded(name);
   const archivable = [...segments.filter(isComplete), ...names.filter((name) => name.endsWith('.history'))];
   for (const name of new Set([...archivable.filter((each) => each >= progress.file), ...markedAs(site, 'ready')]))
     setMarkers(site, name, ['inherited', 'ready']);
+  // Interrupted streaming leaves a segment without a marker. PostgreSQL would queue it much later, and retry for ever if
+  // the archive refuses it.
+  const marked = new Set(MARKERS.flatMap((marker) => markedAs(site, marker)));
+  for (const name of segments)
+    if (!marked.has(name) && (isComplete(name) || isSuperseded(name))) setMarkers(site, name, ['done']);
   if (progress.segment !== '' && segments.every((name) => beginOf(name) > beginOf(progress.segment)))
     noteGap(site, progress.segment);
 }
@@ -74,8 +80,7 @@ export function hasMarker(site: Site, name: string, marker: Marker): boolean {
 
 /** A primary retains a file that is neither `ready` nor `done`, and queues it when it would have removed it. */
 export function setMarkers(site: Site, name: string, wanted: readonly Marker[]): void {
-  for (const marker of ['done', 'ready', 'inherited'] as const)
-    if (!wanted.includes(marker)) removeMarker(site, name, marker);
+  for (const marker of MARKERS) if (!wanted.includes(marker)) removeMarker(site, name, marker);
   for (const marker of wanted) writeFileSync(markerFile(site, name, marker), '');
 }
 

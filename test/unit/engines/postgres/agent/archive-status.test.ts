@@ -47,6 +47,16 @@ describe('the WAL that a standby queues for the archive before its promotion', (
   for (const [title, given, queued] of cases)
     it(title, async () => void expect(await inherit(...given)).to.deep.equal({ queued, gap: '' }));
 
+  it('is all that PostgreSQL will offer of the past, even of segments that were left without a marker', async () => {
+    const site = siteOf();
+    mkdirSync(join(site.dataDir, 'pg_wal/archive_status'), { recursive: true });
+    for (const name of FILES) writeFileSync(join(site.dataDir, 'pg_wal', name), '');
+    await saveProgress(site, { file: W(1, 4), segment: W(1, 4) });
+    inheritBacklog(site, factsOf({ is_standby: true, received: '0/6000100', replayed: '0/6000100' }));
+    expect(markedAs(site, 'ready')).to.have.members(COMPLETE.slice(1));
+    expect(markedAs(site, 'done')).to.have.members([W(1, 3), W(1, 5)]);
+  });
+
   it('leaves a gap on record if the oldest segment is gone', async () => {
     expect(await inherit(W(1, 2))).to.deep.equal({ queued: COMPLETE, gap: W(1, 2) });
   });
