@@ -17,25 +17,43 @@ async function reportOf(host: AgentHost) {
   return answered(await server.probe(5000).finally(() => void server.close()));
 }
 
+/** Kills the server, and makes its lock files name a process that is not reaped until `run` has finished. */
+async function whileZombie(host: AgentHost, run: () => Promise<void>): Promise<void> {
+  const { owner, dataDir, home } = host.files;
+  await host.kill('SIGKILL');
+  const parent = spawn('sh', ['-c', 'sleep 0.2 & echo $!; exec sleep 60'], { uid: owner.uid, gid: owner.gid });
+  try {
+    const zombie = Number(String(await once(parent.stdout, 'data')));
+    await waitFor('the zombie', () => isInState(zombie, 'zombie'));
+    for (const lock of [join(dataDir, 'postmaster.pid'), join(home, '.s.PGSQL.5432.lock')])
+      writeFileSync(lock, readFileSync(lock, 'utf8').replace(/^\d+/, String(zombie)));
+    await run();
+  } finally {
+    parent.kill();
+  }
+}
+
 describe('PostgreSQL pitfalls that the agent handles by itself', () => {
   const groupOf = useAgentGroups();
 
   it('a postmaster that stays a zombie does not keep the server from starting', async () => {
     const master = await groupOf().startMaster();
-    const { owner, dataDir, home } = master.files;
     await master.killAgent();
-    await master.kill('SIGKILL');
-    const parent = spawn('sh', ['-c', 'sleep 0.2 & echo $!; exec sleep 60'], { uid: owner.uid, gid: owner.gid });
-    try {
-      const zombie = Number(String(await once(parent.stdout, 'data')));
-      await waitFor('the zombie', () => isInState(zombie, 'zombie'));
-      for (const lock of [join(dataDir, 'postmaster.pid'), join(home, '.s.PGSQL.5432.lock')])
-        writeFileSync(lock, readFileSync(lock, 'utf8').replace(/^\d+/, String(zombie)));
+    await whileZombie(master, async () => {
       await master.startAgent();
       await master.answers();
-    } finally {
-      parent.kill();
-    }
+    });
+  });
+
+  it('a postmaster that stays a zombie does not keep the server from starting with other data', async () => {
+    const [master, standby] = await groupOf().startPair();
+    standby.signalAgent('SIGSTOP');
+    await whileZombie(standby, async () => {
+      standby.signalAgent('SIGCONT');
+      const job = { kind: 'reinit', master: master.id } as const;
+      expect(await standby.send({ kind: 'job', job, highestTimeline: 1 })).to.include({ kind: 'finished' });
+      await standby.answers();
+    });
   });
 
   it('the lock of a socket in the data directory is not copied', async () => {

@@ -31,14 +31,10 @@ const LOG_TAIL_BYTES = 4000;
 
 /** Removes obstacles to startup. No server process may be running. */
 export async function prepareStart(site: Site): Promise<void> {
-  // PostgreSQL mistakes a zombie for a running server. Zombies persist in containers whose init does not reap them.
   const found = readPidFile(site);
-  if (found !== null && isInState(found.pid, 'zombie')) {
-    rmSync(join(found.socketDir, `.s.PGSQL.${found.port}.lock`), { force: true });
-    rmSync(join(site.dataDir, 'postmaster.pid'), { force: true });
-  }
+  removeSocketLock(site);
   // A start on a full disk leaves this file empty, which makes every later start fail.
-  if (found === null) rmSync(join(site.dataDir, 'postmaster.pid'), { force: true });
+  if (found === null || isInState(found.pid, 'zombie')) rmSync(join(site.dataDir, 'postmaster.pid'), { force: true });
   if (existsSync(asFoundMarker(site))) return;
   await clearRecoveryTargets(site);
   const control = await readControl(site);
@@ -56,6 +52,16 @@ export async function prepareStart(site: Site): Promise<void> {
   // A full disk must not keep the server from starting.
   await removeUnfinishedSwitch(site, reached).catch(() => undefined);
   forgetLaterTimelines(site, reached);
+}
+
+/**
+ * PostgreSQL mistakes a zombie for a running server, and zombies persist in containers whose init does not reap them.
+ * Only the PID file locates the lock, so call this before the data directory is replaced.
+ */
+export function removeSocketLock(site: Site): void {
+  const found = readPidFile(site);
+  if (found !== null && isInState(found.pid, 'zombie'))
+    rmSync(join(found.socketDir, `.s.PGSQL.${found.port}.lock`), { force: true });
 }
 
 /** Whether it stopped as a primary, without being demoted. A base backup has the state of its source. */

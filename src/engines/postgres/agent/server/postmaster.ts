@@ -5,7 +5,14 @@ import { readPidFile, type PidFile } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import type { Log } from '../../../../platform/log.js';
 import { pause, pollUntil } from '../../../../platform/timers.js';
-import { fitSettings, overrideParameters, prepareStart, startByCommand, startByPgCtl } from './launch.js';
+import {
+  fitSettings,
+  overrideParameters,
+  prepareStart,
+  removeSocketLock,
+  startByCommand,
+  startByPgCtl,
+} from './launch.js';
 import { HostStopping } from './launcher.js';
 import { SERVER_PROGRAMS, killAll, processesIn, signal, titleOf, worksIn } from './processes.js';
 import { readControl } from './run-program.js';
@@ -143,6 +150,7 @@ export class Postmaster {
     await this.#shutDown(false);
     await this.#stopping;
     await this.kill();
+    removeSocketLock(this.#options.site);
   }
 
   /** Cancels a `stop` without starting. The server starts once it has the group's data again. */
