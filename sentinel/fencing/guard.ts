@@ -263,8 +263,10 @@ function fenceTimeouts(state: State, mayBeSlow: boolean): { askMs: number; timeo
     return { askMs: config.downAfterMs, timeoutMs: 2 * config.downAfterMs };
   }
   const leftMs = lease.heldUntilMs > now ? lease.heldUntilMs - now - maxLateMs(state) : periods.fenceLeadMs;
+  // No failover waits for the fence of a restore, and escalation would kill a master whose data is yet to be saved.
+  const limitMs = isDataReplaced(state) ? Math.max(periods.fenceLeadMs, leftMs) : periods.fenceLeadMs;
   // A fence that has waited behind many others is late whatever it does, and must not blame its server for that.
-  const timeoutMs = Math.max(HUNG.askMs, Math.min(periods.fenceLeadMs, Math.max(leftMs, liveness.load.backlogMs)));
+  const timeoutMs = Math.max(HUNG.askMs, Math.min(limitMs, Math.max(leftMs, liveness.load.backlogMs)));
   return { askMs: FIRST_METHOD_FRACTION * timeoutMs, timeoutMs };
 }
 

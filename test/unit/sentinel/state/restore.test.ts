@@ -68,6 +68,20 @@ describe('a restore', () => {
       expect([isHealthy(world), writableServers(world)]).to.deep.equal([true, [S(n)]]);
     });
 
+  it('gives the master the rest of its lease to refuse writes, and no more', () => {
+    const fences: { askMs: number; spareMs: number }[] = [];
+    const watchFences = (): Observer => ({
+      onEffect: ({ state }, effect) => {
+        if (effect.kind === 'fence' && state?.record.groupState?.restore !== undefined)
+          fences.push({ askMs: effect.askMs, spareMs: state.lease.heldUntilMs - state.now - effect.timeoutMs });
+      },
+    });
+    request(healthyWorld(1, [watchFences]), stepOn(5, 'saving'));
+    expect(fences).to.have.length(1);
+    expect(fences[0]?.askMs).to.be.above(LEASE.lengthMs / 4);
+    expect(fences[0]?.spareMs).to.be.at.least(0);
+  });
+
   it('asks for votes as for a failover if the master is down for all but its own monitor, as after pg_upgrade', () => {
     const views = [viewOf(S(5), { isDown: true, evidence: 'silent' }), viewOf(S(6)), viewOf(S(7))];
     const lab = Lab.healthy({ self: 5 }).see(5, { kind: 'faulty', fault: 'not-ready', detail: 'not running' });
