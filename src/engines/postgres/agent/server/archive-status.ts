@@ -52,11 +52,12 @@ export function inheritBacklog(site: Site, { received, replayed, segment_bytes: 
   const isSuperseded = (name: string) => firsts.some((first) => first > name && beginOf(first) <= beginOf(name));
   const isComplete = (name: string): boolean => beginOf(name) + segmentBytes <= end && !isSuperseded(name);
   const archivable = [...segments.filter(isComplete), ...names.filter((name) => name.endsWith('.history'))];
-  for (const name of new Set([...archivable.filter((each) => each >= progress.file), ...markedAs(site, 'ready')]))
-    setMarkers(site, name, ['inherited', 'ready']);
+  const markers = readdirSync(statusDir(site));
+  const backlog = new Set([...archivable.filter((each) => each >= progress.file), ...namesWith(markers, 'ready')]);
+  for (const name of backlog) setMarkers(site, name, ['inherited', 'ready']);
   // Interrupted streaming leaves a segment without a marker. PostgreSQL would queue it much later, and retry for ever if
   // the archive refuses it.
-  const marked = new Set(MARKERS.flatMap((marker) => markedAs(site, marker)));
+  const marked = new Set([...backlog, ...MARKERS.flatMap((marker) => namesWith(markers, marker))]);
   for (const name of segments)
     if (!marked.has(name) && (isComplete(name) || isSuperseded(name))) setMarkers(site, name, ['done']);
   if (progress.segment !== '' && segments.every((name) => beginOf(name) > beginOf(progress.segment)))
@@ -70,8 +71,12 @@ export function noteGap(site: Site, name: string): void {
 
 /** The names of the WAL files that have this marker. */
 export function markedAs(site: Site, marker: Marker): readonly string[] {
+  return namesWith(readdirSync(statusDir(site)), marker);
+}
+
+function namesWith(markerFiles: readonly string[], marker: Marker): readonly string[] {
   const suffix = `.${marker}`;
-  return readdirSync(statusDir(site)).flatMap((name) => (name.endsWith(suffix) ? name.slice(0, -suffix.length) : []));
+  return markerFiles.flatMap((name) => (name.endsWith(suffix) ? name.slice(0, -suffix.length) : []));
 }
 
 export function hasMarker(site: Site, name: string, marker: Marker): boolean {
