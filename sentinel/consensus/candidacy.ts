@@ -41,6 +41,7 @@ import { emitEvent, type State } from '../state/state.js';
 import {
   canServe,
   hasFreshReport,
+  isFutile,
   isReachable,
   isSeenPromoted,
   isSeenSince,
@@ -249,7 +250,7 @@ function canBeAgreed(state: State, master: ServerId): boolean {
 function canHelp(state: State, cause: Cause): boolean {
   const { groupState } = state.record;
   if (cause !== 'failover' && cause !== 'resume') return true;
-  if (successors(state).some((server) => isAcceptable(state, server))) return true;
+  if (successors(state).some((server) => isAcceptable(state, server) && !isFutile(state, server))) return true;
   if (cause === 'failover' || groupState === null) return false;
   if (groupState.target === null) return !isAtRest(groupState);
   if (forcedTarget(groupState) !== null && canServe(state, groupState.target)) return true;

@@ -33,7 +33,7 @@ import {
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 import { pastFailureOf } from './past-failures.js';
-import { isReachableByMajority, mayBeReachableByMajority, viewsOf } from './verdict.js';
+import { isLost, isReachableByMajority, mayBeReachableByMajority, viewsOf } from './verdict.js';
 import { isCoveredBySync, neededWitnesses } from './witnesses.js';
 import { failedServer, isDrained } from '../state/pause.js';
 
@@ -172,6 +172,17 @@ function isWorthWaiting(state: State, highWaterMark: Position, emptied: ServerId
     const position = server === emptied || isDown ? null : (report?.position ?? null);
     return position !== null && sharedLineage(highWaterMark, position) !== null;
   });
+}
+
+/**
+ * Whether the master is merely fenced, and this server would get no lease either. A failover would then restore no
+ * service, and discard the writes that the server lacks.
+ */
+export function isFutile(state: State, server: ServerId): boolean {
+  const [{ groupState }, localMonitor] = [state.record, localMonitorOf(state, server)];
+  if (state.config.lease === null || groupState?.phase !== 'stable' || localMonitor === null) return false;
+  const lacksVoters = isPresent(state, localMonitor) && !hearsEnough(state, localMonitor);
+  return lacksVoters && !isLost(state, viewsOf(state, groupState.master));
 }
 
 /** Why the server cannot replace the master; null if it can. */

@@ -5,7 +5,13 @@ import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
 import { CORE_CHECKERS, plans, runPlan, runs } from '../../../kit/worlds/random-faults.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { keepBusy } from '../../../../src/simulator/model/host.js';
-import { hasOneMaster, isHealthy, snapshotsOf, summaryOf } from '../../../../src/simulator/model/group-health.js';
+import {
+  hasOneMaster,
+  isHealthy,
+  snapshotsOf,
+  summaryOf,
+  writableServers,
+} from '../../../../src/simulator/model/group-health.js';
 
 /** Timeout from the end of all faults until the group is healthy, or notes say what is wrong, virtual ms. */
 const BOUND_MS = 8000;
@@ -42,6 +48,33 @@ describe('a local monitor that gets CPU time only at intervals', () => {
     world.network.cut(5);
     world.run(2000);
     expect(world.server(5).isWritable).to.equal(false);
+  });
+});
+
+describe('with a quorum of all three monitors, a master that is cut off from one of them', () => {
+  function cutOff(seed: number): World {
+    const world = new World({ seed, settings: { lease, quorum: 3 }, watch: options().watch });
+    world.run(3000);
+    world.network.cut(5, [6]);
+    world.write(world.server(5), 1000);
+    return world;
+  }
+
+  it('is replaced by the server that both reach', () => {
+    const world = cutOff(1);
+    world.run(BOUND_MS);
+    expect(writableServers(world)).to.deep.equal([world.server(7).id]);
+  });
+
+  it('is not replaced by the server on the other side, which lacks its writes and gets no lease either', () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const world = cutOff(seed);
+      world.killServer(7);
+      world.run(1000 + 730 * seed);
+      world.heal();
+      world.run(3000);
+      expect(writableServers(world), `seed ${seed}`).to.deep.equal([world.server(5).id]);
+    }
   });
 });
 
