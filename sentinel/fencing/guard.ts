@@ -202,11 +202,19 @@ function maybeUnfence(state: State, server: ServerId): void {
   if (state.guard.obstacle?.isForbidden === true && state.now - state.guard.sinceMs < FORBIDDEN_MS) return;
   if (isAwaitingVoters(state) && healthOf(state, server).report?.isFenced !== false) return;
   if (isRepeated(state.tenure.unfenceFailures) && state.now - state.guard.sinceMs < GUARD_RETRY_MS) return;
-  // Replicas resynchronize from an unfenced master, which would overwrite newer data that they have not reported yet.
-  if (isComparisonDue(state, healthOf(state, server), state.guard.sinceMs)) return;
+  if (isDataInDoubt(state, server)) return;
   become(state, 'unfencing');
   state.guard = { ...state.guard, minReplicas: requiredReplicas(state) };
   emit(state, { kind: 'unfence', server, ...takeToken(state) });
+}
+
+/**
+ * Whether a restarted master, or a replica, has yet to report its data. Replicas resynchronize from an unfenced master,
+ * which would overwrite newer data.
+ */
+function isDataInDoubt(state: State, server: ServerId): boolean {
+  const [{ guard }, health] = [state, healthOf(state, server)];
+  return (guard.state === 'fenced' && health.loadingSinceMs !== null) || isComparisonDue(state, health, guard.sinceMs);
 }
 
 /**

@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import { tick } from '../../../../sentinel/core.js';
 import { finalWatchdogCommand, watchdogCommand } from '../../../../sentinel/fencing/guard.js';
+import { holdsLease } from '../../../../sentinel/lease/lease.js';
 import { minReplicas } from '../../../../sentinel/members/members.js';
+import { healthOf } from '../../../../sentinel/state/server-health.js';
 import { E, Lab, M, S, at, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
@@ -48,6 +50,16 @@ describe('the guard of the local server', () => {
     done(lab, 'fence');
     lab.take();
     grant(lab);
+    expect(lab.wanted('unfence')).to.have.length(1);
+  });
+
+  it('unfences a crashed master only after it has reported the data that it has loaded', () => {
+    const lab = unfencedMaster();
+    const { report } = healthOf(lab.state, S(5));
+    lab.see(5, { kind: 'refused' }).see(5, { kind: 'loading' }).pass(50);
+    grant(lab);
+    expect([holdsLease(lab.state), lab.wanted('unfence')]).to.deep.equal([true, []]);
+    lab.see(5, reportOf('master', { instance: 'next', isFenced: true, position: report?.position ?? null }));
     expect(lab.wanted('unfence')).to.have.length(1);
   });
 
