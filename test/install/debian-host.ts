@@ -2,6 +2,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { runTool } from '../kit/lab/hosts/system-tool.js';
 import { waitFor } from '../kit/wait-for.js';
 
 /** A whole host: Debian with systemd, its own network and its own files. */
@@ -13,6 +15,14 @@ export interface DebianHost {
   run(script: string): Promise<string>;
   /** Like `run`, for lines that may fail. */
   attempt(script: string): Promise<{ readonly code: number | null; readonly output: string }>;
+  /** Repeats shell lines until they succeed. @returns their output */
+  until(script: string, timeoutMs?: number): Promise<string>;
+  /** Cuts the power of the host. Its address stops responding. */
+  powerOff(): Promise<void>;
+  /** Shuts the host down cleanly, and leaves it off. */
+  shutDown(): Promise<void>;
+  /** Boots a host that is off. Resolves when it is up. */
+  powerOn(): Promise<void>;
   /** Cuts the power of the host, and restores it. Resolves when the host is up again. */
   cutPower(): Promise<void>;
   /** Shuts the host down cleanly, and boots it. Resolves when it is up again. */
@@ -30,6 +40,9 @@ export interface DebianHostOptions {
 }
 
 const BOOT_TIMEOUT_MS = 60_000;
+const UNTIL_TIMEOUT_MS = 90_000;
+/** Each attempt starts several processes, which compete with the hosts for the processor. */
+const UNTIL_PAUSE_MS = 500;
 /** Three hosts that install PostgreSQL at once take over two minutes on a busy machine. */
 const RUN_TIMEOUT_MS = 280_000;
 
@@ -41,6 +54,7 @@ export async function bootHost(options: DebianHostOptions): Promise<DebianHost> 
   writeFileSync(join(directory, 'over/etc/machine-id'), '');
   let running = await boot(options);
   const attempt = (script: string) => runInside(running.init, script);
+  const ip = (...lines: string[]) => runTool('ip', ['-n', options.namespace, '-batch', '-'], `${lines.join('\n')}\n`);
   return {
     address,
     files: () => `/proc/${running.init}/root`,
@@ -49,6 +63,23 @@ export async function bootHost(options: DebianHostOptions): Promise<DebianHost> 
       const { code, output } = await attempt(script);
       if (code !== 0) throw new Error(`on ${name}, exit status ${code}:\n${script}\n${output}`);
       return output;
+    },
+    until: (script, timeoutMs = UNTIL_TIMEOUT_MS) => repeat(`on ${name}:\n${script}`, () => attempt(script), timeoutMs),
+    powerOff: async () => {
+      ip('link set eth0 down');
+      process.kill(running.init, 'SIGKILL');
+      await running.ended;
+    },
+    shutDown: async () => {
+      await attempt('systemctl poweroff');
+      await running.ended;
+      ip('link set eth0 down');
+    },
+    powerOn: async () => {
+      // The network namespace outlives the host, whose kernel would have forgotten its rules and virtual addresses.
+      runTool('ip', ['netns', 'exec', options.namespace, 'nft', 'flush', 'ruleset']);
+      ip('addr flush dev eth0', `addr add ${address}/24 dev eth0`, 'link set eth0 up');
+      running = await boot(options);
     },
     cutPower: async () => {
       process.kill(running.init, 'SIGKILL');
@@ -61,6 +92,16 @@ export async function bootHost(options: DebianHostOptions): Promise<DebianHost> 
       running = await boot(options);
     },
   };
+}
+
+async function repeat(what: string, attempt: () => ReturnType<typeof runInside>, timeoutMs: number): Promise<string> {
+  const deadline = performance.now() + timeoutMs;
+  for (;;) {
+    const { code, output } = await attempt();
+    if (code === 0) return output;
+    if (performance.now() > deadline) throw new Error(`no success within ${timeoutMs} ms ${what}\n${output}`);
+    await sleep(UNTIL_PAUSE_MS);
+  }
 }
 
 interface Running {

@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import type { ProcessHandle } from '../../tools/local-hosts/process-handle.js';
 import { waitFor } from '../kit/wait-for.js';
 import type { ClientPlan } from '../kit/lab/clients/client-plan.js';
+import { between } from '../kit/lab/hosts/cut.js';
 import { beginLab, namespaceName, type LabLife } from '../kit/lab/hosts/lifecycle.js';
 import { startScript } from '../kit/lab/hosts/lab-host.js';
 import { createNetwork, type Network } from '../kit/lab/hosts/network.js';
@@ -15,8 +16,6 @@ import { guideSteps } from './guide-steps.js';
 
 /** The addresses in the guides. */
 const ADDRESSES = ['10.0.0.5', '10.0.0.6', '10.0.0.7'];
-/** The number of one more host, for the clients. */
-const CLIENT_HOST = ADDRESSES.length + 1;
 const HOME = 'root';
 /** For `InstallSite.open`. */
 export const POSTGRES_PACKAGES = ['postgresql', 'pgbouncer', 'pgbackrest', 'nftables'];
@@ -26,7 +25,14 @@ journalctl -u 'quorate*' -u 'postgresql*' -o short-precise -n 60 | cut -c1-400
 tail -n 30 /var/log/postgresql/*.log /var/log/redis/*.log 2> /dev/null
 systemctl list-jobs; nft list ruleset; ps -ef`;
 
-/** Three stock hosts that are installed by the guides, and a client that writes all the time. */
+export interface SiteOptions {
+  /** The number of hosts, with addresses from 10.0.0.5 and names from ts01. The guides use the first three. */
+  readonly hosts?: number;
+  /** Packages that the hosts have from their first boot. */
+  readonly installed?: readonly string[];
+}
+
+/** Stock hosts that are installed by the guides, and a client that writes all the time. */
 export class InstallSite {
   readonly hosts: readonly DebianHost[];
   readonly #life: LabLife;
@@ -41,12 +47,15 @@ export class InstallSite {
   }
 
   /** `packages`: those that the guide installs, if they are not those for Redis. */
-  static async open(packages?: readonly string[]): Promise<InstallSite> {
-    const base = await stockDebian(packages);
+  static async open(packages?: readonly string[], options: SiteOptions = {}): Promise<InstallSite> {
+    const { hosts = ADDRESSES.length, installed } = options;
+    const base = await stockDebian(packages, installed);
     const life = beginLab();
     try {
-      const network = createNetwork(CLIENT_HOST, (n) => `10.0.0.${n + 4}`);
-      const boots = ADDRESSES.map((address, place) => {
+      // The last host of the network is for the clients.
+      const network = createNetwork(hosts + 1, (n) => `10.0.0.${n + 4}`);
+      const boots = Array.from({ length: hosts }, (_, place) => {
+        const address = network.address(place + 1);
         const name = `ts0${place + 1}`;
         return bootHost({ name, address, directory: join(life.dir, name), base, namespace: namespaceName(place + 1) });
       });
@@ -61,6 +70,22 @@ export class InstallSite {
     const host = this.hosts.find((each) => each.address === address);
     if (host === undefined) throw new Error(`no host ${address}`);
     return host;
+  }
+
+  /** Builds Quorate's package, and installs it on every host. */
+  async installQuorate(): Promise<void> {
+    await this.deliver(await builtPackage(), 'quorate.deb');
+    await Promise.all(this.hosts.map((host) => host.run('apt-get install -y ./quorate.deb')));
+  }
+
+  /** Drops all packets between the two sets of hosts, replacing any earlier partition. */
+  partition(some: readonly DebianHost[], others: readonly DebianHost[]): void {
+    const numberOf = (host: DebianHost) => this.hosts.indexOf(host) + 1;
+    this.#network.cut(between(some.map(numberOf), others.map(numberOf)));
+  }
+
+  heal(): void {
+    this.#network.cut([]);
   }
 
   /** Runs the commands of a page, in order. @returns their output */
@@ -119,7 +144,7 @@ export class InstallSite {
       server: null,
       password: password.trim(),
     };
-    const place = { host: CLIENT_HOST, dir: this.#life.dir, network: this.#network };
+    const place = { host: this.hosts.length + 1, dir: this.#life.dir, network: this.#network };
     this.#client = await startScript({ script: 'clients/client.ts', name: key, argument: plan, ...place });
     const writes = () => readHistory(key, readFileSync(logFile, 'utf8'));
     await waitFor('a first write', () => writes().some(({ outcome }) => outcome === 'acknowledged'));

@@ -30,22 +30,43 @@ cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys
 printf '%s\n' 'StrictHostKeyChecking no' 'UserKnownHostsFile /dev/null' 'LogLevel ERROR' > /etc/ssh/ssh_config.d/hosts.conf
 `;
 
-/** The root directory of a stock Debian 12. Hosts use it read-only, below their own files. */
-export async function stockDebian(downloaded: readonly string[] = DOWNLOADED): Promise<string> {
-  const finish = finishFor(downloaded);
-  const recipe = createHash('sha256').update(`${MIRROR} ${PACKAGES} ${finish}`).digest('hex').slice(0, 12);
-  const base = join(CACHE, `debian-12-${recipe}`);
-  if (existsSync(base)) return base;
-  const unfinished = `${base}.${process.pid}`;
+const installFor = (installed: readonly string[]): string => `
+printf '#!/bin/sh\\nexit 101\\n' > /usr/sbin/policy-rc.d
+chmod +x /usr/sbin/policy-rc.d
+DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends -y ${installed.join(' ')}
+rm /usr/sbin/policy-rc.d
+`;
+
+/**
+ * The root directory of a stock Debian 12. Hosts use it read-only, below their own files.
+ * `installed`: packages that every host has from its first boot, as from an image.
+ */
+export function stockDebian(downloaded: readonly string[] = DOWNLOADED, installed: readonly string[] = []) {
+  const finish = finishFor(downloaded) + (installed.length === 0 ? '' : installFor(installed));
+  return cached(finish, async (root) => {
+    await runCommand('cp', ['-a', await cached('', bootstrap), root], BUILD_TIMEOUT_MS);
+    writeFileSync(join(root, 'root/finish'), finish);
+    const inside = ['--fork', '--pid', '--mount', `--root=${root}`, 'sh', '-c'];
+    await runCommand('unshare', [...inside, 'mount -t proc proc /proc && sh /root/finish'], BUILD_TIMEOUT_MS);
+  });
+}
+
+function bootstrap(root: string): Promise<unknown> {
+  const words = ['--variant=minbase', `--include=${PACKAGES}`, 'bookworm', root, MIRROR];
+  return runCommand('debootstrap', words, BUILD_TIMEOUT_MS);
+}
+
+async function cached(recipe: string, build: (root: string) => Promise<unknown>): Promise<string> {
+  const hash = createHash('sha256').update(`${MIRROR} ${PACKAGES} ${recipe}`).digest('hex').slice(0, 12);
+  const root = join(CACHE, `debian-12-${hash}`);
+  if (existsSync(root)) return root;
+  const unfinished = `${root}.${process.pid}`;
   mkdirSync(CACHE, { recursive: true });
   try {
-    const words = ['--variant=minbase', `--include=${PACKAGES}`, 'bookworm', unfinished, MIRROR];
-    await runCommand('debootstrap', words, BUILD_TIMEOUT_MS);
-    writeFileSync(join(unfinished, 'root/finish'), finish);
-    await runCommand('chroot', [unfinished, 'sh', '/root/finish'], BUILD_TIMEOUT_MS);
-    renameSync(unfinished, base);
+    await build(unfinished);
+    renameSync(unfinished, root);
   } finally {
     rmSync(unfinished, { recursive: true, force: true });
   }
-  return base;
+  return root;
 }

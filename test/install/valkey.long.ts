@@ -1,12 +1,10 @@
 import { expect } from 'chai';
 import { requireLab } from '../kit/lab/hosts/permission.js';
-import { waitFor } from '../kit/wait-for.js';
 import type { DebianHost } from './debian-host.js';
 import { InstallSite } from './site.js';
 import { BACKPORTS } from './stock-debian.js';
 
 const HOOK_TIMEOUT_MS = 900_000;
-const WAIT_MS = 90_000;
 const VALKEY = 'valkey-cli -e --no-auth-warning -a $(cat /etc/quorate/redis-password)';
 
 // These hosts have no user redis, so quorate-process runs only with the drop-in of ts setup and ts join.
@@ -22,9 +20,6 @@ describe("three stock Debian hosts with Debian's Valkey", function () {
   });
   after(() => site?.close());
 
-  const until = (host: DebianHost, script: string) =>
-    waitFor(`${script} on ${host.address}`, async () => (await host.attempt(script)).code === 0, WAIT_MS);
-
   async function master(): Promise<DebianHost> {
     await site.settle();
     const { output } = await site.host('10.0.0.7').attempt('ts show server');
@@ -32,15 +27,15 @@ describe("three stock Debian hosts with Debian's Valkey", function () {
   }
 
   async function replicate(from: DebianHost, key: string): Promise<void> {
-    await until(from, `${VALKEY} SET ${key} kept`);
-    for (const host of site.hosts) await until(host, `${VALKEY} GET ${key} | grep -x kept`);
+    await from.until(`${VALKEY} SET ${key} kept`);
+    for (const host of site.hosts) await host.until(`${VALKEY} GET ${key} | grep -x kept`);
   }
 
   it('fail over, and take back a host that has rebooted', async () => {
     const first = await master();
     await replicate(first, 'first');
     await first.run('systemctl mask --runtime valkey-server && kill -KILL $(pidof valkey-server)');
-    await until(first, `ts show server | grep -E '^[0-9.]+ +master ' | grep -v '^${first.address} '`);
+    await first.until(`ts show server | grep -E '^[0-9.]+ +master ' | grep -v '^${first.address} '`);
     await first.reboot();
     await replicate(await master(), 'second');
   });
@@ -49,7 +44,7 @@ describe("three stock Debian hosts with Debian's Valkey", function () {
     const hung = await master();
     const pid = (await hung.run('systemctl show --value --property=MainPID valkey-server')).trim();
     await hung.run(`kill -STOP ${pid}`);
-    await until(hung, `test ! -e /proc/${pid}`);
+    await hung.until(`test ! -e /proc/${pid}`);
     await replicate(await master(), 'third');
   });
 
