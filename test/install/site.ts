@@ -1,5 +1,6 @@
+import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { copyFile } from 'node:fs/promises';
+import { copyFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { ProcessHandle } from '../../tools/local-hosts/process-handle.js';
 import { waitFor } from '../kit/wait-for.js';
@@ -32,11 +33,21 @@ export interface SiteOptions {
   readonly installed?: readonly string[];
 }
 
+export interface ProfileOptions {
+  /** Default: all hosts. */
+  readonly hosts?: readonly DebianHost[];
+  /** Adapts the profile's text. */
+  readonly edit?: (text: string) => string;
+  /** Further files for /etc/quorate by name, such as passwords. */
+  readonly files?: Readonly<Record<string, string>>;
+}
+
 /** Stock hosts that are installed by the guides, and a client that writes all the time. */
 export class InstallSite {
   readonly hosts: readonly DebianHost[];
   readonly #life: LabLife;
   readonly #network: Network;
+  readonly #secret = randomBytes(32).toString('base64');
   #clients = 0;
   #client: ProcessHandle | null = null;
 
@@ -76,6 +87,23 @@ export class InstallSite {
   async installQuorate(): Promise<void> {
     await this.deliver(await builtPackage(), 'quorate.deb');
     await Promise.all(this.hosts.map((host) => host.run('apt-get install -y ./quorate.deb')));
+  }
+
+  /** Deploys one of the package's profiles with a secret, as configuration management would, and starts the monitors. */
+  async applyProfile(
+    name: string,
+    { hosts = this.hosts, edit = (text) => text, files }: ProfileOptions = {},
+  ): Promise<void> {
+    const deploy = async (host: DebianHost): Promise<void> => {
+      const profile = edit(await host.run(`cat /usr/lib/quorate/conf/profiles/${name}.yaml`));
+      await host.run('install -d -m 751 -g quorate /etc/quorate');
+      for (const [file, text] of Object.entries({ 'quorate.yaml': profile, secret: this.#secret, ...files })) {
+        await writeFile(join(host.files(), HOME, file), text);
+        await host.run(`install -m 640 -g quorate ${file} /etc/quorate/`);
+      }
+      await host.run('systemctl enable --now quorated');
+    };
+    await Promise.all(hosts.map(deploy));
   }
 
   /** Drops all packets between the two sets of hosts, replacing any earlier partition. */
