@@ -50,7 +50,11 @@ export const TOOL_COMMANDS: readonly Entry[] = [
         name: 'print haproxy',
         summary: 'generate a haproxy.cfg that routes to the master',
         example: 'print haproxy > /etc/haproxy/haproxy.cfg',
-        options: { ...GROUP, ...JSON_OUTPUT },
+        options: {
+          ...GROUP,
+          '--bind <address...>': 'listen on [GROUP=]HOST[:PORT] (default: 127.0.0.1)',
+          ...JSON_OUTPUT,
+        },
         run: async (io, options) => (await import('./host/print-haproxy.js')).printHaproxy(io, options),
       }),
       defineCommand({

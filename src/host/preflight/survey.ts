@@ -5,12 +5,13 @@ import { once } from 'node:events';
 import { open, readFile, rm } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { connect as connectTls, type DetailedPeerCertificate } from 'node:tls';
+import { checkServerIdentity, connect as connectTls, type DetailedPeerCertificate } from 'node:tls';
 import type { ServerId } from '../../../sentinel/index.js';
 import type { GroupConfig } from '../../config/config.js';
+import type { Tls } from '../../engines/contract/engine-kind.js';
 import { engineOf } from '../../engines/registry.js';
 import { isHostName, splitAddress } from '../../platform/endpoint/host-port.js';
-import { targetOf, type Resolving } from '../../platform/endpoint/resolver.js';
+import { targetOf, type Endpoint, type Resolving } from '../../platform/endpoint/resolver.js';
 import { within, type Timers } from '../../platform/timers.js';
 
 /** No method rejects. Null means unknown. */
@@ -70,30 +71,58 @@ async function isPersistent(server: ServerId, group: GroupConfig, options: Surve
   return result ?? null;
 }
 
-/** Does not verify the certificate, which may have expired already, and sends no password. */
 async function certificateEndMs(
   server: ServerId,
   { engine, tls }: GroupConfig,
   { timers, resolver }: SurveyOptions,
 ): Promise<number | null> {
   if (tls === null) return null;
-  const address = splitAddress(server);
-  const socket = connect(targetOf({ ...address, resolver })).on('error', () => undefined);
-  const read = async (): Promise<number | null> => {
-    const { tlsRequest } = engineOf(engine);
+  const address = { ...splitAddress(server), resolver };
+  const { tlsRequest } = engineOf(engine);
+  return (await readHandshake(address, { tls, name: address.host, tlsRequest, timers }))?.endUnixMs ?? null;
+}
+
+export interface Handshake {
+  /** Such as `TLSv1.3`. */
+  readonly protocol: string;
+  readonly fingerprint: string;
+  readonly isValidForName: boolean;
+  /** When the first certificate of the chain expires. */
+  readonly endUnixMs: number;
+}
+
+interface HandshakeOptions {
+  readonly tls: Tls;
+  /** The host that a client asks for. */
+  readonly name: string;
+  readonly tlsRequest?: readonly number[] | undefined;
+  readonly timers: Timers;
+}
+
+/** Does not verify the certificate, which may have expired already, and sends no password. Rejects if it cannot connect. */
+export function readHandshake(address: Endpoint, options: HandshakeOptions): Promise<Handshake | null> {
+  const { tls, name, tlsRequest, timers } = options;
+  const socket = connect(targetOf(address)).on('error', () => undefined);
+  const read = async (): Promise<Handshake | null> => {
     await once(socket, 'connect');
     if (tlsRequest !== undefined) socket.write(Buffer.from(tlsRequest));
     if (tlsRequest !== undefined) await once(socket, 'data');
     const own = tls.cert === null || tls.key === null ? {} : { cert: tls.cert, key: tls.key };
-    const name = isHostName(address.host) ? { servername: address.host } : {};
-    const secure = connectTls({ socket, ...own, ...name, ca: tls.ca ?? undefined, rejectUnauthorized: false });
+    const named = isHostName(name) ? { servername: name } : {};
+    const secure = connectTls({ socket, ...own, ...named, ca: tls.ca ?? undefined, rejectUnauthorized: false });
     await once(
       secure.on('error', () => undefined),
       'secureConnect',
     );
-    const endMs = firstEndMs(secure.getPeerCertificate(true));
+    const leaf = secure.getPeerCertificate(true);
+    const handshake = {
+      protocol: secure.getProtocol() ?? 'TLS',
+      fingerprint: leaf.fingerprint256,
+      isValidForName: checkServerIdentity(name, leaf) === undefined,
+      endUnixMs: firstEndMs(leaf),
+    };
     await once(secure.resume().end(), 'close').catch(() => undefined);
-    return Number.isNaN(endMs) ? null : endMs;
+    return Number.isNaN(handshake.endUnixMs) ? null : handshake;
   };
   return within({ timers, timeoutMs: TIMEOUT_MS, work: read(), onTimeout: () => null }).finally(() => socket.destroy());
 }

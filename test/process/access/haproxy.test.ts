@@ -43,11 +43,18 @@ describe('HAProxy with the file that ts prints', () => {
   });
 
   async function startHaproxy(): Promise<ProcessHandle> {
-    const { code, stdout, stderr } = await site.ts(1, 'print', 'haproxy', '--config', site.writeConfig(1));
+    const { code, stdout, stderr } = await site.ts(
+      1,
+      'print',
+      'haproxy',
+      '--bind',
+      BALANCER,
+      '--config',
+      site.writeConfig(1),
+    );
     expect(code, stderr).to.equal(0);
     const file = join(site.dir, 'haproxy.cfg');
     const text = stdout
-      .replaceAll('bind 127.0.0.1:', `bind ${BALANCER}:`)
       // On a busy machine a monitor may need more than 3 s to restart.
       .replace('fall 6', 'fall 60')
       // Only root can change the user.

@@ -164,11 +164,8 @@ describe('application groups', () => {
   it('pin each client to one process behind HAProxy, until it exits', async () => {
     await startPair((n) => ['--url', url(n), '--', ...work.command(n, 9100)]);
     const file = join(fleet.dir, 'haproxy.cfg');
-    const printed = (await fleet.ts(1, 'print', 'haproxy')).said;
-    writeFileSync(
-      file,
-      printed.replaceAll('bind 127.0.0.1', `bind ${fleet.address(4)}`).replace(/^ +(?:user|group|chroot) .*\n/gm, ''),
-    );
+    const printed = (await fleet.ts(1, 'print', 'haproxy', '--bind', fleet.address(4))).said;
+    writeFileSync(file, printed.replace(/^ +(?:user|group|chroot) .*\n/gm, ''));
     const haproxy = await fleet.start(4, 'haproxy', ['/usr/sbin/haproxy', '-db', '-f', file]);
     const ask = async (port: number, client = 1) =>
       (
@@ -188,6 +185,8 @@ describe('application groups', () => {
     const hosts = [await ask(5001, 1), await ask(5001, 2)];
     expect(hosts).to.have.members([fleet.address(1), fleet.address(2)]);
     expect([await askOften(5001, 1), await askOften(5001, 2)]).to.deep.equal(hosts);
+    const check = await fleet.order(1, 'check', 'access', `${fleet.address(4)}:5000`, '--group', 'primary');
+    expect(check).to.include(`responds like the leader ${fleet.address(1)}:9100`);
     await running[0]?.stop(3000);
     for (const [port, client] of [
       [5000, 1],

@@ -1,7 +1,7 @@
 // Decides from probe results whether an address routes clients to the master, now and after a failover.
 
 import type { ProbeResult, ServerReport } from '../../../../sentinel/index.js';
-import { isLoopback, splitAddress } from '../../../platform/endpoint/host-port.js';
+import { isLoopback, splitAddress, type Address } from '../../../platform/endpoint/host-port.js';
 import { sortResults, type CheckResult } from './check-result.js';
 
 export interface Access {
@@ -14,15 +14,25 @@ export interface Access {
   readonly servers: ReadonlyMap<string, ProbeResult>;
 }
 
-type Verdict = Omit<CheckResult, 'hosts'>;
+export type Verdict = Omit<CheckResult, 'hosts'>;
 
-const SEE_TABLE = 'see ts show server';
+export const SEE_TABLE = 'see ts show server';
 const CHECK_ROUTE = 'check the firewall and the load balancer; for a virtual address see ts show address';
 
 export function evaluateAccess(access: Access): readonly CheckResult[] {
-  const { address, resolved, answers, servers } = access;
-  const verdicts = answers.map((response) => evaluateProbe(response, access));
-  if ([address, ...resolved].some((each) => isOneServer(each, [...servers.keys()]))) {
+  const verdicts = access.answers.map((response) => evaluateProbe(response, access));
+  return resultsFor(access, [...access.servers.keys()], verdicts);
+}
+
+/** Adds what can be said of the address itself. */
+export function resultsFor(
+  { address, resolved }: Pick<Access, 'address' | 'resolved'>,
+  servers: readonly string[],
+  found: readonly Verdict[],
+): readonly CheckResult[] {
+  const verdicts =
+    resolved.length === 0 ? [fail('the name cannot be resolved', 'check its spelling, and DNS')] : [...found];
+  if ([address, ...resolved].some((each) => isOneServer(each, servers))) {
     const text = 'is the address of one server, so it does not follow a failover';
     verdicts.push({ result: 'warn', text, hint: 'give clients a virtual address or a load balancer' });
   }
@@ -34,15 +44,15 @@ export function evaluateAccess(access: Access): readonly CheckResult[] {
 
 function isOneServer(address: string, servers: readonly string[]): boolean {
   const { host, port } = splitAddress(address);
-  return servers.some((server) => server === address || (isLoopback(host) && splitAddress(server).port === port));
+  // A server on a loopback address listens on no other one.
+  const isAlias = (server: Address): boolean => isLoopback(host) && !isLoopback(server.host) && server.port === port;
+  return servers.some((server) => server === address || isAlias(splitAddress(server)));
 }
 
-function evaluateProbe(response: ProbeResult, { resolved, servers }: Access): Verdict {
-  if (resolved.length === 0) return fail('the name cannot be resolved', 'check its spelling, and DNS');
+function evaluateProbe(response: ProbeResult, { servers }: Access): Verdict {
   if (response.kind === 'answered') return evaluateServer(response, servers);
   if (response.kind === 'loading') return fail('routes to a server that is loading its data', SEE_TABLE);
-  if (response.kind !== 'faulty')
-    return fail(response.kind === 'refused' ? 'refuses the connection' : 'does not respond', CHECK_ROUTE);
+  if (response.kind !== 'faulty') return noResponse(response.kind);
   return fail(
     response.detail,
     'check the port and the password; with TLS, the certificate of every server must name this host',
@@ -74,6 +84,10 @@ function acceptsWrites(response: ProbeResult): boolean {
   );
 }
 
-function fail(text: string, hint: string): Verdict {
+export function noResponse(kind: ProbeResult['kind']): Verdict {
+  return fail(kind === 'refused' ? 'refuses the connection' : 'does not respond', CHECK_ROUTE);
+}
+
+export function fail(text: string, hint: string): Verdict {
   return { result: 'fail', text, hint };
 }

@@ -10,9 +10,13 @@ import { fetchGroupList, fetchGroups } from '../../client/requests.js';
 import { withMonitor, type ShowOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
+import { bindsOf } from './haproxy-binds.js';
 import { localConfigFile } from './local-config.js';
 
-export async function printHaproxy(io: Io, options: ShowOptions): Promise<number> {
+export async function printHaproxy(
+  io: Io,
+  options: ShowOptions & { readonly bind: readonly string[] | undefined },
+): Promise<number> {
   const cluster = await withMonitor(io, options, async (client) => ({
     names: (await fetchGroupList(client)).map(({ group }) => group),
     groups: await fetchGroups(client, options.group),
@@ -20,7 +24,7 @@ export async function printHaproxy(io: Io, options: ShowOptions): Promise<number
   }));
   const tls = (await readHostConfig(localConfigFile(io, options)))?.tls ?? null;
   const caFile = tls === null ? null : (tls.caFile ?? '@system-ca');
-  const text = haproxyFile({ ...cluster, caFile });
+  const text = haproxyFile({ ...cluster, caFile, binds: options.bind ?? [] });
   io.stdout.write(options.json === true ? renderJson({ text }) : text);
   return EXIT.ok;
 }
@@ -30,6 +34,8 @@ interface HaproxySource {
   readonly names: readonly string[];
   /** The groups to include in the output. */
   readonly groups: readonly GroupDocument[];
+  /** The values of `--bind`. */
+  readonly binds: readonly string[];
   readonly httpPort: number;
   /** The CA of the monitors' certificates; null if TLS is off. */
   readonly caFile: string | null;
@@ -40,13 +46,18 @@ const FIRST_PORT = 5000;
 
 /** Requires HAProxy 2.2 or later. */
 function haproxyFile(source: HaproxySource): string {
-  const sections = source.groups.flatMap((group) => {
-    const port = FIRST_PORT + 2 * source.names.indexOf(group.group);
-    const kind = likelyEngine(group.engine);
-    if (kind.elects === 'servers' && kind.isActiveActive) return membersListener(group, port, source);
+  const listeners = source.groups.map(({ group, engine }) => {
+    const kind = likelyEngine(engine);
+    const count = kind.elects === 'servers' && kind.isActiveActive ? 1 : 2;
+    return { group, count, defaultPort: FIRST_PORT + 2 * source.names.indexOf(group) };
+  });
+  const binds = bindsOf(listeners, source.binds);
+  const sections = source.groups.flatMap((group, index) => {
+    const [first = '', second] = binds[index] ?? [];
+    if (second === undefined) return membersListener(group, first, source);
     return [
-      masterListener(group, port, source),
-      hasReaders(group) ? replicasListener(group, port + 1, source) : processesListener(group, port + 1, source),
+      masterListener(group, first, source),
+      hasReaders(group) ? replicasListener(group, second, source) : processesListener(group, second, source),
     ];
   });
   return [HEAD, ...sections].join('');
@@ -59,9 +70,10 @@ const HEAD = `# Complete haproxy.cfg for this cluster. Regenerate it when a host
 # that its server is not the master. Existing connections are closed only if the monitor does not respond for 3 s.
 #
 # Review these settings:
-# - bind: the port must be free. 127.0.0.1 serves only local clients; for remote ones, use another address of this host
-#   and open the port in the firewall. Ports follow the order of the groups, so they shift if an earlier group
-#   is removed. With SELinux, also run: setsebool -P haproxy_connect_any 1
+# - bind: set with --bind. The port must be free, and open in the firewall. 127.0.0.1 serves only local clients.
+#   Default ports follow the order of the groups, so they shift if an earlier group is removed.
+#   With SELinux, also run: setsebool -P haproxy_connect_any 1
+# - mode tcp: TLS is passed through, so every server's certificate must be valid for the address that clients use.
 # - stick: pins a client host to one replica, so that its reads never go back in time, or to one process, so that its
 #   users stay logged in. Remove both lines to balance each connection separately.
 # - /replica: to exclude lagging replicas, add a limit such as &lag=10MB.
@@ -91,41 +103,41 @@ function hasReaders({ engine }: GroupDocument): boolean {
   return kind.elects === 'servers' || kind.hasData;
 }
 
-function masterListener(group: GroupDocument, port: number, source: HaproxySource): string {
+function masterListener(group: GroupDocument, bind: string, source: HaproxySource): string {
   return `
 # ${group.group}: the master, for writes
 listen ${group.group}-master
-    bind 127.0.0.1:${port}
+    bind ${bind}
     option httpchk OPTIONS /primary?group=${group.group}
     http-check expect status 200 error-status L7OKC
     default-server ${checks(source)} inter 500ms fall 6 rise 1 on-marked-down shutdown-sessions
 ${serverLines(group)}`;
 }
 
-function replicasListener(group: GroupDocument, port: number, source: HaproxySource): string {
+function replicasListener(group: GroupDocument, bind: string, source: HaproxySource): string {
   return `
 # ${group.group}: the replicas, for reads; falls back to the master
 listen ${group.group}-replicas
-    bind 127.0.0.1:${port}
+    bind ${bind}
     use_backend ${group.group}-master if { nbsrv(${group.group}-replicas) eq 0 }
     balance random
 ${stickyBackend(group, '/replica', source)}`;
 }
 
-function processesListener(group: GroupDocument, port: number, source: HaproxySource): string {
+function processesListener(group: GroupDocument, bind: string, source: HaproxySource): string {
   return `
 # ${group.group}: all running processes, including standbys
 listen ${group.group}-all
-    bind 127.0.0.1:${port}
+    bind ${bind}
     balance roundrobin
 ${stickyBackend(group, '/health', source)}`;
 }
 
-function membersListener(group: GroupDocument, port: number, source: HaproxySource): string {
+function membersListener(group: GroupDocument, bind: string, source: HaproxySource): string {
   return `
 # ${group.group}: all ready members
 listen ${group.group}
-    bind 127.0.0.1:${port}
+    bind ${bind}
     balance roundrobin
 ${stickyBackend(group, '/readiness', source)}`;
 }

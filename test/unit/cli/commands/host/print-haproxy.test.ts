@@ -90,6 +90,32 @@ describe('ts print haproxy', () => {
     expect(stdout.match(/^ +bind .*/gm)).to.deep.equal(['    bind 127.0.0.1:5004', '    bind 127.0.0.1:5005']);
   });
 
+  it('binds the given addresses, for all groups or for one', async () => {
+    const { stdout } = await print(['--bind', '10.0.0.20', 'fd00::20', '--bind', 'reports=*:8181']);
+    await expectAccepted(stdout);
+    expect(stdout.match(/(?<=^ +bind ).*/gm)?.slice(0, 4)).to.deep.equal([
+      '10.0.0.20:5000,[fd00::20]:5000',
+      '10.0.0.20:5001,[fd00::20]:5001',
+      '*:8181',
+      '*:8182',
+    ]);
+  });
+
+  for (const [bind, problem] of [
+    ['*:8181', 'port 8181 is bound twice, for telemetry and for reports'],
+    ['reports=*:5001', 'port 5001 is bound twice'],
+    ['reports=*:65535', 'needs two consecutive ports'],
+    ['nope=*', 'is not among the groups'],
+    ['* ssl', 'is not an address'],
+    ['*:0', 'is not an address'],
+  ] as const) {
+    it(`refuses --bind ${bind}`, async () => {
+      const { exitCode, stdout, stderr } = await print(['--bind', bind]);
+      expect([exitCode, stdout]).to.deep.equal([64, '']);
+      expect(stderr).to.include(problem);
+    });
+  }
+
   it('lists the servers that have no monitor to answer health checks', async () => {
     const { stdout } = await print(['--group', 'events']);
     const marked = [...stdout.matchAll(/# Check: the next server gets no connections.*\n +server \S+ (\S+)/g)];
