@@ -279,6 +279,17 @@ groups:
     #engine: app
     #servers: [10.0.0.5:8080, 10.0.0.6:8080]
 
+  # A virtual address for any service, such as HAProxy: docs/guides/any-service.md. Add virtual_addresses as above.
+  #- name: proxy
+    #engine: service
+    #servers: [10.0.0.5:443, 10.0.0.6:443]
+    #check:                            # default: a TCP connection to the server
+      #path: /healthz
+      #port: 8404
+      #command: [/etc/quorate/check-proxy]
+      #interval: 1s
+      #timeout: 2s
+
   # A service controlled by your own scripts: docs/guides/commands.md.
   #- name: volume
     #engine: command

@@ -2,6 +2,7 @@
 // (conf/systemd/quorated.service), so a faulty or compromised monitor cannot affect anything else.
 
 import { existsSync, readFileSync } from 'node:fs';
+import { engineOf } from '../engines/registry.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { MonitorConfig } from './config.js';
 import { isOwnAddress, ownInterfaces, type Interfaces } from '../platform/endpoint/own-address.js';
@@ -13,11 +14,12 @@ export function allowlistOf(config: MonitorConfig, interfaces: Interfaces | null
   const { address, groups } = config;
   const isHere = (host: string): boolean => host === address || isOwnAddress(host, interfaces);
   const lines = groups.flatMap(
-    ({ servers, isWatched, addressMode, virtualAddresses, readerAddresses = [], watchdogDevice }) => {
+    ({ engine, servers, isWatched, addressMode, virtualAddresses, readerAddresses = [], watchdogDevice }) => {
       const local = isWatched ? [] : servers.filter((server) => isHere(splitAddress(server).host));
       const moved = local.length > 0 && addressMode === 'quorate' ? [...virtualAddresses, ...readerAddresses] : [];
+      const fenced = 'guardsOnlyAddress' in engineOf(engine) ? [] : local;
       return [
-        ...local.map((server) => `server ${listenerOf(server, config)}`),
+        ...fenced.map((server) => `server ${listenerOf(server, config)}`),
         ...(local.length > 0 && watchdogDevice !== undefined ? [`device ${watchdogDevice}`] : []),
         ...moved.map(({ interfaceName, address: ip, prefix }) => `address ${interfaceName} ${ip}/${prefix}`),
       ];

@@ -85,10 +85,10 @@ function resolveGroup(
   context: { voters: readonly MonitorId[]; texts: TextOf; monitor: ConfigTree['monitor'] },
 ): GroupConfig {
   const { voters } = context;
-  const watchdogDevice = context.monitor.watchdog_device;
   const kind = engineOf(group.engine);
   const isWatched = kind.elects === 'servers' || group.watch_only;
   const led = kind.elects === 'monitors' ? kind : null;
+  const watchdogDevice = led?.guardsOnlyAddress === true ? undefined : context.monitor.watchdog_device;
   const values: Readonly<Record<string, unknown>> = group;
   const engineKeys = Object.fromEntries(Object.keys(kind.keys).map((key) => [key, values[key]]));
   return {

@@ -7,3 +7,4 @@ export { mongodbKind as mongodb } from './mongodb/mongodb-kind.js';
 export { postgresKind as postgres } from './postgres/postgres-kind.js';
 export { rabbitmqKind as rabbitmq } from './rabbitmq/rabbitmq-kind.js';
 export { redisKind as redis } from './redis/redis-kind.js';
+export { serviceKind as service } from './checked/checked-kind.js';

@@ -43,6 +43,7 @@ function removalRisks(
       `its virtual addresses would be removed (${virtualAddresses.map(virtualAddressText).join(', ')})`,
     kind.elects === 'monitors' &&
       !kind.hasData &&
+      kind.guardsOnlyAddress !== true &&
       'its master would stop working, because nothing would renew its lease',
   ];
 }

@@ -221,7 +221,7 @@ export class Groups {
 function wantedOf(config: GroupConfig, { entries, config: { address } }: Effective, revision: Revision): Wanted {
   const { name, tls, isWatched, voters, dependsOn = '' } = config;
   const inputs = [tls, isWatched ? voters.toSorted() : null, entries.get(dependsOn)];
-  const hasMembers = config.engine === 'app' || config.engine === 'command';
+  const hasMembers = ['app', 'command', 'service'].includes(config.engine);
   const member = config.servers.find((server) => hasMembers && splitAddress(server).host === address);
   return { key: groupKey(revision, name), config, entry: entries.get(name) ?? { name }, inputs, member };
 }

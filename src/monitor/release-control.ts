@@ -109,6 +109,7 @@ function effectsOf(config: GroupConfig | undefined, snapshot: GroupSnapshot | un
   const addresses = [...config.virtualAddresses, ...(config.readerAddresses ?? [])].map(
     (each) => `The virtual address ${virtualAddressText(each)} is removed.`,
   );
+  if (kind.guardsOnlyAddress === true) return ['Its servers keep running.', ...addresses];
   if (kind.releaseEffects === undefined) return ['Its master stops working, because it loses its lease.', ...addresses];
   const master = snapshot?.master ?? null;
   const roles = master === null ? 'The servers keep their roles' : `${master} stays master, and its replicas follow it`;

@@ -196,6 +196,7 @@ function watchdogDeviceIssues(data: unknown, groups: readonly Entry[]): Issue[] 
     return [{ path, problem: 'is not a watchdog device', hint: 'use /dev/watchdog or /dev/watchdogN' }];
   }
   return groups.flatMap(({ path: group }) => {
+    if ('guardsOnlyAddress' in likelyEngine(valueAt(data, [...group, 'engine']))) return [];
     if (isWatched(data, group) || valueAt(data, [...group, 'watchdog']) === false) return [];
     const key = [...group, valueAt(data, [...group, 'lease']) === undefined ? 'down_after' : 'lease'];
     const leaseMs = valueOf(duration('100ms', '10m'), valueAt(data, key)) ?? MIN_DEVICE_LEASE_MS;

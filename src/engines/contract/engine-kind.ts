@@ -52,6 +52,8 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   readonly actsFrom: 'anywhere' | 'own-host';
   /** Whether servers hold replicated data that can be lost, rather than just a role. */
   readonly hasData: boolean;
+  /** The servers keep working without a lease, and nothing may block or stop them. Only the virtual addresses move. */
+  readonly guardsOnlyAddress?: true;
   /** Whether writes during a `hold` wait for `resume` or fail immediately. */
   readonly heldWrites: 'wait' | 'fail';
   /** How long an unfenceable master keeps accepting writes after its host is partitioned. */

@@ -11,7 +11,7 @@ import { faulty } from '../contract/faults.js';
 import { prepareTls } from './prepare-tls.js';
 import { createWebClient, type WebResponse } from './web-client.js';
 
-const urlPath: Kind<string> = {
+export const urlPath: Kind<string> = {
   form: 'a URL path',
   read: (input) =>
     typeof input === 'string' && /^\/[!-~]{0,1000}$/.test(input)

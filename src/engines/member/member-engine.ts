@@ -1,5 +1,5 @@
-// The common base of the `app` and `command` engines, whose servers only the local monitor can reach. Other monitors
-// relay their probes through it.
+// The common base of the `app`, `command` and `service` engines, whose servers only the local monitor can query. Other
+// monitors relay their probes through it.
 
 import { hostOf, type ActionResult, type ProbeResult, type ServerId } from '../../../sentinel/index.js';
 import { pause, type Timers } from '../../platform/timers.js';
@@ -12,12 +12,12 @@ export type Actions = Pick<
   'promote' | 'fence' | 'unfence' | 'follow' | 'hold' | 'resume' | 'stop' | 'runJob' | 'isUnblockable'
 >;
 
-/** The local server, represented by a program that polls the monitor. */
+/** The local server. */
 export interface LocalMember {
   readonly actions: Actions;
   readState(timeoutMs: number): Promise<MemberState>;
   noteGroup?(group: GroupNote): void;
-  noteLease(lease: LeaseNote): void;
+  noteLease?(lease: LeaseNote): void;
   start(): Promise<void>;
   close(): void;
 }
@@ -92,7 +92,7 @@ export function createMemberEngine(options: MemberEngineOptions): Engine<MemberS
     reconfigure: (changed) => void (settings = changed),
     noteLease: (note) => {
       if (context !== undefined) Object.assign(context, variablePart(settings, note.lengthMs));
-      local?.noteLease(note);
+      local?.noteLease?.(note);
     },
     start: async () => await local?.start(),
     close: () => Promise.resolve(local?.close()),

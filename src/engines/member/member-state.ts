@@ -1,4 +1,4 @@
-// The state of an `app` or `command` server as its local monitor relays it, and its conversion to a probe result.
+// The state of a server as its local monitor relays it, and its conversion to a probe result.
 
 import * as z from 'zod/mini';
 import { healthyReport, serverId, type Position, type ProbeResult } from '../../../sentinel/index.js';
@@ -24,7 +24,7 @@ export const memberStateSchema = z.union([
   z.object({ kind: z.enum(['refused', 'silent', 'loading']) }),
   z.object({
     kind: z.literal('faulty'),
-    fault: z.enum(['no-agent', 'bad-script']),
+    fault: z.enum(['no-agent', 'bad-script', 'unhealthy', 'tls-error']),
     detail: z.string().check(z.maxLength(1000)),
   }),
   z.object({

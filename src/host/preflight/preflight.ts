@@ -89,7 +89,9 @@ function hooksFindings(host: HostView, { group, path }: LocalGroup): readonly Fi
 /** These are only warnings, because the agent's privileges may differ from the current user's. */
 function failoverProgramFindings(host: HostView, { group, path }: LocalGroup): readonly Finding[] {
   const commands = [
-    ...Object.entries(group.engineKeys['command'] ?? {}).map(([name, args]) => ['command', name, args] as const),
+    ...['command', 'check'].flatMap((key) =>
+      Object.entries(group.engineKeys[key] ?? {}).map(([name, args]) => [key, name, args] as const),
+    ),
     ...Object.entries(group.powerFence ?? {}).map(([name, args]) => ['power_fence', name, args] as const),
   ];
   return commands.flatMap(([key, name, args]): readonly Finding[] => {

@@ -2,10 +2,12 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { hostOf, serverId, type ActionResult, type ServerId } from '../../../sentinel/index.js';
 import { appKind } from '../../../src/engines/app/app-kind.js';
+import { serviceKind } from '../../../src/engines/checked/checked-kind.js';
 import { CommandAgent } from '../../../src/engines/command/agent.js';
 import { commandKind } from '../../../src/engines/command/command-kind.js';
 import type { LedKind } from '../../../src/engines/contract/engine-kind.js';
@@ -93,6 +95,22 @@ describe('servers with scripts', () => {
     const server = fixture.createEngine().attach(master.id);
     expect(notDone(await server.follow(serverId('192.0.2.1:2049'), FOLLOW))).to.include('is not listed in');
     expect(await master.write('after')).to.equal(true);
+  });
+});
+
+describe('services with a health check', () => {
+  const reason = 'a probe returns the result of the last check: test/lab/addresses/haproxy.long.ts';
+  const notHeld = 'there are no writes to hold';
+  describeContracts(serviceKind, fixtureOf(serviceKind, startListener), {
+    ...EXCEPTIONS,
+    'reports a fault for a server of another kind': 'any kind will do',
+    'reports `silent` for a stopped process within the timeout, and recovers when it continues': reason,
+    'reports `refused`, not `silent`, for a process that is killed during the probe': reason,
+    'fails within its timeout when the server does not respond': reason,
+    'gives a restarted process another instance': 'a check does not identify the process',
+    'lets writes fail until resume': notHeld,
+    'ends automatically': notHeld,
+    'allows a step-by-step switchover without losing a write': notHeld,
   });
 });
 
@@ -227,5 +245,25 @@ async function startVolume({ id, directory, socket, server, isListed }: Host): P
     restart: () => Promise.resolve(void mkdirSync(path('data'), { recursive: true })),
     opened: () => Promise.resolve(),
     stop: () => (stop.abort(), running),
+  };
+}
+
+/** A write stands for a request through the virtual address, which the core gives only to an unfenced master. */
+async function startListener({ id, directory, server }: Host): Promise<Started> {
+  const listener = createServer((socket) => socket.destroy());
+  const restart = () => (listener.listen(2049, hostOf(id)), reports(server, 'answered'));
+  await restart();
+  return {
+    id,
+    restart,
+    write: async (key) => {
+      const isReached = answered(await server.probe(TIMEOUT_MS)).isFenced === false;
+      if (isReached) writeFileSync(join(directory, key), key);
+      return isReached;
+    },
+    has: (key) => Promise.resolve(existsSync(join(directory, key))),
+    kill: () => (listener.close(), reports(server, 'refused')),
+    opened: () => Promise.resolve(),
+    stop: () => Promise.resolve(void listener.close()),
   };
 }
