@@ -9,7 +9,7 @@ import { AddressWatch } from '../lab/watch/watch.js';
 import { waitFor } from '../wait-for.js';
 import type { Fleet, GroupKeys } from './fleet.js';
 
-const PROXY_ADDRESS = '10.0.0.100';
+export const PROXY_ADDRESS = '10.0.0.100';
 export const PROXY_HOSTS = [1, 2] as const;
 
 export const PROXY_GROUP: GroupKeys = {
@@ -32,7 +32,15 @@ export class Proxies {
 
   /** In master-worker mode, as Debian's unit does. */
   async start(n: number): Promise<void> {
-    const command = [findProgram({ name: 'haproxy', path: TOOL_PATH }), '-W', '-db', '-f', 'haproxy.cfg'];
+    const command = [
+      findProgram({ name: 'haproxy', path: TOOL_PATH }),
+      '-W',
+      '-db',
+      '-p',
+      'haproxy.pid',
+      '-f',
+      'haproxy.cfg',
+    ];
     await this.#configure(n, 200, async () => this.#processes.set(n, await this.#fleet.start(n, 'haproxy', command)));
   }
 

@@ -28,11 +28,7 @@ export function openKeepalivedSite(): KeepalivedSite {
   const start = async (host: number): Promise<void> => {
     const own = join(dir, `keepalived-${host}`);
     mkdirSync(own, { recursive: true });
-    const file = join(own, 'keepalived.conf');
-    writeFileSync(file, configOf(host));
-    const command = findProgram({ name: 'keepalived', path: TOOL_PATH });
-    const pids = ['-p', join(own, 'pid'), '-r', join(own, 'vrrp-pid')];
-    const args = ['-n', '-l', '-P', '-f', file, ...pids];
+    const [command, ...args] = keepalivedCommand(own, { host, address: VIRTUAL_ADDRESS });
     const launch = { name: `keepalived-${host}`, command, args, cwd: own, logFile: join(own, 'log') };
     running.set(host, await startOn(network, host, launch));
   };
@@ -44,10 +40,26 @@ export function openKeepalivedSite(): KeepalivedSite {
   return { network, dir, start, process, close: () => removeLab(globalThis.process.pid) };
 }
 
-function configOf(host: number): string {
+interface Instance {
+  readonly host: number;
+  readonly address: string;
+  /** The body of a `vrrp_script`. */
+  readonly track?: string;
+}
+
+/** Writes keepalived.conf into the directory, and returns the command that runs it. */
+export function keepalivedCommand(dir: string, instance: Instance): readonly [string, ...string[]] {
+  const file = join(dir, 'keepalived.conf');
+  writeFileSync(file, configOf(instance));
+  const pids = ['-p', join(dir, 'pid'), '-r', join(dir, 'vrrp-pid')];
+  return [findProgram({ name: 'keepalived', path: TOOL_PATH }), '-n', '-l', '-P', '-f', file, ...pids];
+}
+
+function configOf({ host, address, track }: Instance): string {
   return `global_defs {
   router_id host${host}
 }
+${track === undefined ? '' : `vrrp_script check {\n  ${track}\n}`}
 vrrp_instance address {
   state ${host === 1 ? 'MASTER' : 'BACKUP'}
   interface eth0
@@ -59,8 +71,9 @@ vrrp_instance address {
     auth_pass quorate
   }
   virtual_ipaddress {
-    ${VIRTUAL_ADDRESS}/32 dev eth0
+    ${address}/32 dev eth0
   }
+  ${track === undefined ? '' : 'track_script {\n    check\n  }'}
 }
 `;
 }

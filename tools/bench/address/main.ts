@@ -18,6 +18,7 @@ import { AddressWatch, type Answer } from '../../../test/kit/lab/watch/watch.js'
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import { ADDRESS_FAULTS, type AddressFault } from './faults.js';
 import { announcedBy } from './frames.js';
+import { measureHaproxy } from './haproxy.js';
 import { hasViolation, lineOf, reportOf, type RunResult, type IdleResult } from './report.js';
 import { openKeepalivedSite, type KeepalivedSite } from './keepalived.js';
 import { measureVrrp } from './vrrp.js';
@@ -28,9 +29,7 @@ const TIMEOUT_MS = 15_000;
 const HOLD_MS = 2000;
 
 const options = readAddressOptions(process.argv.slice(2));
-const isPossible = !options.wantsHelp && labObstacle() === null;
-const codes = [await main(), isPossible ? await measureVrrp(options) : 0];
-process.exit(Math.max(...codes));
+process.exit(await main());
 
 async function main(): Promise<number> {
   const obstacle = labObstacle();
@@ -38,6 +37,14 @@ async function main(): Promise<number> {
     process.stdout.write(obstacle === null ? ADDRESS_USAGE : `bench:address: ${obstacle}\n`);
     return obstacle === null ? 0 : 1;
   }
+  const isWanted = (name: string): boolean => options.only.length === 0 || options.only.includes(name);
+  const codes = ADDRESS_FAULTS.some(({ name }) => isWanted(name))
+    ? [await measureFaults(), await measureVrrp(options)]
+    : [];
+  return Math.max(...codes, isWanted('haproxy') ? await measureHaproxy(options.runs) : 0);
+}
+
+async function measureFaults(): Promise<number> {
   const before = loadavg()[0] ?? 0;
   const results = [...(await measureQuorate()), ...(options.only.length === 0 ? await measureKeepalived() : [])];
   process.stdout.write(`${reportOf(results)}\nload ${before.toFixed(2)} before, ${loadavg()[0]?.toFixed(2)} after\n`);

@@ -9,7 +9,8 @@ beside keepalived. Times are in ms: median (maximum). Exits with 1 if two hosts 
 
   --runs N      runs per fault (default: 10)
   --only FAULT  run only this fault, and skip standalone keepalived:
-                server, monitor, both, hang, cut, one-way, crash, switchover
+                server, monitor, both, hang, cut, one-way, crash, switchover;
+                or haproxy, which kills one of a pair of HAProxy under Quorate and under keepalived
 `;
 
 export interface AddressOptions {

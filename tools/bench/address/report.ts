@@ -127,7 +127,7 @@ function byFault(results: readonly RunResult[]): readonly (readonly [string, rea
   return faults.map((fault) => [fault, results.filter(({ what }) => what === fault)]);
 }
 
-function table(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
+export function table(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
   const line = (cells: readonly (string | number)[]) => `| ${cells.join(' | ')} |\n`;
   return [line(head), line(head.map(() => '---')), ...rows.map(line)].join('');
 }
@@ -136,7 +136,7 @@ function valuesOf<T>(one: T | undefined, of: (one: T) => number): readonly numbe
   return one === undefined ? [] : [of(one)];
 }
 
-function medianAndMax(values: readonly number[]): string {
+export function medianAndMax(values: readonly number[]): string {
   return values.length === 0 ? '-' : `${text(middleOf(values))} (${text(Math.max(...values))})`;
 }
 
