@@ -24,7 +24,9 @@ export async function printHaproxy(
   }));
   const tls = (await readHostConfig(localConfigFile(io, options)))?.tls ?? null;
   const caFile = tls === null ? null : (tls.caFile ?? '@system-ca');
-  const text = haproxyFile({ ...cluster, caFile, binds: options.bind ?? [] });
+  // Such a group has its own address, and is often HAProxy itself.
+  const groups = cluster.groups.filter(({ group, engine }) => engine !== 'service' || group === options.group);
+  const text = haproxyFile({ ...cluster, groups, caFile, binds: options.bind ?? [] });
   io.stdout.write(options.json === true ? renderJson({ text }) : text);
   return EXIT.ok;
 }

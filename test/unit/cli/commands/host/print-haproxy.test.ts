@@ -54,6 +54,15 @@ describe('ts print haproxy', () => {
     await runCommand('/usr/sbin/haproxy', ['-c', '-dW', '-f', file]);
   }
 
+  it('omits a group with engine: service, unless it is selected', async () => {
+    const settings = { quorum: 2, downAfterMs: 5000, parallelSyncs: 1 };
+    bed.supervisor.settings = (group) => ({ ...settings, engine: group === 'reports' ? 'service' : 'redis' });
+    expect((await print()).stdout)
+      .to.include('listen telemetry')
+      .and.not.include('listen reports');
+    expect((await print(['--group', 'reports'])).stdout).to.include('listen reports');
+  });
+
   it('generates a file that HAProxy accepts, with two listeners per group', async () => {
     const { exitCode, stdout } = await print();
     expect(exitCode).to.equal(0);
