@@ -60,7 +60,7 @@ export const TOOL_COMMANDS: readonly Entry[] = [
       defineCommand({
         name: 'print config',
         args: '<file>',
-        summary: 'convert a sentinel.conf to a quorate.yaml',
+        summary: 'convert a sentinel.conf or keepalived.conf',
         example: 'print config /etc/redis/sentinel.conf',
         options: { '--host <address>': 'print the file for this host', ...JSON_OUTPUT },
         completes: 'files',

@@ -1,6 +1,9 @@
-// `ts print config`: converts a sentinel.conf to a quorate.yaml.
+// `ts print config`: converts a sentinel.conf or a keepalived.conf to a quorate.yaml.
 
+import { hostname } from 'node:os';
 import type { MonitorId } from '../../../../sentinel/index.js';
+import { convertKeepalivedConf, isKeepalivedConf } from '../../../config/keepalived-conf/convert.js';
+import { readConfigFile } from '../../../config/read.js';
 import { canonicalHost, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { Io } from '../../terminal/io.js';
@@ -12,6 +15,17 @@ export async function printConfig(
   file: string,
   { host, json }: { readonly host: string | undefined; readonly json: boolean | undefined },
 ): Promise<number> {
+  const source = { file, text: readConfigFile(file, 'Specify a sentinel.conf or a keepalived.conf.').text };
+  const [shortName = ''] = hostname().split('.');
+  // The file from a keepalived.conf is the same for every host.
+  const text = printableLines(
+    isKeepalivedConf(source) ? convertKeepalivedConf(source, shortName) : await convertSentinelConf(file, host),
+  );
+  io.stdout.write(json === true ? renderJson({ text }) : text);
+  return EXIT.ok;
+}
+
+async function convertSentinelConf(file: string, host: string | undefined): Promise<string> {
   const { isWildcard, readDeployment } = await import('../../../config/sentinel-conf/deployment.js');
   const { toQuorateYaml } = await import('../../../config/sentinel-conf/to-quorate-yaml.js');
   const deployment = await readDeployment(file);
@@ -20,9 +34,7 @@ export async function printConfig(
   // The addresses of the owner mean nothing on another host.
   const [only = '::', second] = conf.bind;
   const bind = self === owner || second !== undefined || isWildcard(only) ? conf.bind : [splitAddress(self).host];
-  const text = printableLines(toQuorateYaml({ ...deployment, self, conf: { ...conf, bind } }));
-  io.stdout.write(json === true ? renderJson({ text }) : text);
-  return EXIT.ok;
+  return toQuorateYaml({ ...deployment, self, conf: { ...conf, bind } });
 }
 
 function findHost(monitors: readonly MonitorId[], named: string): MonitorId {
