@@ -61,6 +61,8 @@ export interface CoreConfig {
   readonly minWorking?: number;
   /** For a watched group: all servers work, and none is the master. */
   readonly isActiveActive?: boolean;
+  /** The servers' own quorum is a majority of those that work now. `arbitrators` vote in it, but serve no clients. */
+  readonly dynamicQuorum?: { readonly arbitrators: readonly ServerId[] };
   /** How many replicas are reconfigured concurrently. They may respond slowly while they sync. */
   readonly parallelSyncs: number;
   /** Unix time minus the monotonic time of the steps, measured at the start. */

@@ -10,7 +10,13 @@ import type { Change } from './request.js';
 
 export type Input =
   /** The response to a `probe` effect; exactly one per effect, however late. */
-  | { readonly kind: 'probed'; readonly server: ServerId; readonly result: ProbeResult }
+  | {
+      readonly kind: 'probed';
+      readonly server: ServerId;
+      readonly result: ProbeResult;
+      /** In a watched group: the problems of the cluster as a whole. */
+      readonly findings?: readonly string[];
+    }
   /** A peer's message, already validated against its schema. */
   | { readonly kind: 'received'; readonly from: MonitorId; readonly message: Message }
   /** The link to a peer came up, or went down. */

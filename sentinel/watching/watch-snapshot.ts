@@ -4,6 +4,7 @@ import type { WriteStop } from '../fencing/write-stop.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { View } from '../model/message.js';
 import { lagBehind } from '../model/position.js';
+import { majorityOf } from '../model/quorum.js';
 import { concernNotes, type Note } from '../show/notes.js';
 import type { GroupSnapshot, MonitorSnapshot, ServerSnapshot } from '../show/snapshot.js';
 import { concernStatus, mostFrequent, type PlainStatus, type Status } from '../show/status.js';
@@ -57,12 +58,14 @@ function orderOf(watch: SeenWatch): readonly ServerId[] {
 }
 
 function workersOf(watch: SeenWatch): Pick<GroupSnapshot, 'workers'> {
-  const { servers, minWorking: needed, isActiveActive = false } = watch.config;
-  if (needed === undefined) return {};
+  const { servers, minWorking, dynamicQuorum, isActiveActive = false } = watch.config;
+  if (minWorking === undefined) return {};
   const working = servers.filter((server) => {
     const view = bestView(viewsOf(watch, server));
+    if (dynamicQuorum !== undefined && view?.concerns?.some(({ stopsWrites }) => stopsWrites) === true) return false;
     return view?.fault === null && !view.isSyncing && !isAgreedDown(watch.observations, server);
   });
+  const needed = dynamicQuorum === undefined ? minWorking : majorityOf(working.length);
   return { workers: { working: working.length, needed, isActiveActive } };
 }
 
@@ -88,10 +91,11 @@ function serverSnapshot(watch: SeenWatch, health: ServerHealth): ServerSnapshot 
   const master = watch.master?.server ?? null;
   const position = report?.position ?? null;
   const isActive = watch.config.isActiveActive === true;
+  const isArbitrator = watch.config.dynamicQuorum?.arbitrators.includes(server) === true;
   const reference = master === null ? null : (watch.serverHealth.get(master)?.report?.position ?? null);
   return {
     server,
-    role: isActive || server === master ? 'master' : master === null ? null : 'replica',
+    role: (isActive && !isArbitrator) || server === master ? 'master' : master === null ? null : 'replica',
     status: statusOf(watch, server, views),
     localMonitor: null,
     priority: report?.priority ?? null,
@@ -185,6 +189,7 @@ function notesOf(watch: SeenWatch): readonly Note[] {
     ...(masters.length === 1 || config.isActiveActive === true ? [] : [{ kind: 'mastersElected', masters } as const]),
     ...absent.map((monitor) => ({ kind: 'monitorAbsent', monitor }) as const),
     ...faults.map((fault) => ({ kind: 'serverFaulty', ...fault }) as const),
+    ...watch.findings.map((problem) => ({ kind: 'concern', problem }) as const),
     ...concernNotes(observations.flatMap(({ views }) => views)),
   ];
 }

@@ -25,6 +25,8 @@ export interface Watch {
   isDrained: boolean;
   /** When each server was last found down, or up again: Unix time in ms. */
   readonly changedUnixMs: Map<ServerId, number>;
+  /** What this monitor's engine finds wrong with the cluster as a whole. */
+  findings: readonly string[];
   /** The problems of the group that have been reported. */
   problems: readonly string[];
   /** The summary of the last observation sent to the peers. */

@@ -33,6 +33,7 @@ export function createWatch(config: WatchConfig, now: number, liveness: Liveness
     isMasterDown: false,
     isDrained: false,
     changedUnixMs: new Map(config.servers.map((server) => [server, Math.round(now + config.unixOffsetMs)])),
+    findings: [],
     problems: [],
     reported: null,
     effects: others.map((peer) => ({ kind: 'link', peer, isFormer: false })),
@@ -82,6 +83,7 @@ function passTime(watch: Watch, { now, unixOffsetMs }: WatchClock): void {
 function onInput(watch: Watch, input: Input): void {
   switch (input.kind) {
     case 'probed':
+      watch.findings = input.findings ?? [];
       return onAnswer(watch, input.server, input.result);
     case 'connectionLost':
       return probeSoon(watch, input.server);
@@ -186,7 +188,7 @@ function reportProblems(watch: Watch): void {
   const views = observations.flatMap((each) => each.views);
   const faults = views.flatMap(({ server, faultDetail }) => (faultDetail === null ? [] : `${server}: ${faultDetail}`));
   const concerns = views.flatMap(concernsIn).flatMap(({ text }) => text ?? []);
-  const [before, present] = [watch.problems, [...new Set([...faults, ...concerns])]];
+  const [before, present] = [watch.problems, [...new Set([...faults, ...watch.findings, ...concerns])]];
   watch.problems = present;
   if (observations[0]?.monitor !== watch.config.self) return;
   for (const text of before) if (!present.includes(text)) emitEvent(watch, { kind: 'problemResolved', text });

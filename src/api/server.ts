@@ -17,7 +17,7 @@ export const serverDocumentSchema = documentSchema(() => ({
   role: orNull(z.enum(['master', 'replica'])),
   /**
    * Present if the group has a custom label for the role. In an active-active group, every member has the role `master`
-   * and the label `active`.
+   * and the label `active`, except that a Galera arbitrator has no role and the label `arbitrator`.
    */
   role_label: z.optional(string),
   /** The master of the group. */
@@ -82,7 +82,8 @@ export interface ServerDocumentSource {
 export function serverDocument(source: ServerDocumentSource): ServerDocument {
   const { server, snapshot, shown, lastChangedSeconds, labels = {} } = source;
   const isActive = snapshot.workers?.isActiveActive === true;
-  const roleLabel = server.role === null ? undefined : (labels[server.role] ?? (isActive ? 'active' : undefined));
+  const activeLabel = server.role === null ? 'arbitrator' : 'active';
+  const roleLabel = (server.role && labels[server.role]) ?? (isActive ? activeLabel : undefined);
   return {
     server: shown(server.server),
     role: server.role,

@@ -140,7 +140,13 @@ function optionalSettings(group: GroupTree, engineKeys: GroupConfig['engineKeys'
   const { confirm_delay, rejoin, depends_on, labels, servers, power_fence: power } = group;
   return {
     ...(kind.elects === 'servers'
-      ? { minWorking: kind.minWorking(engineKeys, servers.length), isActiveActive: kind.isActiveActive }
+      ? {
+          minWorking: kind.minWorking(engineKeys, servers.length),
+          isActiveActive: kind.isActiveActive,
+          ...(kind.dynamicQuorum && {
+            dynamicQuorum: kind.dynamicQuorum(engineKeys, serverIdsOf(servers, kind.defaultPort)),
+          }),
+        }
       : kind.picksFirstMaster && { picksFirstMaster: true }),
     ...(kind.elects === 'monitors' && kind.hasTokens === true ? { hasTokens: true } : {}),
     ...(confirm_delay === 0 ? {} : { confirmDelayMs: confirm_delay }),

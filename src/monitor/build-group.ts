@@ -88,7 +88,7 @@ export class GroupBuilder {
     const { log, timers, relayOf } = this.#options;
     const kind = engineOf(group.engine);
     if (group.isWatched || kind.elects === 'servers')
-      return { watched: watchedEngineOf(config, group, this.#caller(config)) };
+      return { watched: watchedEngineOf(config, group, { ...this.#caller(config), relay: relayOf(group.name) }) };
     const packetFilter = await (this.#packetFilter ??= this.#adoptFences(config));
     const home = this.#home(config, group);
     const engine = kind.open(group, {
@@ -246,7 +246,8 @@ async function packetFilterOf(
 }
 
 function watchedEngineOf({ groups }: MonitorConfig, group: GroupConfig, caller: Caller): WatchedEngine {
-  const open = (each: GroupConfig): WatchedEngine => engineOf(each.engine).open(each, caller);
+  const open = (each: GroupConfig): WatchedEngine =>
+    engineOf(each.engine).open(each, each === group ? caller : { ...caller, relay: undefined });
   const dependency = group.dependsOn === undefined ? undefined : groups.find(({ name }) => name === group.dependsOn);
   return dependency === undefined
     ? open(group)

@@ -116,6 +116,6 @@ class WatchedGroup implements Group {
     const result = await this.#servers.get(server)?.probe(timeoutMs);
     if (result === undefined) return;
     if (result.kind === 'answered') this.#probeMs.set(server, timers.nowMs() - startedAtMs);
-    this.feed({ kind: 'probed', server, result });
+    this.feed({ kind: 'probed', server, result, findings: this.#options.engine.findings?.() ?? [] });
   }
 }

@@ -28,7 +28,7 @@ interface AnyKind<Name extends string, Keys extends EngineKeys> {
   readonly sharedKeys?: readonly string[];
   /** Non-secret string keys that must match on all hosts. Numbers and booleans are always compared. */
   readonly sharedTexts?: readonly string[];
-  /** What a client sends before the TLS handshake. The server replies with one byte. Absent: TLS begins at once. */
+  /** What a client sends before it awaits one message and starts the TLS handshake. Absent: TLS begins at once. */
   readonly tlsRequest?: readonly number[];
 }
 
@@ -40,6 +40,8 @@ export interface WatchedKind<Name extends string = string, Keys extends EngineKe
   readonly isActiveActive: boolean;
   /** The minimum number of working servers in a group of the given size. */
   minWorking(values: ValuesOf<Keys>, servers: number): number;
+  /** For a cluster whose quorum is a majority of its current members, some of which may only vote. */
+  dynamicQuorum?(values: ValuesOf<Keys>, servers: readonly ServerId[]): { readonly arbitrators: readonly ServerId[] };
   /** Creates the engine for one group. Throws `E_CONFIG` if a certificate or key cannot be read. */
   open(settings: EngineSettings<Keys>, caller: Caller): WatchedEngine;
 }
@@ -184,6 +186,8 @@ export interface Identity {
 export interface Caller extends Resolving {
   /** Absent where the group is only watched. */
   readonly home?: Home;
+  /** In a watched group: for what only a server's local monitor can find out. */
+  readonly relay?: Relay | undefined;
   /** The monitor's address; absent if the caller is not a monitor. */
   readonly address?: string;
   /** The source address for connections. By default the kernel chooses. */

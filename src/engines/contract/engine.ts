@@ -9,6 +9,8 @@ import type { Job, JobControl, JobResult } from './jobs.js';
 export interface WatchedEngine {
   /** Connects lazily, on the first call to the returned server. */
   attach(server: ServerId): WatchedServer;
+  /** Problems of the cluster as a whole, according to the latest probes. They are shown even if all servers are down. */
+  readonly findings?: () => readonly string[];
   /** Absent if the cluster has no administrative commands. */
   readonly steering?: Steering;
 }
