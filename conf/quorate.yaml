@@ -326,6 +326,18 @@ groups:
       #check_interval: 10s
       #upgrade_command: [/usr/lib/rabbitmq/bin/rabbitmq-upgrade]
 
+  # A Galera cluster: docs/guides/galera.md. The entry with the group port is an arbitrator.
+  #- name: accounts
+    #engine: galera
+    #servers: [10.0.0.5:3306, 10.0.0.6:3306, 10.0.0.7:4567]
+    #auth: { user: quorate, password: "change me" }
+    #galera:
+      #cluster_name: accounts          # default: any name
+      #group_port: 4567
+      #check_interval: 10s
+      #max_latency: 20ms               # default: no limit
+      #position_file: /run/quorate-galera/position
+
   # A MongoDB replica set: docs/guides/mongodb.md.
   #- name: documents
     #engine: mongodb

@@ -46,7 +46,10 @@ const deferStringWidth = (bundler) => {
 
 // With `splitting`, import() of a CommonJS package yields only its default export. This adds the named ones.
 const nameExports = (bundler) => {
-  bundler.onResolve({ filter: /^(amqplib|mongodb)$/, namespace: 'file' }, ({ path }) => ({ path, namespace: 'named' }));
+  bundler.onResolve({ filter: /^(amqplib|mongodb|mysql2)$/, namespace: 'file' }, ({ path }) => ({
+    path,
+    namespace: 'named',
+  }));
   bundler.onLoad({ filter: /./, namespace: 'named' }, ({ path }) => ({
     contents: `export const { ${Object.keys(createRequire(import.meta.url)(path)).join()} } = require('${path}');`,
     resolveDir: '.',

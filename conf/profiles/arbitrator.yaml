@@ -11,3 +11,8 @@ groups:
     lease: 60s # a partitioned master keeps working while no takeover is possible
     rejoin: manual
     labels: { master: master, replica: slave, ok: ACTIVE, inactive: INACTIVE, failed: FAILED, takeover: TAKEOVER }
+  - name: database
+    engine: galera
+    servers: [10.0.0.5:3306, 10.0.0.6:3306, 10.0.0.7:4567] # the arbitrator runs garbd
+    auth: { user: quorate, password_file: /etc/quorate/galera-password }
+    galera: { max_latency: 20ms }

@@ -2,6 +2,7 @@
 
 export { appKind as app } from './app/app-kind.js';
 export { commandKind as command } from './command/command-kind.js';
+export { galeraKind as galera } from './galera/galera-kind.js';
 export { httpKind as http } from './http/http-kind.js';
 export { mongodbKind as mongodb } from './mongodb/mongodb-kind.js';
 export { postgresKind as postgres } from './postgres/postgres-kind.js';

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { renderTextTable } from '../../src/cli/tables/text-table.js';
 import { pause, systemTimers as timers } from '../../src/platform/timers.js';
 import { Fleet, HOSTS } from '../../test/kit/fleet/fleet.js';
+import { GALERA_LOGIN, GaleraCluster } from '../../test/kit/fleet/galera-cluster.js';
 import { MONGOD_BIN, startMongods } from '../../test/kit/fleet/mongo-set.js';
 import { RABBIT_LOGIN, RabbitCluster } from '../../test/kit/fleet/rabbit-cluster.js';
 import { Volumes } from '../../test/kit/fleet/volumes.js';
@@ -80,6 +81,9 @@ const SCENARIOS: Readonly<Record<string, (fleet: Fleet) => Promise<readonly [str
     return ['ms from starting ts config set until it is in force on 3 hosts', await timeEach(set)];
   },
   http: async (fleet) => (await startWebMembers(fleet, 80), measureIdle(fleet, { engine: 'http' })),
+  galera: async (fleet) => (
+    await new GaleraCluster(fleet).start(), measureIdle(fleet, { engine: 'galera', auth: GALERA_LOGIN })
+  ),
   mongodb: async (fleet) => (
     await startMongods(fleet, MONGOD_BIN ?? 'mongod'), measureIdle(fleet, { engine: 'mongodb' })
   ),

@@ -391,7 +391,7 @@ export const ROUTES: readonly Route[] = [
     method: 'POST',
     path: '/undrain',
     permission: 'operate',
-    summary: 'Returns a RabbitMQ or MongoDB member to service, and restores the order from before the drain.',
+    summary: 'Returns a member of a watched cluster to service, and restores the order from before the drain.',
     body: drainBody,
     response: doneDocumentSchema,
     handle: async ({ supervisor, group }, claim) => resultOf(await supervisor.host.undrain(group, claim)),

@@ -179,7 +179,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     ),
     groupGauge(
       'quorate_failure_tolerance',
-      'Number of additional members that can fail; negative if too few are healthy. Only for the http, rabbitmq and mongodb engines.',
+      'Number of additional members that can fail; negative if too few are healthy. Only for the galera, http, rabbitmq and mongodb engines.',
       ({ workers }) => (workers === undefined ? null : workers.working - workers.needed),
     ),
     groupGauge(

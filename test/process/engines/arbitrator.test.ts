@@ -19,6 +19,7 @@ describe('the profile of a master, a slave and an arbitrator', () => {
     await fleet.startMonitors(
       fleet
         .profile('arbitrator')
+        .filter(({ name }) => name === GROUP)
         .map((group) => ({ ...group, down_after: '1s', lease: '1s', confirm_delay: `${delayMs}ms` })),
       hosts,
     );

@@ -10,6 +10,7 @@ const SURROUNDINGS = {
 /** The required keys for a group of each engine. */
 const NEEDED: Readonly<Record<string, string>> = {
   command: '    command: { check: [a], promote: [a], follow: [a], fence: [a], unfence: [a] }\n',
+  galera: '    auth: { password: x }\n',
   rabbitmq: '    auth: { password: x }\n',
   postgres: '    auth: { password: x }\n    postgres: { data_dir: /srv/data, bin_dir: /srv/bin }\n',
 };

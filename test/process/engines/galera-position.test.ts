@@ -1,0 +1,39 @@
+import { expect } from 'chai';
+import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { readPosition } from '../../../src/engines/galera/position.js';
+import { runCommand } from '../../kit/run-command.js';
+import { ROOT } from '../../kit/source/source-tree.js';
+
+const UUID = '5f2c91d0-0000-11f1-8000-000000000001';
+
+describe('the recorded position of a Galera node', () => {
+  let dir: string;
+  const at = (name: string) => join(dir, name);
+  const read = () => readPosition(at('position'));
+  const record = async (uuid?: string) => {
+    if (uuid !== undefined) writeFileSync(at('grastate.dat'), `uuid:    ${uuid}\nseqno:   42\nsafe_to_bootstrap: 1\n`);
+    writeFileSync(at('my.cnf'), `[mysqld]\ndatadir = ${dir}\n`);
+    await runCommand(join(ROOT, 'bin/quorate-galera-position'), [at('position'), `--defaults-file=${at('my.cnf')}`]);
+    return read();
+  };
+  beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), 'quorate-galera-'))));
+  afterEach(() => rmSync(dir, { recursive: true }));
+
+  it('is that of grastate.dat, until that file is changed or removed', async () => {
+    expect(await record(UUID)).to.deep.equal({ uuid: UUID, seqno: 42, wasLast: true });
+    utimesSync(at('position'), 1, 1);
+    expect(await read()).to.equal('unrecorded');
+    await record();
+    rmSync(at('grastate.dat'));
+    expect(await read()).to.equal('unrecorded');
+  });
+
+  it('is invalid for an empty or inconsistent node, and after an interrupted state transfer', async () => {
+    expect(await record()).to.equal('invalid');
+    expect(await record(UUID.replace(/\w/g, '0'))).to.equal('invalid');
+    writeFileSync(at('sst_in_progress'), '');
+    expect(await record(UUID)).to.equal('invalid');
+  });
+});
