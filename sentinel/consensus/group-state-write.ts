@@ -86,7 +86,7 @@ export function nextGroupState(state: State, epoch: Epoch, change: GroupStateCha
 
 function settingsAfter(state: State, { phase, master, amendment }: GroupStateChange): Amendment {
   const before = state.record.groupState ?? firstAcknowledgements(state, master);
-  const { acknowledgements, configuration, proposal, restore: planned } = { ...before, ...amendment };
+  const { acknowledgements, configuration, proposal, checkpoint, restore: planned } = { ...before, ...amendment };
   const isPromoted = phase === 'stable' && forcedTarget(state.record.groupState) === master;
   const restore = isPromoted ? restoreAfterPromotion(planned, master) : planned;
   return {
@@ -94,6 +94,7 @@ function settingsAfter(state: State, { phase, master, amendment }: GroupStateCha
     ...(configuration && { configuration }),
     ...(proposal && { proposal }),
     ...(restore && { restore }),
+    ...(checkpoint !== undefined && { checkpoint }),
   };
 }
 

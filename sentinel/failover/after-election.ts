@@ -1,5 +1,6 @@
 // Chooses a new leader's task: an unfinished change, a failover, or an operator's request.
 
+import { whyNoCheckpoint } from './checkpoint.js';
 import type { Campaigning, Leadership, Task, Leading, Underway } from '../state/leadership.js';
 import { isFencedHere } from '../fencing/guard.js';
 import type { Epoch, ServerId } from '../model/ids.js';
@@ -237,7 +238,8 @@ function requestedTask(state: State, id: string): Task | null {
   }
   // The election may have brought a newer pause or restore.
   const unchanged = change === undefined || currentPause(state) === null ? null : unchangedPause(state, change);
-  const outcome = unchanged ?? (change === undefined ? null : restoreConflict(state, change));
+  const stale = change?.kind === 'checkpoint' ? whyNoCheckpoint(state, change.expected) : null;
+  const outcome = unchanged ?? stale ?? (change === undefined ? null : restoreConflict(state, change));
   if (outcome !== null) {
     endRequests(state, outcome);
     return null;
@@ -261,8 +263,11 @@ export function taskFor(state: State, change: Change, request: string): Task | n
       return changeMasterTask(state, change.acceptLossBytes, request);
     case 'reset':
       return null;
+    case 'checkpoint':
     case 'restore': {
-      const [{ groupState }, proposed] = [state.record, { restore: change.restore ?? undefined }];
+      const { groupState } = state.record;
+      const proposed =
+        change.kind === 'restore' ? { restore: change.restore ?? undefined } : { checkpoint: change.checkpoint };
       return groupState && { kind: 'amend', master: groupState.master, proposed, decided: null, request };
     }
     case 'configure': {

@@ -5,6 +5,7 @@ import { isDataReplaced, restoreConflict } from '../state/restore.js';
 import { impossibleMemberChange, isNewMemberAwaited, invalidMemberChange, noopMemberChange } from './member-checks.js';
 import { requestReset, resetAnswer } from './reset.js';
 import { isCatchUpAwaited, whyNotCaughtUp } from './data-quorum.js';
+import { isSavingCheckpoint, whyNoCheckpoint } from './checkpoint.js';
 import { fire } from './transitions.js';
 import { isFencedHere } from '../fencing/guard.js';
 import { isNeverPromoted } from '../model/config.js';
@@ -100,7 +101,7 @@ export function evaluateRequests(state: State): void {
       forwardRequest(state, id, { ...request, to: localMonitor, evaluateAfterMs: null });
       continue;
     }
-    if (isTooEarlyToCampaign(state) || isBeingFenced(state)) continue;
+    if (isTooEarlyToCampaign(state) || isBeingFenced(state) || isSavingCheckpoint(state)) continue;
     if (!isSeenSince(state, request.evaluateAfterMs)) continue;
     const { change } = request;
     if (isNewMemberAwaited(state, change, request.evaluateAfterMs) || isCatchUpAwaited(state, request)) continue;
@@ -245,6 +246,7 @@ export function absence(state: State): Outcome | null {
 /** Why the request is invalid, or null. */
 function mistake(state: State, change: Change): Outcome | null {
   if (change.kind === 'add' || change.kind === 'remove') return invalidMemberChange(state, change);
+  if (change.kind === 'checkpoint') return whyNoCheckpoint(state, change.expected);
   const known = serversOf(state);
   const server =
     change.kind === 'restore' ? change.restore?.server : change.kind === 'force' ? change.server : undefined;
@@ -294,6 +296,7 @@ function busy(state: State, change: Change, asId = ''): Outcome | null {
   }
   const running = [...state.requests].find(([id, request]) => id !== asId && isUnderway(request))?.[1];
   if (running === undefined) return { kind: 'failoverUnderway' };
+  if (running.change.kind === 'checkpoint') return null;
   return isSameChange(running.change, change) ? null : { kind: 'otherRequest', change: running.change };
 }
 
@@ -306,6 +309,7 @@ function impossible(state: State, change: Change): Outcome | null {
   if (change.kind === 'order') return impossibleOrder(state, change.order);
   if (change.kind === 'pause') return impossiblePause(state, change.pause);
   if (change.kind === 'reset') return null;
+  if (change.kind === 'checkpoint') return whyNoCheckpoint(state, change.expected);
   // This monitor may have missed a revision, so the leader checks again after its election.
   if (change.kind === 'configure') return whyNotNext(state, change.configuration);
   if (change.kind === 'force') return impossibleForce(state, change.server);
@@ -379,7 +383,7 @@ function writeLoss(state: State, master: ServerId, fit: readonly ServerId[]): Ou
 function isSameChange(a: Change, b: Change): boolean {
   if (a.kind === 'order') return b.kind === 'order' && isSameOrder(a.order, b.order);
   if (a.kind === 'reset' || b.kind === 'reset' || a.kind === 'configure' || b.kind === 'configure') return false;
-  if (a.kind === 'restore' || b.kind === 'restore') return false;
+  if (a.kind === 'restore' || b.kind === 'restore' || a.kind === 'checkpoint' || b.kind === 'checkpoint') return false;
   if (a.kind === 'force') return b.kind === 'force' && a.server === b.server;
   if (a.kind === 'pause' || b.kind === 'pause' || b.kind === 'force') return false;
   if (a.kind === 'failover') return b.kind === 'failover' && a.isPlanned === b.isPlanned;

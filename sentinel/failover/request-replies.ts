@@ -64,6 +64,7 @@ function outcomeOf(state: State, task: Task): Outcome {
   if (task.request === null) return { kind: 'otherChangeFinished' };
   if (task.kind === 'amend' && 'restore' in task.proposed)
     return { kind: 'restoreSet', restore: currentRestore(state) };
+  if (task.kind === 'amend' && 'checkpoint' in task.proposed) return { kind: 'checkpointSaved' };
   if (task.kind === 'amend') return { kind: 'configured', revision: revisionOf(state) };
   const { order: servers, voters } = membershipOf(state);
   if (task.kind === 'members') return { kind: 'membersSet', servers, voters };

@@ -57,6 +57,8 @@ export interface Amendment {
   /** Its next revision. A leader that finds one completes it. */
   readonly proposal?: Configuration | undefined;
   readonly restore?: Restore | undefined;
+  /** What the master's program leaves for its successors. Opaque to the core. */
+  readonly checkpoint?: string | undefined;
 }
 
 /** A replacement of the group's data that an operator has begun. No server is promoted or repointed automatically. */

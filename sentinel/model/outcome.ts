@@ -40,6 +40,8 @@ export type Done =
   | { readonly kind: 'restoreSet'; readonly restore: Restore | null }
   /** The request does not fit the restore in progress. Null: it continues one that has ended. */
   | { readonly kind: 'restoreConflict'; readonly restore: Restore | null }
+  | { readonly kind: 'checkpointSaved' }
+  | { readonly kind: 'checkpointConflict' }
   | { readonly kind: 'membersSet'; readonly servers: readonly ServerId[]; readonly voters: readonly MonitorId[] }
   /** This revision of the cluster configuration is in force. */
   | { readonly kind: 'configured'; readonly revision: number }

@@ -17,6 +17,8 @@ export type Change =
   | { readonly kind: 'restore'; readonly restore: Restore | null }
   /** Continue without an absent majority, which the operator declares permanently lost. */
   | { readonly kind: 'reset' }
+  /** Replace the checkpoint, if it is the expected one. Requested by the master's program. */
+  | { readonly kind: 'checkpoint'; readonly expected: string | null; readonly checkpoint: string }
   /** Store the cluster configuration, if it is the successor of the revision in force. */
   | { readonly kind: 'configure'; readonly configuration: Configuration }
   /** Pause automatic failover, or resume it (null). With `revision`, resume only after the removal that it names. */

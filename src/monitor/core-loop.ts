@@ -60,6 +60,8 @@ export interface CoreHooks {
   /** Called after each batch of steps and each renewal of the lease, before their effects start. */
   readonly afterSteps: (state: State) => void;
   readonly perform: (effect: ServerEffect) => void;
+  /** Returns true for the answer to a request that the group made itself. */
+  readonly takeAnswer?: (id: string, outcome: Outcome) => boolean;
 }
 
 /** Times are displayed in seconds, so smaller clock steps do not matter. */
@@ -204,6 +206,7 @@ export class CoreLoop {
       case 'event':
         return this.#options.emitEvent(effect.event);
       case 'answer':
+        if (this.#hooks.takeAnswer?.(effect.id, effect.outcome) === true) return;
         return this.#options.answer(effect.id, effect.outcome);
       case 'link':
         return this.#options.link(effect.peer, effect.isFormer);

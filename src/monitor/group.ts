@@ -39,6 +39,7 @@ import type { PowerFence } from '../host/fence/power-fence.js';
 import type { Watchdog } from '../host/fence/watchdog.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import type { EngineSettings } from '../engines/contract/engine-kind.js';
+import { GroupCheckpoint } from './checkpoint.js';
 import { CoreLoop, type CoreLoopOptions, type ServerEffect } from './core-loop.js';
 import type { JobGroup } from './jobs/jobs.js';
 import { actOnServer } from './server-action.js';
@@ -99,7 +100,10 @@ export class LedGroup implements Group {
     this.#options = options;
     this.#mover = options.mover;
     const notifyEngine = engineNotifier(options.engine);
+    const checkpoint = new GroupCheckpoint(() => this.#core);
+    options.engine.useCheckpoint?.(checkpoint);
     this.#core = new CoreLoop(options, {
+      takeAnswer: (id, outcome) => checkpoint.settle(id, outcome),
       afterSteps: (state) => {
         notifyEngine(state);
         for (const watchdog of options.watchdogs ?? []) watchdog.follow(watchdogCommand(state));

@@ -64,6 +64,8 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   ],
   masterSettled: ['done', ({ master }) => `${master} is the master already.`],
   restoreSet: ['done', ({ restore }) => (restore === null ? 'The restore has ended.' : restoreText(restore))],
+  checkpointSaved: ['done', () => 'The checkpoint is saved.'],
+  checkpointConflict: ['E_CONFLICT', () => 'the checkpoint has changed; read it again'],
   pauseSet: ['done', ({ pause }) => (pause === null ? 'Automatic failovers are enabled.' : `${pauseText(pause)}.`)],
   membersSet: ['done', membersText],
   configured: ['done', ({ revision }) => `Revision ${revision} of the cluster configuration is stored.`],
@@ -306,6 +308,7 @@ function changeText(change: Change): string {
   if (change.kind === 'order') return `the order ${change.order.join(', ')}`;
   if (change.kind === 'failover') return change.isPlanned === true ? 'a switchover' : 'a failover';
   if (change.kind === 'restore') return 'a step of a restore';
+  if (change.kind === 'checkpoint') return 'a checkpoint';
   if (change.kind === 'reset') return 'a cluster reset';
   if (change.kind === 'configure') return 'a change of the cluster configuration';
   if (change.kind === 'force') return `the forced promotion of ${change.server}`;

@@ -59,11 +59,21 @@ export interface Engine<Settings = never> extends WatchedEngine {
   noteGroup?(group: GroupNote): void;
   /** Called after each step of the core, for servers that stop on their own when the lease expires. */
   noteLease?(lease: LeaseNote): void;
+  /** Called once, for programs that leave a checkpoint for their successors. */
+  useCheckpoint?(checkpoint: Checkpoint): void;
   /** What a change of master would leave behind, for its preview. Absent where replicas have everything. */
   cautions?(change: MasterChange): Promise<readonly Caution[]>;
   /** For engines that own a socket or file. `start` may throw an AppError. */
   start?(): Promise<void>;
   close?(): Promise<void>;
+}
+
+/** A short text in the group state. */
+export interface Checkpoint {
+  /** This monitor's copy, which may be old or unconfirmed. */
+  read(): string | null;
+  /** Resolves with null once a majority has stored it. Otherwise with the reason, and it may still take effect. */
+  replace(expected: string | null, checkpoint: string): Promise<string | null>;
 }
 
 /** A proposed change of master. */

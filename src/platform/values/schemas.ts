@@ -52,12 +52,15 @@ export const configurationSchema = z.object({
   text: z.string().check(z.maxLength(MAX_CONFIGURATION_LENGTH)),
 });
 
+export const checkpointSchema = z.string().check(z.maxLength(200));
+
 /** The fields of a group state that hold agreed settings. */
 export const AMENDMENT_FIELDS = {
   acknowledgements: z.optional(z.object({ required: countSchema, guaranteed: countSchema })),
   configuration: z.optional(configurationSchema),
   proposal: z.optional(configurationSchema),
   restore: z.optional(restoreSchema),
+  checkpoint: z.optional(checkpointSchema),
 };
 
 /** A list with one entry per server or monitor of a group. */
