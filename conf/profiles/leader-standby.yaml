@@ -12,3 +12,8 @@ groups:
     engine: app
     servers: [10.0.0.6:9200, 10.0.0.7:9200]
     labels: { master: leader, replica: standby }
+  # A scheduled job: ts run --group reports --cron '30 2 * * *' -- PROGRAM
+  - name: reports
+    engine: app
+    servers: [10.0.0.5:9300, 10.0.0.6:9300]
+    labels: { master: leader, replica: standby }

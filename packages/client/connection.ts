@@ -19,10 +19,10 @@ export class Connection {
   }
 
   /** Has no timeout, because closing the connection would release the lease. */
-  async send(heartbeat: object): Promise<unknown> {
+  async send(body: object, path = '/lease'): Promise<unknown> {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const target = { socketPath: this.#socketPath(), agent: this.#agent, method: 'POST', path: '/lease' };
-      request(target, resolve).on('error', reject).end(JSON.stringify(heartbeat));
+      const target = { socketPath: this.#socketPath(), agent: this.#agent, method: 'POST', path };
+      request(target, resolve).on('error', reject).end(JSON.stringify(body));
     });
     const reply = await json(response);
     if (response.statusCode === 200) return reply;

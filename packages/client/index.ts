@@ -3,5 +3,5 @@
 export { Connection, Refusal } from './connection.js';
 export { Member } from './member.js';
 export type { MemberOptions } from './member.js';
-export { every } from './schedule.js';
-export type { Schedule } from './schedule.js';
+export { every, schedule } from './schedule.js';
+export type { NextSlot, Schedule } from './schedule.js';

@@ -12,8 +12,8 @@ export interface MemberOptions {
   readonly name?: string | undefined;
   /** What the program is for. All members of a group must have the same role. */
   readonly role?: string | undefined;
-  /** A hash of the program's configuration. `ts show server` reports members that differ. */
-  readonly fingerprint?: string | undefined;
+  /** A hash of each configuration file, by its name. `ts show server` names those that differ between members. */
+  readonly fingerprint?: Readonly<Record<string, string>> | undefined;
   /** Start the leader's work and return immediately. Send the token with every write. */
   readonly onLeader?: (token: number) => void;
   /** Stop that work. In a switchover the next leader waits for this, at most until the lease expires. */
@@ -36,8 +36,10 @@ export class Member {
   readonly ended: Promise<void>;
   readonly #options: MemberOptions;
   readonly #connection: Connection;
+  /** The first connection is always waiting for the lease. */
+  readonly #requests: Connection;
   readonly #instance = randomUUID();
-  #term: { readonly token: number; readonly sinceMs: number } | null = null;
+  #term: { readonly token: number } | null = null;
   #untilMs = 0;
   #expiry: NodeJS.Timeout | undefined;
   #stopping: Promise<void> = Promise.resolve();
@@ -47,6 +49,7 @@ export class Member {
   constructor(options: MemberOptions) {
     this.#options = options;
     this.#connection = new Connection(options.socket);
+    this.#requests = new Connection(options.socket);
     this.ended = this.#runUntilClosed();
   }
 
@@ -60,9 +63,18 @@ export class Member {
     return Math.max(0, this.#untilMs - nowMs());
   }
 
-  /** When this program became leader, by the current setting of the wall clock; null on a standby. */
-  get sinceUnixMs(): number | null {
-    return this.token === null || this.#term === null ? null : Math.round(Date.now() - nowMs() + this.#term.sinceMs);
+  /** The text that a leader last left in the group state. It is certain only once `replaceCheckpoint` confirms it. */
+  async readCheckpoint(): Promise<string | null> {
+    const checkpoint = fieldOf(await this.#requests.send({}, '/checkpoint'), 'checkpoint');
+    return typeof checkpoint === 'string' ? checkpoint : null;
+  }
+
+  /**
+   * Resolves once a majority has stored the text, of at most 200 characters. Rejects unless this program leads and the
+   * checkpoint is the expected one. A request that fails for another reason may still take effect.
+   */
+  async replaceCheckpoint(expected: string | null, checkpoint: string): Promise<void> {
+    await this.#requests.send({ token: this.token, expected, checkpoint }, '/checkpoint');
   }
 
   /** Stops the work, then releases the lease so that another program can lead immediately. */
@@ -112,7 +124,7 @@ export class Member {
       // An error from the callback also reaches the polling loop.
       this.#expiry = setTimeout(() => void this.#stop().catch(() => undefined), this.leftMs);
       if (this.#term === null && this.leftMs > 0) {
-        this.#term = { token, sinceMs: nowMs() };
+        this.#term = { token };
         this.#options.onLeader?.(token);
       }
     }
@@ -131,7 +143,7 @@ export class Member {
   }
 
   async #close(): Promise<void> {
-    await this.#stop().finally(() => this.#connection.close());
+    await this.#stop().finally(() => [this.#connection, this.#requests].forEach((each) => each.close()));
   }
 }
 

@@ -1,58 +1,162 @@
-// Periodic jobs that run only on the leader.
+// Scheduled jobs that run once in the whole group. The group's checkpoint records each run before it starts.
 
+import { randomUUID } from 'node:crypto';
 import type { Member } from './member.js';
 
+/** Returns the first slot after a time, both in whole ms of Unix time; Infinity if there is none. */
+export type NextSlot = (afterUnixMs: number) => number;
+
 export interface Schedule {
-  /** The job is due whenever the Unix time is a multiple of this period. */
-  readonly periodMs: number;
-  /** Maximum clock skew between the hosts. Default: 1000. */
-  readonly skewMs?: number;
-  /** `slotUnixMs` is the time at which the job was due. */
-  readonly job: (slotUnixMs: number, token: number) => void;
-  /** Called when the clock was set back to this slot. Slots that were already due do not run again. */
-  readonly onClockSetBack?: (slotUnixMs: number) => void;
+  readonly next: NextSlot;
+  /** `slotUnixMs` is when the job was due. The next run waits for this one. A run that fails is not repeated. */
+  readonly job: (slotUnixMs: number, token: number) => Promise<void> | void;
+  /** A slot that is later than this is skipped, unless it is the latest. Default: 10 minutes. */
+  readonly catchUpMs?: number | undefined;
+  /** Whether to repeat a run whose leader was lost before it recorded the end. Default: false. */
+  readonly reruns?: boolean | undefined;
+  /** Receives a line for the log when a run is delayed, skipped, interrupted or has failed. */
+  readonly onNotice: (text: string) => void;
 }
 
-/** Node's timers are limited to 24 days, and the clock may be adjusted during a wait. */
-const MAX_WAIT_MS = 60_000;
+type Leader = Pick<Member, 'token' | 'readCheckpoint' | 'replaceCheckpoint'>;
 
 /**
- * Runs the job at most once per slot across the group. A new leader skips any slot that its predecessor may have
- * started, so a slot that falls due during a failover does not run.
+ * Starts the job for each slot in turn while the member leads, continuing where the former leader stopped. A group can
+ * have one schedule.
  * @returns a function that cancels the schedule
  */
-export function every(
-  member: Pick<Member, 'token' | 'sinceUnixMs'>,
-  { periodMs, skewMs = 1000, job, onClockSetBack }: Schedule,
-): () => void {
-  const currentSlot = (): number => Date.now() - (Date.now() % periodMs);
-  const waitMs = (): number => Math.min(MAX_WAIT_MS, periodMs - (Date.now() % periodMs));
-  let last = currentSlot();
-  let past: readonly Span[] = [{ from: last, to: last }];
-  const tick = (): void => {
-    timer = setTimeout(tick, waitMs());
-    const slot = currentSlot();
-    if (slot < last) onClockSetBack?.(slot);
-    last = slot;
-    if (past.some(({ from, to }) => from <= slot && slot <= to)) return;
-    past = withSlot(past, slot, periodMs);
-    const { token, sinceUnixMs } = member;
-    if (token !== null && sinceUnixMs !== null && slot > sinceUnixMs + skewMs) job(slot, token);
-  };
-  let timer = setTimeout(tick, waitMs());
-  return () => clearTimeout(timer);
+export function schedule(member: Leader, options: Schedule): () => void {
+  const scheduler = new Scheduler(member, options);
+  return () => scheduler.close();
 }
 
-/** Consecutive slots that were due. A forward clock jump starts a new span, so the skipped slots can still run. */
-interface Span {
-  readonly from: number;
-  readonly to: number;
+/** Slots at the multiples of a period. */
+export function every(periodMs: number): NextSlot {
+  return (afterUnixMs) => afterUnixMs - (afterUnixMs % periodMs) + periodMs;
 }
 
-const MAX_SPANS = 1000;
+/** A promotion and a change of the clock are noticed within this time. */
+const POLL_MS = 250;
+const RETRY_MS = 1000;
+const CATCH_UP_MS = 600_000;
+/** A recorded slot that lies further ahead comes from a wrong clock, and must not block the job until then. */
+const MAX_SKEW_MS = 3 * 3_600_000;
+/** The checkpoint is a slot, followed by this word or by the ID of the scheduler that has claimed it. */
+const ENDED = 'ended';
 
-function withSlot(past: readonly Span[], slot: number, periodMs: number): readonly Span[] {
-  const continued = past.find(({ to }) => to === slot - periodMs);
-  const others = past.filter((span) => span !== continued).slice(1 - MAX_SPANS);
-  return [...others, { from: continued?.from ?? slot, to: slot }];
+class Scheduler {
+  readonly #member: Leader;
+  readonly #options: Schedule;
+  readonly #id = randomUUID();
+  readonly #sinceUnixMs = Date.now();
+  #checkpoint: string | null = null;
+  /** Nothing is to be done under this token between these times. */
+  #idle: { readonly token: number; readonly fromUnixMs: number; readonly untilUnixMs: number } | null = null;
+  /** The last run that started here. */
+  #started: { readonly slot: number; isFinished: boolean } | null = null;
+  #lastNotice = '';
+  #timer: NodeJS.Timeout | null = setTimeout(() => void this.#tick(), 0);
+
+  constructor(member: Leader, options: Schedule) {
+    this.#member = member;
+    this.#options = options;
+  }
+
+  close(): void {
+    clearTimeout(this.#timer ?? undefined);
+    this.#timer = null;
+  }
+
+  async #tick(): Promise<void> {
+    const waitMs = await this.#step().catch((error: unknown) => {
+      this.#notice(`waiting to record a run: ${messageOf(error)}`);
+      return RETRY_MS;
+    });
+    if (this.#timer !== null) this.#timer = setTimeout(() => void this.#tick(), waitMs);
+  }
+
+  /** Returns the time until the next step. */
+  async #step(): Promise<number> {
+    const [{ token }, idle, now] = [this.#member, this.#idle, Date.now()];
+    if (token === null) return POLL_MS;
+    if (idle?.token === token && idle.fromUnixMs <= now && now < idle.untilUnixMs)
+      return Math.min(POLL_MS, idle.untilUnixMs - now);
+    this.#checkpoint = await this.#member.readCheckpoint();
+    const [time = '', owner] = this.#checkpoint?.split(' ') ?? [];
+    const last = Date.parse(time);
+    if (Number.isNaN(last)) await this.#record(Math.min(now, this.#sinceUnixMs), ENDED);
+    else if (last > now + MAX_SKEW_MS) {
+      await this.#record(now, ENDED);
+      this.#notice(`the last run is dated ${time}: check the clocks. The schedule continues from now`);
+    } else if (owner === ENDED) await this.#advance(last, now, token);
+    else await this.#resolve(last, owner === this.#id, token);
+    return 0;
+  }
+
+  async #advance(last: number, now: number, token: number): Promise<void> {
+    const { next, catchUpMs = CATCH_UP_MS } = this.#options;
+    const first = next(last);
+    if (first > now) {
+      this.#idle = { token, fromUnixMs: now, untilUnixMs: first };
+      return;
+    }
+    const recent = next(Math.max(last, now - catchUpMs));
+    const slot = recent <= now ? recent : latestSlot(next, last, now);
+    await this.#record(slot, this.#id);
+    if (slot > first)
+      this.#notice(`the runs from ${iso(first)} until before ${iso(slot)} are too late, and are skipped`);
+    await this.#run(slot, token);
+  }
+
+  /** Handles a slot that is claimed, but whose end is not recorded. */
+  async #resolve(slot: number, isOwn: boolean, token: number): Promise<void> {
+    const started = this.#started?.slot === slot ? this.#started : null;
+    if (started?.isFinished === true) return this.#record(slot, ENDED);
+    const isUnused = isOwn && started === null;
+    const runs = isUnused || this.#options.reruns === true;
+    // An own claim is written again, because it may not have reached a majority.
+    await this.#record(slot, runs ? this.#id : ENDED);
+    if (!isUnused) this.#notice(`the run of ${iso(slot)} may not have finished, and is ${runs ? '' : 'not '}repeated`);
+    if (runs) await this.#run(slot, token);
+  }
+
+  async #run(slot: number, token: number): Promise<void> {
+    if (this.#member.token !== token || this.#timer === null) return;
+    const started = (this.#started = { slot, isFinished: false as boolean });
+    try {
+      await this.#options.job(slot, token);
+    } catch (error) {
+      this.#notice(`the run of ${iso(slot)} failed: ${messageOf(error)}`);
+    }
+    started.isFinished = this.#member.token === token;
+  }
+
+  async #record(slot: number, owner: string): Promise<void> {
+    await this.#member.replaceCheckpoint(this.#checkpoint, `${iso(slot)} ${owner}`);
+    this.#lastNotice = '';
+  }
+
+  #notice(text: string): void {
+    if (text !== this.#lastNotice) this.#options.onNotice(text);
+    this.#lastNotice = text;
+  }
+}
+
+/** Bisects, because there may be millions of slots between the two times. There must be at least one. */
+function latestSlot(next: NextSlot, afterUnixMs: number, untilUnixMs: number): number {
+  let [low, high] = [afterUnixMs, untilUnixMs];
+  while (high - low > 1) {
+    const middle = Math.floor((low + high) / 2);
+    if (next(middle) <= untilUnixMs) low = middle;
+    else high = middle;
+  }
+  return next(low);
+}
+
+function iso(unixMs: number): string {
+  return new Date(unixMs).toISOString();
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }

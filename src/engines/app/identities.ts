@@ -40,9 +40,21 @@ function roleText(server: ServerId, { name, role }: Omit<Identity, 'group'>): st
   return `${name ?? server} has ${role === undefined ? 'no role' : `the role ${role}`}`;
 }
 
+/** Keeps the note within the size of a message between monitors. */
+const MAX_SHOWN = { files: 3, length: 3000 };
+
 function fingerprintText(group: string, known: Known): string | null {
-  const members = [...known].filter(([, each]) => each.group === group);
-  if (new Set(members.map(([, { fingerprint }]) => fingerprint)).size <= 1) return null;
-  const list = members.map(([server, { fingerprint = 'none' }]) => `${server} has ${fingerprint}`).toSorted();
-  return `The members have different configurations (${list.slice(0, 10).join(', ')}). Synchronize the files and restart the programs`;
+  const members = [...known]
+    .filter(([, each]) => each.group === group)
+    .map(([server, { fingerprint = {} }]) => ({ server, hashes: new Map(Object.entries(fingerprint)) }));
+  const files = [...new Set(members.flatMap(({ hashes }) => [...hashes.keys()]))]
+    .filter((file) => new Set(members.map(({ hashes }) => hashes.get(file))).size > 1)
+    .toSorted();
+  if (files.length === 0) return null;
+  const shown = files.slice(0, MAX_SHOWN.files).map((file) => {
+    const versions = members.map(({ server, hashes }) => `${server} has ${hashes.get(file) ?? 'none'}`);
+    return `${file} (${versions.toSorted().join(', ')})`;
+  });
+  const more = files.length > shown.length ? ` and ${files.length - shown.length} more` : '';
+  return `The members differ in ${shown.join(', ').slice(0, MAX_SHOWN.length)}${more}. Make them equal and restart the programs`;
 }

@@ -5,7 +5,8 @@ import * as z from 'zod/mini';
 import type { ActionResult, ServerId } from '../../../sentinel/index.js';
 import { errorCode } from '../../platform/errors.js';
 import type { Cancel } from '../../platform/timers.js';
-import type { GroupNote, LeaseNote, PromoteOptions, UnfenceOptions } from '../contract/engine.js';
+import { checkpointSchema } from '../../platform/values/schemas.js';
+import type { Checkpoint, GroupNote, LeaseNote, PromoteOptions, UnfenceOptions } from '../contract/engine.js';
 import { doneAt, type Actions, type MemberContext, type LocalMember } from '../member/member-engine.js';
 import { MemberSocket, memberSocketOf } from '../member/member-socket.js';
 import { identityFields, nameSchema, type MemberState } from '../member/member-state.js';
@@ -21,6 +22,11 @@ const heartbeatSchema = z.object({
 
 type Heartbeat = z.output<typeof heartbeatSchema>;
 
+const checkpointRequestSchema = z.union([
+  z.strictObject({}),
+  z.object({ token: z.nullable(z.int()), expected: z.nullable(checkpointSchema), checkpoint: checkpointSchema }),
+]);
+
 /** The program's lease is shortened by this fraction, to give it time to stop. */
 const STOP_FRACTION = 0.05;
 
@@ -33,6 +39,7 @@ export class LeasedProgram implements LocalMember {
   /** The latest expiry of a lease granted before this monitor restarted; 0 once it is accounted for. */
   #inheritedUntilMs: number;
   readonly #startedAtMs: number;
+  #checkpoint: Checkpoint | null = null;
   #leaseUntilMs = 0;
   #master: ServerId | null = null;
   #follows: ServerId | null = null;
@@ -81,6 +88,7 @@ export class LeasedProgram implements LocalMember {
         if (this.#isStopRequested) this.#grantedUntilMs = 0;
       },
       onEnd: (last, isByProgram) => void this.#end(last, isByProgram),
+      onCheckpoint: (body) => this.#serveCheckpoint(body),
       respond: (requestedAtMs) => this.#respond(requestedAtMs),
     });
   }
@@ -92,6 +100,10 @@ export class LeasedProgram implements LocalMember {
   close(): void {
     this.#cancelHold?.();
     this.#socket.close();
+  }
+
+  useCheckpoint(checkpoint: Checkpoint): void {
+    this.#checkpoint = checkpoint;
   }
 
   noteGroup({ master }: GroupNote): void {
@@ -156,6 +168,16 @@ export class LeasedProgram implements LocalMember {
     this.#grantedUntilMs = Math.max(this.#grantedUntilMs, this.#leaseUntilMs);
     const validMs = this.#leaseUntilMs - requestedAtMs - STOP_FRACTION * this.#context.leaseMs;
     return { role: 'leader', token: this.#token, valid_ms: Math.max(0, Math.floor(validMs)) };
+  }
+
+  async #serveCheckpoint(body: unknown): Promise<object | string> {
+    const request = checkpointRequestSchema.safeParse(body).data;
+    if (request === undefined) return 'token, expected or checkpoint is missing or invalid';
+    if (this.#checkpoint === null) return 'the monitor is starting';
+    if (!('checkpoint' in request)) return { checkpoint: this.#checkpoint.read() };
+    const { token, expected, checkpoint } = request;
+    if (token === null || token !== this.#token) return 'this program is not the leader';
+    return (await this.#checkpoint.replace(expected, checkpoint)) ?? { checkpoint };
   }
 
   async #promote({ timeoutMs, isReturn }: PromoteOptions): Promise<ActionResult> {

@@ -179,7 +179,7 @@ export interface Identity {
   readonly group: string;
   readonly name?: string | undefined;
   readonly role?: string | undefined;
-  readonly fingerprint?: string | undefined;
+  readonly fingerprint?: Readonly<Record<string, string>> | undefined;
 }
 
 /** What the monitor provides for the engine. */

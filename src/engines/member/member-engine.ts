@@ -4,7 +4,7 @@
 import { hostOf, type ActionResult, type ProbeResult, type ServerId } from '../../../sentinel/index.js';
 import { pause, type Timers } from '../../platform/timers.js';
 import type { Caller, EngineSettings, Home } from '../contract/engine-kind.js';
-import type { Engine, EngineServer, GroupNote, LeaseNote } from '../contract/engine.js';
+import type { Checkpoint, Engine, EngineServer, GroupNote, LeaseNote } from '../contract/engine.js';
 import { memberStateSchema, positionAt, resultOf, type MemberState } from './member-state.js';
 
 export type Actions = Pick<
@@ -18,6 +18,7 @@ export interface LocalMember {
   readState(timeoutMs: number): Promise<MemberState>;
   noteGroup?(group: GroupNote): void;
   noteLease?(lease: LeaseNote): void;
+  useCheckpoint?(checkpoint: Checkpoint): void;
   start(): Promise<void>;
   close(): void;
 }
@@ -89,6 +90,7 @@ export function createMemberEngine(options: MemberEngineOptions): Engine<MemberS
       };
     },
     noteGroup: (group) => local?.noteGroup?.(group),
+    useCheckpoint: (checkpoint) => local?.useCheckpoint?.(checkpoint),
     reconfigure: (changed) => void (settings = changed),
     noteLease: (note) => {
       if (context !== undefined) Object.assign(context, variablePart(settings, note.lengthMs));

@@ -34,6 +34,8 @@ export interface MemberSocketOptions<Heartbeat> {
   readonly onEnd: (last: Heartbeat, isByProgram: boolean) => void;
   /** Builds the response to a pending request. */
   readonly respond: (requestedAtMs: number) => object;
+  /** Serves `POST /checkpoint`. Resolves with the response, or with the reason for a refusal. */
+  readonly onCheckpoint?: (body: unknown) => Promise<object | string>;
 }
 
 interface Session<Heartbeat> {
@@ -44,7 +46,7 @@ interface Session<Heartbeat> {
   isDue: boolean;
 }
 
-const MAX_BYTES = 10_000;
+const MAX_BYTES = 30_000;
 const MAX_CONNECTIONS = 16;
 /** Longer socket paths are silently truncated on Linux. */
 const MAX_PATH_BYTES = 107;
@@ -123,9 +125,14 @@ export class MemberSocket<Heartbeat> {
   }
 
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { timers, schema, periodMs, onHeartbeat } = this.#options;
+    const { timers, schema, periodMs, onHeartbeat, onCheckpoint } = this.#options;
     const sinceMs = timers.nowMs();
-    const read = schema.safeParse(parseJson(await readText(request, MAX_BYTES)));
+    const body = parseJson(await readText(request, MAX_BYTES));
+    if (request.method === 'POST' && request.url === '/checkpoint' && onCheckpoint !== undefined) {
+      const result = await onCheckpoint(body);
+      return typeof result === 'string' ? refuse(response, 409, result) : reply(response, 200, result);
+    }
+    const read = schema.safeParse(body);
     if (request.method !== 'POST' || request.url !== '/lease')
       return refuse(response, 404, 'only POST /lease is supported');
     if (!read.success) {

@@ -14,10 +14,15 @@ const count = z.int().check(z.gte(0));
 /** The concern for a program that is running but not serving. */
 export const NOT_READY = { word: 'not ready', text: null, stopsWrites: true } as const;
 
+/** A hash for each file, or other part of the configuration, by its name. */
+export const fingerprintSchema = z
+  .record(z.string().check(z.regex(/^\P{C}{1,200}$/u)), nameSchema)
+  .check(z.refine((hashes) => JSON.stringify(hashes).length <= 8000));
+
 export const identityFields = {
   name: z.optional(nameSchema),
   role: z.optional(nameSchema),
-  fingerprint: z.optional(nameSchema),
+  fingerprint: z.optional(fingerprintSchema),
 };
 
 export const memberStateSchema = z.union([
@@ -48,7 +53,7 @@ export type MemberState = z.output<typeof memberStateSchema>;
 
 export function resultOf(state: MemberState): ProbeResult {
   if (state.kind !== 'answered') return state;
-  const { instance, isFenced, offset, name, role, fingerprint, token, whyUnpromotable: text } = state;
+  const { instance, isFenced, offset, name, role, token, whyUnpromotable: text } = state;
   const link = state.upstream;
   const upstream = link && {
     master: serverId(link.follows),
@@ -56,7 +61,7 @@ export function resultOf(state: MemberState): ProbeResult {
     downMs: link.downMs,
     isSyncing: false,
   };
-  const details = Object.entries({ name, member_role: role, fingerprint, token });
+  const details = Object.entries({ name, member_role: role, token });
   return {
     ...healthyReport(instance, upstream?.master ?? null),
     // The offset of a replica that was never linked may be unrelated to this group's writes.

@@ -110,26 +110,23 @@ describe('application groups', () => {
     expect(await fleet.get(1, '/v2/ping/net/primary/se/')).to.equal('ok 200');
   });
 
-  it('run a job once for each slot, also across a failover', async () => {
-    const job = (n: number) => [
-      '--every',
-      '200ms',
-      '--',
-      'sh',
-      '-c',
-      `echo "${n} $QUORATE_TOKEN 0 $QUORATE_SLOT" >> ${work.file}`,
-    ];
-    const first = await startPair(job);
-    running[0]?.kill('SIGKILL');
-    await work.after(first.token);
-    const slots = readFileSync(work.file, 'utf8').match(/\S+Z/g) ?? [];
-    expect(slots).to.have.length.above(1);
-    expect(slots).to.deep.equal([...new Set(slots)].toSorted());
+  it('run a job once for each slot, also for those that fall into a failover', async () => {
+    // The third run hangs, so that the failure is known to interrupt it.
+    const script = `echo "$0 $QUORATE_TOKEN 0 $QUORATE_SLOT" >> ${work.file}; [ $(wc -l < ${work.file}) != 3 ] || sleep 600`;
+    await startPair((n) => ['--cron', '* * * * * *', '--', 'sh', '-c', script, String(n)]);
+    const slots = () => [...(readFileSync(work.file, 'utf8').match(/\S+Z/g) ?? [])];
+    await waitFor('the third run', () => slots().length >= 3);
+    running[0]?.kill('SIGSTOP');
+    await waitFor('further runs', () => slots().length >= 7).finally(() => running[0]?.kill('SIGKILL'));
+    const times = slots().map((slot) => Date.parse(slot));
+    expect(times).to.deep.equal(times.map((_, index) => Math.min(...times) + 1000 * index));
+    expect(fleet.log(2, 'primary')).to.include(`the run of ${slots()[2]} may not have finished, and is not repeated`);
   });
 
   it('reject a second program on a host, a duplicate name and a different role, and report differing files', async () => {
-    const file = (n: number) => fleet.configFile(n);
-    await startPair((n) => ['--name', `poller-${n}`, '--role', 'primary', '--fingerprint', file(1), ...plain(n)]);
+    const files = ['--fingerprint', fleet.configFile(1), 'app.conf'];
+    for (const n of [1, 2]) writeFileSync(join(fleet.home(n), 'app.conf'), 'a');
+    await startPair((n) => ['--name', `poller-${n}`, '--role', 'primary', ...files, ...plain(n)]);
     const refusal = async (n: number, group: string, ...words: string[]) =>
       (await fleet.ts(n, 'run', '--group', group, ...words, '--', 'true')).said;
     expect(await refusal(1, 'primary')).to.include('another program on this host is already a member');
@@ -138,8 +135,13 @@ describe('application groups', () => {
     expect(await refusal(2, 'primary', '--name', 'x', '--role', 'alert')).to.include(
       'poller-1 has the role primary, but x has the role alert',
     );
-    running.push(await fleet.run(2, 'primary', '--role', 'primary', '--fingerprint', file(2), ...plain(2)));
-    await fleet.shows(3, 'primary', /^degraded[^]*The members have different configurations/);
+    writeFileSync(join(fleet.home(2), 'app.conf'), 'b');
+    running.push(await fleet.run(2, 'primary', '--role', 'primary', ...files, ...plain(2)));
+    await fleet.shows(
+      3,
+      'primary',
+      /^degraded[^]*differ in app.conf \(.5:9100 has ca978112ca1b, .6:9100 has 3e23e8160039\)\. /,
+    );
   });
 
   it('give a client program a higher token each time, and none without a majority', async () => {
@@ -152,6 +154,7 @@ describe('application groups', () => {
     const second = join2();
     try {
       await waitFor('a token', () => second.token !== null);
+      expect(await first.replaceCheckpoint(null, 'late').catch(String)).to.include('is not the leader');
       for (const n of [1, 3]) fleet.monitors.get(n)?.kill('SIGSTOP');
       await waitFor('the end of the lease', () => second.token === null, 2500);
     } finally {

@@ -6,21 +6,21 @@ import { constants, hostname } from 'node:os';
 import { Refusal } from 'quorate-client';
 import type { CommandSettings } from '../../../engines/command/keys.js';
 import { memberSocketOf } from '../../../engines/member/member-socket.js';
+import { fingerprintSchema } from '../../../engines/member/member-state.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
-import { duration } from '../../../platform/values/quantity.js';
 import type { GroupOptions } from '../../client/session.js';
 import { DEFAULT_CONFIG_FILE, readRunConfig } from '../../client/host-config.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJsonLine } from '../../terminal/json-output.js';
+import { timetableOf, type TimetableOptions } from './timetable.js';
 import { Wrapper, type RunMode } from './wrapper.js';
 
-interface RunOptions extends GroupOptions {
+interface RunOptions extends GroupOptions, Required<TimetableOptions> {
   readonly standby: boolean | undefined;
   readonly signal: string | undefined;
   readonly hook: string | undefined;
   readonly url: string | undefined;
-  readonly every: string | undefined;
   readonly health: string | undefined;
   readonly name: string | undefined;
   readonly role: string | undefined;
@@ -50,7 +50,11 @@ export async function run(io: Io, command: readonly string[], options: RunOption
   };
   try {
     if (command.length === 0) return await runAgent(io, options, context);
-    const identity = { name: options.name, role: options.role, fingerprint: fingerprintOf(options.fingerprint) };
+    const identity = {
+      name: options.name,
+      role: options.role,
+      fingerprint: fingerprintOf(options.fingerprint ?? [], mode),
+    };
     return await new Wrapper({ ...context, command, mode, identity, health: urlOf('--health', options.health) }).run();
   } catch (cause) {
     if (!(cause instanceof Refusal)) throw cause;
@@ -77,16 +81,18 @@ async function runAgent(io: Io, options: RunOptions, context: RunContext): Promi
   return EXIT.ok;
 }
 
-function modeOf({ standby, signal, hook, url, every }: RunOptions): RunMode {
-  if ([standby, signal, hook, url, every].filter((each) => each !== undefined).length > 1)
-    throw usage('--standby, --signal, --hook, --url and --every are mutually exclusive', 'Use only one of them.');
+function modeOf(options: RunOptions): RunMode {
+  const { standby, signal, hook, url, every, cron } = options;
+  if ([standby, signal, hook, url, every, cron].filter((each) => each !== undefined).length > 1)
+    throw usage(
+      '--standby, --signal, --hook, --url, --every and --cron are mutually exclusive',
+      'Use only one of them.',
+    );
+  const timetable = timetableOf(options);
   if (hook !== undefined) return { kind: 'hook', hook };
   if (url !== undefined) return { kind: 'url', url: urlOf('--url', url) ?? url };
   if (signal !== undefined) return { kind: 'signal', signal: signalOf(signal) };
-  if (every === undefined) return { kind: standby === true ? 'restart' : 'leader-only' };
-  const period = duration('100ms', '365d').read(every);
-  if ('value' in period) return { kind: 'every', periodMs: period.value };
-  throw usage(`--every: "${every}" ${period.problem}`, 'For example: 30s, 5m or 1h.');
+  return timetable === null ? { kind: standby === true ? 'restart' : 'leader-only' } : { kind: 'job', ...timetable };
 }
 
 function signalOf(name: string): number {
@@ -100,12 +106,20 @@ function urlOf(option: string, text: string | undefined): string | undefined {
   throw usage(`${option}: "${text}" is not a valid URL`, 'For example: http://127.0.0.1:8080/role.');
 }
 
-function fingerprintOf(files: readonly string[] | undefined): string | undefined {
-  const hashOf = (content: Buffer | string): string => createHash('sha256').update(content).digest('hex');
+/** Each hash is the beginning of what `sha256sum` prints. */
+function fingerprintOf(files: readonly string[], mode: RunMode): Readonly<Record<string, string>> {
+  const hashOf = (content: Buffer | string): string => createHash('sha256').update(content).digest('hex').slice(0, 12);
+  const hashes = Object.fromEntries(files.map((file) => [file, hashOf(contentOf(file))]));
+  if (mode.kind === 'job') hashes['the schedule'] = hashOf(mode.text);
+  if (fingerprintSchema.safeParse(hashes).success) return hashes;
+  throw usage('--fingerprint: the paths are too many or too long', 'Specify one file that lists their checksums.');
+}
+
+function contentOf(file: string): Buffer {
   try {
-    return files && hashOf(files.map((file) => hashOf(readFileSync(file))).join()).slice(0, 12);
+    return readFileSync(file);
   } catch (error) {
-    throw usage(`--fingerprint: ${String(error)}`, 'Specify files that this user can read.');
+    throw usage(`--fingerprint: cannot read ${file}: ${String(error)}`, 'Specify files that this user can read.');
   }
 }
 

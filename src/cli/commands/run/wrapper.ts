@@ -3,16 +3,17 @@
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Member, every, type MemberOptions } from 'quorate-client';
+import { Member, schedule, type MemberOptions } from 'quorate-client';
 import { EXIT } from '../../../platform/errors.js';
 import { runToEnd } from '../../../platform/processes/run-command.js';
 import { pause, type Timers } from '../../../platform/timers.js';
 import { GuardedProgram } from './guarded-program.js';
+import type { Timetable } from './timetable.js';
 
 /** When the program runs, and how it learns of a role change. */
 export type RunMode =
   | { readonly kind: 'leader-only' | 'restart' }
-  | { readonly kind: 'every'; readonly periodMs: number }
+  | ({ readonly kind: 'job' } & Timetable)
   | { readonly kind: 'signal'; readonly signal: number }
   | { readonly kind: 'hook'; readonly hook: string }
   | { readonly kind: 'url'; readonly url: string };
@@ -76,11 +77,10 @@ export class Wrapper {
 
   /** Resolves with the program's exit code. Rejects if the monitor refuses the member. */
   async run(): Promise<number> {
-    const { mode, signal, health } = this.#options;
+    const { mode, signal, health, say } = this.#options;
     signal.addEventListener('abort', () => this.#end(EXIT.ok, 'stopping'));
-    const job = (slotUnixMs: number, token: number): void => this.#runJob(slotUnixMs, token);
-    const onClockSetBack = (): void => this.#options.say('the clock was set back: past runs will not be repeated');
-    const endSchedule = mode.kind === 'every' ? every(this.#member, { ...mode, job, onClockSetBack }) : null;
+    const job = (slotUnixMs: number, token: number): Promise<void> => this.#runJob(slotUnixMs, token);
+    const endSchedule = mode.kind === 'job' ? schedule(this.#member, { ...mode, job, onNotice: say }) : null;
     if (health !== undefined) void this.#watchHealth(health);
     try {
       await this.#member.ended;
@@ -98,7 +98,7 @@ export class Wrapper {
     this.#problem = '';
     if (this.#isStopping || this.#done.signal.aborted) return;
     if (this.#isWorking) this.#program.allow(this.#member.leftMs);
-    else if (kind !== 'leader-only' && kind !== 'every' && this.#program.processGroup === undefined) this.#start(null);
+    else if (kind !== 'leader-only' && kind !== 'job' && this.#program.processGroup === undefined) this.#start(null);
   }
 
   #lead(token: number): void {
@@ -106,7 +106,7 @@ export class Wrapper {
     say(`leader, with token ${token}`);
     this.#isWorking = true;
     this.#promotion = new AbortController();
-    if (mode.kind !== 'every') this.#notifying = this.#promote(token);
+    if (mode.kind !== 'job') this.#notifying = this.#promote(token);
   }
 
   async #promote(token: number): Promise<void> {
@@ -170,15 +170,11 @@ export class Wrapper {
     });
   }
 
-  #runJob(slotUnixMs: number, token: number): void {
-    const { say } = this.#options;
-    const slot = new Date(slotUnixMs).toISOString();
-    if (this.#program.processGroup !== undefined)
-      return say(`the run of ${slot} was skipped: the previous one is still running`);
+  async #runJob(slotUnixMs: number, token: number): Promise<void> {
+    const env = { ...this.#publish(token), QUORATE_SLOT: new Date(slotUnixMs).toISOString() };
     this.#startedAtMs = this.#options.timers.nowMs();
-    void this.#program.start({ ...this.#publish(token), QUORATE_SLOT: slot }, this.#member.leftMs).then((code) => {
-      if (code !== 0) say(`the run of ${slot} exited with ${code}`);
-    });
+    const code = await this.#program.start(env, this.#member.leftMs);
+    if (code !== 0) this.#options.say(`the run of ${env.QUORATE_SLOT} exited with ${code}`);
   }
 
   async #stop(timeoutMs: number): Promise<void> {
@@ -191,8 +187,7 @@ export class Wrapper {
 
   #isReady(): boolean {
     const { kind } = this.#options.mode;
-    if (this.#program.processGroup === undefined)
-      return kind === 'every' || (kind === 'leader-only' && !this.#isWorking);
+    if (this.#program.processGroup === undefined) return kind === 'job' || (kind === 'leader-only' && !this.#isWorking);
     return !this.#isStopping && this.#healthyAtMs !== null && this.#healthyAtMs > this.#startedAtMs;
   }
 
