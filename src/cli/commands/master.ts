@@ -2,19 +2,15 @@
 
 import { AppError, EXIT } from '../../platform/errors.js';
 import { parseAddress } from '../../platform/endpoint/host-port.js';
-import type { GroupDocument } from '../../api/group.js';
 import { CHANGE_INTERRUPTED, type Io } from '../terminal/io.js';
 import { renderDone, renderJson } from '../terminal/json-output.js';
-import { withMonitor, type GroupOptions, type ChangeOptions } from '../client/session.js';
-import { orderAdvice } from './order-advice.js';
+import { withMonitor, type ChangeOptions } from '../client/session.js';
 import {
   fetchDiagnosis,
   fetchGroups,
   groupPath,
   previewFailover,
-  previewOrder,
   requestFailover,
-  requestOrder,
   requestPause,
   requestResume,
   requireQuorum,
@@ -80,12 +76,12 @@ export const MASTER_COMMANDS: readonly Entry[] = [
   defineCommand({
     name: 'add server',
     args: '<addresses...>',
-    summary: 'set the order; the first server becomes master',
+    summary: 'set the servers; the first becomes master',
     example: 'add server 10.0.0.6 10.0.0.5 10.0.0.7',
-    options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },
+    options: { ...GROUP, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
     isChange: true,
     completes: 'servers',
-    run: (io, options, addresses) => setOrder(io, addresses, options),
+    run: async (io, options, addresses) => (await import('./order.js')).setServers(io, options, addresses),
   }),
   defineCommand({
     name: 'pause',
@@ -155,50 +151,13 @@ async function promoteBest(io: Io, options: ChangeOptions, body: FailoverBody): 
   return EXIT.ok;
 }
 
-/** The first server in the order becomes master. */
-async function setOrder(io: Io, addresses: readonly string[], options: ChangeOptions): Promise<number> {
-  for (const address of addresses) parseAddress(address);
-  const request = options.dryRun === true ? previewOrder : requestOrder;
-  try {
-    const done = await withMonitor(io, options, async (client) =>
-      request(client, await resolveGroup(client, options.group), addresses),
-    );
-    io.stdout.write(renderDone(done, options));
-    return EXIT.ok;
-  } catch (error) {
-    if (!(error instanceof AppError) || !EXPLAINED.has(error.code)) throw error;
-    const group = await fetchFromMember(io, options);
-    throw (group && orderAdvice(group, addresses, error)) ?? error;
-  }
-}
-
-const EXPLAINED: ReadonlySet<string> = new Set([
-  'E_UNKNOWN_SERVER',
-  'E_MISSING_SERVER',
-  'E_NO_QUORUM',
-  'E_NOT_ELIGIBLE',
-]);
-
-/** Returns null if no member responds. A monitor that is waiting to be added has no group state yet. */
-async function fetchFromMember(io: Io, options: GroupOptions): Promise<GroupDocument | null> {
-  try {
-    return await withMonitor(io, options, async (client) => {
-      const [group] = await fetchGroups(client, await resolveGroup(client, options.group));
-      if (group !== undefined && group.last_changed_at !== null) return group;
-      throw new AppError('E_NOT_MEMBER', 'this monitor has no group state yet');
-    });
-  } catch (error) {
-    if (error instanceof AppError) return null;
-    throw error;
-  }
-}
-
 /** Puts the server first and preserves the order of the others. */
 async function switchTo(io: Io, address: string, options: ChangeOptions): Promise<number> {
   const { group, server } = await withMonitor(io, options, async (client) =>
     findServer(await fetchGroups(client, await resolveGroup(client, options.group)), address),
   );
   const order = [server.server, ...group.order.filter((name) => name !== server.server)];
+  const { setOrder } = await import('./order.js');
   return setOrder(io, order, options).catch((cause: unknown) => {
     const isMasterDown = group.servers.some(({ role, status }) => role === 'master' && status.kind === 'down');
     if (!(cause instanceof AppError) || !isMasterDown || !['E_BUSY', 'E_NO_MASTER'].includes(cause.code)) throw cause;

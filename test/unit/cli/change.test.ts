@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { monitorId, serverId } from '../../../sentinel/index.js';
+import { monitorId } from '../../../sentinel/index.js';
 import type { RefusalCode } from '../../../src/texts/refusals.js';
 import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot, sampleView } from '../../kit/monitor/sample-snapshot.js';
@@ -52,64 +52,6 @@ describe('ts', () => {
     expect(exitCode).to.equal(64);
     expect(stderr).to.match(/^ts: "10\.0\.6" is not a host name or an IP address \[E_HOST_NAME\]\nWrite the host as /);
     expect(bed.supervisor.requests).to.deep.equal([]);
-  });
-
-  describe("changes nothing if the order does not match the group's servers, and suggests the right command:", () => {
-    const TABLE: readonly (readonly [given: string, code: string, text: string])[] = [
-      [
-        '10.0.0.5 10.0.0.6 10.0.0.8',
-        'E_UNKNOWN_SERVER',
-        `10.0.0.8 is not a server of this group [E_UNKNOWN_SERVER]
-To replace 10.0.0.7 with it: ts replace host 10.0.0.7 10.0.0.8`,
-      ],
-      [
-        '10.0.0.5 10.0.0.6 10.0.0.7 10.0.0.8:6379 10.0.0.9',
-        'E_UNKNOWN_SERVER',
-        `10.0.0.8:6379 and 10.0.0.9 are not servers of this group [E_UNKNOWN_SERVER]
-To add 10.0.0.8:6379: ts add host 10.0.0.8:6379
-To add 10.0.0.9: ts add host 10.0.0.9`,
-      ],
-      [
-        '10.0.0.8',
-        'E_UNKNOWN_SERVER',
-        `10.0.0.8 is not a server of this group [E_UNKNOWN_SERVER]
-To add 10.0.0.8: ts add host 10.0.0.8`,
-      ],
-      [
-        '10.0.0.5 10.0.0.6 10.0.0.7:6380',
-        'E_UNKNOWN_SERVER',
-        `10.0.0.7:6380 is not a server of this group [E_UNKNOWN_SERVER]
-The servers are 10.0.0.5, 10.0.0.6, 10.0.0.7.`,
-      ],
-      [
-        '10.0.0.6 10.0.0.5',
-        'E_MISSING_SERVER',
-        `the order must name every server of the group; missing: 10.0.0.7 [E_MISSING_SERVER]
-To set the order: ts add server 10.0.0.6 10.0.0.5 10.0.0.7
-To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
-      ],
-    ];
-    for (const [given, code, text] of TABLE) {
-      it(given, async () => {
-        bed.supervisor.answer = { isDone: false, code: code as RefusalCode, text: 'a refusal' };
-        const { exitCode, stderr } = await ts(['add', 'server', ...given.split(' '), ...at]);
-        expect([exitCode, stderr]).to.deep.equal([64, `ts: ${text}\n`]);
-      });
-    }
-
-    it('does the same on a host that is not a member yet and has only its own configuration', async () => {
-      const newcomer = await startHttpBed({ host: '127.0.0.2' });
-      const order = ['10.0.0.5:6379', '10.0.0.6:6379', '10.0.0.8:6379'].map(serverId);
-      newcomer.supervisor.snapshots = [sampleSnapshot({ order, master: null, sinceUnixMs: null, hasQuorum: false })];
-      newcomer.supervisor.answer = { isDone: false, code: 'E_NO_QUORUM', text: '0 of 4 monitors are reachable' };
-      const outside = ['--monitor', `127.0.0.2:${newcomer.server.port}`];
-      const [[given, , text]] = TABLE as [(typeof TABLE)[number]];
-      const { stderr } = await ts(['add', 'server', ...given.split(' '), ...outside, ...at]);
-      const alone = await ts(['add', 'server', ...given.split(' '), ...outside]);
-      await newcomer.server.close();
-      expect(stderr).to.equal(`ts: ${text}\n`);
-      expect(alone.stderr).to.equal('ts: 0 of 4 monitors are reachable [E_NO_QUORUM]\n');
-    });
   });
 
   it('changes nothing while the successor is still syncing, and reports that this takes time', async () => {

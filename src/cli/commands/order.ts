@@ -1,0 +1,132 @@
+// `ts add server`: makes a list the servers of a group, with the first as master. Hosts are added, then removed, and
+// the master moves last, so that a repeated command continues where an interrupted one stopped.
+
+import { isWatched, type GroupDocument } from '../../api/group.js';
+import type { ServerDocument } from '../../api/server.js';
+import { parseAddress } from '../../platform/endpoint/host-port.js';
+import { AppError, EXIT, type ErrorCode } from '../../platform/errors.js';
+import { printable } from '../../platform/values/printable.js';
+import { fetchConfig, requestHosts } from '../client/cluster-config.js';
+import type { MonitorClient } from '../client/monitor-client.js';
+import {
+  fetchGroup,
+  previewOrder,
+  requestAddMember,
+  requestOrder,
+  requestRemoveMember,
+  requireQuorum,
+  resolveGroup,
+} from '../client/requests.js';
+import { retry } from '../client/retry.js';
+import { withMonitor, type ChangeOptions } from '../client/session.js';
+import type { Io } from '../terminal/io.js';
+import { renderDone } from '../terminal/json-output.js';
+import { readTimeoutMs } from '../terminal/timeout.js';
+import { checkOrder, isAt, namesOf, planOrder, type OrderPlan } from './order-plan.js';
+
+interface Progress {
+  readonly io: Io;
+  readonly client: MonitorClient;
+  readonly name: string;
+  readonly timeoutMs: number;
+  /** No group was selected, so there is only one, and its members are those of the cluster. */
+  readonly isOnlyGroup: boolean;
+}
+
+/** The refusals of an order that may name other members. A host that has yet to join has no quorum. */
+const OTHER_MEMBERS: readonly ErrorCode[] = ['E_UNKNOWN_SERVER', 'E_MISSING_SERVER', 'E_NO_QUORUM'];
+
+/** The same command may be running on another host. */
+const WHILE_BUSY = { codes: ['E_BUSY'], timeoutMs: 60_000 } as const;
+
+export async function setServers(
+  io: Io,
+  options: ChangeOptions & { readonly timeout: string | undefined },
+  addresses: readonly string[],
+): Promise<number> {
+  for (const address of addresses) parseAddress(address);
+  const timeoutMs = readTimeoutMs(options.timeout);
+  return setOrder(io, addresses, options).catch(async (refusal: unknown) => {
+    if (!(refusal instanceof AppError) || !OTHER_MEMBERS.includes(refusal.code)) throw refusal;
+    const text = await withMonitor(io, options, async (client) => {
+      const group = await fetchGroup(client, await resolveGroup(client, options.group));
+      if (isWatched(group)) throw refusal;
+      if (group.last_changed_at === null) throw new AppError('E_NOT_MEMBER', 'this monitor has no group state yet');
+      const plan = planOrder(group, addresses);
+      if (plan.added.length + plan.removed.length === 0) throw refusal;
+      requireQuorum(group);
+      checkOrder(group, addresses, (await fetchConfig(client)).configuration.hosts);
+      if (options.dryRun === true) return describe(plan, addresses);
+      const isOnlyGroup = options.group === undefined;
+      await changeMembers({ io, client, name: group.group, timeoutMs, isOnlyGroup }, plan);
+      return retry(io, WHILE_BUSY, () => requestOrder(client, group.group, addresses));
+    }).catch((error: unknown) => {
+      throw error instanceof AppError && error.code === 'E_NOT_MEMBER' ? refusal : error;
+    });
+    io.stdout.write(renderDone(text, options));
+    return EXIT.ok;
+  });
+}
+
+/** Reorders the present servers. The first becomes master. */
+export async function setOrder(io: Io, addresses: readonly string[], options: ChangeOptions): Promise<number> {
+  const request = options.dryRun === true ? previewOrder : requestOrder;
+  const text = await withMonitor(io, options, async (client) => {
+    const name = await resolveGroup(client, options.group);
+    return request(client, name, addresses).catch(async (refusal: unknown) => {
+      if (!(refusal instanceof AppError) || refusal.code !== 'E_NOT_ELIGIBLE') throw refusal;
+      throw withSyncAdvice(await fetchGroup(client, name), addresses, refusal);
+    });
+  });
+  io.stdout.write(renderDone(text, options));
+  return EXIT.ok;
+}
+
+function describe({ added, removed }: OrderPlan, addresses: readonly string[]): string {
+  const steps = [
+    ...added.map((address) => `add ${address}, whose data is replaced`),
+    ...namesOf(removed).map((server) => `remove ${server}`),
+    `set the order ${addresses.join(', ')}`,
+  ];
+  return printable(`Would request to ${steps.join('; ')}. The monitors may still refuse.`);
+}
+
+async function changeMembers(progress: Progress, plan: OrderPlan): Promise<void> {
+  const { io, client, name, isOnlyGroup } = progress;
+  const report = (text: string) => io.stderr.write(`${printable(text)}\n`);
+  for (const host of plan.added) {
+    await retry(io, WHILE_BUSY, () => requestAddMember(client, name, { host }));
+    report(`Added ${host}.`);
+  }
+  await awaitCopies(progress, plan);
+  for (const { server, host } of plan.removed) {
+    await retry(io, WHILE_BUSY, () => requestRemoveMember(client, name, server));
+    if (isOnlyGroup) await retry(io, WHILE_BUSY, () => requestHosts(client, 'remove', host));
+    report(`Removed ${server}. If that server is running, stop it.`);
+  }
+}
+
+/** A working copy is given up only when all servers that stay work too. */
+function awaitCopies({ io, client, name, timeoutMs }: Progress, { added, removed }: OrderPlan): Promise<void> {
+  const losesCopy = removed.some(({ is_ok }) => is_ok);
+  const isAwaited = (server: ServerDocument): boolean =>
+    server.role !== 'master' &&
+    !namesOf(removed).includes(server.server) &&
+    (losesCopy || added.some((address) => isAt(address, server)));
+  return retry(io, { codes: ['E_NOT_READY'], timeoutMs }, async () => {
+    const late = (await fetchGroup(client, name)).servers.find((server) => isAwaited(server) && !server.is_ok);
+    if (late === undefined) return;
+    throw new AppError('E_NOT_READY', `${late.server} is not ready: ${late.status.text}`, {
+      hint: 'Nothing was removed. Repeat the command to continue.',
+    });
+  });
+}
+
+function withSyncAdvice({ servers }: GroupDocument, [first = '']: readonly string[], refusal: AppError): AppError {
+  const server = servers.find((each) => isAt(first, each));
+  if (server?.evidence.some((each) => each.is_syncing) !== true) return refusal;
+  return new AppError(refusal.code, refusal.message, {
+    hint: `${server.server} is still syncing from the master: wait until \`ts show server\` reports it as ok, then repeat the command.`,
+    cause: refusal,
+  });
+}
