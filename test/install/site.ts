@@ -106,6 +106,11 @@ export class InstallSite {
     await Promise.all(hosts.map(deploy));
   }
 
+  /** Runs `ts invite` on the member, and the command that it prints on the newcomer. */
+  async join(newcomer: DebianHost, member: DebianHost): Promise<void> {
+    await newcomer.run(asTyped(`ts join ${member.address} TOKEN`, [await member.run('ts invite')]));
+  }
+
   /** Drops all packets between the two sets of hosts, replacing any earlier partition. */
   partition(some: readonly DebianHost[], others: readonly DebianHost[]): void {
     const numberOf = (host: DebianHost) => this.hosts.indexOf(host) + 1;
