@@ -183,6 +183,9 @@ groups:
     # manual: after a failover the first server in the order remains failed, and does not replicate, until ts rejoin.
     rejoin: automatic
 
+    # For a cluster of two hosts: the master continues without the other host, and is replaced only by command.
+    fixed_master: false
+
     # Servers that are never promoted, such as a reporting or remote replica.
     #never_promote: [10.0.0.7]
     # Replicas that get no readers, and addresses that follow one of the others.

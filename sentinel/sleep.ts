@@ -29,6 +29,7 @@ import { linkTo, spacingMs } from './state/liveness-state.js';
 import { pauseLeftMs } from './state/pause.js';
 import { healthOf } from './state/server-health.js';
 import type { Peer, State } from './state/state.js';
+import { soleVoterStep } from './members/fixed-master.js';
 
 /**
  * Moves the group between awake, quiet and asleep. It sleeps only when every voter that is present is quiet too, and
@@ -104,6 +105,7 @@ function hasOpenWork(state: State): boolean {
   return (
     joining.size + deferredVoteRequests.size + asked.open.size + divergences.size > 0 ||
     (state.reset ?? state.unfenceableSinceMs ?? state.lease.shorter ?? lasting.refusal) !== null ||
+    soleVoterStep(state) !== null ||
     required !== guaranteed ||
     required !== (config.acknowledgements ?? required) ||
     !isVirtualAddressSettled(state)

@@ -7,7 +7,7 @@ import { isFailoverAllowed } from '../detection/confirmation.js';
 import { currentPause } from '../state/pause.js';
 import { highestKnown } from './epoch-check.js';
 import { isCrowded } from './admission.js';
-import type { Campaigning, Cause, Looking } from '../state/leadership.js';
+import type { Amendments, Campaigning, Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { awaitsToken, isFencedHere } from '../fencing/guard.js';
 import { holdsLease, isUnusable, localMaster, leaseEndMs, leaseForbids, leaseInUse } from '../lease/lease.js';
@@ -54,6 +54,7 @@ import {
 } from '../detection/successor.js';
 import { compareGroupStates, forcedTarget, isAtRest, type GroupState } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
+import { soleVoterStep } from '../members/fixed-master.js';
 
 /** Maximum random delay before a campaign. Breaks ties between candidates of equal rank. */
 const JITTER_MS = 40;
@@ -65,6 +66,11 @@ export function causeToLead(state: State): Cause | null {
   if (cause === null || isElectionOpen(state) || !canLead(state) || leaseForbids(state, state.config.self) !== null)
     return null;
   return isEnough(state, (voter) => mayVote(state, voter) && !isBoundElsewhere(state, voter)) ? cause : null;
+}
+
+/** The next change that brings the group state in line with the settings, or null. */
+export function dueAmendments(state: State): Amendments | null {
+  return acknowledgementsStep(state) ?? soleVoterStep(state);
 }
 
 /** Whether the voter is present and able to vote, and does not abstain for longer than a candidate can wait. */
@@ -167,7 +173,7 @@ function causeToCampaign(state: State): Cause | null {
   if (groupState.phase === 'stable' && awaitsToken(state) && presentMaster(state) !== null) return 'confirm';
   const isPaused = currentPause(state) !== null;
   if (groupState.phase === 'stable' && !isPaused && autoSwitchover(state) !== null) return 'auto-switchover';
-  if (acknowledgementsStep(state) !== null && holdsLease(state)) return 'amend';
+  if (dueAmendments(state) !== null && holdsLease(state)) return 'amend';
   if (!isFencedHere(state, groupState.master)) return null;
   if (groupState.phase !== 'stable') return 'resume';
   return isFailoverAllowed(state) && state.isOdown && canBeAgreed(state, groupState.master) ? 'failover' : null;

@@ -7,7 +7,7 @@ import { leadsEpoch } from './heartbeat.js';
 import { isFounded } from '../fencing/guard.js';
 import { dropLease, onSameGroupState } from '../lease/lease.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { isEnough, isPresent, whyCannotPromise, serversOf, currentVoters } from '../members/members.js';
+import { isEnough, isPresent, whyCannotPromise, serversOf, currentVoters, localMonitorOf } from '../members/members.js';
 import {
   reportMemberChanges,
   isBoundByFormerVoters,
@@ -78,6 +78,7 @@ export function nextGroupState(state: State, epoch: Epoch, change: GroupStateCha
     next: change.next === undefined ? (groupState?.next ?? null) : change.next,
     ...(forced === undefined ? {} : { forced }),
     ...settingsAfter(state, change),
+    ...soleVoterAfter(state, change),
     ...shortLivedAfter(state, change),
     ...failedAfter(state, change, order),
     sinceUnixMs: isSame ? groupState.sinceUnixMs : Math.round(state.now + state.unixOffsetMs),
@@ -96,6 +97,16 @@ function settingsAfter(state: State, { phase, master, amendment }: GroupStateCha
     ...(restore && { restore }),
     ...(checkpoint !== undefined && { checkpoint }),
   };
+}
+
+/** A version with another master or other voters has no sole voter, so it needs their majority. */
+function soleVoterAfter(state: State, { master, members, amendment }: GroupStateChange): Amendment {
+  const { groupState } = state.record;
+  const { soleVoter } = { ...groupState, ...amendment };
+  if (soleVoter === undefined || !isSameElectorate(members?.voters ?? currentVoters(state), currentVoters(state)))
+    return {};
+  if (master === groupState?.master) return { soleVoter };
+  return isRuleOn(state.config, 'one-sole-voter') ? {} : { soleVoter: localMonitorOf(state, master) ?? undefined };
 }
 
 /** Records a master that is being replaced before it proved stable. */

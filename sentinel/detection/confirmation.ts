@@ -3,18 +3,18 @@
 import type { ServerId } from '../model/ids.js';
 import { isRepeated, recentLosses } from '../state/failures.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { currentPause } from '../state/pause.js';
 import { currentRestore } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { hasLostData } from './lost-data.js';
 import { successors } from './successor.js';
 import { localVerdict, pastFailureOf } from './past-failures.js';
+import { isFailoverManual } from '../members/fixed-master.js';
 
 /** Applies to automatic failovers only. */
 export function isFailoverAllowed(state: State): boolean {
   if (currentRestore(state) !== null) return false;
-  return currentPause(state) === null && !isLossUnconfirmed(state) && currentBackoff(state) === null;
+  return !isFailoverManual(state) && !isLossUnconfirmed(state) && currentBackoff(state) === null;
 }
 
 /**

@@ -1,6 +1,6 @@
 // Chooses a server for a forced promotion, and builds the refusals that suggest one.
 
-import { canActOn, serversOf } from '../members/members.js';
+import { serversOf, canPromote } from '../members/members.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
 import type { Outcome, Unfit } from '../model/outcome.js';
@@ -9,12 +9,13 @@ import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { isAnswering, replicaEligibility, successors } from './successor.js';
+import { isMasterFixed } from '../members/fixed-master.js';
 
 /** Why even an operator cannot promote the server, or null. Its lineage is never a reason. */
 export function whyNotForcible(state: State, server: ServerId): Unfit | null {
   const { report } = healthOf(state, server);
   if (!isAnswering(state, server)) return 'unreachable';
-  if (!canActOn(state, server)) return 'no-monitor';
+  if (!canPromote(state, server)) return 'no-monitor';
   return report?.upstream?.isSyncing === true && report.hasData === false ? 'never-synced' : null;
 }
 
@@ -59,5 +60,6 @@ export function noReplica(state: State): Outcome {
 /** The refusal of a change that needs the master. It advises waiting only if a failover is possible. */
 export function masterDown(state: State, master: ServerId): Outcome {
   if (state.isOdown && serversOf(state).length > 1 && successors(state).length === 0) return noReplica(state);
+  if (isMasterFixed(state)) return { kind: 'fixedMasterDown', master };
   return { kind: currentPause(state) === null ? 'masterDown' : 'masterDownInPause', master };
 }

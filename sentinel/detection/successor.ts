@@ -14,6 +14,7 @@ import {
   localMonitorOf,
   livenessMs,
   serversOf,
+  canPromote,
 } from '../members/members.js';
 import { isUnusable } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
@@ -36,6 +37,7 @@ import { pastFailureOf } from './past-failures.js';
 import { isLost, isReachableByMajority, mayBeReachableByMajority, viewsOf } from './verdict.js';
 import { isCoveredBySync, neededWitnesses } from './witnesses.js';
 import { failedServer, isDrained } from '../state/pause.js';
+import { isMasterFixed } from '../members/fixed-master.js';
 
 /** A replica's link may have been down for this many times `downAfter`, plus the time that the master has been down. */
 const LINK_DOWN_FACTOR = 10;
@@ -98,6 +100,7 @@ export function autoSwitchover(state: State): ServerId | null {
  * master that accepts no writes at all.
  */
 export function healthierSuccessor(state: State): ServerId | null {
+  if (isMasterFixed(state)) return null;
   const master = state.record.groupState?.master;
   const isMasterRefusing = master !== undefined && isRefusing(healthOf(state, master));
   const isHealthier = (server: ServerId): boolean =>
@@ -305,7 +308,7 @@ function candidatesOf(state: State): readonly Candidate[] {
       isReachable,
       place,
       isReachableByMajority: isReachable && mayBeReachableByMajority(state, server),
-      isControllable: canActOn(state, server) && !isFaultyLocally(state, server),
+      isControllable: canPromote(state, server) && !isFaultyLocally(state, server),
       isGuarded: state.config.lease === null || (localMonitor !== null && hearsEnough(state, localMonitor)),
       isDrained: localMonitor !== null && isDrained(state, localMonitor) && isRuleOn(state.config, 'drained-last'),
       isBarred: isNeverPromoted(state.config, server),

@@ -1,11 +1,20 @@
 // Combines the monitors' views of a server into the quorum's verdict (odown).
 
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isEnough, isLive, isNewlyLinked, localMonitorOf, quorumOf, votersOf } from '../members/members.js';
+import {
+  isEnough,
+  isLive,
+  isNewlyLinked,
+  localMonitorOf,
+  quorumOf,
+  votersOf,
+  soleVoterOf,
+} from '../members/members.js';
 import type { Evidence, View } from '../model/message.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { currentPause } from '../state/pause.js';
 import { emitEvent, type State } from '../state/state.js';
+import { isMasterFixed } from '../members/fixed-master.js';
 
 /** How each monitor that is present sees the server; this monitor's own view comes first. */
 export function viewsOf(state: State, server: ServerId): readonly { monitor: MonitorId; view: View }[] {
@@ -26,8 +35,11 @@ export function isSuspected({ view: { evidence } }: { readonly view: View }): bo
 }
 
 /** Whether a quorum considers the server unavailable, and not merely fenced. */
-export function isLost(state: State, views: readonly { readonly view: View }[]): boolean {
-  return views.filter((each) => each.view.isDown && isSuspected(each)).length >= quorumOf(state);
+export function isLost(state: State, views: ReturnType<typeof viewsOf>): boolean {
+  return (
+    views.filter((each) => each.view.isDown && isSuspected(each) && hasSay(state, each.monitor)).length >=
+    quorumOf(state)
+  );
 }
 
 /** How many monitors that are present consider the server down. */
@@ -38,7 +50,14 @@ export function countAgreeing(state: State, server: ServerId): number {
 /** How many voters that are present have a view of the server for which `isSo` is true. */
 export function countViews(state: State, server: ServerId, isSo: (view: View) => boolean): number {
   const voters = votersOf(state);
-  return viewsOf(state, server).filter(({ monitor, view }) => isSo(view) && voters.includes(monitor)).length;
+  return viewsOf(state, server).filter(
+    ({ monitor, view }) => isSo(view) && voters.includes(monitor) && hasSay(state, monitor),
+  ).length;
+}
+
+/** Beside a sole voter, the other monitor's views are shown, but decide nothing. */
+function hasSay(state: State, monitor: MonitorId): boolean {
+  return (soleVoterOf(state) ?? monitor) === monitor;
 }
 
 /** Whether enough voters to elect a leader reach the server now. */
@@ -102,6 +121,6 @@ export function evaluateMaster(state: State): void {
     quorum: quorumOf(state),
     ...(answeredAtMs === null ? {} : { silentMs: Math.round(state.now - answeredAtMs) }),
     isPaused: currentPause(state) !== null,
-    ...(confirmDelayMs === 0 ? {} : { confirmMs: confirmDelayMs }),
+    ...(confirmDelayMs === 0 || isMasterFixed(state) ? {} : { confirmMs: confirmDelayMs }),
   });
 }

@@ -11,7 +11,7 @@ import { furthest, sharedLineage } from '../model/position.js';
 import { soleObserver } from '../detection/reach.js';
 import type { Change } from '../model/request.js';
 import { nextGroupState, startWrite, type GroupStateChange } from '../consensus/group-state-write.js';
-import { acknowledgementsStep } from '../detection/acknowledgements.js';
+import { dueAmendments } from '../consensus/candidacy.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
 import { restoreConflict } from '../state/restore.js';
 import { leavingServer } from './data-quorum.js';
@@ -178,7 +178,7 @@ function intendedTask(state: State, leadership: Campaigning): Task | null {
   if (successor !== null) return autoSwitchoverTask(state, successor);
   const master = state.record.groupState === null ? soleMaster(state) : confirmedMaster(state);
   if (master === null) return null;
-  const amendments = acknowledgementsStep(state);
+  const amendments = dueAmendments(state);
   if (amendments !== null) return { kind: 'amend', master, request: null, ...amendments };
   return { kind: 'update', master, order: serversOf(state), request: null };
 }

@@ -11,6 +11,7 @@ import { masterDown } from '../detection/force.js';
 import { isReachable } from '../detection/successor.js';
 import { MAX_MEMBERS, compareGroupStates } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
+import { isMasterFixed } from '../members/fixed-master.js';
 
 type Add = Extract<Change, { kind: 'add' }>;
 
@@ -53,6 +54,7 @@ export function impossibleMemberChange(state: State, change: MemberChange): Outc
   }
   const unready = change.kind === 'add' ? whyNotReady(state, change) : null;
   return (
+    fixedVoters(state, change) ??
     unready ??
     crowd(state, change) ??
     unkept(state, change) ??
@@ -103,6 +105,11 @@ function whyServerUnready(state: State, server: ServerId): Outcome | null {
   if (!isReachable(state, server) || report === null) return { kind: 'newServerSilent', server };
   if (report.role === 'replica' || report.replicas.length === 0) return null;
   return { kind: 'newServerFollowed', server, replicas: report.replicas.slice(0, MAX_MEMBERS) };
+}
+
+/** A majority of three voters could do without the one that has decided alone. */
+function fixedVoters(state: State, change: MemberChange): Outcome | null {
+  return isMasterFixed(state) && afterChange(state, change).voters.length > 2 ? { kind: 'masterFixed' } : null;
 }
 
 function crowd(state: State, change: MemberChange): Outcome | null {

@@ -18,6 +18,8 @@ import { maybeReportLoss } from '../detection/high-water-mark.js';
 import { probeNow } from '../detection/probe.js';
 import type { FailoverSummary } from '../model/event.js';
 import { neededWitnesses } from '../detection/witnesses.js';
+import { wantedSoleVoter } from '../members/fixed-master.js';
+import { soleVoterOf } from '../members/members.js';
 
 /** Maximum promotion attempts per server, as long as it is not down. */
 const TRIES = 2;
@@ -84,9 +86,20 @@ export function onPromotionFailed(state: State, leadership: Underway, event: { a
   return promoteNext(state, leadership, { ...task, tried });
 }
 
-/** Once the new master is committed, waits until it accepts writes. */
+/**
+ * Once the new master is committed, waits until it accepts writes. A fixed master first gets the sole vote, because the
+ * other host may be shut down as soon as the request is answered.
+ */
 export function awaitActivation(state: State, leadership: Underway): Underway {
-  return proceed(state, leadership, 'activating');
+  const soleVoter = wantedSoleVoter(state);
+  if (soleVoter === undefined || soleVoterOf(state) !== undefined) return proceed(state, leadership, 'activating');
+  const change = {
+    phase: 'stable',
+    master: masterAfter(leadership.task),
+    target: null,
+    amendment: { soleVoter },
+  } as const;
+  return proceedWriting(state, leadership, 'committing', nextGroupState(state, leadership.epoch, change));
 }
 
 /** The new master is committed but its local monitor is dead, so the leader unfences it. */

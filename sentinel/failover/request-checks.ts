@@ -43,6 +43,7 @@ import { isAtRest, isSameOrder, type Pause } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 import { unchangedPause } from '../state/pause.js';
 import { probeNow } from '../detection/probe.js';
+import { isMasterFixed } from '../members/fixed-master.js';
 
 /** `from` is the forwarding peer, or null for a local request. */
 export function onRequest(state: State, id: string, change: Change, from: MonitorId | null): void {
@@ -346,7 +347,7 @@ function impossiblePause(state: State, pause: Pause | null): Outcome | null {
   const { groupState } = state.record;
   if (groupState === null) return { kind: 'noMaster' };
   if (!state.isOdown) return null;
-  if (pause !== null) return masterDown(state, groupState.master);
+  if (pause !== null || isMasterFixed(state)) return masterDown(state, groupState.master);
   return successors(state).length > 0 ? null : noReplica(state);
 }
 

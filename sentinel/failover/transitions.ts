@@ -176,8 +176,8 @@ export const TRANSITIONS: readonly Transition[] = [
     act: onRollbackFailed,
   }),
   row('committing', 'resendDue', ['committing'], { why: 'no majority has acknowledged yet: resend', act: writeAgain }),
-  row('committing', 'recorded', ['activating'], {
-    why: 'a majority has the new group state on disk',
+  row('committing', 'recorded', ['activating', 'committing'], {
+    why: 'a majority has the new group state on disk; a fixed master then gets the sole vote',
     act: awaitActivation,
   }),
   row('activating', 'writable', ['leading'], { why: 'the master accepts writes', act: finish }),

@@ -22,11 +22,22 @@ export function currentVoters({ config, record: { groupState } }: State): readon
   return groupState?.voters ?? config.voters;
 }
 
+/** The monitor that decides alone, if the master is fixed. */
+export function soleVoterOf({ record }: State): MonitorId | undefined {
+  return record.groupState?.soleVoter;
+}
+
+/** The current voters whose majority decides. */
+export function decidingVoters(state: State): readonly MonitorId[] {
+  const soleVoter = soleVoterOf(state);
+  return soleVoter === undefined ? currentVoters(state) : [soleVoter];
+}
+
 /** The sets of voters whose majorities are required: two during joint consensus. */
 export function electorates(state: State): readonly (readonly MonitorId[])[] {
   const next = state.record.groupState?.next ?? null;
-  if (next === null) return [currentVoters(state)];
-  return isRuleOn(state.config, 'both-majorities') ? [currentVoters(state), next.voters] : [next.voters];
+  if (next === null) return [decidingVoters(state)];
+  return isRuleOn(state.config, 'both-majorities') ? [decidingVoters(state), next.voters] : [next.voters];
 }
 
 /** Whether the voters for which `holds` is true are enough to decide. */
@@ -36,7 +47,7 @@ export function isEnough(state: State, holds: (voter: MonitorId) => boolean): bo
 
 /** How many of these voters are needed for a decision. */
 export function neededOf(state: State, voters: readonly MonitorId[]): number {
-  return votesNeeded(voters.length, state.config.quorum ?? 0);
+  return votesNeeded(voters.length, configuredQuorum(state) ?? 0);
 }
 
 /** How many votes a leader needs. While the voters change, the set that needs more votes counts. */
@@ -46,7 +57,11 @@ export function needed(state: State): number {
 
 /** How many monitors must consider a server down. */
 export function quorumOf(state: State): number {
-  return state.config.quorum ?? majorityOf(currentVoters(state).length);
+  return configuredQuorum(state) ?? majorityOf(decidingVoters(state).length);
+}
+
+function configuredQuorum(state: State): number | null {
+  return soleVoterOf(state) === undefined ? state.config.quorum : null;
 }
 
 /**
@@ -113,6 +128,12 @@ export function canActOn(state: State, server: ServerId): boolean {
   if (state.config.actsFrom !== 'own-host') return true;
   const localMonitor = localMonitorOf(state, server);
   return localMonitor !== null && isPresent(state, localMonitor);
+}
+
+/** Whether a monitor can promote the server now. A fixed master's successor also needs a monitor that can vote. */
+export function canPromote(state: State, server: ServerId): boolean {
+  if (soleVoterOf(state) === undefined) return canActOn(state, server);
+  return usableVoters(state).some((voter) => voter === localMonitorOf(state, server));
 }
 
 /** Whether the peer is linked and was heard recently. */
@@ -183,7 +204,9 @@ const STUCK_MS = 10_000;
  */
 export function isAwaitingVoters(state: State): boolean {
   const { config, now, startedAtMs, peers } = state;
-  if (config.lease === null || now - startedAtMs >= Math.min(AWAIT_VOTERS_MS, 1.5 * config.downAfterMs)) return false;
+  // For a fixed master that was replaced while its host was off, this wait is the only protection.
+  const maxMs = soleVoterOf(state) === undefined ? AWAIT_VOTERS_MS : Number.POSITIVE_INFINITY;
+  if (config.lease === null || now - startedAtMs >= Math.min(maxMs, 1.5 * config.downAfterMs)) return false;
   return votersOf(state).some((voter) => {
     const beat = peers.get(voter)?.heartbeat ?? null;
     return voter !== config.self && (beat === null || compareGroupStates(beat.version, state.record.groupState) > 0);
@@ -216,5 +239,6 @@ export function voterCounts(state: State): readonly VoterCount[] {
     needed: neededOf(state, voters),
     usable: usable.filter((voter) => voters.includes(voter)).length,
     missing: voters.filter((voter) => !present.includes(voter)),
+    ...(soleVoterOf(state) !== undefined && { isFixedMaster: true }),
   }));
 }

@@ -34,9 +34,12 @@ export function isBoundByFormerVoters(state: State, groupState: GroupState): boo
   const { given, earlier, owedUntilMs } = state.lease;
   if (state.now < owedUntilMs) return true;
   const isSame = (others: readonly MonitorId[]): boolean => isSameElectorate(others, groupState.voters);
+  const isFormer = ({ voters, next, soleVoter }: GroupState): boolean =>
+    soleVoter === undefined
+      ? !isSame(voters) && (next === null || !isSame(next.voters))
+      : !isSame([soleVoter]) && !isSameElectorate(groupState.next?.voters ?? [], [soleVoter]);
   return [...earlier, ...(given === null ? [] : [given])].some(
-    ({ untilMs, groupState: { voters, next } }) =>
-      state.now < untilMs && !isSame(voters) && (next === null || !isSame(next.voters)),
+    (promise) => state.now < promise.untilMs && isFormer(promise.groupState),
   );
 }
 

@@ -46,6 +46,8 @@ export interface CoreConfig {
   readonly confirmDelayMs?: number;
   /** `manual`: the first server of the order stays out after a failover, until the order is changed. */
   readonly rejoin?: 'automatic' | 'manual';
+  /** While there are two voters, the master needs only its own, and is replaced only at an operator's request. */
+  readonly hasFixedMaster?: boolean;
   /** Servers that the operator has barred from becoming the master. */
   readonly neverPromoted?: readonly ServerId[];
   /** The servers hold no data, so the first one that responds may become the first master. */

@@ -59,6 +59,8 @@ export interface Amendment {
   readonly restore?: Restore | undefined;
   /** What the master's program leaves for its successors. Opaque to the core. */
   readonly checkpoint?: string | undefined;
+  /** The local monitor of a fixed master. Of the two `voters`, only its votes and promises count. */
+  readonly soleVoter?: MonitorId | undefined;
 }
 
 /** A replacement of the group's data that an operator has begun. No server is promoted or repointed automatically. */
@@ -164,7 +166,8 @@ export function forcedTarget(groupState: GroupState | null): ServerId | null {
 }
 
 /** Validates a group state from outside: whether a leader could have written it. */
-export function isWellFormed({ phase, master, target, order, voters, next }: GroupState): boolean {
+export function isWellFormed({ phase, master, target, order, voters, next, soleVoter }: GroupState): boolean {
+  if (soleVoter !== undefined && (voters.length !== 2 || !voters.includes(soleVoter))) return false;
   const named = target === null ? [master] : [master, target];
   const isWhole = coversServers(named, { order, voters }) && (next === null || coversServers(named, next));
   return isWhole && (target === null) === (phase === 'stable') && (next === null || isOneStep(voters, next.voters));

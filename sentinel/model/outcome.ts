@@ -91,6 +91,7 @@ export type Busy =
   | { readonly kind: 'masterDown'; readonly master: ServerId }
   /** Automatic failover is paused. */
   | { readonly kind: 'masterDownInPause'; readonly master: ServerId }
+  | { readonly kind: 'fixedMasterDown'; readonly master: ServerId }
   /** Only the shell notices this. */
   | { readonly kind: 'tooManyRequests' };
 
@@ -203,6 +204,8 @@ export type MemberChangeRefused =
   /** No server would be left that can be the master. */
   | { readonly kind: 'noServerLeft' }
   | { readonly kind: 'groupTooLarge'; readonly max: number }
+  /** A group with a fixed master cannot get a third voter. */
+  | { readonly kind: 'masterFixed' }
   /** The server would have no monitor on its host, and no other monitor can act on it. */
   | { readonly kind: 'serverUnmonitored'; readonly server: ServerId }
   /** The master requires `min` replicas, but only `left` would remain. */

@@ -29,4 +29,6 @@ export interface VoterCount {
   /** Those that are present and able to vote. */
   readonly usable: number;
   readonly missing: readonly MonitorId[];
+  /** Only the local monitor of a fixed master is counted. */
+  readonly isFixedMaster?: true | undefined;
 }

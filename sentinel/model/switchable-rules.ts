@@ -45,6 +45,8 @@ export type Rule =
   | 'level-never-falls'
   /** A monitor ignores a group state whose feature level it does not support. */
   | 'supported-level'
+  /** A new fixed master's local monitor decides alone only after the old one has stored that it no longer does. */
+  | 'one-sole-voter'
   /** While the voters change, a majority of the old voters and one of the new voters are needed. */
   | 'both-majorities';
 

@@ -12,8 +12,8 @@ import {
   mutedReason,
   neededOf,
   serversOf,
-  currentVoters,
   usableVoters,
+  decidingVoters,
 } from '../members/members.js';
 import { holdsLease } from '../lease/lease.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -86,7 +86,7 @@ function isConfirmed(state: State, groupState: GroupState, afterSeq = -1): boole
       ? 0
       : compareGroupStates(groupState, state.peers.get(voter)?.heartbeat?.version ?? null);
   if (!knowing.includes(state.config.self) || knowing.some((voter) => orderOf(voter) < 0)) return false;
-  const voters = currentVoters(state);
+  const voters = decidingVoters(state);
   const isHeard = (voter: MonitorId): boolean => voter === state.config.self || echoedSeq(state, voter) > afterSeq;
   return (
     voters.filter((voter) => knowing.includes(voter) && orderOf(voter) === 0 && isHeard(voter)).length >=

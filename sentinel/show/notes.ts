@@ -42,6 +42,7 @@ import type { View, VirtualAddressNote } from '../model/message.js';
 import type { Concern } from '../model/report.js';
 import type { Removal } from '../model/event.js';
 import type { ReplicaEligibility, MuteCause } from '../model/outcome.js';
+import { isMasterFixed } from '../members/fixed-master.js';
 
 export type Note =
   | VirtualAddressNote
@@ -94,6 +95,8 @@ export type Note =
   | { readonly kind: 'promotionUnderway'; readonly target: ServerId | null; readonly master: ServerId }
   /** The master is down, and is replaced if it stays down for `delayMs`. */
   | { readonly kind: 'lossUnconfirmed'; readonly master: ServerId; readonly delayMs: number }
+  /** The fixed master is down, and an operator could replace it. */
+  | { readonly kind: 'fixedMasterDown'; readonly master: ServerId }
   /** Recent failovers were ineffective, so the next one is delayed. */
   | ({ readonly kind: 'backoff' } & Backoff)
   /** The preferred master was replaced, and waits for an operator. */
@@ -184,13 +187,15 @@ function pauseNotes(state: State): readonly Note[] {
   return pause === null ? [] : [{ kind: 'paused', ...pause, isMasterDown: state.isOdown }];
 }
 
-/** Notes about drained hosts, manual rejoin, backoff and the confirmation delay. */
+/** Notes about drained hosts, manual rejoin, a fixed master, backoff and the confirmation delay. */
 function waitingNotes(state: State): readonly Note[] {
   const drained = votersOf(state).filter((voter) => isDrained(state, voter));
   const notes = drained.toSorted().map((monitor): Note => ({ kind: 'hostDrained', monitor }));
   const [master, failure] = [state.record.groupState?.master, currentFailure(state)];
   if (master === undefined) return notes;
   if (failure !== null) notes.push({ kind: 'serverFailed', ...failure, master });
+  if (isMasterFixed(state))
+    return state.isOdown && successors(state).length > 0 ? [...notes, { kind: 'fixedMasterDown', master }] : notes;
   const backoff = currentBackoff(state);
   if (backoff !== null) notes.push({ kind: 'backoff', ...backoff });
   const delayMs = state.config.confirmDelayMs ?? 0;

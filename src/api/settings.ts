@@ -31,6 +31,7 @@ export function sharedSettings(group: GroupConfig): Settings {
     ...(group.neverPromoted === undefined ? {} : { never_promote: group.neverPromoted.toSorted() }),
     ...(group.powerFence === undefined ? {} : { power_fence: true }),
     ...(group.rejoin === undefined ? {} : { rejoin: group.rejoin }),
+    ...(group.hasFixedMaster === true && { fixed_master: true }),
     ...(group.dependsOn === undefined ? {} : { depends_on: group.dependsOn }),
     ...(group.tls === null ? {} : { 'tls.verify': group.tls.isVerified }),
     ...(group.keepalived === null

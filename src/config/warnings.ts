@@ -5,7 +5,9 @@ import { isLoopback, splitAddress } from '../platform/endpoint/host-port.js';
 import type { GroupConfig, MonitorConfig } from './config.js';
 
 export function warningsAbout(config: Omit<MonitorConfig, 'warnings'>): string[] {
-  const warnings = [...voterWarnings(1 + config.peers.length)];
+  const led = config.groups.filter(({ isWatched }) => !isWatched);
+  const isFixed = led.length > 0 && led.every(({ hasFixedMaster }) => hasFixedMaster === true);
+  const warnings = isFixed && config.peers.length === 1 ? [] : voterWarnings(1 + config.peers.length);
   const hasRemotePeers = config.peers.some((peer) => !isLoopback(splitAddress(peer).host));
   if (config.secrets.length === 0 && hasRemotePeers) {
     warnings.push('monitor.without_secret: anyone who can reach resp_port can replace all data on the servers');
@@ -28,7 +30,7 @@ export function warningsAbout(config: Omit<MonitorConfig, 'warnings'>): string[]
       );
     }
     if (servers.length === 1) warnings.push(`group ${name} has one server: there is nothing to fail over to`);
-    warnings.push(...unmonitoredServers(group));
+    warnings.push(...unmonitoredServers(group), ...fixedMasterWarnings(group));
     if (tls?.isVerified === false) warnings.push(`group ${name}: tls.verify is off, so any server is accepted`);
   }
   return warnings;
@@ -45,6 +47,13 @@ function unmonitoredServers({ name, servers, voters, actsFrom }: GroupConfig): s
       `group ${name}: ${server} cannot become master or follow a new master without exactly one monitor on its ` +
       'host; run one there, and list it in monitor.peers',
   );
+}
+
+function fixedMasterWarnings({ name, hasFixedMaster, voters, minHealthyReplicas }: GroupConfig): string[] {
+  if (hasFixedMaster !== true) return [];
+  if (voters.length > 2) return [`group ${name}: fixed_master has no effect with more than two hosts`];
+  if ((minHealthyReplicas ?? 0) === 0) return [];
+  return [`group ${name}: with min_healthy_replicas above 0, the fixed master refuses writes when it is alone`];
 }
 
 function voterWarnings(voters: number): string[] {

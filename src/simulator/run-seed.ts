@@ -4,6 +4,7 @@ import { InvariantError } from '../../sentinel/index.js';
 import { Ledger, watchCommits } from './checkers/acknowledged-writes.js';
 import { watchElections } from './checkers/elections.js';
 import { watchFeatureLevel } from './checkers/feature-level.js';
+import { watchFixedMaster } from './checkers/fixed-master.js';
 import { watchDurability } from './checkers/durability.js';
 import { baseTimeoutMs, recoveryTimeoutMs, recoveredMaster } from './checkers/recovery.js';
 import { watchLateActions } from './checkers/late-actions.js';
@@ -20,7 +21,7 @@ import { watchPromotions } from './checkers/promotions.js';
 import { watchSuccessors } from './checkers/successor.js';
 import { startAgents } from './world/synchronous-replication.js';
 import { startClients } from './world/clients.js';
-import { injectFault, repair, restartServers, rejoinFailed } from './scenario/faults.js';
+import { injectFault, repair, restartServers, rejoinFailed, replaceFixedMaster } from './scenario/faults.js';
 import { runPersistentFault, type PersistentFault } from './scenario/persistent-faults.js';
 import { summaryOf } from './model/group-health.js';
 import { addExcused, type Excused } from './model/excuses.js';
@@ -162,6 +163,7 @@ function newRun(scenario: Scenario, options: SeedOptions & { readonly beside?: W
     watchPauses,
     ...((scenario.settings.confirmDelayMs ?? 0) > 0 ? [watchConfirmDelay] : []),
     ...(scenario.settings.rejoin === 'manual' ? [watchRejoin] : []),
+    ...(scenario.settings.hasFixedMaster === true ? [watchFixedMaster] : []),
   ];
   const world = new World({
     ...scenario,
@@ -227,6 +229,7 @@ function awaitRecovery(first: World, runs: readonly Run[], lateAnswerMs = 0): vo
     for (const { run } of waiting) {
       restartServers(run.world);
       rejoinFailed(run.world);
+      replaceFixedMaster(run.world);
     }
   }
 }

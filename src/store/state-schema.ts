@@ -35,6 +35,7 @@ const groupState = z.strictObject({
   forced: z.optional(SERVER),
   failed: z.optional(z.strictObject({ server: SERVER, by: MONITOR, atUnixMs: TIME_MS })),
   shortLived: z.optional(z.array(SERVER)),
+  soleVoter: z.optional(MONITOR),
   ...AMENDMENT_FIELDS,
   sinceUnixMs: TIME_MS,
 });

@@ -25,7 +25,7 @@ export function noteText(note: Note, prospects: readonly ServerOutlook[] = []): 
     case 'votersChange':
       return `The voters are being changed to ${note.voters.join(', ')}.`;
     case 'noQuorum':
-      return `No quorum: ${voterCountText(note.counts)}. ${quorumAdvice(note.firstStart)}${resetAdvice(note)}`;
+      return `No quorum: ${voterCountText(note.counts)}. ${takeoverAdvice(note) ?? quorumAdvice(note.firstStart) + resetAdvice(note)}`;
     case 'writesRefused':
       return `The master ${note.master} refuses writes: ${writeStopText(note)}`;
     case 'groupStatesDiffer':
@@ -85,6 +85,11 @@ function quorumAdvice(start: FirstStart | null): string {
   return isAlone ? `${text} If they already form a group, this monitor is not a member yet. ${addText(monitor)}` : text;
 }
 
+function takeoverAdvice({ counts }: NoteOf<'noQuorum'>): string | null {
+  if (!counts.some(({ isFixedMaster, missing }) => isFixedMaster === true && missing.length > 0)) return null;
+  return 'The master may still be serving. To take over here, make sure that its host is off, then run: ts reset-cluster.';
+}
+
 function resetAdvice({ counts, firstStart }: NoteOf<'noQuorum'>): string {
   const isMajorityAbsent = counts.some(({ voters, needed, missing }) => voters - missing.length < needed);
   return isMajorityAbsent && firstStart === null ? ' If they are permanently lost: ts reset-cluster.' : '';
@@ -137,6 +142,7 @@ type ServerNote = NoteOf<
   | 'powerFenceAwaited'
   | 'onlyServerDown'
   | 'lossUnconfirmed'
+  | 'fixedMasterDown'
   | 'serverFailed'
   | 'serverFaulty'
   | 'syncLost'
@@ -163,6 +169,8 @@ function serverText(note: ServerNote): string {
       return `${note.target ?? '?'} is being promoted to replace ${note.master}. ` + 'If this stalls, check its log.';
     case 'lossUnconfirmed':
       return `The master ${note.master} is down. It will be replaced if it stays down for ${durationText(note.delayMs)} (confirm_delay), or keeps crashing for that long. To replace it now: ts failover.`;
+    case 'fixedMasterDown':
+      return `The master ${note.master} is down, and is not replaced automatically (fixed_master). Restart it, or to replace it: ts failover.`;
     case 'serverFailed':
       return `${note.server} has failed, and ${note.master} has taken over (decided by ${note.by} at ${zonedTime(note.atUnixMs)}). Repair and start it, then run: ts rejoin.`;
     case 'onlyServerDown':

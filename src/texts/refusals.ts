@@ -138,6 +138,10 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
     'E_NO_MASTER',
     ({ master }) => `the master ${master} is down, and automatic failovers are paused; to replace it now: ts failover`,
   ],
+  fixedMasterDown: [
+    'E_NO_MASTER',
+    ({ master }) => `the fixed master ${master} is down; restart it, or to replace it: ts failover`,
+  ],
   restoreConflict: [
     'E_CONFLICT',
     ({ restore }) =>
@@ -195,6 +199,11 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
     () => 'no server is reachable on the remaining hosts: start one and try again. Nothing was changed',
   ],
   groupTooLarge: ['E_NOT_ELIGIBLE', ({ max }) => `a group can have at most ${max} servers and voters`],
+  masterFixed: [
+    'E_NOT_ELIGIBLE',
+    () =>
+      'a group with a fixed master has at most two hosts; first remove the other, or run: ts config unset fixed_master',
+  ],
   serverUnmonitored: [
     'E_NOT_ELIGIBLE',
     ({ server }) => `${server} would have no local monitor, and cannot be managed remotely`,

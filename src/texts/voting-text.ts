@@ -54,7 +54,9 @@ export function voterCountText(counts: readonly VoterCount[]): string {
   return counts.map(countText).join('; for the membership change also: ');
 }
 
-function countText({ voters, needed, usable, missing }: VoterCount): string {
+function countText({ voters, needed, usable, missing, isFixedMaster }: VoterCount): string {
+  if (isFixedMaster === true && missing.length > 0)
+    return `${missing.join(', ')}, which alone votes for the fixed master, is unreachable`;
   const able = usable < voters - missing.length ? ' and able to vote' : '';
   const who = missing.length === 0 ? '' : `; missing: ${missing.join(', ')}`;
   return `${usable} of ${voters} monitors are reachable${able}, ${needed} are needed${who}`;

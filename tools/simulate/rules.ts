@@ -29,6 +29,7 @@ export const RULES: Readonly<Record<BreakableRule, string>> = {
   'counted-pause': 'a pause is timed on monotonic clocks, and voters refuse a failover during it',
   'confirm-delay': 'a master is replaced only after it has been down for confirm_delay',
   'failed-stays-out': 'with rejoin: manual, a failed master waits for an operator',
+  'one-sole-voter': 'a new fixed master decides alone only after the old one has stored that it no longer does',
   'drained-last': 'a server on a drained host is chosen last',
   'new-group-state-for-tokens': 'a restarted local monitor issues fencing tokens only under a new group state',
   'both-majorities': 'a membership change requires a majority of both the old and the new voters',

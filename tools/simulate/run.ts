@@ -56,6 +56,7 @@ function parseFlags(args: readonly string[], io: Io) {
     .option('--sync', 'use synchronous commits')
     .option('--policies', 'use confirm_delay, manual rejoin, pauses, drains and clock jumps')
     .option('--tokens', 'issue fencing tokens')
+    .option('--fixed-master', 'use two hosts with a fixed master')
     .option('--groups <count>', 'groups per monitor, on shared links (default: 1)')
     .option('--upgrades', 'install other builds and raise the feature level, without servers')
     .addOption(new Option('--leases <enabled>', 'use leases and fencing').choices(['yes', 'no']))
@@ -77,8 +78,20 @@ function parseFlags(args: readonly string[], io: Io) {
 function toSimulation(flags: Flags): Simulation {
   const { arbiters, members, settings, sync, policies, tokens, leases, actions, fence, clocks, without } = flags;
   const base = parseSimulation(flags);
-  const { groups } = flags;
-  const others = toArgs({ arbiters, members, settings, sync, policies, tokens, groups, leases, actions, fence });
+  const { groups, fixedMaster } = flags;
+  const others = toArgs({
+    arbiters,
+    members,
+    settings,
+    sync,
+    policies,
+    tokens,
+    groups,
+    leases,
+    actions,
+    fence,
+    'fixed-master': fixedMaster,
+  });
   const kind = [...others, ...toArgs({ upgrades: flags.upgrades })];
   if (flags.upgrades === true && others.length > 0)
     throw new AppError('E_USAGE', `--upgrades and ${others[0]} cannot be used together`);
@@ -95,6 +108,7 @@ function toSimulation(flags: Flags): Simulation {
       isSynchronous: sync === true,
       hasPolicies: policies === true,
       hasTokens: tokens === true,
+      hasFixedMaster: fixedMaster === true,
       groups: parseInteger('--groups', groups, [1, 10]) ?? 1,
       hasUpgrades: flags.upgrades === true,
       hasLeases: leases !== 'no',
@@ -114,7 +128,15 @@ function findConflict(flags: Flags): string | null {
   const { arbiters, monitors = 7, servers = 0, members, sync, tokens, fence } = flags;
   if (arbiters === true && Number(servers) >= Number(monitors)) return '--arbiters needs more monitors than servers';
   if (Number(flags.groups) > 1 && (fence ?? 'none') !== 'none') return '--groups and --fence cannot be used together';
-  const [leased] = toArgs({ members, sync, tokens, fence: fence === 'none' ? undefined : fence });
+  const [sized] = toArgs({ arbiters, members, groups: flags.groups, monitors: flags.monitors, servers: flags.servers });
+  if (flags.fixedMaster === true && sized !== undefined) return `--fixed-master and ${sized} cannot be used together`;
+  const [leased] = toArgs({
+    members,
+    sync,
+    tokens,
+    'fixed-master': flags.fixedMaster,
+    fence: fence === 'none' ? undefined : fence,
+  });
   if (leased !== undefined && flags.leases === 'no') return `${leased} needs leases`;
   const [local] = toArgs({ sync, tokens });
   return local !== undefined && flags.actions === 'any' ? `${local} needs --actions local` : null;

@@ -47,6 +47,7 @@ const SHARED_GROUP_KEYS = [
   'failback',
   'confirm_delay',
   'rejoin',
+  'fixed_master',
   'never_promote',
   'never_read',
   'reader_addresses',

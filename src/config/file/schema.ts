@@ -411,6 +411,11 @@ const group = z.strictObject({
     'automatic',
     '`manual`: after a failover the first server in the order remains `failed`, and does not replicate, until `ts rejoin`.',
   ),
+  fixed_master: withDefault(
+    flag,
+    false,
+    'For a cluster of two hosts: the master continues without the other host, and is replaced only by command.',
+  ),
   never_promote: optionalList(
     endpoint,
     'Servers that are never promoted, such as a reporting or remote replica. Same format as `servers`.',

@@ -62,6 +62,7 @@ const groupState: z.ZodMiniType<GroupState> = z.object({
   forced: z.optional(server),
   failed: z.optional(z.object({ server, by: monitor, atUnixMs: timeMs })),
   shortLived: z.optional(list(server)),
+  soleVoter: z.optional(monitor),
   ...AMENDMENT_FIELDS,
   sinceUnixMs: timeMs,
 });

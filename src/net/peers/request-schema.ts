@@ -71,7 +71,13 @@ const unfit = z.enum([
   'too-far-behind',
   'unconfirmed',
 ]);
-const voterCount = z.object({ voters: count, needed: count, usable: count, missing: list(monitor) });
+const voterCount = z.object({
+  voters: count,
+  needed: count,
+  usable: count,
+  missing: list(monitor),
+  isFixedMaster: z.optional(z.literal(true)),
+});
 
 export const actionRefusalSchema: z.ZodMiniType<ActionRefusal> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('notLocalMonitor'), monitor }),
@@ -152,6 +158,7 @@ const OUTCOMES: { readonly [K in Outcome['kind']]: z.ZodMiniType<Extract<Outcome
   masterSuspect: of('masterSuspect', { master: server }),
   masterDown: of('masterDown', { master: server }),
   masterDownInPause: of('masterDownInPause', { master: server }),
+  fixedMasterDown: of('fixedMasterDown', { master: server }),
   tooManyRequests: of('tooManyRequests', {}),
   monitorMuted: of('monitorMuted', { monitor, cause: muteCauseSchema }),
   noQuorum: of('noQuorum', { counts: list(voterCount) }),
@@ -173,6 +180,7 @@ const OUTCOMES: { readonly [K in Outcome['kind']]: z.ZodMiniType<Extract<Outcome
   writesWouldEnd: of('writesWouldEnd', { servers: list(z.object({ server, cause: writeRefusalSchema })) }),
   memberIsMaster: of('memberIsMaster', { master: server, others: list(server) }),
   groupTooLarge: of('groupTooLarge', { max: count }),
+  masterFixed: of('masterFixed', {}),
   serverUnmonitored: of('serverUnmonitored', { server }),
   tooFewAcknowledgers: of('tooFewAcknowledgers', { acknowledgements: count, left: count }),
   noDataQuorum: of('noDataQuorum', { server, acknowledgements: count, behind: list(server) }),

@@ -7,7 +7,7 @@ import type { Cluster } from './cluster.js';
 
 /**
  * The sets of voters that must each give a majority, according to a record: the configured voters before the first
- * group state, and both the old and the new ones during a membership change.
+ * group state, both the old and the new ones during a membership change, and the sole voter of a fixed master.
  */
 export function electoratesOf(
   cluster: Cluster,
@@ -17,7 +17,8 @@ export function electoratesOf(
   const host = cluster.hosts.keys().next().value;
   if (host === undefined) return [[]];
   if (groupState === null) return [cluster.configOf(host).voters];
-  return groupState.next === null ? [groupState.voters] : [groupState.voters, groupState.next.voters];
+  const deciding = groupState.soleVoter === undefined ? groupState.voters : [groupState.soleVoter];
+  return groupState.next === null ? [deciding] : [deciding, groupState.next.voters];
 }
 
 /** The newest group state on any disk. */

@@ -215,6 +215,13 @@ export function rejoinFailed(world: World): void {
   world.request(master.n, `rejoin ${Math.round(world.now)}`, { kind: 'order', order: [master.id, ...rest] });
 }
 
+/** The operator replaces a fixed master that is down although all faults have ended. */
+export function replaceFixedMaster(world: World): void {
+  const host = [...world.hosts.values()].find(({ state }) => state?.config.hasFixedMaster === true && state.isOdown);
+  if (host?.state?.requests.size !== 0) return;
+  world.request(host.n, `takeover ${Math.round(world.now)}`, { kind: 'failover', acceptLossBytes: 0 });
+}
+
 function injectHostFault(world: World, kind: HostFault, { n, index }: { n: number; index: number }): void {
   switch (kind) {
     case 'killMonitor':

@@ -9,6 +9,7 @@ import {
   withMemberChanges,
   withOldState,
   withFence,
+  withFixedMaster,
   withSynchronousCommits,
   withPolicies,
   withTokens,
@@ -38,6 +39,8 @@ export interface ScenarioOptions {
   readonly isSynchronous?: boolean;
   /** Groups have `confirm_delay` and manual rejoin; operators pause failovers, drain hosts and set clocks. */
   readonly hasPolicies?: boolean;
+  /** There are two hosts, and the master is fixed. */
+  readonly hasFixedMaster?: boolean;
   /** Each unfence carries a fencing token. Implies `hasLocalActions`. */
   readonly hasTokens?: boolean;
   /** The hosts run different builds, and the feature level rises. There are no servers, so no other kind applies. */
@@ -116,8 +119,9 @@ const MIXED_FENCES: readonly Fence[] = ['watchdog', 'none', 'watchdog', 'power']
 const UPGRADE_TURN = 3;
 
 /** So do these, of plain worlds with other fences. */
-const GROUP_TURNS: Readonly<Record<number, Partial<ScenarioOptions>>> = {
+const OTHER_TURNS: Readonly<Record<number, Partial<ScenarioOptions>>> = {
   15: { groups: 3 },
+  18: { hasFixedMaster: true },
   33: { groups: 2, hasMemberChanges: true },
   48: { groups: 2, hasSettingsChanges: true },
 };
@@ -128,6 +132,7 @@ const GROUP_SALT = 141_650_939;
 export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
   const options = given.isMixed === true ? { ...given, ...mixedOptions(seed) } : given;
   if (options.hasUpgrades === true) return withUpgrades(drawWorld(seed, options));
+  if (options.hasFixedMaster === true) return withFixedMaster(drawGroup(seed, { ...options, monitors: 2, servers: 2 }));
   const { groups = 1 } = options;
   if (groups === 1) return drawGroup(seed, options);
   // The first group keeps the links, so all hosts stay its members.
@@ -151,7 +156,7 @@ function mixedOptions(seed: number): Partial<ScenarioOptions> {
   const turn = seed % (KINDS.length * MIXED_FENCES.length);
   if (turn === UPGRADE_TURN) return { hasUpgrades: true };
   const fence = MIXED_FENCES[Math.floor(seed / KINDS.length) % MIXED_FENCES.length] ?? 'none';
-  return GROUP_TURNS[turn] ?? { ...KINDS[seed % KINDS.length], fence };
+  return OTHER_TURNS[turn] ?? { ...KINDS[seed % KINDS.length], fence };
 }
 
 function drawPlain(seed: number, options: ScenarioOptions): Scenario {

@@ -272,6 +272,38 @@ export function withPolicies<T extends BaseScenario>(scenario: T): T {
   };
 }
 
+const FIXED_MASTER_SALT = 179_424_673;
+
+/**
+ * Fixes the master of two hosts. First each host is left alone, and switchovers are interrupted by a crash and a
+ * partition. No state file is lost or restored, because the sole voter's may be the only copy.
+ */
+export function withFixedMaster<T extends BaseScenario>(scenario: T): T {
+  const random = new SeededRandom(scenario.seed + FIXED_MASTER_SALT);
+  const size = sizeOf(scenario);
+  const aloneMs = 2 * (size.lengthMs + size.downAfterMs);
+  const interruptSwitchover = (n: number): readonly PlannedFault[] => [
+    ...stabilize(size, aloneMs),
+    { fault: { kind: 'slowDisk', n, ms: random.pick([1, 50]) }, thenMs: 0 },
+    { fault: { kind: 'failover', n }, thenMs: random.roll(random.pick([40, 200])) },
+    { fault: { kind: 'cut', n }, thenMs: 0 },
+    { fault: { kind: 'killMonitor', n }, thenMs: 1 },
+    { fault: { kind: 'startMonitor', n }, thenMs: aloneMs },
+  ];
+  return {
+    ...scenario,
+    settings: { ...scenario.settings, hasFixedMaster: true },
+    faults: [
+      ...stabilize(size, aloneMs),
+      { fault: { kind: 'cut', n: 6 }, thenMs: aloneMs },
+      ...random.shuffle([5, 6]).flatMap(interruptSwitchover),
+      ...stabilize(size, aloneMs),
+      ...scenario.faults.filter(({ fault }) => fault.kind !== 'loseDisk' && fault.kind !== 'restoreDisk'),
+    ],
+    persistentFault: null,
+  };
+}
+
 /** Adds fencing tokens. At the end the master is unfenced repeatedly, sometimes by a restarted monitor. */
 export function withTokens<T extends BaseScenario>(scenario: T): T {
   const random = new SeededRandom(scenario.seed + TOKEN_SALT);

@@ -81,6 +81,7 @@ export const COMMANDS: readonly Command[] = [
   [/^cut (\d+) (\d+)$/, ({ world }, [a, b]) => world.network.cut(Number(a), [Number(b)])],
   [/^break link (\d+) (\d+)$/, ({ world }, [a, b]) => world.network.breakLink(Number(a), Number(b))],
   [/^heal$/, ({ world }) => world.heal()],
+  [/^unfix master$/, ({ world }) => world.hosts.forEach(({ n }) => world.reconfigure(n, { hasFixedMaster: false }))],
   [/^order (\d+): ([\d ]+)$/, (session, [n, list = '']) => ask(session, Number(n), list)],
   [/^failover (\d+)$/, (session, [n]) => ask(session, Number(n), null)],
   [/^failover (\d+) accepting (\d+)$/, (session, [n, bytes]) => ask(session, Number(n), null, Number(bytes))],

@@ -65,6 +65,7 @@ function prepareLine(setup: Setup, line: string): boolean {
   else if (word === 'setting') setup.settings = { ...setup.settings, [first]: rest[0] === 'null' ? null : numbers[0] };
   else if (word === 'never') setup.settings = { ...setup.settings, neverPromoted: numbers.map(S) };
   else if (word === 'rejoin') setup.settings = { ...setup.settings, rejoin: 'manual' };
+  else if (word === 'fixed') setup.settings = { ...setup.settings, hasFixedMaster: true };
   else if (word === 'stateless') setup.settings = { ...setup.settings, picksFirstMaster: true };
   else if (word === 'takeover') setup.settings = { ...setup.settings, isTakingOver: true };
   else if (word === 'own') setup.settings = { ...setup.settings, actsFrom: 'own-host' };
