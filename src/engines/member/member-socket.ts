@@ -44,6 +44,7 @@ interface Session<Heartbeat> {
   waiting: { readonly response: ServerResponse; readonly sinceMs: number; readonly cancel: Cancel } | null;
   /** A notification arrived while no request was pending. */
   isDue: boolean;
+  requestCount: number;
 }
 
 const MAX_BYTES = 30_000;
@@ -101,7 +102,12 @@ export class MemberSocket<Heartbeat> {
 
   /** Whether the program sends its next request, or disconnects, within the timeout. */
   isResponsive(timeoutMs: number): Promise<boolean> {
-    return this.until(() => this.#session?.waiting !== null, timeoutMs);
+    const session = this.#session;
+    if (session === null) return Promise.resolve(true);
+    // Requests are counted, because the probes of other monitors may answer each before it is seen waiting. One that is
+    // already on its way predates a notification that is due.
+    const wanted = session.requestCount + (session.isDue ? 2 : 1);
+    return this.until(() => this.#session?.waiting !== null || session.requestCount >= wanted, timeoutMs);
   }
 
   /** Polls the condition; returns false on timeout. */
@@ -144,6 +150,7 @@ export class MemberSocket<Heartbeat> {
     if (typeof session === 'string') return refuse(response, 409, session);
     if (session.waiting !== null) return refuse(response, 409, 'send one request at a time');
     session.heartbeat = read.data;
+    session.requestCount += 1;
     session.waiting = { response, sinceMs, cancel: timers.after(periodMs(), () => this.notify()) };
     onHeartbeat(read.data);
     if (session.isDue) this.notify();
@@ -156,7 +163,7 @@ export class MemberSocket<Heartbeat> {
     if (socket.destroyed) return 'the connection is closed';
     const refusal = this.#options.admit(heartbeat);
     if (refusal !== null) return refusal;
-    const session: Session<Heartbeat> = { socket, heartbeat, waiting: null, isDue: true };
+    const session: Session<Heartbeat> = { socket, heartbeat, waiting: null, isDue: true, requestCount: 0 };
     let isByProgram = false;
     socket.prependOnceListener('end', () => (isByProgram = !socket.writableEnded));
     socket.prependOnceListener('error', (error) => (isByProgram ||= 'syscall' in error && !socket.writableEnded));
