@@ -14,6 +14,7 @@ export const checkSchema = z.union([
     writable: z.boolean(),
     follows: addressSchema,
     linked: z.boolean(),
+    incomplete: z.optional(z.boolean()),
     down_seconds: z.optional(z.number().check(z.gte(0), z.lte(1e9))),
   }),
 ]);

@@ -39,13 +39,19 @@ export class ScriptedServer implements LocalMember {
   /** Counts fences, so that a queued unfence can detect that it is obsolete. */
   #fences = 0;
   #hold: { readonly cancel: Cancel; readonly wasWritable: boolean } | null = null;
+  /** Whether a held master is being made a replica, in a switchover. */
+  #isDemoting = false;
 
   readonly actions: Actions = {
     promote: ({ timeoutMs, isReturn }) =>
       isReturn === true && this.#seen()?.check.role === 'master'
         ? Promise.resolve(doneAt(this.#seen()?.offset ?? null))
         : this.#run({ kind: 'promote' }, timeoutMs),
-    follow: (master, { timeoutMs }) => (this.#forgetHold(), this.#run({ kind: 'follow', master }, timeoutMs)),
+    follow: (master, { timeoutMs }) => {
+      this.#isDemoting ||= this.#hold?.wasWritable === true;
+      this.#forgetHold();
+      return this.#run({ kind: 'follow', master }, timeoutMs).finally(() => (this.#isDemoting = false));
+    },
     fence: async ({ timeoutMs }) => {
       const result = await this.#fence(timeoutMs);
       return result.isDone ? { ...result, warning: null } : { ...result, server: 'silent' };
@@ -125,13 +131,15 @@ export class ScriptedServer implements LocalMember {
     this.#hasSeen = true;
     const { check, offset, downMs, missingProgram } = observation;
     const upstream = check.role === 'replica' ? { follows: check.follows, isLinked: check.linked, downMs } : null;
-    // A hold or a demotion is not reported as a fence, or the monitor would unfence the server.
-    const isFenced = !check.writable && this.#hold?.wasWritable !== true && this.#wanted()?.kind !== 'follow';
+    // A hold or a demotion is not reported as a fence, or the monitor would unfence the server. A former master that
+    // rejoins is, or the monitor would fence it again and so cancel its `follow`.
+    const isFenced = !check.writable && this.#hold?.wasWritable !== true && !this.#isDemoting;
     const unpromotable =
       missingProgram === undefined
         ? {}
         : { whyUnpromotable: `${this.#context.server} cannot take part in a failover: ${missingProgram}` };
-    return { kind: 'answered', instance, upstream, isFenced, offset, ...unpromotable };
+    const incomplete = check.role === 'replica' && check.incomplete === true ? { isIncomplete: true } : {};
+    return { kind: 'answered', instance, upstream, isFenced, offset, ...unpromotable, ...incomplete };
   }
 
   #fence(timeoutMs: number): Promise<ActionResult> {

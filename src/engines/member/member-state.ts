@@ -40,6 +40,8 @@ export const memberStateSchema = z.union([
     isFenced: z.boolean(),
     /** Null if unknown. */
     offset: z.nullable(count),
+    /** A replica without a complete copy, which not even an operator can promote. */
+    isIncomplete: z.optional(z.boolean()),
     /** The program reports that it is not serving yet. */
     isUnready: z.optional(z.boolean()),
     /** A sentence for the operator. */
@@ -59,7 +61,7 @@ export function resultOf(state: MemberState): ProbeResult {
     master: serverId(link.follows),
     isLinked: link.isLinked,
     downMs: link.downMs,
-    isSyncing: false,
+    isSyncing: state.isIncomplete === true,
   };
   const details = Object.entries({ name, member_role: role, token });
   return {
@@ -68,6 +70,7 @@ export function resultOf(state: MemberState): ProbeResult {
     position: upstream?.downMs === null ? null : positionAt(offset),
     isFenced: upstream === null ? isFenced : null,
     upstream,
+    ...(state.isIncomplete === true ? { hasData: false, position: null } : {}),
     details: Object.fromEntries(details.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]))),
     ...(state.isUnready === true ? { concerns: [NOT_READY] } : {}),
     ...(text === undefined ? {} : { isUnpromotable: true, concerns: [{ word: upstream && 'not promotable', text }] }),

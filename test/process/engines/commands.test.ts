@@ -16,6 +16,8 @@ describe('a pair of shared volumes with the engine command', () => {
   /** A test can put its own lines before the check of a host. */
   const trap = (n: number): string => join(fleet.home(n), 'trap');
   const promoter = (n: number): string => join(fleet.dir, `promote-${n}`);
+  /** While this file exists, `follow` takes longer than the interval between probes. */
+  const slow = (): string => join(fleet.dir, 'slow');
 
   before(async () => {
     volumes = new Volumes((fleet = new Fleet(123)));
@@ -37,7 +39,8 @@ describe('a pair of shared volumes with the engine command', () => {
         'reinit',
         ...(command['follow'] ?? []),
       ];
-      const programs = { ...command, check, reinit, promote: [promoter(n), ...words], timeout: '1s' };
+      const follow = ['sh', '-c', `[ ! -e ${slow()} ] || sleep 0.6; exec "$@"`, 'follow', ...(command['follow'] ?? [])];
+      const programs = { ...command, check, follow, reinit, promote: [promoter(n), ...words], timeout: '1s' };
       return [{ ...volumes.group, virtual_addresses: [], down_after: '2s', command: programs }];
     });
     for (const n of [1, 2]) agents.push(await fleet.run(n, GROUP));
@@ -78,6 +81,15 @@ describe('a pair of shared volumes with the engine command', () => {
     expect(await served()).to.equal(3 - old);
   });
 
+  it('lets a slow follow finish on a server that claims to be the master', async () => {
+    const master = await served();
+    const follows = volumes.path(3 - master, 'follows');
+    writeFileSync(slow(), '');
+    rmSync(follows);
+    await waitFor('the demotion', () => existsSync(follows), 30_000).finally(() => rmSync(slow()));
+    expect(await served()).to.equal(master);
+  });
+
   it('is fenced by its agent when the monitor is dead', async () => {
     const old = await served();
     fleet.monitors.get(old)?.kill('SIGKILL');
@@ -115,6 +127,16 @@ describe('a pair of shared volumes with the engine command', () => {
     await agents[2 - master]?.stop(3000);
     await agents[2 - master]?.restart();
     await waitFor('the exclusion', async () => (await fleet.ts(3, 'why', '--json')).said.includes('unknown-age'));
+    expect((await fleet.ts(3, 'failover')).code).to.not.equal(0);
+    rmSync(trap(3 - master));
+    expect(await served()).to.equal(master);
+  });
+
+  it('does not promote a replica that has lost its copy since it was linked', async () => {
+    const master = await served();
+    const check = { role: 'replica', writable: false, follows: `${fleet.address(master)}:2049`, linked: false };
+    writeFileSync(trap(3 - master), `echo '${JSON.stringify({ ...check, incomplete: true })}'; exit`);
+    await waitFor('the exclusion', async () => (await fleet.ts(3, 'why', '--json')).said.includes('never-synced'));
     expect((await fleet.ts(3, 'failover')).code).to.not.equal(0);
     rmSync(trap(3 - master));
     expect(await served()).to.equal(master);
