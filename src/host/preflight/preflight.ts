@@ -28,7 +28,7 @@ export async function findingsOf(preflight: Preflight): Promise<readonly Finding
     preflight,
     local.filter(({ group }) => group.addressMode !== 'hooks'),
   );
-  const findings: Finding[] = [];
+  const findings = dynamicAddressFinding(preflight.config, views);
   for (const each of here) {
     findings.push(...(await serverFindings(preflight, each)), ...failoverProgramFindings(preflight.host, each));
     if (!local.includes(each)) continue;
@@ -37,6 +37,15 @@ export async function findingsOf(preflight: Preflight): Promise<readonly Finding
     findings.push(...found, ...(isOurs ? virtualAddressFindings(preflight, views, each) : []));
   }
   return findings;
+}
+
+/** A host that is known by its name may change its address, so it never matches. */
+function dynamicAddressFinding(config: MonitorConfig, views: InterfaceViews): Finding[] {
+  const bindings = [...views.values()].flatMap(({ all }) => all ?? []);
+  if (!bindings.some(({ address, validSeconds }) => address === config.address && validSeconds !== null)) return [];
+  const problem = `${config.address} is assigned dynamically, and this host would drop out of the cluster if it changed`;
+  const hint = 'unless it is reserved for this host, make it static or use a host name';
+  return [{ path: ['monitor', 'address'], problem, hint, isBlocking: false }];
 }
 
 async function programFindings(preflight: Preflight, local: LocalGroup): Promise<readonly Finding[]> {

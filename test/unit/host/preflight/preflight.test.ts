@@ -127,6 +127,12 @@ describe('the preflight check of a host', () => {
     expect(await findingsOn(withCopy(copy('10.0.0.100', 3)))).to.deep.equal([]);
   });
 
+  it("warns if the host's own address is dynamic", async () => {
+    const findings = await findingsOn(withInterface({ all: [copy('10.0.0.5', 3600, 24)] }));
+    expect(findings).to.have.length(1);
+    expect(findings[0]).to.match(/^warning .*10\.0\.0\.5 is assigned dynamically/);
+  });
+
   it('accepts an address without a lifetime if keepalived moves it', async () => {
     expect(await findingsOn(withCopy(copy('10.0.0.100', null)), { more: KEEPALIVED })).to.deep.equal([]);
   });
