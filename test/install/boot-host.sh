@@ -4,7 +4,7 @@
 set -e
 cd "$1"
 # All hosts share /mnt, as they would a network file system.
-mkdir -p over work root cgroup ../mnt
+mkdir -p over work root cgroup volume ../mnt
 mount -t overlay overlay -o "lowerdir=$2,upperdir=over,workdir=work" root
 # Each host needs its own control group. Otherwise systemd takes the processes of another host for those of its units.
 own=$(sed -n 's/^0:://p' /proc/self/cgroup)
@@ -21,5 +21,6 @@ done
 mount --rbind /sys/fs/cgroup cgroup
 mount -t sysfs sysfs /sys
 mount --move cgroup /sys/fs/cgroup
+# An NFS server opens files by their handles, which an overlay does not provide. So /srv/volume is a plain directory.
 exec systemd-nspawn --quiet --boot --register=no --keep-unit --resolv-conf=off --capability=CAP_NET_ADMIN,CAP_NET_RAW \
-  --directory=root --bind="$PWD/../mnt:/mnt"
+  --directory=root --bind="$PWD/../mnt:/mnt" --bind="$PWD/volume:/srv/volume" --system-call-filter=open_by_handle_at

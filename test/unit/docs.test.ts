@@ -12,7 +12,7 @@ const PAGES = listFiles('.', '.md').map((path) => ({ path: normalize(path), text
 const SURROUNDINGS = {
   hostName: 'ts01',
   isOwnAddress: (host: string) => host === '10.0.0.5',
-  readReferencedFile: () => ({ text: 'sixteen characters and more', isWorldAccessible: false }),
+  readReferencedFile: () => ({ text: '-----BEGIN a secret or a certificate', isWorldAccessible: false }),
 };
 const SCRIPTS = Object.keys(readJson('package.json').scripts);
 

@@ -66,9 +66,7 @@ export class Fleet {
   profile(name: string): GroupKeys[] {
     const text = readFileSync(join(ROOT, 'conf/profiles', `${name}.yaml`), 'utf8')
       .replaceAll('10.0.0.', this.address(1).replace(/5$/, ''))
-      .replaceAll(/\/etc\/quorate\/[\w-]+/g, join(this.dir, 'secret'))
-      .replaceAll('/usr/lib/quorate/', join(ROOT, '/'))
-      .replaceAll('/srv/volumes', join(this.dir, 'volumes'));
+      .replaceAll(/\/etc\/quorate\/[\w-]+/g, join(this.dir, 'secret'));
     return parse(text).groups;
   }
 

@@ -1,8 +1,10 @@
-// The volume pair of the database-and-volume profile. Host 1 is the initial master.
+// A pair of simulated volumes. Host 1 is the initial master.
 
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Fleet, GroupKeys } from './fleet.js';
+
+const PROGRAMS = ['check', 'position', 'promote', 'follow', 'fence', 'unfence'];
 
 export class Volumes {
   readonly group: GroupKeys;
@@ -10,7 +12,14 @@ export class Volumes {
 
   constructor(fleet: Fleet) {
     this.#fleet = fleet;
-    this.group = fleet.profile('database-and-volume').find(({ name }) => name === 'volume') as GroupKeys;
+    const script = join(import.meta.dirname, 'simulated-volume');
+    this.group = {
+      name: 'volume',
+      engine: 'command',
+      servers: [fleet.address(1), fleet.address(2)],
+      virtual_addresses: [{ address: fleet.address(1).replace(/\d+$/, '101/32'), interface: 'eth0' }],
+      command: Object.fromEntries(PROGRAMS.map((name) => [name, [script, name, join(fleet.dir, 'volumes')]])),
+    };
     for (const n of [1, 2]) mkdirSync(this.path(n, 'data'), { recursive: true });
     writeFileSync(this.path(2, 'follows'), `${fleet.address(1)}:2049\n`);
   }

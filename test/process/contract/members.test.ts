@@ -212,7 +212,7 @@ async function startProgram({ id, directory, socket, server }: Host): Promise<St
 
 async function startVolume({ id, directory, socket, server, isListed }: Host): Promise<Started> {
   const path = (...names: readonly string[]): string => join(directory, hostOf(id), ...names);
-  const script = (verb: string): string[] => [join(ROOT, 'conf/shared-volume'), verb, directory];
+  const script = (verb: string): string[] => [join(ROOT, 'test/kit/fleet/simulated-volume'), verb, directory];
   const changes = {
     promote: script('promote'),
     follow: script('follow'),
