@@ -109,7 +109,7 @@ groups:
     engine: redis
 
     # true: only watch a group whose master is elected externally, for example by redis-sentinel. Then only servers,
-    # down_after, reboot_after, depends_on, labels, auth and tls can be set.
+    # down_after, reboot_after, depends_on, auto_restart, backup, labels, auth and tls can be set.
     watch_only: false
 
     # In order of preference for the master role. address or address:port (default: 6379).
@@ -314,6 +314,12 @@ groups:
     #servers: [10.0.0.5:80, 10.0.0.6:80, 10.0.0.7:80]
     #http: { path: /, min_healthy: 1 }
     #depends_on: documents
+    # Restarts this host's member of any watched group if it stays stuck, or after a long outage of the group it needs.
+    #auto_restart:
+      #command: [systemctl, restart, nginx]
+      #after: 5m
+      #needs: broker
+      #timeout: 5m
 
   # A RabbitMQ cluster: docs/guides/rabbitmq.md.
   #- name: broker
@@ -327,7 +333,7 @@ groups:
       #vhost: /
       #queues: .*
       #check_interval: 10s
-      #upgrade_command: [/usr/lib/rabbitmq/bin/rabbitmq-upgrade]
+      #tool_prefix: [env]              # default: run the tools from /usr/lib/rabbitmq/bin
 
   # A Galera cluster: docs/guides/galera.md. The entry with the group port is an arbitrator.
   #- name: accounts

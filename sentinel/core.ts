@@ -292,6 +292,7 @@ function onInput(state: State, input: Input): void {
     case 'virtualAddressWarning':
       return onVirtualAddressWarning(state, input.text);
     case 'backupFailed':
+    case 'restartAttempted':
       return emitEvent(state, input);
     case 'requested':
       return onRequest(state, input.id, input.change, null);

@@ -23,6 +23,7 @@ export type EventData =
   | { readonly kind: 'memberAdded' | 'memberRemoved'; readonly monitor: MonitorId }
   | { readonly kind: 'hostRemoved'; readonly monitor: MonitorId; readonly removal: Removal }
   | { readonly kind: 'problemDetected' | 'problemResolved'; readonly text: string }
+  | { readonly kind: 'restartAttempted'; readonly server: ServerId; readonly text: string }
   | { readonly kind: 'serverDown'; readonly server: ServerId; readonly evidence: Evidence }
   | { readonly kind: 'serverUp'; readonly server: ServerId }
   | {

@@ -52,6 +52,8 @@ export type Input =
   | { readonly kind: 'virtualAddressWarning'; readonly text: string | null }
   /** Becomes the event of the same name. */
   | { readonly kind: 'backupFailed'; readonly text: string }
+  /** Likewise. */
+  | { readonly kind: 'restartAttempted'; readonly server: ServerId; readonly text: string }
   /** An operator asks for a change; answered by exactly one `answer` effect with the same id. */
   | { readonly kind: 'requested'; readonly id: string; readonly change: Change }
   /** The record of a `persist` effect is on disk. It subsumes all earlier records. */

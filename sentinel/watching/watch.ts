@@ -97,6 +97,7 @@ function onInput(watch: Watch, input: Input): void {
       watch.reported = null;
       return;
     case 'backupFailed':
+    case 'restartAttempted':
       return emitEvent(watch, input);
     case 'requested': {
       const outcome = { kind: 'onlyWatched', group: watch.config.group } as const;

@@ -10,6 +10,7 @@ import type {
   ServerId,
 } from '../../sentinel/index.js';
 import type { Caution, MasterChange } from '../engines/contract/engine.js';
+import type { MemberChange } from '../engines/contract/members.js';
 import type { FenceAttempt } from '../host/fence/method.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import type { VirtualAddressReport } from '../host/virtual-address/mover.js';
@@ -171,6 +172,8 @@ export interface HostControl {
   undrain(group: string, claim: DrainClaim): Promise<Answer>;
   /** Asks a watched cluster to spread its leaders across its nodes. */
   rebalance(group: string): Promise<Answer>;
+  /** Changes the members of a watched cluster. E_BUSY names the step in progress: repeat the request. */
+  changeMembers(group: string, change: MemberChange, isDryRun: boolean): Promise<Answer>;
 }
 
 /** If another owner has drained the host, an unforced request rejects with AppError E_NOT_OWNER. */

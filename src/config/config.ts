@@ -6,7 +6,7 @@ import type { EngineName } from '../engines/registry.js';
 import type { TlsSettings } from '../net/tls/monitor-tls.js';
 import type { Labels } from '../texts/status-text.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
-import type { BackupSettings } from './file/schema.js';
+import type { AutoRestartSettings, BackupSettings } from './file/schema.js';
 
 export interface MonitorConfig {
   /** Display name. */
@@ -78,6 +78,7 @@ export interface GroupConfig extends Omit<CoreConfig, 'group' | 'self' | 'unixOf
   readonly powerFence?: PowerFenceConfig;
   /** The watched group through which the servers are reached. */
   readonly dependsOn?: string;
+  readonly autoRestart?: AutoRestartSettings;
   readonly labels?: Labels;
   readonly backup?: BackupSettings;
   /** Replicas that get no readers. */

@@ -155,6 +155,7 @@ function optionalSettings(group: GroupTree, engineKeys: GroupConfig['engineKeys'
     ...(neverPromoted.length === 0 ? {} : { neverPromoted }),
     ...(group.never_read.length === 0 ? {} : { neverRead: serverIdsOf(group.never_read, kind.defaultPort) }),
     ...(group.reader_addresses.length === 0 ? {} : { readerAddresses: addressesIn(group.reader_addresses) }),
+    ...(group.auto_restart && { autoRestart: group.auto_restart }),
     ...(group.backup && { backup: group.backup }),
     ...(power && {
       hasPowerFence: true,

@@ -164,6 +164,7 @@ export class Daemon {
     });
     this.#events = this.#createEventFunnel();
     this.#host = new HostController({
+      timers: options.timers,
       config: () => this.config(),
       groups: this.#groups,
       submitToCore: (...given) => this.#submitToCore(...given),

@@ -31,6 +31,7 @@ export function withDependency(engine: WatchedEngine, dependency: Dependency): W
             result.kind === 'answered' || (await dependencyProbes).some(({ kind }) => kind === 'answered');
           return isKnown ? result : { kind: 'faulty', fault: 'no-route', detail };
         },
+        isStuck: () => target.isStuck?.() === true,
         onConnectionLost: (listener) => target.onConnectionLost(listener),
         close: async () => void (await Promise.all([target, ...steps].map((each) => each.close()))),
       };

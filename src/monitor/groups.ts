@@ -211,8 +211,11 @@ export class Groups {
   #start(wanted: Wanted, parts: GroupDependencies | WatchedDependencies, { monitor }: MonitorConfig): Running {
     const config = { ...wanted.config, group: wanted.config.name, self: monitor };
     const context = { ...this.#options.contextOf(wanted.key), config };
+    const snapshotOf = (name: string) => this.get(name)?.snapshot();
     const group =
-      'watched' in parts ? watchGroup({ ...context, engine: parts.watched }) : new LedGroup({ ...context, ...parts });
+      'watched' in parts
+        ? watchGroup({ ...context, engine: parts.watched, autoRestart: config.autoRestart, snapshotOf })
+        : new LedGroup({ ...context, ...parts });
     this.#byKey.set(wanted.key, group);
     return { group, lostAndFound: 'watched' in parts ? null : parts.lostAndFound, started: wanted, applied: wanted };
   }

@@ -8,7 +8,9 @@ import type { DrainClaim, HostControl } from '../api/supervisor.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import { minServers } from '../config/min-servers.js';
 import type { Steering } from '../engines/contract/engine.js';
-import { errorMessage } from '../platform/errors.js';
+import type { MemberChange } from '../engines/contract/members.js';
+import { AppError, errorMessage } from '../platform/errors.js';
+import { within, type Timers } from '../platform/timers.js';
 import { answerOf, type Answer } from '../texts/refusals.js';
 import { isServing } from '../api/group-status.js';
 import { DrainRecord } from './drain-record.js';
@@ -26,7 +28,17 @@ export interface HostControllerOptions {
   readonly config: () => MonitorConfig;
   readonly groups: { get(name: string): ControlledGroup | undefined; values(): Iterable<ControlledGroup> };
   readonly submitToCore: (group: string, change: Change) => Promise<Answer>;
+  readonly timers: Timers;
 }
+
+/** A change of a watched cluster's members, which may outlast the request that began it. */
+interface RunningChange {
+  readonly answer: Promise<Answer>;
+  readonly progress: { text: string };
+}
+
+/** Well within the time that clients wait for a response. */
+const PROGRESS_MS = 30_000;
 
 const SWITCHOVER = { kind: 'failover', acceptLossBytes: 0 } as const;
 
@@ -34,6 +46,7 @@ export class HostController implements HostControl {
   readonly #options: HostControllerOptions;
   readonly #record: DrainRecord;
   readonly #busy = new Set<string>();
+  readonly #changes = new Map<string, RunningChange>();
 
   constructor(options: HostControllerOptions) {
     this.#options = options;
@@ -104,6 +117,33 @@ export class HostController implements HostControl {
     });
   }
 
+  async changeMembers(name: string, change: MemberChange, isDryRun: boolean): Promise<Answer> {
+    const { groups, timers } = this.#options;
+    const { kind, server } = change;
+    const plan = groups.get(name)?.steering?.planMembers;
+    if (plan === undefined) return { isDone: true, text: 'The service itself is not changed.' };
+    if (groups.get(name)?.snapshot().order.includes(server) !== true)
+      return { isDone: false, code: 'E_BUSY', text: `${server} is not listed in ${name} on this host` };
+    const key = JSON.stringify([name, kind, server, isDryRun]);
+    const progress = { text: 'checking the cluster' };
+    const work = async (): Promise<string> => {
+      const steps = await plan(change);
+      if (isDryRun) return `Remaining steps: ${[...new Set(steps.map(({ text }) => text))].join('; ') || 'none'}.`;
+      for (const step of steps) {
+        progress.text = step.text;
+        await step.run();
+      }
+      return kind === 'add' ? 'It is a member of its cluster.' : 'It has left its cluster: stop its service.';
+    };
+    const running = this.#changes.get(key) ?? {
+      progress,
+      answer: this.#steer(name, work).finally(() => this.#changes.delete(key)),
+    };
+    this.#changes.set(key, running);
+    const onTimeout = (): Answer => ({ isDone: false, code: 'E_BUSY', text: running.progress.text });
+    return within({ timers, timeoutMs: PROGRESS_MS, work: running.answer, onTimeout });
+  }
+
   #evaluate(config: GroupConfig): HostGroupDocument {
     const named = { group: config.name, engine: config.engine };
     const group = this.#options.groups.get(config.name);
@@ -141,6 +181,8 @@ export class HostController implements HostControl {
     try {
       return { isDone: true, text: await work() };
     } catch (error) {
+      if (error instanceof AppError && error.code === 'E_BUSY')
+        return { isDone: false, code: error.code, text: error.message };
       return {
         isDone: false,
         code: 'E_ENGINE_OPERATION',

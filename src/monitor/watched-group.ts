@@ -1,4 +1,4 @@
-// Runs a watched group: probes its servers and exchanges observations, but never acts on its own initiative.
+// Runs a watched group: probes its servers and exchanges observations. It acts unasked only for `auto_restart`.
 
 import {
   createWatch,
@@ -13,7 +13,9 @@ import {
   type WatchEffect,
 } from '../../sentinel/index.js';
 import type { WatchedEngine, WatchedServer } from '../engines/contract/engine.js';
+import { createRunCommand } from '../platform/processes/run-command.js';
 import type { Cancel } from '../platform/timers.js';
+import { AutoRestart, type AutoRestartOptions } from './auto-restart.js';
 import type { Group, GroupOptions } from './group.js';
 
 /** The options common to led and watched groups. */
@@ -22,7 +24,8 @@ export type GroupContext = Pick<
   'config' | 'host' | 'unixOffsetMs' | 'timers' | 'send' | 'link' | 'emitEvent' | 'answer'
 >;
 
-export interface WatchedGroupOptions extends GroupContext {
+export interface WatchedGroupOptions extends GroupContext, Pick<AutoRestartOptions, 'snapshotOf'> {
+  readonly autoRestart: AutoRestartOptions['settings'] | undefined;
   readonly engine: WatchedEngine;
 }
 
@@ -36,6 +39,7 @@ class WatchedGroup implements Group {
   readonly #watch;
   readonly #servers: ReadonlyMap<ServerId, WatchedServer>;
   readonly #probeMs = new Map<ServerId, number | null>();
+  readonly #autoRestart: AutoRestart | null;
   #isClosed = false;
   #cancelStep: Cancel = () => undefined;
 
@@ -49,6 +53,7 @@ class WatchedGroup implements Group {
       attached.onConnectionLost(() => this.feed({ kind: 'connectionLost', server }));
     }
     this.#step(null);
+    this.#autoRestart = this.#startAutoRestart();
   }
 
   feed(input: Input): void {
@@ -82,8 +87,23 @@ class WatchedGroup implements Group {
   async close(): Promise<void> {
     if (!this.#isClosed) for (const effect of leaveWatch(this.#watch)) this.#perform(effect);
     this.#isClosed = true;
+    this.#autoRestart?.close();
     this.#cancelStep();
     await Promise.all([...this.#servers.values()].map((server) => server.close()));
+  }
+
+  #startAutoRestart(): AutoRestart | null {
+    const { autoRestart: settings, snapshotOf, timers } = this.#options;
+    if (settings === undefined) return null;
+    return new AutoRestart({
+      settings,
+      snapshot: () => this.snapshot(),
+      snapshotOf,
+      isStuck: (server) => this.#servers.get(server)?.isStuck?.() === true,
+      run: createRunCommand({ timers }),
+      report: (server, text) => this.feed({ kind: 'restartAttempted', server, text }),
+      timers,
+    });
   }
 
   #step(input: Input | null): void {

@@ -138,6 +138,11 @@ const SERVERS = {
     channel: '-problem',
     formerName: 'problem-ended',
   },
+  restartAttempted: {
+    description: 'This monitor ran `auto_restart.command`. `text` gives the reason and the result.',
+    text: ({ text }) => text,
+    channel: '+restart-attempted',
+  },
 } satisfies Partial<Definitions>;
 
 const ELECTIONS = {

@@ -29,7 +29,7 @@ export interface ClusterChange {
   /** The change for this group, or the reason for skipping it. `isOnly`: no other group is changed. */
   readonly changeOf: (group: GroupDocument, isOnly: boolean) => GroupChange | string;
   /** Throws an AppError to refuse the change before any of several groups is touched. */
-  readonly check?: (groups: readonly GroupDocument[]) => void;
+  readonly check?: (groups: readonly GroupDocument[]) => void | Promise<void>;
   /** The last step, if no group was selected and none has refused. Returns a description of the result. */
   readonly finish?: (client: MonitorClient) => Promise<string>;
 }
@@ -55,7 +55,7 @@ export async function changeCluster(io: Io, options: ChangeOptions, change: Clus
     io.stdout.write(renderDone(last !== null && !isImplied ? `${text}\n${last}` : text, options));
     return EXIT.ok;
   }
-  change.check?.(all);
+  await change.check?.(all);
   const groups: GroupResult[] = [];
   for (const document of all) {
     const result = await tryChange(io, options, change.changeOf(document, false), document.group);

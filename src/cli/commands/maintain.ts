@@ -50,6 +50,7 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
     example: 'rolling -- ssh {host} apt-get -y upgrade',
     options: {
       ...TIMEOUT,
+      '--full-stop <command>': 'first stop all hosts with this shell command',
       '--resume <hosts>': 'resume a stopped run on these comma-separated hosts',
       '--spread': 'keep the masters spread evenly over the hosts',
       ...PARALLEL,

@@ -10,10 +10,11 @@ import { isWatched, type GroupDocument } from '../../api/group.js';
 import { pause, systemTimers, type Timers } from '../../platform/timers.js';
 import type { MonitorClient } from '../client/monitor-client.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, type Entry } from './definition.js';
-import { editConfig, fetchConfig, requestHosts } from '../client/cluster-config.js';
+import { fetchConfig, requestHosts } from '../client/cluster-config.js';
 import { ADD_GROUP, REMOVE_GROUP } from './config.js';
 import { readTimeoutMs } from '../terminal/timeout.js';
 import { changeCluster, type GroupChange } from './group-change.js';
+import { WatchedMembers } from './watched-members.js';
 
 export const MEMBER_COMMANDS: readonly Entry[] = [
   {
@@ -25,7 +26,7 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
         args: '<address>',
         summary: 'add a voting monitor and its replicas',
         example: 'add host 10.0.0.8',
-        options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },
+        options: { ...GROUP, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
         isChange: true,
         run: (io, options, address) => addMember(io, 'host', address, options),
       }),
@@ -78,6 +79,7 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
 
 function addMember(io: Io, kind: 'host' | 'arbiter', address: string, options: ChangeOptions): Promise<number> {
   const { host } = parseAddress(address);
+  const watched = new WatchedMembers(io, options);
   const led: GroupChange = {
     describe(group) {
       requireQuorum(group);
@@ -94,8 +96,7 @@ function addMember(io: Io, kind: 'host' | 'arbiter', address: string, options: C
       );
       if (kind === 'arbiter' || (!isOnHosts && options.group === undefined)) return SAME_SERVERS;
       const added = serverOf(address, group.servers[0]?.port);
-      const edit: ServersEdit = (servers) => (servers.some((each) => isOn(host, each)) ? servers : [...servers, added]);
-      return relist(edit, options.group === undefined ? host : undefined);
+      return watched.change(group, { added });
     },
     finish: (client) => requestHosts(client, 'add', host),
   });
@@ -104,6 +105,7 @@ function addMember(io: Io, kind: 'host' | 'arbiter', address: string, options: C
 async function removeHost(io: Io, options: ChangeOptions, address: string): Promise<number> {
   const { host } = parseAddress(address);
   const isHost = await isInCluster(io, options, host);
+  const watched = new WatchedMembers(io, options);
   const led: GroupChange = {
     describe(group) {
       requireQuorum(group);
@@ -113,10 +115,13 @@ async function removeHost(io: Io, options: ChangeOptions, address: string): Prom
     send: (client, group) => requestRemoveMember(client, group, address),
   };
   return changeCluster(io, options, {
-    check: (groups) => checkDeparture(groups, address, isHost),
+    async check(groups) {
+      checkDeparture(groups, address, isHost);
+      await watched.checkDeparture(groups, host);
+    },
     changeOf(group, isOnly) {
       if (!isWatched(group)) return isLeaving(group, host, { isOnly, isHost }) ? led : NOT_A_MEMBER;
-      return hasServer(group, host) ? relist((servers) => servers.filter((each) => !isOn(host, each))) : SAME_SERVERS;
+      return hasServer(group, host) ? watched.change(group, { leaving: host }) : SAME_SERVERS;
     },
     finish: (client) => requestHosts(client, 'remove', host),
   });
@@ -151,8 +156,6 @@ async function replaceHost(
       return requestRemoveMember(client, name, former);
     },
   };
-  const replaced = (server: string): string =>
-    isOn(oldHost, server) ? serverOf(next, splitAddress(server).port) : server;
   return changeCluster(io, options, {
     check(groups) {
       refusePort(next);
@@ -160,11 +163,10 @@ async function replaceHost(
     },
     changeOf(group, isOnly) {
       if (!isWatched(group)) return isLeaving(group, oldHost, { isOnly, isHost }) ? led : NOT_A_MEMBER;
-      if (!hasServer(group, oldHost)) return SAME_SERVERS;
-      return relist(
-        (servers) => [...new Set(servers.map(replaced))],
-        options.group === undefined ? newHost : undefined,
-      );
+      // An earlier attempt may have removed a dead server without adding the new one.
+      if (!hasServer(group, oldHost) && !hasServer(group, newHost)) return SAME_SERVERS;
+      const added = serverOf(next, group.servers.find(({ host }) => host === oldHost)?.port);
+      return new WatchedMembers(io, options).change(group, { added, leaving: oldHost });
     },
     async finish(client) {
       await requestHosts(client, 'add', newHost);
@@ -175,33 +177,6 @@ async function replaceHost(
 
 const SAME_SERVERS = 'Its servers stay as they are.';
 const NOT_A_MEMBER = 'The host is not a member of it.';
-
-type ServersEdit = (servers: readonly string[]) => readonly string[];
-
-/**
- * The servers of a watched group are listed in the cluster configuration. Their own cluster is not changed. `newHost`
- * joins first, because the monitors send the group's password to no other unlisted server.
- */
-function relist(edit: ServersEdit, newHost?: string): GroupChange {
-  return {
-    describe: ({ group, servers }) => `watch ${edit(servers.map(({ server }) => server)).join(', ')} in ${group}`,
-    async send(client, name) {
-      if (newHost !== undefined) await requestHosts(client, 'add', newHost);
-      let servers: readonly string[] = [];
-      const relisted = (group: { readonly name: string; readonly servers?: unknown }) => {
-        if (group.name !== name || !Array.isArray(group.servers)) return group;
-        servers = edit(group.servers.map(String));
-        return { ...group, servers };
-      };
-      await editConfig(
-        client,
-        ({ configuration }) => ({ ...configuration, groups: configuration.groups.map(relisted) }),
-        {},
-      );
-      return `Quorate now watches ${servers.join(', ')}. Change the members of that service with its own tools.`;
-    },
-  };
-}
 
 function serverOf(address: string, usualPort = 0): string {
   const { host, port } = parseAddress(address);

@@ -9,7 +9,7 @@ import { pathText, valueAt, type Path } from '../file/path.js';
 import { duration } from '../../platform/values/quantity.js';
 import { valueOf, type Kind } from '../../platform/values/reading.js';
 import { receiverIssues } from './receiver-checks.js';
-import { dependencyIssues, isWatched, watchedIssues } from './watched-checks.js';
+import { autoRestartIssues, dependencyIssues, isWatched, watchedIssues } from './watched-checks.js';
 import { hostNameIssues, monitorHostsIn } from './host-name-checks.js';
 
 /** Works on the raw data and skips invalid values, so that these issues are reported together with schema errors. */
@@ -31,11 +31,16 @@ export function crossIssues(data: unknown): Issue[] {
     ...duplicates(nameValues(data, receivers), 'is the name of another receiver', 'receiver names must be unique'),
     ...receivers.flatMap(({ path }) => receiverIssues(data, path)),
     ...duplicates(nameValues(data, groups), 'is the name of another group', 'group names must be unique'),
-    ...duplicates(servers, 'is already listed', 'list each server once, in one group'),
+    ...duplicates(
+      servers.map((server) => withRoute(data, server)),
+      'is already listed',
+      'list each server once, in one group',
+    ),
     ...serversAtMonitors(servers, monitors),
     ...virtualAddressIssues(data, paths),
     ...groups.flatMap(({ path }) => groupIssues(data, path, voters, hosts)),
     ...dependencyIssues(data, paths),
+    ...autoRestartIssues(data, paths),
   ];
 }
 
@@ -57,6 +62,14 @@ function respPortIn(data: unknown): number {
 function serverValues(data: unknown, group: Path): UniqueValue[] {
   const { defaultPort } = likelyEngine(valueAt(data, [...group, 'engine']));
   return endpointValues(data, [...group, 'servers'], defaultPort);
+}
+
+/** A web service that is reached through another has the same address, and a path of its own. */
+function withRoute(data: unknown, { path, identity }: UniqueValue): UniqueValue {
+  const group = path.slice(0, 2);
+  const route = valueAt(data, [...group, 'http', 'path']);
+  const isRouted = typeof route === 'string' && valueAt(data, [...group, 'depends_on']) !== undefined;
+  return { path, identity: isRouted ? identity + route : identity };
 }
 
 function endpointValues(data: unknown, list: Path, defaultPort: number): UniqueValue[] {

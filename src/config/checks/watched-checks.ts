@@ -14,6 +14,7 @@ const WATCHED_KEYS = [
   'down_after',
   'reboot_after',
   'depends_on',
+  'auto_restart',
   'backup',
   'labels',
   'auth',
@@ -50,6 +51,18 @@ export function dependencyIssues(data: unknown, groups: readonly Path[]): Issue[
     return watched.has(name) && name !== nameOf(group)
       ? []
       : [{ path, problem: 'is not another watched group in this file', hint: 'use the name of a watched group' }];
+  });
+}
+
+export function autoRestartIssues(data: unknown, groups: readonly Path[]): Issue[] {
+  return groups.flatMap((group) => {
+    const path = [...group, 'auto_restart'];
+    if (valueAt(data, path) === undefined) return [];
+    if (!isWatched(data, group)) return [{ path, problem: 'applies only to watched groups', hint: 'remove it' }];
+    const needs = valueAt(data, [...path, 'needs']);
+    return needs === undefined || groups.some((other) => other !== group && valueAt(data, [...other, 'name']) === needs)
+      ? []
+      : [{ path: [...path, 'needs'], problem: 'is not another group', hint: 'use the name of a group, or remove it' }];
   });
 }
 

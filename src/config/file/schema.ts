@@ -260,6 +260,24 @@ const powerFence = z.strictObject({
   timeout: withDefault(duration('1s', '10m'), '30s', 'Timeout for either command.'),
 });
 
+const autoRestart = z.strictObject({
+  command: requiredList(
+    text('an argument'),
+    "For a watched group: the command that [restarts](../concepts/watched-groups.md#automatic-restarts) this host's member when it is stuck.",
+  ),
+  after: withDefault(
+    duration('1s', '1d'),
+    '5m',
+    'How long the member must be stuck. Doubles with each restart, up to 64 times as long.',
+  ),
+  needs: optional(
+    plainName,
+    'none',
+    'A group that the member connects to. The member is not restarted while that is down, but once after an outage longer than `after`.',
+  ),
+  timeout: withDefault(duration('1s', '1h'), '5m', 'Timeout for the command.'),
+});
+
 const timeOfDay: Kind<number> = {
   form: 'a time of day, such as 02:30',
   read: (input) => {
@@ -328,7 +346,7 @@ const group = z.strictObject({
   watch_only: withDefault(
     flag,
     false,
-    'Whether Quorate only watches the group, because something else elects its master, such as redis-sentinel. Then only `servers`, `down_after`, `reboot_after`, `depends_on`, `backup`, `labels`, `auth` and `tls` can be set.',
+    'Whether Quorate only watches the group, because something else elects its master, such as redis-sentinel. Then only `servers`, `down_after`, `reboot_after`, `depends_on`, `auto_restart`, `backup`, `labels`, `auth` and `tls` can be set.',
   ),
   servers: requiredList(
     endpoint,
@@ -436,6 +454,7 @@ const group = z.strictObject({
     'none',
     'For a watched group: the watched group through which its servers are reached. While that group is down, they are `unknown`, not `down`.',
   ),
+  auto_restart: z.optional(autoRestart),
   labels: z.optional(labels),
   auth: z.optional(auth),
   tls: z.optional(tls),
@@ -449,6 +468,9 @@ export const configSchema = z.strictObject({
 
 /** The validated file, with its original key names. */
 export type ConfigTree = z.output<typeof configSchema>;
+
+/** A group's `auto_restart` keys. Durations are in ms. */
+export type AutoRestartSettings = z.output<typeof autoRestart>;
 
 /** A group's `backup` keys. Durations, and `at`, are in ms. */
 export type BackupSettings = z.output<typeof backup>;

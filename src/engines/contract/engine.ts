@@ -4,6 +4,7 @@
 import type { ActionResult, Detachment, MonitorId, Position, ProbeResult, ServerId } from '../../../sentinel/index.js';
 import type { CopyRequest, CopyResult } from './diverged-writes.js';
 import type { Job, JobControl, JobResult } from './jobs.js';
+import type { MemberChange, MemberStep } from './members.js';
 
 /** The subset of an engine that a watched group needs. */
 export interface WatchedEngine {
@@ -29,6 +30,8 @@ export interface Steering {
   readonly stepDown?: () => Promise<string>;
   readonly setOrder?: (order: readonly ServerId[]) => Promise<string>;
   readonly rebalance?: () => Promise<string>;
+  /** The steps that remain of the change. Changes nothing itself, and rejects if the change would be unsafe. */
+  readonly planMembers?: (change: MemberChange) => Promise<readonly MemberStep[]>;
 }
 
 export interface WatchedServer {
@@ -39,6 +42,8 @@ export interface WatchedServer {
   probe(timeoutMs: number): Promise<ProbeResult>;
   /** Fires when the server closes the probe connection: the earliest sign that its process has exited. */
   onConnectionLost(listener: () => void): void;
+  /** Whether the last probe found it responding, but neither serving nor making progress towards that. */
+  isStuck?(): boolean;
   /** Finds problems in the server's configuration, for operators who are setting up a host. */
   advise?(timeoutMs: number): Promise<readonly Advice[]>;
   /** Whether the data survives a restart; null if that is unknown. Only for servers where this is optional. */

@@ -7,6 +7,8 @@ const name = z.string().check(z.maxLength(300));
 const memberSchema = z.object({
   name,
   stateStr: z.string().check(z.maxLength(40)),
+  /** 0 if it is unreachable. */
+  health: z.optional(z.number()),
   self: z.optional(z.boolean()),
   optimeDate: z.optional(z.date()),
   configVersion: z.optional(z.number()),
@@ -15,6 +17,8 @@ const memberSchema = z.object({
 /** The reply to `replSetGetStatus`. */
 export const statusSchema = z.object({
   set: name,
+  /** Excludes new members that do not have the data yet. */
+  votingMembersCount: z.optional(z.number()),
   term: z.optional(z.number()),
   /** The responding member's clock. */
   date: z.optional(z.date()),
@@ -60,6 +64,13 @@ export function lagSecondsOf({ members }: SetStatus, member: string): number | n
   const primary = members.find(({ stateStr }) => stateStr === 'PRIMARY')?.optimeDate;
   const own = members.find((each) => each.name === member)?.optimeDate;
   return primary === undefined || own === undefined ? null : Math.max(0, (primary.getTime() - own.getTime()) / 1000);
+}
+
+/** Whether the member is RECOVERING without catching up. A restart would only repeat an initial sync or a rollback. */
+export function isStuck(before: MemberView | null, { own, status }: MemberView, maxDelayMs: number): boolean {
+  const lagSeconds = lagSecondsOf(status, own.name);
+  const hasAdvanced = before?.own.optimeDate?.getTime() !== own.optimeDate?.getTime();
+  return own.stateStr === 'RECOVERING' && (!hasAdvanced || (lagSeconds !== null && 1000 * lagSeconds <= maxDelayMs));
 }
 
 /** An arbiter's reply to `hello`. Arbiters have no users, so under access control they allow nothing else. */

@@ -16,6 +16,7 @@ import { DirectClient, ProbeFailure, type Access } from './client.js';
 import {
   arbiterSchema,
   configSchema,
+  isStuck,
   isUnchanged,
   lagSecondsOf,
   oplogSchema,
@@ -52,6 +53,7 @@ export class MongoMember implements WatchedServer {
   #report: { readonly result: ServerReport; readonly untilMs: number } | null = null;
   #connectedAtMs = Number.NEGATIVE_INFINITY;
   #unusualSinceMs: number | null = null;
+  #isStuck = false;
   #oplog: { readonly seconds: number | null; readonly dueAtMs: number } = { seconds: null, dueAtMs: 0 };
 
   constructor(server: ServerId, set: ReplicaSet) {
@@ -78,6 +80,7 @@ export class MongoMember implements WatchedServer {
       const { data: arbiter } = arbiterSchema.safeParse(await this.client.run({ hello: 1 }, timeoutMs));
       if (arbiter !== undefined) return this.#arbiterReport(arbiter);
       const view = await this.#read(timeoutMs);
+      this.#isStuck = isStuck(this.view, view, settings.max_delay);
       [this.view, this.name] = [view, view.own.name];
       if (timers.nowMs() >= this.#oplog.dueAtMs) void this.#readOplog();
       const connectMs = reportMs * (view.own.stateStr === 'PRIMARY' ? 1 : SECONDARY_FACTOR);
@@ -103,6 +106,10 @@ export class MongoMember implements WatchedServer {
     if (hosts === undefined || (hosts.length === servers.length && known.every((name) => hosts.includes(name))))
       return null;
     return `The replica set ${this.view?.status.set} has the members ${hosts.slice(0, 10).join(', ')}, which do not match the ${servers.length} servers of the group. Compare servers with rs.conf()`;
+  }
+
+  isStuck(): boolean {
+    return this.view !== null && this.#isStuck;
   }
 
   onConnectionLost(): void {}
@@ -215,9 +222,9 @@ export class MongoMember implements WatchedServer {
     const concerns: Concern[] = members === null ? [] : [{ word: 'other members', text: members }];
     this.#unusualSinceMs = USUAL_STATES.has(stateStr) ? null : (this.#unusualSinceMs ?? timers.nowMs());
     if (this.#unusualSinceMs !== null) {
-      const isStuck = timers.nowMs() - this.#unusualSinceMs > settings.stuck_after;
+      const isOverdue = timers.nowMs() - this.#unusualSinceMs > settings.stuck_after;
       const text = `${name} has been ${stateStr} for more than ${durationText(settings.stuck_after)}. Check its log, then restart or resync it`;
-      concerns.push({ word: stateStr.toLowerCase() || 'unknown', text: isStuck ? text : null });
+      concerns.push({ word: stateStr.toLowerCase() || 'unknown', text: isOverdue ? text : null });
     }
     const wantedSeconds = config.members.find(({ host }) => host === name)?.secondaryDelaySecs ?? 0;
     const text = `${name} is more than ${durationText(settings.max_delay)} behind the primary. Check its disk and network`;

@@ -5,6 +5,7 @@ import type { WatchedKind } from '../contract/engine-kind.js';
 import { prepareTls } from '../http/prepare-tls.js';
 import { MONGODB_KEYS, mongodbDefaults } from './keys.js';
 import { MongoMember, type ReplicaSet } from './member.js';
+import { planMembers } from './membership.js';
 import { steerMongodb } from './steering.js';
 
 export const mongodbKind: WatchedKind<'mongodb', typeof MONGODB_KEYS> = {
@@ -25,7 +26,7 @@ export const mongodbKind: WatchedKind<'mongodb', typeof MONGODB_KEYS> = {
         set.members.set(server, member);
         return member;
       },
-      steering: steerMongodb(set),
+      steering: { ...steerMongodb(set), planMembers: (change) => planMembers(set, change) },
     };
   },
 };

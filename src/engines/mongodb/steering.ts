@@ -11,7 +11,9 @@ const CATCH_UP_SECONDS = 10;
 const STEP_DOWN_SECONDS = 60;
 /** How long a drained member stays unelectable, unless it restarts. */
 const FREEZE_SECONDS = 3600;
-const COMMAND_TIMEOUT_MS = 15_000;
+/** Enough for a new connection with TLS and a login. */
+const REFRESH_TIMEOUT_MS = 3000;
+export const COMMAND_TIMEOUT_MS = 15_000;
 const ELECTION_TIMEOUT_MS = 35_000;
 
 export function steerMongodb(set: ReplicaSet): Steering {
@@ -45,22 +47,26 @@ interface Primary {
 }
 
 /** The single primary, or the reason why changes are refused. */
-function primaryOf({ members }: ReplicaSet): Primary | string {
-  const all = [...members.values()];
-  const [problem] = all.flatMap((member) => member.membersProblem() ?? []);
-  const [primary, second] = all.flatMap((member) =>
+function primaryOf(set: ReplicaSet): Primary | string {
+  const [problem] = [...set.members.values()].flatMap((member) => member.membersProblem() ?? []);
+  return problem ?? solePrimary(set);
+}
+
+/** Like `primaryOf`, but also while the members differ from the servers. */
+export function solePrimary({ members }: ReplicaSet): Primary | string {
+  const [primary, second] = [...members.values()].flatMap((member) =>
     member.view?.own.stateStr === 'PRIMARY' ? [{ member, view: member.view }] : [],
   );
-  return problem ?? (second === undefined ? (primary ?? 'no member is primary') : 'two members claim to be primary');
+  return second === undefined ? (primary ?? 'no member is primary') : 'two members claim to be primary';
 }
 
-async function freshPrimary(set: ReplicaSet): Promise<Primary | string> {
-  await Promise.all([...set.members.values()].map((member) => member.refresh(1000)));
-  return primaryOf(set);
+export async function freshPrimary(set: ReplicaSet, find = primaryOf): Promise<Primary | string> {
+  await Promise.all([...set.members.values()].map((member) => member.refresh(REFRESH_TIMEOUT_MS)));
+  return find(set);
 }
 
-async function requirePrimary(set: ReplicaSet): Promise<Primary> {
-  const primary = await freshPrimary(set);
+export async function requirePrimary(set: ReplicaSet, find = primaryOf): Promise<Primary> {
+  const primary = await freshPrimary(set, find);
   if (typeof primary === 'string') throw new Error(primary);
   return primary;
 }
@@ -88,7 +94,7 @@ function successorsIn({ status, config }: MemberView): readonly string[] {
   );
 }
 
-async function stepDown(set: ReplicaSet): Promise<string> {
+export async function stepDown(set: ReplicaSet): Promise<string> {
   const { member, view } = await requirePrimary(set);
   if (successorsIn(view).length === 0) throw new Error(NO_SUCCESSOR);
   await member.client.run(

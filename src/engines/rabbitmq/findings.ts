@@ -37,6 +37,26 @@ export function queuesNeeding(view: ClusterView, pattern: RegExp, node: string):
   return needing.length === 0 ? null : listOf(needing.map(({ name }) => name));
 }
 
+/** Why the node cannot leave for good; null if it can. Every lasting queue counts, even one that may stop in a drain. */
+export function removalProblem({ nodes, queues }: ClusterView, leaving: string): string | null {
+  const left = nodes.filter(({ name, running }) => running && name !== leaving).map(({ name }) => name);
+  // The node stops before it is forgotten, and a minority would pause in between.
+  if (left.length < majorityOf(nodes.length))
+    return `${left.length} of ${nodes.length} nodes would be running, which is no majority: start or add a node first`;
+  const lost = queues.filter(({ exclusive, auto_delete, node, members, online, synchronised_slave_nodes: mirrors }) => {
+    if (exclusive || auto_delete) return false;
+    if (members.length === 0) return node === leaving && !mirrors.some((mirror) => left.includes(mirror));
+    const copies = (online.length > 0 ? online : members).filter((member) => left.includes(member));
+    return members.includes(leaving) && copies.length < majorityOf(members.length - 1);
+  });
+  if (lost.length > 0)
+    return `these queues would stop or lose messages: ${listOf(lost.map(queueName))}. Replicate or delete them first, or give them up with rabbitmqctl forget_cluster_node ${leaving}`;
+  const streams = queues.filter(({ type, members }) => type === 'stream' && members.includes(leaving));
+  return streams.length === 0
+    ? null
+    : `these streams have a replica on ${leaving}: ${listOf(streams.map(queueName))}. Run rabbitmq-streams delete_replica first`;
+}
+
 /** Counts the replicated queues that the node leads. */
 export function leadersOn({ queues }: ClusterView, node: string): number {
   const isReplicated = ({ members, slave_nodes }: Queue): boolean => members.length > 1 || slave_nodes.length > 0;
@@ -79,7 +99,7 @@ function copiesOf({ queues, nodes }: ClusterView, pattern: RegExp): readonly Cop
     if (!isClassic && members.length === 0) return [];
     const holders = isClassic ? [node, ...synchronised_slave_nodes] : online.length > 0 ? online : members;
     return {
-      name: vhost === '/' ? name : `${vhost}/${name}`,
+      name: queueName({ vhost, name }),
       inSync: holders.filter((holder) => running.has(holder)),
       needed: isClassic ? 1 : majorityOf(members.length),
       hasLateMirror: slave_nodes.some((mirror) => !synchronised_slave_nodes.includes(mirror)),
@@ -105,6 +125,10 @@ function queueProblems(queues: readonly Copies[]): readonly string[] {
     const names = queues.filter(matches).map(({ name }) => name);
     return names.length === 0 ? [] : `These queues ${what}: ${listOf(names)}. ${advice}`;
   });
+}
+
+function queueName({ vhost, name }: Pick<Queue, 'vhost' | 'name'>): string {
+  return vhost === '/' ? name : `${vhost}/${name}`;
 }
 
 const MAX_NAMES = 7;

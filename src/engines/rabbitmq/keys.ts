@@ -39,9 +39,9 @@ const rabbitmq = z.strictObject({
     '10s',
     'Interval between checks of nodes and queues, and between canary messages.',
   ),
-  upgrade_command: optionalList(
+  tool_prefix: optionalList(
     text('an argument'),
-    'Command that runs `rabbitmq-upgrade` for `ts drain`. Default: `/usr/lib/rabbitmq/bin/rabbitmq-upgrade`.',
+    'Command that is given `rabbitmqctl`, `rabbitmq-queues` or `rabbitmq-upgrade` to run, with its arguments. By default they are run from `/usr/lib/rabbitmq/bin`.',
   ),
 });
 

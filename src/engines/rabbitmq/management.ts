@@ -64,6 +64,15 @@ export async function ping(web: WebClient, timeoutMs: number): Promise<NoReport 
   return reply.kind === 'document' ? null : reply;
 }
 
+/** The virtual hosts whose queues the user cannot see. Each has exchanges, which are hidden likewise. */
+export async function hiddenVhosts(web: WebClient, timeoutMs: number): Promise<readonly string[]> {
+  const all = await readDocument(web, '/api/vhosts?columns=name', z.array(z.object({ name })), timeoutMs);
+  const seen = await readDocument(web, '/api/exchanges?columns=vhost', z.array(z.object({ vhost: name })), timeoutMs);
+  if (all.kind !== 'document' || seen.kind !== 'document') throw new Error('its virtual hosts cannot be listed');
+  const visible = new Set(seen.value.map(({ vhost }) => vhost));
+  return all.value.map((each) => each.name).filter((each) => !visible.has(each));
+}
+
 async function readDocument<T>(
   web: WebClient,
   path: string,

@@ -4,6 +4,7 @@ import { majorityOf } from '../../../sentinel/index.js';
 import type { WatchedKind } from '../contract/engine-kind.js';
 import { prepareTls } from '../http/prepare-tls.js';
 import { RABBITMQ_KEYS, rabbitmqDefaults } from './keys.js';
+import { planMembers } from './membership.js';
 import { RabbitNode, type Cluster } from './node.js';
 import { steerRabbitmq } from './steering.js';
 
@@ -28,7 +29,7 @@ export const rabbitmqKind: WatchedKind<'rabbitmq', typeof RABBITMQ_KEYS> = {
         cluster.nodes.set(server, node);
         return node;
       },
-      steering: steerRabbitmq(cluster),
+      steering: { ...steerRabbitmq(cluster), planMembers: (change) => planMembers(cluster, change) },
     };
   },
 };

@@ -1,13 +1,12 @@
 // Drains nodes through RabbitMQ's maintenance mode, and rebalances queue leaders.
 
 import type { ServerId } from '../../../sentinel/index.js';
-import { runToEnd } from '../../platform/processes/run-command.js';
 import type { Steering } from '../contract/engine.js';
 import { leadersOn, membersProblem, queuesNeeding } from './findings.js';
 import type { ClusterView } from './management.js';
 import type { Cluster, RabbitNode } from './node.js';
+import { runTool } from './tools.js';
 
-const UPGRADE = ['/usr/lib/rabbitmq/bin/rabbitmq-upgrade'];
 const TIMEOUT_MS = 45_000;
 
 export function steerRabbitmq(cluster: Cluster): Steering {
@@ -48,7 +47,7 @@ export function steerRabbitmq(cluster: Cluster): Steering {
   };
 }
 
-interface Reporter {
+export interface Reporter {
   readonly node: RabbitNode;
   readonly view: ClusterView;
 }
@@ -69,11 +68,6 @@ function requireReporter(cluster: Cluster): Reporter {
   return found;
 }
 
-/** Without a name, the tool acts on the local node. */
-async function upgrade({ settings, timers }: Cluster, verb: 'drain' | 'revive', name: string): Promise<void> {
-  const program = settings.upgrade_command.length > 0 ? settings.upgrade_command : UPGRADE;
-  const node = name === '' ? [] : ['--node', name, ...(name.includes('.') ? ['--longnames'] : [])];
-  const { problem } = await runToEnd({ command: [...program, verb, ...node], timeoutMs: TIMEOUT_MS, timers });
-  if (problem !== null)
-    throw new Error(`${problem}. The monitor needs the Erlang cookie for this: see docs/guides/rabbitmq.md`);
+function upgrade(cluster: Cluster, verb: 'drain' | 'revive', node: string): Promise<string> {
+  return runTool(cluster, { tool: 'rabbitmq-upgrade', args: [verb], node, timeoutMs: TIMEOUT_MS });
 }

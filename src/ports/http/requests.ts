@@ -244,6 +244,18 @@ export function addChange({ host, arbiter, before }: BodyOf<typeof addBody>, sna
   return { kind: 'add', monitor, server, before: serverAt(snapshot, before) };
 }
 
+export const nativeMemberBody = {
+  schema: z.strictObject({
+    /** `add` or `remove`. Send an addition to the monitor on the server's host, if there is one. */
+    change: z.enum(['add', 'remove'], 'must be add or remove'),
+    /** A server that the group lists. */
+    server: addressField,
+    /** Only checks the change, and lists its steps. */
+    dry_run: z.optional(z.boolean('must be true or false')),
+  }),
+  example: '{"change": "add", "server": "10.0.0.8"}',
+};
+
 export const hostBody = {
   schema: z.strictObject({
     /** The host. The monitor of a new one must have the same `resp_port` as this one. */

@@ -53,6 +53,7 @@ import {
   jobBody,
   joinBody,
   limitOf,
+  nativeMemberBody,
   orderBody,
   orderChange,
   pauseBody,
@@ -339,6 +340,19 @@ export const ROUTES: readonly Route[] = [
     body: hostBody,
     response: doneDocumentSchema,
     handle: (call, body) => submit(call, removeChange(body, call.snapshot)),
+  }),
+  groupRoute({
+    method: 'POST',
+    path: '/members/native',
+    permission: 'admin',
+    summary:
+      'Adds a server to its MongoDB or RabbitMQ cluster, or removes it. Returns `E_BUSY` with the present step until the change is complete; repeat the request.',
+    body: nativeMemberBody,
+    response: doneDocumentSchema,
+    handle: async ({ supervisor, group, snapshot }, { change: kind, server, dry_run = false }) => {
+      const change = { kind, server: resolveServer(server, snapshot.order) };
+      return resultOf(await supervisor.host.changeMembers(group, change, dry_run));
+    },
   }),
   groupRoute({
     method: 'POST',

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
 import { waitFor } from '../wait-for.js';
-import { HOSTS, type Fleet } from './fleet.js';
+import { HOSTS, type Fleet, type GroupKeys } from './fleet.js';
 
 export const RABBIT_LOGIN = { user: 'quorate', password: 'the secret of the fleet' };
 
@@ -39,6 +39,11 @@ export class RabbitCluster {
       );
       await waitFor(`node ${n}`, async () => (await this.api(n, 'GET', 'whoami')).includes('quorate'), 120_000);
     }
+  }
+
+  /** The keys of a group that watches this cluster. */
+  group(): GroupKeys {
+    return { name: 'broker', engine: 'rabbitmq', servers: this.#fleet.addresses, auth: RABBIT_LOGIN };
   }
 
   name(n: number): string {

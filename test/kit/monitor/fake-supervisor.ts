@@ -71,6 +71,7 @@ export function createFakeSupervisor(
       mark: async () => undefined,
       drain: async () => fake.answer,
       undrain: async () => fake.answer,
+      changeMembers: async () => fake.answer,
       rebalance: async () => fake.answer,
     },
     cluster: {

@@ -59,8 +59,8 @@ describe('a host that leads groups of all kinds, from the profiles,', function (
       volumes.group,
       { name: 'web', engine: 'http', servers: [1, 2].map((each) => `${fleet.address(each)}:8181`) },
       named('leader-standby', 'primary'),
-      named('active-active', 'broker'),
-      ...(MONGOD_BIN === undefined ? [] : [{ ...named('active-active', 'documents'), auth: undefined }]),
+      rabbit.group(),
+      ...(MONGOD_BIN === undefined ? [] : [{ name: 'documents', engine: 'mongodb', servers: fleet.addresses }]),
     ];
     names = groupsOf(1).map(({ name }) => name);
     await fleet.startMonitors(groupsOf);

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { Fleet, HOSTS, type GroupKeys } from '../../kit/fleet/fleet.js';
-import { MONGOD_BIN, startMongods } from '../../kit/fleet/mongo-set.js';
 import { RabbitCluster } from '../../kit/fleet/rabbit-cluster.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -11,7 +10,7 @@ import { pause, systemTimers } from '../../../src/platform/timers.js';
 const GROUP = 'broker';
 const TIMEOUT_MS = 90_000;
 
-describe('the active-active profile, with a real cluster of RabbitMQ,', function () {
+describe('a real cluster of RabbitMQ', function () {
   this.timeout(300_000);
   let fleet: Fleet;
   let rabbit: RabbitCluster;
@@ -21,13 +20,9 @@ describe('the active-active profile, with a real cluster of RabbitMQ,', function
     rabbit = new RabbitCluster((fleet = new Fleet('namespaces')));
     await rabbit.start();
     await rabbit.declare(1, 'orders', 'quorum');
-    for (const port of [80, 8000]) await startWebMembers(fleet, port);
-    if (MONGOD_BIN !== undefined) await startMongods(fleet, MONGOD_BIN);
-    const [ui, core, found, documents] = fleet.profile('active-active') as [GroupKeys, GroupKeys, GroupKeys, GroupKeys];
-    broker = { ...found, rabbitmq: { check_interval: '2s', cluster_name: 'exchange' } };
-    const groups = [ui, core, broker, ...(MONGOD_BIN === undefined ? [] : [{ ...documents, auth: undefined }])];
-    await fleet.startMonitors(groups);
-    for (const { name } of groups) await fleet.settle(name, TIMEOUT_MS);
+    await startWebMembers(fleet, 80);
+    broker = { ...rabbit.group(), rabbitmq: { check_interval: '2s', cluster_name: 'exchange' } };
+    await fleet.startMonitors([broker]);
   });
   beforeEach(() => fleet.settle(GROUP, TIMEOUT_MS));
   afterEach(function () {

@@ -77,6 +77,26 @@ describe('active-active web servers next to an application group', () => {
     await fleet.order(other, 'undrain', address);
   });
 
+  it('are all stopped before the first is upgraded in a full stop, which can start over', async () => {
+    const file = join(fleet.dir, 'stopped');
+    const run = (stop: string, ...more: string[]) =>
+      fleet.ts(1, 'rolling', '--full-stop', stop, ...more, '--', 'sh', '-c', `echo start {host} >> ${file}`);
+    const stop = `echo stop {host} >> ${file}`;
+    expect((await run(stop)).said).to.include('jobs would fail over');
+    await fleet.order(1, 'pause', '--for', '1h', '--reason', 'upgrade');
+    expect((await run(stop, '--dry-run')).said).to.include('Nothing was changed');
+    const [, hosts = ''] = /--resume ([\d.,]+\d)/.exec((await run('false')).said) ?? [];
+    expect(await probes('/readiness?group=ui')).to.deep.equal(['503', '503', '503']);
+    expect((await run(stop, '--resume', fleet.address(1))).code).to.equal(1);
+    expect((await run(stop, '--resume', hosts)).said).to.include('All 3 hosts are done');
+    const order = hosts.split(',');
+    expect(readFileSync(file, 'utf8').trim().split('\n')).to.deep.equal([
+      ...order.map((host) => `stop ${host}`),
+      ...order.toReversed().map((host) => `start ${host}`),
+    ]);
+    await fleet.order(1, 'resume');
+  });
+
   it('are restarted host by host, with the leader last, until a command fails', async () => {
     const [file, leader] = [join(fleet.dir, 'rolled'), fleet.address(await fleet.masterOf('jobs', 1))];
     const rolled = await fleet.order(1, 'rolling', '--', 'sh', '-c', `echo {host} >> ${file}`);

@@ -18,6 +18,7 @@ const ROWS: readonly (readonly [request: string, args: object | string, text: st
   [`POST ${GROUP}/notifications/test`, {}, 'a notification test'],
   [`POST ${GROUP}/drain`, {}, 'the drain of 10.0.0.5'],
   [`POST ${GROUP}/undrain`, {}, 'undraining 10.0.0.5'],
+  [`POST ${GROUP}/members/native`, { change: 'add', server: '10.0.0.8' }, 'the addition of 10.0.0.8'],
   [`POST ${GROUP}/rebalance`, {}, 'a rebalance'],
   ['SENTINEL FAILOVER', 'telemetry', 'a failover'],
   ['SENTINEL RESET', 'telemetry', 'SENTINEL RESET telemetry'],

@@ -14,6 +14,12 @@ export interface WaitOptions extends ChangeOptions {
   readonly timeout: string | undefined;
 }
 
+/** What the maintenance itself causes, and is therefore no fault. */
+interface Expected {
+  readonly drained: readonly string[];
+  readonly isPaused?: boolean;
+}
+
 /** Throws E_USAGE. */
 export function readTimeoutMs({ timeout = '600' }: WaitOptions): number {
   if (/^[1-9]\d{0,6}$/.test(timeout)) return 1000 * Number(timeout);
@@ -26,30 +32,31 @@ export function readTimeoutMs({ timeout = '600' }: WaitOptions): number {
  * The result returns the first fault, or null if one pass over all groups has found none. While a group of the last
  * pass is still faulty, it reads only that one.
  */
-export function watchFaults(io: Io, options: WaitOptions, drained: string | null): () => Promise<string | null> {
+export function watchFaults(io: Io, options: WaitOptions, expected: Expected): () => Promise<string | null> {
   let suspects: string[] = [];
   return async () => {
     for (let group = suspects.shift(); group !== undefined; group = suspects.shift()) {
       const name = group;
-      const fault = faultOf(await withMonitor(io, options, (client) => fetchGroup(client, name)), drained);
+      const fault = faultOf(await withMonitor(io, options, (client) => fetchGroup(client, name)), expected);
       if (fault === null) continue;
       suspects.unshift(group);
       return fault;
     }
-    const faulty = (await readGroups(io, options)).filter((each) => faultOf(each, drained) !== null);
+    const faulty = (await readGroups(io, options)).filter((each) => faultOf(each, expected) !== null);
     suspects = faulty.map(({ group }) => group);
-    return faulty[0] === undefined ? null : faultOf(faulty[0], drained);
+    return faulty[0] === undefined ? null : faultOf(faulty[0], expected);
   };
 }
 
-/** A short description of the group's fault, or null if it is healthy. Ignores the drain of the host `drained`. */
-function faultOf(document: GroupDocument, drained: string | null): string | null {
+/** A short description of the group's fault, or null if it is healthy. */
+function faultOf(document: GroupDocument, expected: Expected): string | null {
   const { group, state, phase, servers } = document;
   // A failing notification channel does not endanger the service.
   const isHarmless = ({ kind, monitor }: FactDocument): boolean =>
     kind === 'channel-failing' ||
     kind === 'notice' ||
-    (kind === 'host-drained' && splitAddress(String(monitor)).host === drained);
+    (kind === 'paused' && expected.isPaused === true) ||
+    (kind === 'host-drained' && expected.drained.includes(splitAddress(String(monitor)).host));
   const notes = document.notes.filter((note) => !isHarmless(note));
   const isOnlyNoted = state === 'degraded' && phase === 'stable' && notes.length === 0;
   const isAllUp =

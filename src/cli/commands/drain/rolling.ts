@@ -1,10 +1,11 @@
-// `ts rolling`: runs a command for each host while that host is drained, and stops at the first failure.
+// `ts rolling`: runs a command for each host while that host is drained, and stops at the first failure. With
+// `--full-stop` all hosts are stopped first, for versions that cannot run side by side.
 
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import type { GroupDocument } from '../../../api/group.js';
-import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import { isWatched, type GroupDocument } from '../../../api/group.js';
+import { parseAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { drainText } from '../../../texts/maintenance-text.js';
 import { printable } from '../../../platform/values/printable.js';
@@ -30,6 +31,15 @@ import { spreadMasters } from './spread.js';
 
 interface RollingOptions extends WaitOptions, MoveOptions {
   readonly resume: string | undefined;
+  readonly fullStop: string | undefined;
+}
+
+interface Run extends Pick<Draining, 'parallel' | 'spreads' | 'log'> {
+  readonly hosts: readonly string[];
+  readonly command: readonly string[];
+  readonly owner: string;
+  /** Whether it takes over the drains of an earlier run. */
+  readonly isTakeover: boolean;
 }
 
 /** Each run owns its drains under a unique name with this prefix. */
@@ -42,14 +52,31 @@ export async function rolling(io: Io, command: readonly string[], options: Rolli
   readTimeoutMs(options);
   const pace = { parallel: readParallel(options), spreads: options.spread === true };
   const groups = await readGroups(io, options);
-  const hosts = hostsOf(groups, options);
+  const hosts = hostsOf(groups, options.resume);
   const [first = ''] = hosts;
-  const isTakeover = await mayTakeOver(io, options, { groups, first });
+  const isTakeover = await mayTakeOver(io, options, {
+    groups,
+    resumed: options.fullStop === undefined ? [first] : hosts,
+  });
+  if (options.fullStop !== undefined) requireStoppable(groups, hosts);
   // The host where the earlier run stopped may be unhealthy, and the command may be what repairs it.
   if (!isTakeover) await requireHealthy(io, options);
   const owner = `${OWNER_PREFIX}${randomBytes(4).toString('hex')} (${operatorName(io.env).slice(0, 64)})`;
   const log = (line: string): void =>
     void (options.json === true ? io.stderr : io.stdout).write(`${printable(line)}\n`);
+  const run = { hosts, command, owner, isTakeover, ...pace, log };
+  await (options.fullStop === undefined
+    ? rollHosts(io, options, run)
+    : stopAndStart(io, options, run, options.fullStop));
+  const done = options.dryRun !== true;
+  if (done && pace.spreads) log(await spreadAtEnd(io, options, hosts.at(-1) ?? first));
+  const text = done ? `All ${hosts.length} hosts are done, and all groups are healthy.` : 'Nothing was changed.';
+  io.stdout.write(options.json === true ? renderJson({ done, text, hosts }) : `${text}\n`);
+  return EXIT.ok;
+}
+
+async function rollHosts(io: Io, options: RollingOptions, run: Run): Promise<void> {
+  const { hosts, command, owner, isTakeover, log, ...pace } = run;
   for (const [index, host] of hosts.entries()) {
     const args = command.map((arg) => arg.replaceAll('{host}', host));
     log(`Host ${index + 1} of ${hosts.length}, ${host}: ${args.join(' ')}`);
@@ -69,11 +96,51 @@ export async function rolling(io: Io, command: readonly string[], options: Rolli
       throw new AppError(cause.code, cause.message, { hint, cause });
     });
   }
-  const done = options.dryRun !== true;
-  if (done && pace.spreads) log(await spreadAtEnd(io, options, hosts.at(-1) ?? first));
-  const text = done ? `All ${hosts.length} hosts are done, and all groups are healthy.` : 'Nothing was changed.';
-  io.stdout.write(options.json === true ? renderJson({ done, text, hosts }) : `${text}\n`);
-  return EXIT.ok;
+}
+
+/** The host that stops last starts first: it has the most masters, and RabbitMQ's other nodes wait for it. */
+async function stopAndStart(io: Io, options: RollingOptions, run: Run, stop: string): Promise<void> {
+  const { hosts, command, owner, isTakeover, log } = run;
+  const runAll = async (verb: string, order: readonly string[], template: readonly string[]): Promise<void> => {
+    for (const host of order) {
+      const args = template.map((arg) => arg.replaceAll('{host}', host));
+      log(`${verb} ${host}: ${args.join(' ')}`);
+      if (options.dryRun !== true) await runFor(io, options, host, args);
+    }
+  };
+  const resume = `--resume ${hosts.join(',')}`;
+  const claim = { owner, reason: `if that ts rolling has exited, repeat it with ${resume}`, force: isTakeover };
+  const markAll = async (verb: 'drain' | 'undrain'): Promise<void> => {
+    for (const host of options.dryRun === true ? [] : hosts)
+      await retry(io, { codes: ['E_UNREACHABLE', 'E_TIMEOUT'], timeoutMs: SHORT_FAULT_MS }, () =>
+        withHostMonitor(io, host, options, (client) => post(client, `/api/v1/host/${verb}`, claim)),
+      );
+  };
+  const hint = `The hosts may still be drained and stopped. To start over, repeat the command with ${resume}. To abort, start the services, and run for each host: ts undrain HOST --force.`;
+  io.setInterruptMessage?.(`\nts: interrupted. ${hint}\n`);
+  try {
+    await markAll('drain');
+    await runAll('Stopping', hosts, ['sh', '-c', stop]);
+    await runAll('Starting', hosts.toReversed(), command);
+    if (options.dryRun !== true)
+      await awaitAll(io, options, watchFaults(io, options, { drained: hosts, isPaused: true }));
+    await markAll('undrain');
+  } catch (cause) {
+    throw cause instanceof AppError ? new AppError(cause.code, cause.message, { hint, cause }) : cause;
+  }
+}
+
+function requireStoppable(groups: readonly GroupDocument[], hosts: readonly string[]): void {
+  const all = hostsOf(groups);
+  if (hosts.length < all.length)
+    throw new AppError('E_USAGE', 'a full stop covers all hosts', { hint: `Use --resume ${all.join(',')}.` });
+  // The monitors supply these names, and the stop command passes them to a shell.
+  for (const host of hosts) parseAddress(host);
+  const led = groups.find((group) => !isWatched(group) && !group.notes.some(({ kind }) => kind === 'paused'));
+  if (led === undefined) return;
+  throw new AppError('E_UNSAFE', `${led.group} would fail over during a full stop`, {
+    hint: 'First run: ts pause --for 1h --reason upgrade',
+  });
 }
 
 /** Asks the last host, because the others may not know yet that it is back. The run succeeds even if this fails. */
@@ -88,7 +155,7 @@ async function spreadAtEnd(io: Io, options: RollingOptions, last: string): Promi
 }
 
 /** The hosts given to `--resume`, or all hosts in ascending order of their number of masters. */
-function hostsOf(groups: readonly GroupDocument[], { resume }: RollingOptions): readonly string[] {
+function hostsOf(groups: readonly GroupDocument[], resume?: string): readonly string[] {
   const all = new Set(groups.flatMap(({ monitors }) => monitors.map(({ monitor }) => splitAddress(monitor).host)));
   if (resume !== undefined) {
     const named = [...new Set(resume.split(','))];
@@ -107,23 +174,24 @@ function hostsOf(groups: readonly GroupDocument[], { resume }: RollingOptions): 
 async function mayTakeOver(
   io: Io,
   options: RollingOptions,
-  { groups, first }: { readonly groups: readonly GroupDocument[]; readonly first: string },
+  { groups, resumed }: { readonly groups: readonly GroupDocument[]; readonly resumed: readonly string[] },
 ): Promise<boolean> {
   const notes = groups.flatMap((group) => group.notes).filter(({ kind }) => kind === 'host-drained');
   const drained = new Set(notes.map(({ monitor }) => splitAddress(String(monitor)).host));
   for (const host of drained) {
     const { drain } = await withHostMonitor(io, host, options, checkHost);
-    const isResumed = options.resume !== undefined && host === first && drain?.owner.startsWith(OWNER_PREFIX) === true;
+    const isResumed =
+      options.resume !== undefined && resumed.includes(host) && drain?.owner.startsWith(OWNER_PREFIX) === true;
     if (drain === null || isResumed) continue;
     throw new AppError('E_NOT_OWNER', `${host} is ${drainText(drain)}`, {
       hint: `If that maintenance is finished: ts undrain ${host} --force.`,
     });
   }
-  return options.resume !== undefined && drained.has(first);
+  return options.resume !== undefined && resumed.some((host) => drained.has(host));
 }
 
 function requireHealthy(io: Io, options: RollingOptions): Promise<void> {
-  const firstFault = watchFaults(io, options, null);
+  const firstFault = watchFaults(io, options, { drained: [], isPaused: options.fullStop !== undefined });
   return retry(io, { codes: ['E_UNSAFE'], timeoutMs: Math.min(5000, readTimeoutMs(options)) }, async () => {
     const fault = await firstFault();
     if (fault === null) return;
@@ -149,7 +217,7 @@ async function rollHost(io: Io, options: RollingOptions, given: Draining, args: 
   });
   await runFor(io, options, host, args);
   await persist(Number.POSITIVE_INFINITY, (client) => undrainGroups(io, client, owned));
-  await awaitAll(io, options, watchFaults(io, options, host));
+  await awaitAll(io, options, watchFaults(io, options, { drained: [host] }));
   await persist(SHORT_FAULT_MS, (client) => post(client, '/api/v1/host/undrain', owned.claim));
   log(`${host} is back in service.`);
 }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { concernsOf, queuesNeeding } from '../../../../src/engines/rabbitmq/findings.js';
+import { concernsOf, queuesNeeding, removalProblem } from '../../../../src/engines/rabbitmq/findings.js';
 import type { ClusterView, Queue } from '../../../../src/engines/rabbitmq/management.js';
 
 const NAMES = ['a', 'b', 'c'];
@@ -47,6 +47,16 @@ describe('the findings for a RabbitMQ cluster', () => {
       expect(queuesNeeding(viewWith(queue), EXPECTED.queues, 'a')).to.equal(isNeeded ? 'orders' : null);
     });
   }
+
+  it('let a node leave only if every lasting queue and a majority survive', () => {
+    for (const queue of [QUORUM, { exclusive: true }, { node: 'b' }, { synchronised_slave_nodes: ['b'] }])
+      expect(removalProblem(viewWith(queue), 'a')).to.equal(null);
+    for (const queue of [{ name: 'scratch' }, { slave_nodes: ['b'] }, { ...QUORUM, online: ['a', 'b'] }])
+      expect(removalProblem(viewWith(queue), 'a')).to.include('would stop or lose messages');
+    expect(removalProblem(viewWith({}, { running: false }), 'a')).to.include('would stop or lose messages');
+    expect(removalProblem(viewWith({ ...QUORUM, type: 'stream' }), 'a')).to.include('delete_replica');
+    expect(removalProblem(viewWith(QUORUM, { running: false }), 'b')).to.include('no majority');
+  });
 
   it('name the nodes from which a node is partitioned', () => {
     const [concern] = concernsOf(viewWith(QUORUM, { partitions: ['c'] }), EXPECTED);
