@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { copyFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { ProcessHandle } from '../../tools/local-hosts/process-handle.js';
@@ -31,6 +31,8 @@ export interface SiteOptions {
   readonly hosts?: number;
   /** Packages that the hosts have from their first boot. */
   readonly installed?: readonly string[];
+  /** Units that must not start before the test has configured and unmasked them. */
+  readonly masked?: readonly string[];
 }
 
 export interface ProfileOptions {
@@ -68,6 +70,9 @@ export class InstallSite {
       const boots = Array.from({ length: hosts }, (_, place) => {
         const address = network.address(place + 1);
         const name = `ts0${place + 1}`;
+        const units = join(life.dir, name, 'over/etc/systemd/system');
+        mkdirSync(units, { recursive: true });
+        for (const unit of options.masked ?? []) symlinkSync('/dev/null', join(units, unit));
         return bootHost({ name, address, directory: join(life.dir, name), base, namespace: namespaceName(place + 1) });
       });
       return new InstallSite(life, network, await Promise.all(boots));
