@@ -266,8 +266,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'promises among former voters delay the next change',
     'members/membership.ts',
-    'state.now < untilMs && !isSame(voters)',
-    'state.now < untilMs && voters.length === 0 && !isSame(voters)',
+    'state.now < promise.untilMs && isFormer(promise.groupState)',
+    'state.now < promise.untilMs && groupState.voters.length === 0 && isFormer(promise.groupState)',
   ),
   mutant(
     'a restarted voter delays a change of voters',
@@ -278,7 +278,7 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a membership change requires both majorities',
     'members/members.ts',
-    '[currentVoters(state), next.voters] : [next.voters]',
+    '[decidingVoters(state), next.voters] : [next.voters]',
     '[next.voters] : [next.voters]',
   ),
   mutant(
