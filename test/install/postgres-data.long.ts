@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { requireLab } from '../kit/lab/hosts/permission.js';
 import { runCommand } from '../kit/run-command.js';
-import { RECENT_POSTGRES, requireRecentPostgres } from '../kit/servers/recent-postgres.js';
+import { RECENT_POSTGRES, requireRecentPostgres } from '../kit/servers/conda-forge.js';
 import { waitFor } from '../kit/wait-for.js';
 import type { DebianHost } from './debian-host.js';
 import { InstallSite, POSTGRES_PACKAGES } from './site.js';

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import type { GroupDocument } from '../../../src/api/group.js';
 import { MONGOD_BIN } from '../../kit/fleet/mongo-set.js';
 import { requireLab } from '../../kit/lab/hosts/permission.js';
+import { requireMongod } from '../../kit/servers/conda-forge.js';
 import { waitFor } from '../../kit/wait-for.js';
 import type { DebianHost } from '../debian-host.js';
 import type { InstallSite } from '../site.js';
@@ -11,15 +12,14 @@ const WAIT_MS = 300_000;
 const GROUPS = ['ui', 'core', 'broker', 'documents'];
 const SERVICES = 'nginx core mongod rabbitmq-server';
 
-describe('active-active nodes with a core behind their UI, RabbitMQ and MongoDB (needs MONGOD_BIN)', function () {
+describe('active-active nodes with a core behind their UI, RabbitMQ and MongoDB', function () {
   this.timeout(900_000);
   this.bail(true);
   let site: InstallSite;
   let [a, b, c, d] = [] as unknown as [DebianHost, DebianHost, DebianHost, DebianHost];
   before(async function () {
     requireLab(this);
-    if (MONGOD_BIN === undefined) return this.skip();
-    site = await openSite(MONGOD_BIN);
+    site = await openSite(MONGOD_BIN ?? (await requireMongod(this)));
     [a, b, c, d] = [site.host('10.0.0.5'), site.host('10.0.0.6'), site.host('10.0.0.7'), site.host('10.0.0.8')];
   });
   after(() => site?.close());

@@ -15,7 +15,7 @@ import {
   type PostgresLabHost,
 } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
-import { RECENT_POSTGRES, requireRecentPostgres } from '../../kit/servers/recent-postgres.js';
+import { RECENT_POSTGRES, requireRecentPostgres } from '../../kit/servers/conda-forge.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 async function allowReplication(hosts: readonly Files[]): Promise<void> {
