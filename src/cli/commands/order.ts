@@ -53,7 +53,9 @@ export async function setServers(
       if (isWatched(group)) throw refusal;
       if (group.last_changed_at === null) throw new AppError('E_NOT_MEMBER', 'this monitor has no group state yet');
       const plan = planOrder(group, addresses);
-      if (plan.added.length + plan.removed.length === 0) throw refusal;
+      // The members may have changed since the refusal, as when the first monitor has removed its own host.
+      if (plan.added.length + plan.removed.length === 0)
+        return (options.dryRun === true ? previewOrder : requestOrder)(client, group.group, addresses);
       requireQuorum(group);
       checkOrder(group, addresses, (await fetchConfig(client)).configuration.hosts);
       if (options.dryRun === true) return describe(plan, addresses);
@@ -106,9 +108,9 @@ async function changeMembers(progress: Progress, plan: OrderPlan): Promise<void>
   }
 }
 
-/** A working copy is given up only when all servers that stay work too. */
+/** A server that is not down is given up only when all replicas that stay are healthy. */
 function awaitCopies({ io, client, name, timeoutMs }: Progress, { added, removed }: OrderPlan): Promise<void> {
-  const losesCopy = removed.some(({ is_ok }) => is_ok);
+  const losesCopy = removed.some(({ status }) => status.kind !== 'down');
   const isAwaited = (server: ServerDocument): boolean =>
     server.role !== 'master' &&
     !namesOf(removed).includes(server.server) &&

@@ -65,6 +65,17 @@ describe('ts add server with other servers than the group has', () => {
     expect(memberChanges()).to.deep.equal([]);
   });
 
+  it('keeps a replica that is neither healthy nor down just as long', async () => {
+    grow([8, 9], true);
+    expect((await run('5 6 7 8', '--timeout', '0')).stderr).to.include('10.0.0.8 is not ready: syncing');
+    expect(memberChanges()).to.deep.equal([]);
+  });
+
+  it('sets the order if the members match the list by the time that it looks', async () => {
+    await run('6 5 7');
+    expect(bed.supervisor.requests.map(({ change }) => change.kind)).to.deep.equal(['order', 'order']);
+  });
+
   it('lists its steps in a dry run', async () => {
     expect((await run('6 5 8', '--dry-run')).stdout).to.include(
       'add 10.0.0.8, whose data is replaced; remove 10.0.0.7; set the order 10.0.0.6, 10.0.0.5, 10.0.0.8.',
