@@ -301,3 +301,8 @@ export function createGroupDocuments(options: {
       nowUnixMs: nowUnixMs(),
     });
 }
+
+/** Whether only the monitor of a fixed master counts. */
+export function hasSoleVoter(group: GroupDocument): boolean {
+  return !isWatched(group) && group.monitors.length === 2 && group.majority === 1;
+}

@@ -4,7 +4,7 @@ import { AppError, EXIT } from '../../platform/errors.js';
 import { withMonitor } from '../client/session.js';
 import { resolveGroupNames, testNotifications, fetchGroups } from '../client/requests.js';
 import { printable } from '../../platform/values/printable.js';
-import type { GroupDocument } from '../../api/group.js';
+import { hasSoleVoter, type GroupDocument } from '../../api/group.js';
 import { defineCommand, GROUP, JSON_OUTPUT, type Family } from './definition.js';
 import { renderJson } from '../terminal/json-output.js';
 
@@ -98,6 +98,7 @@ function verdict(group: GroupDocument): string {
   const needed = Math.max(group.majority, group.quorum);
   const counts = `${live} of ${group.monitors.length} monitors vote, ${needed} needed`;
   if (!group.has_quorum) return `${group.group}: no quorum: ${counts}; failover is not possible`;
+  if (hasSoleVoter(group)) return `${group.group}: quorum, as long as the monitor of the fixed master runs: ${counts}`;
   const spare = live - needed;
   if (spare <= 0) return `${group.group}: quorum, but no further monitor may fail: ${counts}`;
   return `${group.group}: quorum, and ${spare} more ${spare === 1 ? 'monitor' : 'monitors'} may fail: ${counts}`;

@@ -1,7 +1,7 @@
 // `ts reset-cluster`: removes unreachable hosts, resetting the membership of groups that have lost their majority.
 
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
-import { isWatched, type GroupDocument } from '../../../api/group.js';
+import { hasSoleVoter, isWatched, type GroupDocument } from '../../../api/group.js';
 import type { ServerDocument } from '../../../api/server.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { factDocumentSchema, type FactDocument } from '../../../api/fact.js';
@@ -40,7 +40,7 @@ export async function resetCluster(io: Io, options: ConfirmedOptions): Promise<n
     }
     const found = await previewResets(client, options);
     if (found.length > 0) await reset(io, client, found, { ...options, log });
-    const hasRemoved = found.length > 0 || (await removeGone(client, options, log));
+    const hasRemoved = (await removeGone(client, { ...options, log }, found.length > 0)) || found.length > 0;
     if (options.group === undefined) await resetHosts(io, client, hasRemoved, { ...options, log });
     return found;
   });
@@ -140,9 +140,16 @@ async function resetHosts(
  * Removes the hosts one at a time, like `ts remove host`. The monitors refuse unsafe removals.
  * @returns whether any host is gone
  */
-async function removeGone(client: MonitorClient, options: ConfirmedOptions, log: Log): Promise<boolean> {
+async function removeGone(
+  client: MonitorClient,
+  options: ConfirmedOptions & { readonly log: Log },
+  isAfterReset: boolean,
+): Promise<boolean> {
+  const { log } = options;
   const all = await fetchGroups(client, options.group);
-  const groups = all.length === 1 ? all : all.filter((group) => !isWatched(group));
+  const led = all.length === 1 ? all : all.filter((group) => !isWatched(group));
+  // The same loss that cost other groups their majority has left a fixed master its own.
+  const groups = isAfterReset ? led.filter((group) => group.has_quorum && hasSoleVoter(group)) : led;
   const affected = groups.filter((group) => goneHosts(group).length > 0);
   if (affected.length === 0) {
     for (const { group } of groups) log(`Every host of ${group} is reachable: there is nothing to remove.`);

@@ -70,6 +70,18 @@ The removal of 10.0.0.5 would be refused: it is the master.
     expect(bed.supervisor.requests).to.deep.equal([]);
   });
 
+  it('also removes the lost host from a group whose fixed master has survived', async () => {
+    const { monitors, ...rest } = snapshotWithout(['10.0.0.6'], ['10.0.0.6']);
+    const pair = { ...rest, monitors: monitors.slice(0, 2), majority: 1 };
+    bed.supervisor.snapshots = [
+      { ...pair, hasQuorum: false },
+      { ...pair, group: 'billing' },
+    ];
+    const plan = { lost: [M(6)], voters: [M(5)], master: S(5), promotion: null, waitMs: 1000 };
+    bed.supervisor.preview = () => ({ kind: 'reset', ...plan });
+    expect((await reset('--dry-run')).stdout).to.include('would be removed one at a time: 10.0.0.6');
+  });
+
   it('removes an arbiter that does not respond', async () => {
     const snapshot = sampleSnapshot();
     const arbiter = sampleMonitor({ monitor: monitorId('10.0.0.9:26379'), isLive: false });
