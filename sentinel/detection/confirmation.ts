@@ -3,18 +3,26 @@
 import type { ServerId } from '../model/ids.js';
 import { isRepeated, recentLosses } from '../state/failures.js';
 import { isRuleOn } from '../model/switchable-rules.js';
+import { currentPause } from '../state/pause.js';
 import { currentRestore } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { hasLostData } from './lost-data.js';
 import { successors } from './successor.js';
 import { localVerdict, pastFailureOf } from './past-failures.js';
-import { isFailoverManual } from '../members/fixed-master.js';
+import { isMasterFixed } from '../members/fixed-master.js';
 
 /** Applies to automatic failovers only. */
 export function isFailoverAllowed(state: State): boolean {
   if (currentRestore(state) !== null) return false;
-  return !isFailoverManual(state) && !isLossUnconfirmed(state) && currentBackoff(state) === null;
+  if (currentPause(state) !== null || awaitsOperator(state)) return false;
+  return !isLossUnconfirmed(state) && currentBackoff(state) === null;
+}
+
+/** A fixed master is replaced automatically only if it returns without its data, which would empty the replica. */
+export function awaitsOperator(state: State): boolean {
+  const master = state.record.groupState?.master;
+  return master !== undefined && isMasterFixed(state) && !hasLostData(state, healthOf(state, master));
 }
 
 /**

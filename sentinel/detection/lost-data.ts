@@ -5,10 +5,10 @@ import type { ServerId } from '../model/ids.js';
 import { hasDiverged, reachIn } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import type { ServerHealth } from '../state/detector.js';
+import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { lacksData, successors } from './successor.js';
-import { isFailoverManual } from '../members/fixed-master.js';
 
 /** If so, a replica that still has the data must be promoted before it resynchronizes from the master. */
 export function hasLostData(state: State, health: ServerHealth): boolean {
@@ -46,7 +46,7 @@ function isAnotherAhead(state: State, master: Position): boolean {
  * it saves. While no failover is possible, all servers count, provided that the master can be fenced in the meantime.
  */
 function rivalsOf(state: State): readonly ServerId[] {
-  const [successor] = isFailoverManual(state) ? [] : successors(state);
+  const [successor] = currentPause(state) === null ? successors(state) : [];
   if (successor !== undefined) return [successor];
   return state.config.lease === null ? [] : serversOf(state);
 }

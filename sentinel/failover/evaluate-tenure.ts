@@ -6,13 +6,14 @@ import { countAgreeing, viewsOf } from '../detection/verdict.js';
 import { isMasterWritable } from '../fencing/master-writable.js';
 import { isUnusable, localMaster } from '../lease/lease.js';
 import { needed, serversOf } from '../members/members.js';
+import { isMasterFixed } from '../members/fixed-master.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
 import { STABLE_MS, isRepeated, noteCrash } from '../state/failures.js';
+import { currentPause } from '../state/pause.js';
 import { isDataReplaced } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { isFailoverManual } from '../members/fixed-master.js';
 
 /** A failover counts as effective once the new master has been writable, with all replicas connected, for this long. */
 const REPLICATED_MS = 1000;
@@ -52,7 +53,7 @@ function reasonToAbandon(state: State, master: ServerId): Evidence | null {
 
 /** An intermittent master is better than none, and no worse than a successor with the same fault. */
 function hasBetterSuccessor(state: State): boolean {
-  const [successor] = isFailoverManual(state) ? [] : successors(state);
+  const [successor] = currentPause(state) === null && !isMasterFixed(state) ? successors(state) : [];
   if (successor === undefined || pastFailureOf(state, successor) !== null) return false;
   const { restarts } = healthOf(state, successor);
   return restarts === null || !isRepeated(restarts) || state.now - restarts.lastAtMs >= STABLE_MS;

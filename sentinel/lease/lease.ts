@@ -141,6 +141,8 @@ export function mayGrant(state: State, from: MonitorId, beat: Heartbeat): boolea
   const { groupState, promised } = state.record;
   if (beat.lease === null || groupState === null || !canPromise(state, from)) return false;
   if (groupState.phase === 'promoting' || localMonitorOf(state, groupState.master) !== from) return false;
+  // After a crash this monitor could still roll the change of master back alone, and with it the successor's writes.
+  if (state.durable.groupState?.soleVoter === state.config.self) return false;
   if (compareGroupStates(groupState, beat.version) !== 0 || promised > groupState.epoch) return false;
   return beat.lease.lengthMs <= maxLengthMs(state.config);
 }

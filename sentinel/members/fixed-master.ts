@@ -1,21 +1,15 @@
 // A fixed master for a group with two voters. Its local monitor is the sole voter, so it needs nothing from the other
-// host, and only an operator moves the role. README.md has the safety argument.
+// host. README.md has the safety argument.
 
 import { isAtRest } from '../model/group-state.js';
 import type { MonitorId } from '../model/ids.js';
 import type { Amendments } from '../state/leadership.js';
-import { currentPause } from '../state/pause.js';
 import type { State } from '../state/state.js';
 import { currentVoters, localMonitorOf, soleVoterOf, usableVoters } from './members.js';
 
 /** By the group state or by the settings, which differ for a moment after either has changed. */
 export function isMasterFixed(state: State): boolean {
   return soleVoterOf(state) !== undefined || wantedSoleVoter(state) !== undefined;
-}
-
-/** Whether only an operator may replace the master now. */
-export function isFailoverManual(state: State): boolean {
-  return currentPause(state) !== null || isMasterFixed(state);
 }
 
 /** The sole voter that the settings call for under the current master, if any. */

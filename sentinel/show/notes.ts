@@ -4,7 +4,7 @@ import { isImpossible } from '../consensus/epoch-check.js';
 import { isRestoredByHand } from '../detection/restored.js';
 import type { MonitorId, Epoch, ServerId } from '../model/ids.js';
 import { virtualAddressNotes } from '../fencing/virtual-address.js';
-import { currentBackoff, isLossUnconfirmed, type Backoff } from '../detection/confirmation.js';
+import { currentBackoff, isLossUnconfirmed, type Backoff, awaitsOperator } from '../detection/confirmation.js';
 import { currentFailure, isDrained, pauseNotice } from '../state/pause.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { maxLengthMs } from '../lease/lease-length.js';
@@ -42,7 +42,6 @@ import type { View, VirtualAddressNote } from '../model/message.js';
 import type { Concern } from '../model/report.js';
 import type { Removal } from '../model/event.js';
 import type { ReplicaEligibility, MuteCause } from '../model/outcome.js';
-import { isMasterFixed } from '../members/fixed-master.js';
 
 export type Note =
   | VirtualAddressNote
@@ -194,7 +193,7 @@ function waitingNotes(state: State): readonly Note[] {
   const [master, failure] = [state.record.groupState?.master, currentFailure(state)];
   if (master === undefined) return notes;
   if (failure !== null) notes.push({ kind: 'serverFailed', ...failure, master });
-  if (isMasterFixed(state))
+  if (awaitsOperator(state))
     return state.isOdown && successors(state).length > 0 ? [...notes, { kind: 'fixedMasterDown', master }] : notes;
   const backoff = currentBackoff(state);
   if (backoff !== null) notes.push({ kind: 'backoff', ...backoff });

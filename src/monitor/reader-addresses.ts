@@ -174,12 +174,14 @@ const RECONNECT_MS = 5000;
 /** A replica keeps its readers through a change of master. */
 function offerOf(
   snapshot: GroupSnapshot,
-  { neverRead = [] }: GroupConfig,
+  { neverRead = [], hasFixedMaster }: GroupConfig,
   before: Ballot['offer'] | undefined,
 ): Ballot['offer'] {
   const local = findLocalServer(snapshot);
   if (local === null || !isRunning(local) || local.view.fault !== null) return null;
   if (isMaster(local)) return 'master';
+  // One vote is a majority, so a replica that is cut off would elect itself.
+  if (hasFixedMaster === true && !snapshot.hasQuorum) return null;
   const { server, view } = local;
   if (neverRead.includes(server.server) || isDrained(snapshot, snapshot.self) || server.status.kind === 'concern')
     return null;

@@ -1,6 +1,7 @@
-// Checks `fixed-master`: only an operator moves a fixed master, and no fault outside its own host fences it.
+// Checks `fixed-master`: only an operator moves a fixed master, unless it has restarted, and no fault outside its own
+// host fences it. Its successor accepts no write while it could still decide alone.
 
-import type { MonitorId } from '../../../sentinel/index.js';
+import type { MonitorId, ServerId } from '../../../sentinel/index.js';
 import type { Cluster, Observer } from '../model/cluster.js';
 import { isAwake, type Host } from '../model/host.js';
 import { downAfterMsOf } from '../model/timeouts.js';
@@ -15,14 +16,26 @@ const SLOW_DISK_MS = 50;
 
 export function watchFixedMaster(cluster: Cluster): Observer {
   const troubledAtMs = new Map<MonitorId, number>();
+  const writers = new Map<ServerId, string>();
   const decisions = watchDecisions(cluster, ({ host, groupState, before }) => {
     // The next leader completes a change that an operator has begun.
     const isNew = before?.phase === 'stable' && before.version === groupState.version - 1;
-    if (isNew && groupState.phase !== 'stable' && !isRequested(host))
+    const hasRestarted = cluster.servers.get(groupState.master)?.instance !== writers.get(groupState.master);
+    if (isNew && !hasRestarted && groupState.phase !== 'stable' && !isRequested(host))
       throw new Violation('fixed-master', `${host.monitor} replaces ${groupState.master} without a request`);
   });
   return {
     ...decisions,
+    onWrite: (server) => {
+      writers.set(server.id, server.instance);
+      for (const { n, monitor, disk } of cluster.hosts.values()) {
+        if (n !== server.n && disk?.groupState?.soleVoter === monitor)
+          throw new Violation(
+            'fixed-master',
+            `${server.id} accepts a write while ${monitor} has the sole vote on disk`,
+          );
+      }
+    },
     onEffect: (host, effect) => {
       decisions.onEffect?.(host, effect);
       if (effect.kind !== 'fence' || !isServingAlone(cluster, host)) return;

@@ -67,7 +67,7 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'failed-stays-out': { shows: 'manual-rejoin', within: 30, from: 6, worlds: { hasPolicies: true } },
   'drained-last': { shows: 'drain', within: 60, from: 6, worlds: { hasPolicies: true } },
   'new-group-state-for-tokens': { shows: 'monotonic-tokens', within: 30, worlds: { hasTokens: true } },
-  'one-sole-voter': { shows: 'one-writer', within: 60, from: 15, worlds: { hasFixedMaster: true, fence: 'watchdog' } },
+  'one-sole-voter': { shows: 'fixed-master', within: 60, worlds: { hasFixedMaster: true, fence: 'watchdog' } },
   // If the number of old voters is odd, every majority of the new voters contains one of the old voters' majorities.
   // So it takes more seeds until a violation appears.
   'both-majorities': {
