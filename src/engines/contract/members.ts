@@ -45,7 +45,7 @@ export function identifyMember(
   if (rest.length === others.length && others.every((name) => name === undefined || rest.includes(name)))
     return found ?? null;
   throw new Error(
-    `its members ${members.map(({ name }) => name).join(', ')} cannot be matched with the servers of the group: complete any earlier change, start or undrain the servers, or correct the list with ts config set servers`,
+    `its members ${members.map(({ name }) => name).join(', ')} cannot be matched with the servers of the group: complete any earlier change, start or undrain the servers, or correct the list of servers with ts config edit`,
   );
 }
 

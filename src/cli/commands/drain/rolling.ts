@@ -139,7 +139,7 @@ function requireStoppable(groups: readonly GroupDocument[], hosts: readonly stri
   const led = groups.find((group) => !isWatched(group) && !group.notes.some(({ kind }) => kind === 'paused'));
   if (led === undefined) return;
   throw new AppError('E_UNSAFE', `${led.group} would fail over during a full stop`, {
-    hint: 'First run: ts pause --for 1h --reason upgrade',
+    hint: "First run: ts pause --for 1h --reason 'full stop'",
   });
 }
 
