@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { VOLUME_SCRIPT, volumeGroup } from '../kit/fleet/volumes.js';
 import { readText } from '../kit/source/source-tree.js';
 import { waitFor } from '../kit/wait-for.js';
 import { sharedNowMs } from '../kit/lab/clients/client-plan.js';
@@ -243,11 +244,13 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   });
 
   it('lead an application of another user, and a volume by its unit, and drain the host of all of them', async () => {
-    const groupsIn = (page: string): string =>
-      /^groups:\n([^]*?)^```/m.exec(readText(`docs/guides/${page}.md`))?.[1] ?? '';
+    const reports = /^groups:\n([^]*?)^```/m.exec(readText('docs/guides/applications.md'))?.[1] ?? '';
+    const volume = volumeGroup(['10.0.0.5', '10.0.0.6'], '/usr/local/bin/simulated-volume', '/srv/volumes');
+    await site.deliver(VOLUME_SCRIPT);
     const pair = [site.host('10.0.0.5'), site.host('10.0.0.6')] as const;
     for (const host of site.hosts) {
-      await host.run(`cat >> /etc/quorate/quorate.yaml <<'END'\n${groupsIn('applications')}${groupsIn('commands')}END
+      await host.run(`cat >> /etc/quorate/quorate.yaml <<'END'\n${reports}  - ${JSON.stringify(volume)}\nEND
+        install simulated-volume /usr/local/bin
         mkdir -p /srv/volumes/10.0.0.5/data /srv/volumes/10.0.0.6/data && echo 10.0.0.5:2049 > /srv/volumes/10.0.0.6/follows
         groupadd --system quorate-app-reports && systemctl reload quorated`);
     }

@@ -6,20 +6,26 @@ import type { Fleet, GroupKeys } from './fleet.js';
 
 const PROGRAMS = ['check', 'position', 'promote', 'follow', 'fence', 'unfence'];
 
+export const VOLUME_SCRIPT = join(import.meta.dirname, 'simulated-volume');
+
+/** `script` is the path of `VOLUME_SCRIPT` on the hosts, and `root` the directory for their copies. */
+export function volumeGroup(servers: readonly [string, string], script: string, root: string): GroupKeys {
+  return {
+    name: 'volume',
+    engine: 'command',
+    servers: [...servers],
+    virtual_addresses: [{ address: servers[0].replace(/\d+$/, '101/32'), interface: 'eth0' }],
+    command: Object.fromEntries(PROGRAMS.map((name) => [name, [script, name, root]])),
+  };
+}
+
 export class Volumes {
   readonly group: GroupKeys;
   readonly #fleet: Fleet;
 
   constructor(fleet: Fleet) {
     this.#fleet = fleet;
-    const script = join(import.meta.dirname, 'simulated-volume');
-    this.group = {
-      name: 'volume',
-      engine: 'command',
-      servers: [fleet.address(1), fleet.address(2)],
-      virtual_addresses: [{ address: fleet.address(1).replace(/\d+$/, '101/32'), interface: 'eth0' }],
-      command: Object.fromEntries(PROGRAMS.map((name) => [name, [script, name, join(fleet.dir, 'volumes')]])),
-    };
+    this.group = volumeGroup([fleet.address(1), fleet.address(2)], VOLUME_SCRIPT, join(fleet.dir, 'volumes'));
     for (const n of [1, 2]) mkdirSync(this.path(n, 'data'), { recursive: true });
     writeFileSync(this.path(2, 'follows'), `${fleet.address(1)}:2049\n`);
   }
