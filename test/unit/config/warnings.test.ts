@@ -23,6 +23,11 @@ describe('configuration warnings', () => {
     return warningsAbout({ ...config, groups }).filter((each) => each.includes('cannot become master'));
   };
 
+  it('recommend three monitors to a cluster of two', () => {
+    const text = TEXT.replace('5\n', '5\n  without_secret: anybody-may-command\n  peers: [10.0.0.9]\n');
+    expect(load(text).warnings.join()).to.match(/2 monitors vote: .*use at least three/);
+  });
+
   it('name an even number of voters, peers without a secret, and a group with one server', () => {
     const peers = 'without_secret: anybody-may-command\n  peers: [10.0.0.6, 10.0.0.7, 10.0.0.8]';
     const text = TEXT.replace('5\n', `5\n  ${peers}\n`).replace(', 10.0.0.9', '');

@@ -23,9 +23,7 @@ const TABLE: readonly (readonly [number | null, string])[] = [
 ];
 
 describe('an age', () => {
-  for (const [seconds, text] of TABLE) {
-    it(`of ${seconds} seconds is ${text}`, () => {
-      expect(formatAge(seconds)).to.equal(text);
-    });
-  }
+  it('has its two largest units, as in 14m:10s', () => {
+    expect(TABLE.map(([seconds]) => [seconds, formatAge(seconds)])).to.deep.equal(TABLE);
+  });
 });

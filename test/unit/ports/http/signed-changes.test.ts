@@ -103,6 +103,7 @@ describe('changes on a monitor with a secret', () => {
   });
 
   it('need a signature, but reading needs none', async () => {
+    expectRefused(await ask(bed, ORDER, { method: 'PUT', rawBody: BODY }), /must be signed/);
     expect((await ask(bed, '/api/v1/groups')).status).to.equal(200);
   });
 });
