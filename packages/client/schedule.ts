@@ -1,6 +1,6 @@
 // Scheduled jobs that run once in the whole group. The group's checkpoint records each run before it starts.
 
-import { randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import type { Member } from './member.js';
 
 /** Returns the first slot after a time, both in whole ms of Unix time; Infinity if there is none. */
@@ -8,6 +8,8 @@ export type NextSlot = (afterUnixMs: number) => number;
 
 export interface Schedule {
   readonly next: NextSlot;
+  /** Identifies `next`, as a cron expression does. When it changes, the past slots of the new one are not made up. */
+  readonly expression?: string | undefined;
   /** `slotUnixMs` is when the job was due. The next run waits for this one. A run that fails is not repeated. */
   readonly job: (slotUnixMs: number, token: number) => Promise<void> | void;
   /** A slot that is later than this is skipped, unless it is the latest. Default: 10 minutes. */
@@ -41,13 +43,14 @@ const RETRY_MS = 1000;
 const CATCH_UP_MS = 600_000;
 /** A recorded slot that lies further ahead comes from a wrong clock, and must not block the job until then. */
 const MAX_SKEW_MS = 3 * 3_600_000;
-/** The checkpoint is a slot, followed by this word or by the ID of the scheduler that has claimed it. */
+/** The checkpoint has a slot, this word or the ID of the scheduler that has claimed it, and the expression's hash. */
 const ENDED = 'ended';
 
 class Scheduler {
   readonly #member: Leader;
   readonly #options: Schedule;
   readonly #id = randomUUID();
+  readonly #hash: string;
   readonly #sinceUnixMs = Date.now();
   #checkpoint: string | null = null;
   /** Nothing is to be done under this token between these times. */
@@ -60,6 +63,8 @@ class Scheduler {
   constructor(member: Leader, options: Schedule) {
     this.#member = member;
     this.#options = options;
+    const { expression = '' } = options;
+    this.#hash = createHash('sha256').update(expression).digest('hex').slice(0, 12);
   }
 
   close(): void {
@@ -82,14 +87,21 @@ class Scheduler {
     if (idle?.token === token && idle.fromUnixMs <= now && now < idle.untilUnixMs)
       return Math.min(POLL_MS, idle.untilUnixMs - now);
     this.#checkpoint = await this.#member.readCheckpoint();
-    const [time = '', owner] = this.#checkpoint?.split(' ') ?? [];
+    const [time = '', owner, hash = ''] = this.#checkpoint?.split(' ') ?? [];
     const last = Date.parse(time);
-    if (Number.isNaN(last)) await this.#record(Math.min(now, this.#sinceUnixMs), ENDED);
+    const since = Math.min(now, this.#sinceUnixMs);
+    if (Number.isNaN(last)) await this.#record(since, ENDED);
     else if (last > now + MAX_SKEW_MS) {
       await this.#record(now, ENDED);
       this.#notice(`the last run is dated ${time}: check the clocks. The schedule continues from now`);
-    } else if (owner === ENDED) await this.#advance(last, now, token);
-    else await this.#resolve(last, owner === this.#id, token);
+    } else if (owner !== ENDED) await this.#resolve(last, owner === this.#id, hash, token);
+    else if (hash === this.#hash) await this.#advance(last, now, token);
+    else {
+      // A standby may have had the new schedule for days, while the leader followed the old one.
+      const from = Math.max(last, since, now - CATCH_UP_MS);
+      await this.#record(from, ENDED);
+      this.#notice(`the schedule has changed, and applies from ${iso(from)}`);
+    }
     return 0;
   }
 
@@ -108,14 +120,14 @@ class Scheduler {
     await this.#run(slot, token);
   }
 
-  /** Handles a slot that is claimed, but whose end is not recorded. */
-  async #resolve(slot: number, isOwn: boolean, token: number): Promise<void> {
+  /** Handles a slot that is claimed, but whose end is not recorded. It stays a slot of the schedule with that hash. */
+  async #resolve(slot: number, isOwn: boolean, hash: string, token: number): Promise<void> {
     const started = this.#started?.slot === slot ? this.#started : null;
-    if (started?.isFinished === true) return this.#record(slot, ENDED);
+    if (started?.isFinished === true) return this.#record(slot, ENDED, hash);
     const isUnused = isOwn && started === null;
     const runs = isUnused || this.#options.reruns === true;
     // An own claim is written again, because it may not have reached a majority.
-    await this.#record(slot, runs ? this.#id : ENDED);
+    await this.#record(slot, runs ? this.#id : ENDED, hash);
     if (!isUnused) this.#notice(`the run of ${iso(slot)} may not have finished, and is ${runs ? '' : 'not '}repeated`);
     if (runs) await this.#run(slot, token);
   }
@@ -131,8 +143,8 @@ class Scheduler {
     started.isFinished = this.#member.token === token;
   }
 
-  async #record(slot: number, owner: string): Promise<void> {
-    await this.#member.replaceCheckpoint(this.#checkpoint, `${iso(slot)} ${owner}`);
+  async #record(slot: number, owner: string, hash = this.#hash): Promise<void> {
+    await this.#member.replaceCheckpoint(this.#checkpoint, `${iso(slot)} ${owner} ${hash}`);
     this.#lastNotice = '';
   }
 

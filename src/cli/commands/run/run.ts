@@ -8,6 +8,7 @@ import type { CommandSettings } from '../../../engines/command/keys.js';
 import { memberSocketOf } from '../../../engines/member/member-socket.js';
 import { fingerprintSchema } from '../../../engines/member/member-state.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
+import { whyNotRun } from '../../../platform/processes/executable.js';
 import { systemTimers } from '../../../platform/timers.js';
 import type { GroupOptions } from '../../client/session.js';
 import { DEFAULT_CONFIG_FILE, readRunConfig } from '../../client/host-config.js';
@@ -32,6 +33,7 @@ export async function run(io: Io, command: readonly string[], options: RunOption
   const { group } = options;
   if (group === undefined) throw usage('--group is required', 'Add --group NAME.');
   const mode = modeOf(options);
+  if (mode.kind === 'job') checkJob(command, io.env['PATH']);
   const { dataDir, engine } = await readRunConfig(options.config ?? io.configFile ?? DEFAULT_CONFIG_FILE, group);
   if (engine !== (command.length > 0 ? 'app' : 'command')) {
     const hint = 'A group with engine: app needs a command after --. One with engine: command needs none.';
@@ -95,6 +97,13 @@ function modeOf(options: RunOptions): RunMode {
   return timetable === null ? { kind: standby === true ? 'restart' : 'leader-only' } : { kind: 'job', ...timetable };
 }
 
+/** Any other program ends `ts run` if it cannot start. A job would stay `ok`, and use up one slot after another. */
+function checkJob([program]: readonly string[], searchPath = '/bin:/usr/bin'): void {
+  const problem = program === undefined ? null : whyNotRun(program, searchPath);
+  if (problem !== null)
+    throw usage(`the program ${program} ${problem}`, "Correct the command. For a shell's syntax, use: sh -c 'COMMAND'");
+}
+
 function signalOf(name: string): number {
   const found = Object.entries(constants.signals).find(([known]) => known === name || known === `SIG${name}`);
   if (found === undefined) throw usage(`--signal: unknown signal "${name}"`, 'For example: HUP or USR2.');
@@ -110,7 +119,7 @@ function urlOf(option: string, text: string | undefined): string | undefined {
 function fingerprintOf(files: readonly string[], mode: RunMode): Readonly<Record<string, string>> {
   const hashOf = (content: Buffer | string): string => createHash('sha256').update(content).digest('hex').slice(0, 12);
   const hashes = Object.fromEntries(files.map((file) => [file, hashOf(contentOf(file))]));
-  if (mode.kind === 'job') hashes['the schedule'] = hashOf(mode.text);
+  if (mode.kind === 'job') hashes['the schedule'] = hashOf([mode.expression, mode.catchUpMs, mode.reruns].join());
   if (fingerprintSchema.safeParse(hashes).success) return hashes;
   throw usage('--fingerprint: the paths are too many or too long', 'Specify one file that lists their checksums.');
 }

@@ -13,10 +13,7 @@ export interface TimetableOptions {
   readonly rerun?: boolean | undefined;
 }
 
-export interface Timetable extends Pick<Schedule, 'next' | 'catchUpMs' | 'reruns'> {
-  /** Equal on members with the same options. */
-  readonly text: string;
-}
+export type Timetable = Pick<Schedule, 'next' | 'expression' | 'catchUpMs' | 'reruns'>;
 
 /** Null if the program is not a job. */
 export function timetableOf({ every: period, cron, timeZone, catchUp, rerun }: TimetableOptions): Timetable | null {
@@ -25,9 +22,8 @@ export function timetableOf({ every: period, cron, timeZone, catchUp, rerun }: T
   // Not the host's zone: members in different zones would each run the job at their own hour.
   const zone = timeZone ?? 'UTC';
   const policy = { catchUpMs: durationOf('--catch-up', catchUp, '0s'), reruns: rerun };
-  const text = JSON.stringify([periodMs, cron, zone, policy]);
-  if (cron !== undefined) return { ...policy, text, next: cronSlots(cron, zone) };
-  if (periodMs !== undefined) return { ...policy, text, next: every(periodMs) };
+  if (cron !== undefined) return { ...policy, expression: `${cron} ${zone}`, next: cronSlots(cron, zone) };
+  if (periodMs !== undefined) return { ...policy, expression: `${periodMs}ms`, next: every(periodMs) };
   if (catchUp === undefined && rerun === undefined) return null;
   throw usage('--catch-up and --rerun need --cron or --every', CRON_EXAMPLE);
 }
@@ -50,12 +46,19 @@ function cronSlots(pattern: string, timezone: string): NextSlot {
   try {
     // The library would take this for a single date.
     if (pattern.includes(':')) throw new Error('it is not a cron expression');
-    const cron = new Cron(pattern, { timezone });
+    const cron = new Cron(pattern, { timezone, domAndDow: needsBothDays(pattern) });
     if (cron.nextRun() === null) throw new Error('it is never due');
     return (afterUnixMs) => cron.nextRun(new Date(afterUnixMs))?.getTime() ?? Number.POSITIVE_INFINITY;
   } catch (error) {
     throw usage(`--cron: "${pattern}" is invalid: ${errorMessage(error).replace(/^CronPattern: /, '')}`, CRON_EXAMPLE);
   }
+}
+
+/** In a crontab either the day of the month or that of the week must match, but both if one begins with a star. */
+function needsBothDays(pattern: string): boolean {
+  const fields = pattern.trim().split(/\s+/);
+  const [ofMonth = '', , ofWeek = ''] = fields.slice(fields.length > 5 ? 3 : 2);
+  return ofMonth.startsWith('*') || ofWeek.startsWith('*');
 }
 
 function usage(problem: string, hint: string): AppError {

@@ -62,6 +62,26 @@ describe('a schedule', () => {
     expect(runs).to.deep.equal(['a864000']);
   });
 
+  for (const isInterrupted of [false, true])
+    it(`does not apply a new expression to the past, after ${isInterrupted ? 'an interrupted' : 'a'} run`, async () => {
+      const a = join('a', 1, { job: () => (isInterrupted ? new Promise(() => undefined) : undefined) });
+      await pass(17);
+      a.token = null;
+      join('b', 2, { next: every(4000), expression: '4s' });
+      await pass(8);
+      expect(runs).to.deep.equal(['a110', 'b120', 'b124']);
+      expect(notices.at(-1)).to.equal('the schedule has changed, and applies from 1970-01-01T00:01:57.500Z');
+    });
+
+  for (const lateS of [60, 3600])
+    it(`${lateS > 600 ? 'skips' : 'runs'} a slot of ${lateS} s ago that only the standby's expression had`, async () => {
+      const [a, b] = [join('a', 1), join('b', null, { next: every(86_400_000), expression: '1d' })];
+      await pass(2);
+      [a.token, b.token, unixMs] = [null, 2, 86_400_000 + 1000 * lateS];
+      await pass(3);
+      expect(runs).to.deep.equal(lateS > 600 ? [] : ['b86400']);
+    });
+
   for (const reruns of [false, true])
     it(`reports an interrupted run, and ${reruns ? 'repeats it if asked' : 'does not repeat it'}`, async () => {
       const [a, b] = [join('a', 1, { job: () => new Promise(() => undefined) }), join('b', null, { reruns })];

@@ -17,6 +17,22 @@ describe('the timetable of ts run', () => {
     });
   }
 
+  for (const [cron, day] of [
+    ['0 0 2 * MON', '02'],
+    ['0 0 */2 * MON', '11'],
+    ['0 0 0 8-14 * */7', '10'],
+  ] as const)
+    it(`combines the days of ${cron} as a crontab does`, () => {
+      expect(timetableOf({ cron })?.next(Date.parse('2027-01-01'))).to.equal(Date.parse(`2027-01-${day}`));
+    });
+
+  it('changes with the times, but not with the handling of missed runs', () => {
+    const { expression } = timetableOf({ cron: '@daily' }) ?? {};
+    expect(timetableOf({ cron: '@daily', rerun: true, catchUp: '1h' })).to.include({ expression });
+    for (const other of [{ cron: '@hourly' }, { cron: '@daily', timeZone: 'Asia/Tokyo' }, { every: '1h' }])
+      expect(timetableOf(other)).not.to.include({ expression });
+  });
+
   for (const [options, problem] of [
     [{ cron: '61 * * * *' }, 'is invalid'],
     [{ cron: '' }, 'is invalid'],
