@@ -356,3 +356,4 @@ groups:
       #auth_source: admin
       #max_delay: 30s
       #stuck_after: 5m
+      #key_file: /etc/quorate/mongodb-key

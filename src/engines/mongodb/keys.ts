@@ -3,7 +3,7 @@
 import * as z from 'zod/mini';
 import { optional, withDefault } from '../../platform/values/key.js';
 import { duration } from '../../platform/values/quantity.js';
-import { text } from '../../platform/values/word.js';
+import { absolutePath, text } from '../../platform/values/word.js';
 
 const mongodb = z.strictObject({
   replica_set: optional(text('a name'), 'any name', 'Expected name of the replica set.'),
@@ -13,6 +13,11 @@ const mongodb = z.strictObject({
     duration('1s', '7d'),
     '5m',
     'A member that is neither PRIMARY nor SECONDARY for this long is reported.',
+  ),
+  key_file: withDefault(
+    absolutePath,
+    '/etc/quorate/mongodb-key',
+    "A copy of the set's key file. Read only when this host's server is added, to check that it is empty.",
   ),
 });
 

@@ -3,11 +3,10 @@
 
 import * as z from 'zod/mini';
 import { majorityOf, type ServerId } from '../../../sentinel/index.js';
-import { errorMessage } from '../../platform/errors.js';
 import { identifyMember, waitingStep, type MemberChange, type MemberStep } from '../contract/members.js';
-import { DirectClient } from './client.js';
 import type { MemberView, SetConfig } from './documents.js';
 import type { ReplicaSet } from './member.js';
+import { requireEmptyNewcomer } from './newcomer.js';
 import { COMMAND_TIMEOUT_MS, freshPrimary, requirePrimary, solePrimary, stepDown } from './steering.js';
 
 const MAX_VOTERS = 7;
@@ -26,7 +25,7 @@ async function addition(set: ReplicaSet, view: MemberView, server: ServerId): Pr
   if (unready !== undefined) throw new Error(`${unready.host} is down or not in sync: repair or remove it first`);
   if (votersOf(view).length >= MAX_VOTERS)
     throw new Error(`a replica set has at most ${MAX_VOTERS} voters: remove one first`);
-  await requireUnconfigured(set, server);
+  await requireEmptyNewcomer(set, server, view.status.set);
   const { members } = view.config;
   const id = 1 + Math.max(...members.map((each) => Number(each['_id'])));
   // With a higher priority it would take over as soon as it has caught up.
@@ -35,22 +34,6 @@ async function addition(set: ReplicaSet, view: MemberView, server: ServerId): Pr
     text: `adding ${server} to ${view.status.set}`,
     run: () => reconfigure(set, view.config, [...members, { _id: id, host: server, votes: 1, priority }]),
   };
-}
-
-const helloSchema = z.object({ setName: z.optional(z.string()), isreplicaset: z.optional(z.boolean()) });
-
-/** A new server has no users yet, and `hello` needs none. */
-async function requireUnconfigured(set: ReplicaSet, server: ServerId): Promise<void> {
-  const client = new DirectClient(server, { ...set, auth: null });
-  const reply = await client
-    .run({ hello: 1 }, COMMAND_TIMEOUT_MS)
-    .catch((cause: unknown) => Promise.reject(new Error(`${server} cannot join: ${errorMessage(cause)}`, { cause })))
-    .finally(() => void client.close());
-  const { setName, isreplicaset } = helloSchema.parse(reply);
-  if (setName !== undefined)
-    throw new Error(`${server} belongs to another replica set, named ${setName}: start it with an empty dbPath`);
-  if (isreplicaset !== true)
-    throw new Error(`${server} is a standalone server: start it with replication.replSetName and an empty dbPath`);
 }
 
 function removal(set: ReplicaSet, view: MemberView, name: string): readonly MemberStep[] {

@@ -1,0 +1,60 @@
+import { expect } from 'chai';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { MongoClient } from 'mongodb';
+import { serverId } from '../../../sentinel/index.js';
+import { mongodbDefaults } from '../../../src/engines/mongodb/keys.js';
+import { requireEmptyNewcomer } from '../../../src/engines/mongodb/newcomer.js';
+import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { Fleet } from '../../kit/fleet/fleet.js';
+import { askMongo, MONGOD_BIN } from '../../kit/fleet/mongo-set.js';
+import { requireMongod } from '../../kit/servers/conda-forge.js';
+
+describe('a real MongoDB server that is to join a replica set', function () {
+  this.timeout(180_000);
+  let fleet: Fleet;
+  let mongod: string;
+  const key = (name: string) => join(fleet.dir, name);
+  before(async function () {
+    mongod = MONGOD_BIN ?? (await requireMongod(this));
+    fleet = new Fleet(125);
+    const keys = { key: 'thekey\noftheset\n', list: '- thekeyoftheset\n- thenextkey\n', wrong: 'anotherkey' };
+    for (const [name, text] of Object.entries(keys)) writeFileSync(key(name), text, { mode: 0o600 });
+  });
+  after(() => fleet?.close());
+
+  const start = async (n: number, ...args: readonly string[]) => {
+    mkdirSync(join(fleet.home(n), 'data'), { recursive: true });
+    const own = ['--bind_ip', fleet.address(n), '--dbpath', 'data', '--nounixsocket'];
+    const quick = '--setParameter=shutdownTimeoutMillisForSignaledShutdown=0';
+    const handle = await fleet.start(n, 'mongod', [mongod, ...own, quick, ...args]);
+    await askMongo(fleet.address(n), { hello: 1 });
+    return handle;
+  };
+  const verdict = (n: number, { file = 'key', from = n, set = 'rs0' } = {}) => {
+    const settings = { ...mongodbDefaults(), key_file: key(file) };
+    const access = { auth: null, tls: null, settings, timers, clientName: 'test', address: fleet.address(from) };
+    return requireEmptyNewcomer(access, serverId(`${fleet.address(n)}:27017`), set).then(() => 'accepted', String);
+  };
+
+  it('is refused if it has data, with or without access control', async () => {
+    let server = await start(1);
+    const client = new MongoClient(`mongodb://${fleet.address(1)}`);
+    await client.db('shop').collection('orders').insertOne({});
+    await client.close();
+    expect(await verdict(1)).to.include('is a standalone server');
+    for (const args of [[], ['--keyFile', key('key')]]) {
+      await server.stop(60_000);
+      server = await start(1, '--replSet', 'rs0', ...args);
+      expect(await verdict(1)).to.include('has data, which joining would erase');
+    }
+  });
+
+  it('is accepted only if the monitor on its host finds it empty, and started for this set', async () => {
+    await start(2, '--replSet', 'rs0', '--keyFile', key('key'));
+    for (const options of [{ file: 'missing' }, { file: 'wrong' }, { from: 1 }])
+      expect(await verdict(2, options)).to.include('may have data');
+    expect(await verdict(2, { set: 'other' })).to.include('waits for the replica set rs0');
+    for (const file of ['key', 'list']) expect(await verdict(2, { file })).to.equal('accepted');
+  });
+});
