@@ -70,7 +70,13 @@ class Plan {
   }
 
   /** What an interrupted addition has left undone. */
-  completion(view: ClusterView, { name, isUp }: ClusterMember): readonly MemberStep[] {
+  async completion(view: ClusterView, { name, isUp }: ClusterMember): Promise<readonly MemberStep[]> {
+    const own = isUp ? null : await this.#inspect(name);
+    if (own?.size === '1' && own.queues !== 'stopped') {
+      throw new Error(
+        `${name} has lost its data and runs alone, but the cluster still lists it. On its host, run: rabbitmqctl stop_app; ts remove host ${hostOf(this.#server)} --group GROUP; rabbitmqctl start_app. Then add it again`,
+      );
+    }
     const start = { text: `starting ${name}`, run: () => this.#run('rabbitmqctl', name, 'start_app') };
     return [...(isUp ? [] : [start]), ...(this.#hasReplicas(view, name) ? [] : this.#growth(name))];
   }
@@ -103,14 +109,19 @@ class Plan {
     const host = hostOf(this.#server);
     if (host !== this.#cluster.address)
       throw new Error(`only a monitor on ${host} can join its node: add that host, or run rabbitmqctl join_cluster`);
-    const output = await this.#run('rabbitmqctl', '', 'eval', INSPECT);
-    const [, name, size, queues] = /\{'?([^',]+)'?,\s*(\d+),\s*(\w+)\}/.exec(output) ?? [];
-    if (name === undefined) throw new Error(`rabbitmqctl does not describe the node on ${host}`);
+    const { name, size, queues } = await this.#inspect('');
     if (queues === 'stopped')
       throw new Error(`${name} is stopped: run rabbitmqctl start_app there, after force_reset if it was removed`);
     if (size !== '1') throw new Error(`${name} belongs to another cluster: remove it from that one first`);
     if (queues !== '0') throw new Error(`${name} has queues, which joining would erase: move or delete them first`);
     return name;
+  }
+
+  async #inspect(node: string) {
+    const output = await this.#run('rabbitmqctl', node, 'eval', INSPECT);
+    const [, name, size, queues] = /\{'?([^',]+)'?,\s*(\d+),\s*(\w+)\}/.exec(output) ?? [];
+    if (name === undefined) throw new Error(`rabbitmqctl does not describe the node on ${hostOf(this.#server)}`);
+    return { name, size, queues };
   }
 
   #growth(name: string): readonly MemberStep[] {

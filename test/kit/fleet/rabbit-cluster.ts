@@ -35,7 +35,7 @@ export class RabbitCluster {
       await this.#fleet.start(n, 'epmd', ['epmd']);
       this.nodes.set(
         n,
-        await this.#fleet.start(n, 'rabbitmq', [...this.#environment(n), '/usr/lib/rabbitmq/bin/rabbitmq-server']),
+        await this.#fleet.start(n, 'rabbitmq', [...this.environment(n), '/usr/lib/rabbitmq/bin/rabbitmq-server']),
       );
       await waitFor(`node ${n}`, async () => (await this.api(n, 'GET', 'whoami')).includes('quorate'), 120_000);
     }
@@ -51,7 +51,7 @@ export class RabbitCluster {
   }
 
   async ctl(n: number, ...words: readonly string[]): Promise<string> {
-    return (await this.#fleet.exec(n, [...this.#environment(n), '/usr/lib/rabbitmq/bin/rabbitmqctl', ...words])).said;
+    return (await this.#fleet.exec(n, [...this.environment(n), '/usr/lib/rabbitmq/bin/rabbitmqctl', ...words])).said;
   }
 
   /** Calls a node's management API. */
@@ -67,7 +67,8 @@ export class RabbitCluster {
     await this.api(n, 'PUT', `queues/%2F/${name}`, { durable: true, arguments: { 'x-queue-type': type } });
   }
 
-  #environment(n: number): readonly string[] {
+  /** The argument prefix for the programs of a node. */
+  environment(n: number): readonly string[] {
     const home = this.#fleet.home(n);
     return [
       'env',

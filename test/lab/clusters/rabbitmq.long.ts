@@ -8,6 +8,7 @@ import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 
 const GROUP = 'broker';
+const SETTINGS = { check_interval: '2s', cluster_name: 'exchange' };
 const TIMEOUT_MS = 90_000;
 
 describe('a real cluster of RabbitMQ', function () {
@@ -21,7 +22,7 @@ describe('a real cluster of RabbitMQ', function () {
     await rabbit.start();
     await rabbit.declare(1, 'orders', 'quorum');
     await startWebMembers(fleet, 80);
-    broker = { ...rabbit.group(), rabbitmq: { check_interval: '2s', cluster_name: 'exchange' } };
+    broker = { ...rabbit.group(), rabbitmq: SETTINGS };
     await fleet.startMonitors([broker]);
   });
   beforeEach(() => fleet.settle(GROUP, TIMEOUT_MS));
@@ -103,6 +104,27 @@ describe('a real cluster of RabbitMQ', function () {
     );
     expect((await fleet.ts(1, 'drain', fleet.address(1))).said).to.include('NOT safe to restart');
     await rabbit.nodes.get(2)?.restart();
+  });
+
+  it('takes back a node that has lost its data, by the steps that it prints', async () => {
+    const tool_prefix = (n: number) => [...rabbit.environment(n), 'PATH=/usr/lib/rabbitmq/bin:/usr/bin'];
+    await fleet.startMonitors((n) => [{ ...broker, rabbitmq: { ...SETTINGS, tool_prefix: tool_prefix(n) } }]);
+    await rabbit.nodes.get(3)?.stop(TIMEOUT_MS);
+    await fleet.exec(3, [
+      'sh',
+      '-ec',
+      `cd ${fleet.home(3)}; rm -r rabbitmq; sed -i /^cluster_formation/d rabbitmq.conf`,
+    ]);
+    await rabbit.nodes.get(3)?.restart();
+    await fleet.shows(3, GROUP, /\.7 active - - other members/, TIMEOUT_MS);
+    expect((await fleet.ts(1, 'add', 'host', '10.0.0.7')).said).to.include(
+      'rabbitmqctl stop_app; ts remove host 10.0.0.7',
+    );
+    await rabbit.ctl(3, 'stop_app');
+    await fleet.order(3, 'remove', 'host', '10.0.0.7', '--group', GROUP);
+    await rabbit.ctl(3, 'start_app');
+    await fleet.order(1, 'add', 'host', '10.0.0.7');
+    await fleet.shows(3, GROUP, /^ok[^]*Members working: 3\/3/, TIMEOUT_MS);
   });
 
   it('can be watched with only the permissions in the guide', async () => {
