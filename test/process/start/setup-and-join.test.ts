@@ -294,4 +294,11 @@ describe('a cluster that is made with ts setup and ts join', function () {
     await site.settle([1, 2, 3]);
     expect(await redis(1, 'ROLE')).to.match(/^slave/);
   });
+
+  it('tells a joining host how to add its server to a watched group', async () => {
+    await ts('add', 'group', 'web', '--engine', 'http', '--servers', site.address(1), ...config(1));
+    const { output } = await run(2, joining(), 'wait');
+    const [, advice = ''] = /web has no server on this host.* run: ts (.*)/.exec(output) ?? [];
+    expect((await ts(...advice.split(' '), ...config(2))).stdout, output).to.include(`watches ${site.address(2)}:80`);
+  });
 });

@@ -3,7 +3,7 @@
 
 import { existsSync } from 'node:fs';
 import { MAX_MEMBERS } from '../../../../sentinel/index.js';
-import { isWatched } from '../../../api/group.js';
+import { isWatched, type GroupDocument } from '../../../api/group.js';
 import { membersDocumentSchema } from '../../../api/join.js';
 import type { HostFile } from '../../../config/load.js';
 import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
@@ -69,7 +69,20 @@ export async function join(io: Io, options: JoinOptions, address: string, given?
   for (const group of groups.filter((each) => !each.isWatched && localPortOf(each, self) !== null))
     await progress.awaitServer(local, { group: group.name, address: self });
   const { hosts } = await withPeer(io, file, fetchMembers);
-  return progress.finish(`\n${self} has joined. ${adviceFor(hosts.length, io.programName ?? 'ts')}`, { hosts });
+  const ts = io.programName ?? 'ts';
+  const all = await withPeer(io, file, (client) => fetchGroups(client, undefined));
+  const lines = [`${self} has joined. ${adviceFor(hosts.length, ts)}`, ...watchedAdvice(all, self, ts)];
+  return progress.finish(`\n${lines.join('\n')}`, { hosts });
+}
+
+/** The operator prepares the servers of watched groups, so a join does not add them. */
+function watchedAdvice(groups: readonly GroupDocument[], self: string, ts: string): readonly string[] {
+  return groups
+    .filter((group) => isWatched(group) && !group.servers.some(({ host }) => host === self))
+    .map(
+      ({ group }) =>
+        `${group} has no server on this host. To add one, start it and run: ${ts} add host ${self} --group ${group}`,
+    );
 }
 
 function adviceFor(hosts: number, ts: string): string {
