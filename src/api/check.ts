@@ -6,13 +6,16 @@ import { certificateWarnings, expiryOf, hasExpired, lastEndMs } from '../config/
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import { pathText } from '../config/file/path.js';
 import { warningsAbout } from '../config/warnings.js';
+import type { OtherPorts } from '../engines/contract/engine-kind.js';
+import { engineOf } from '../engines/registry.js';
 import type { HostView } from '../host/preflight/host-view.js';
 import { findingsOf } from '../host/preflight/preflight.js';
 import type { Survey } from '../host/preflight/survey.js';
 import type { LinkState } from '../net/peers/peer.js';
+import { joinAddress } from '../platform/endpoint/host-port.js';
 import { toSeconds } from '../platform/values/times.js';
 import type { HostFinding } from './config.js';
-import { boolean, documentSchema, numberOrNull, orNull, string, stringOrNull, type Infer } from './schema.js';
+import { boolean, documentSchema, number, numberOrNull, orNull, string, stringOrNull, type Infer } from './schema.js';
 
 export const checkDocumentSchema = documentSchema(() => ({
   /** The name of the group. */
@@ -33,8 +36,10 @@ export const checkDocumentSchema = documentSchema(() => ({
   fsync_ms: numberOrNull,
   /** The link to each other monitor of the group. */
   links: z.array(linkDocumentSchema),
-  /** Whether each server of the group is reachable from this monitor. */
+  /** Whether this monitor reaches each server and, if its host has one, the ports that the servers use among them. */
   servers: z.array(reachDocumentSchema),
+  /** The TCP ports that the group needs besides those for its clients. */
+  other_ports: z.array(number),
   /**
    * The group settings that should match on all monitors, by their names in `quorate.yaml`. Nested keys have names such
    * as `postgres.acknowledgements`. Paths, commands and credentials are omitted. Durations are in seconds, except that
@@ -98,9 +103,26 @@ export function reachDocument({ server, views }: ServerSnapshot, self: MonitorId
   if (fault !== null) return { server, problem: fault, hint: null };
   if (view?.evidence === 'refused') return { server, ...REFUSED };
   const isSilent = view === undefined || view.answeredAgoMs === null || view.evidence === 'silent';
-  return { server, ...(isSilent ? SILENT : { problem: null, hint: null }) };
+  return { server, ...(isSilent ? SILENT : REACHED) };
 }
 
+export function otherPortsOf({ engine, engineKeys }: GroupConfig): OtherPorts {
+  const kind = engineOf(engine);
+  return (kind.elects === 'servers' ? kind.otherPorts?.(engineKeys) : undefined) ?? { tested: [], untested: [] };
+}
+
+/** Tests the ports on which the server of the host `self` must reach the others. */
+export async function peerReach(group: GroupConfig, self: string, survey: Survey): Promise<readonly ReachDocument[]> {
+  const hosts = new Set(group.servers.map(hostOf));
+  if (!hosts.delete(self)) return [];
+  const test = async (host: string, port: number): Promise<ReachDocument> => {
+    const state = await survey.portState({ host, port });
+    return { server: joinAddress(host, port), ...{ open: REACHED, refused: REFUSED, silent: SILENT }[state] };
+  };
+  return Promise.all([...hosts].flatMap((host) => otherPortsOf(group).tested.map((port) => test(host, port))));
+}
+
+const REACHED = { problem: null, hint: null };
 const SILENT = { problem: 'not responding', hint: 'check that no firewall blocks its port and that it is not hung' };
 const REFUSED = { problem: 'connection refused', hint: 'start the server, and check that it listens on this address' };
 

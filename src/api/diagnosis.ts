@@ -10,7 +10,7 @@ import { SingleFlightCache } from '../net/client-limits/single-flight-cache.js';
 import type { PeerLinks } from '../net/peers/links.js';
 import { within, type Timers } from '../platform/timers.js';
 import { isoTime } from '../platform/values/times.js';
-import { linkDocument, reachDocument, hostFindings, type CheckDocument } from './check.js';
+import { linkDocument, reachDocument, hostFindings, otherPortsOf, peerReach, type CheckDocument } from './check.js';
 import { documentSchema, string, type Infer } from './schema.js';
 import { sharedSettings, shownConfig } from './settings.js';
 import type { Supervisor } from './supervisor.js';
@@ -82,16 +82,24 @@ export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
   });
   const measure = () => survey.fsyncMs(dirname(config().stateFile));
   const disk = new SingleFlightCache({ load: measure, nowMs: () => timers.nowMs(), minTtlMs: DISK_TTL_MS });
+  const groupOf = (group: string) => config().groups.find(({ name }) => name === group);
+  const testPorts = async (name: string) => {
+    const group = groupOf(name);
+    return group === undefined ? [] : peerReach(group, config().address, survey);
+  };
+  const ports = new SingleFlightCache({ load: testPorts, nowMs: () => timers.nowMs() });
   return {
     check: async (snapshot) => {
       const { group, self, monitors, servers } = snapshot;
       const received_at = isoTime(nowUnixMs());
-      const settings = config().groups.find(({ name }) => name === group);
-      const [found, fsyncMs, machine] = await Promise.all([
+      const settings = groupOf(group);
+      const [found, fsyncMs, machine, peers] = await Promise.all([
         findings.get(''),
         within({ timers, timeoutMs: HOST_TIMEOUT_MS, work: disk.get(''), onTimeout: () => null }),
         survey.machine(),
+        ports.get(group),
       ]);
+      const reached = [...servers.map((each) => reachDocument(each, self)), ...peers];
       return {
         group,
         monitor: self,
@@ -104,7 +112,9 @@ export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
         links: monitors.flatMap(({ monitor, isSelf }) =>
           isSelf ? [] : [linkDocument(monitor, links.stateOf(monitor), roundTripMs(monitor))],
         ),
-        servers: servers.map((each) => reachDocument(each, self)),
+        // An arbitrator is listed with the port that is tested.
+        servers: [...new Map(reached.map((each) => [each.server, each])).values()],
+        other_ports: settings === undefined ? [] : Object.values(otherPortsOf(settings)).flat(),
         settings: settings === undefined ? {} : sharedSettings(settings),
         findings: found,
       };

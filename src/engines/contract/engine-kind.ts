@@ -42,8 +42,16 @@ export interface WatchedKind<Name extends string = string, Keys extends EngineKe
   minWorking(values: ValuesOf<Keys>, servers: number): number;
   /** For a cluster whose quorum is a majority of its current members, some of which may only vote. */
   dynamicQuorum?(values: ValuesOf<Keys>, servers: readonly ServerId[]): { readonly arbitrators: readonly ServerId[] };
+  otherPorts?(values: ValuesOf<Keys>): OtherPorts;
   /** Creates the engine for one group. Throws `E_CONFIG` if a certificate or key cannot be read. */
   open(settings: EngineSettings<Keys>, caller: Caller): WatchedEngine;
+}
+
+/** The TCP ports that a cluster needs besides those in `servers`. */
+export interface OtherPorts {
+  /** Every running server accepts the others on these, so `ts check cluster` tests them. */
+  readonly tested: readonly number[];
+  readonly untested: readonly number[];
 }
 
 /** Servers whose master is elected by the monitors. */

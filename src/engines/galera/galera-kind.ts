@@ -12,6 +12,7 @@ import { steerGalera } from './steering.js';
 
 /** The SSLRequest packet: header, capabilities (4.1 protocol, TLS), maximum packet size, character set, padding. */
 const SSL_REQUEST = [32, 0, 0, 1, 0x01, 0x8a, 0, 0, 0, 0, 0, 1, 45, ...new Uint8Array(23)];
+const SST_PORT = 4444;
 
 export const galeraKind: WatchedKind<'galera', typeof GALERA_KEYS> = {
   name: 'galera',
@@ -27,6 +28,11 @@ export const galeraKind: WatchedKind<'galera', typeof GALERA_KEYS> = {
   dynamicQuorum: (values, servers) => ({
     arbitrators: servers.filter((server) => isArbitrator(server, galeraSettings(values))),
   }),
+  otherPorts: (values) => {
+    const port = galeraSettings(values).group_port;
+    // A joiner would take a test of the ports for state transfers for its donor's connection.
+    return { tested: [port], untested: [port + 1, SST_PORT] };
+  },
   open: ({ auth, tls, engineKeys, servers = [] }, caller) => {
     // The driver takes only PEM text, so this merely validates it.
     prepareTls(tls, 'galera');

@@ -8,6 +8,9 @@ import { planMembers } from './membership.js';
 import { RabbitNode, type Cluster } from './node.js';
 import { steerRabbitmq } from './steering.js';
 
+/** Where Erlang nodes look up each other's distribution port. */
+const EPMD_PORT = 4369;
+
 export const rabbitmqKind: WatchedKind<'rabbitmq', typeof RABBITMQ_KEYS> = {
   name: 'rabbitmq',
   defaultPort: 5672,
@@ -20,6 +23,10 @@ export const rabbitmqKind: WatchedKind<'rabbitmq', typeof RABBITMQ_KEYS> = {
   neededKeys: ['auth'],
   sharedTexts: ['rabbitmq.cluster_name', 'rabbitmq.vhost', 'rabbitmq.queues'],
   minWorking: (_values, servers) => majorityOf(servers),
+  otherPorts: ({ rabbitmq = rabbitmqDefaults() }) => ({
+    tested: [EPMD_PORT, rabbitmq.distribution_port],
+    untested: [rabbitmq.management_port],
+  }),
   open: ({ auth, tls, engineKeys, servers = [] }, caller) => {
     const settings = engineKeys.rabbitmq ?? rabbitmqDefaults();
     const cluster: Cluster = { ...caller, auth, tls: prepareTls(tls, 'rabbitmq'), settings, servers, nodes: new Map() };

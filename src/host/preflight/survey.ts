@@ -1,4 +1,4 @@
-// What only `ts check cluster` needs to know about a host: its disk, its machine, and its servers' certificates.
+// What only `ts check cluster` needs to know about a host: its disk, its machine, and its servers' ports and certificates.
 
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
@@ -9,8 +9,9 @@ import { checkServerIdentity, connect as connectTls, type DetailedPeerCertificat
 import type { ServerId } from '../../../sentinel/index.js';
 import type { GroupConfig } from '../../config/config.js';
 import type { Tls } from '../../engines/contract/engine-kind.js';
+import { portState } from '../../engines/http/web-client.js';
 import { engineOf } from '../../engines/registry.js';
-import { isHostName, splitAddress } from '../../platform/endpoint/host-port.js';
+import { isHostName, splitAddress, type Address } from '../../platform/endpoint/host-port.js';
 import { targetOf, type Endpoint, type Resolving } from '../../platform/endpoint/resolver.js';
 import { within, type Timers } from '../../platform/timers.js';
 
@@ -20,6 +21,7 @@ export interface Survey {
   fsyncMs(directory: string): Promise<number | null>;
   /** Equal on hosts that share a running kernel, such as containers. It reveals no identifier of the machine. */
   machine(): Promise<string | null>;
+  portState(address: Address): ReturnType<typeof portState>;
   isPersistent(server: ServerId, group: GroupConfig): Promise<boolean | null>;
   /** When the first certificate expires in the chain that the server presents, in Unix time. */
   certificateEndMs(server: ServerId, group: GroupConfig): Promise<number | null>;
@@ -34,6 +36,7 @@ export function createSurvey(options: SurveyOptions): Survey {
   return {
     fsyncMs: (directory) => measureFsync(join(directory, 'fsync-test'), options.timers).catch(() => null),
     machine: () => readMachine().catch(() => null),
+    portState: (address) => portState({ ...address, resolver: options.resolver }, TIMEOUT_MS, options.timers),
     isPersistent: (server, group) => isPersistent(server, group, options).catch(() => null),
     certificateEndMs: (server, group) => certificateEndMs(server, group, options).catch(() => null),
   };

@@ -26,7 +26,8 @@ describe('active-active nodes with a core behind their UI, RabbitMQ and MongoDB'
 
   const onEach = (hosts: readonly DebianHost[], script: string) => Promise.all(hosts.map((host) => host.run(script)));
   const settle = async (...hosts: readonly DebianHost[]) => {
-    for (const host of hosts) await host.until('ts show server', WAIT_MS);
+    // Each attempt starts Node, which would slow down the recovery that it waits for.
+    for (const host of hosts) await host.until('ts show server || { sleep 1; false; }', WAIT_MS);
   };
   const shows = (host: DebianHost, group: string, pattern: string) =>
     host.until(`ts show server --group ${group} > table || true; cat table; grep -qE '${pattern}' table`, WAIT_MS);
@@ -129,6 +130,14 @@ describe('active-active nodes with a core behind their UI, RabbitMQ and MongoDB'
       expect(output).to.include(`source address=10.0.0.7 port port=${port} `);
   });
 
+  it('names a blocked port between the brokers, while their connections still work', async () => {
+    await c.run(`nft 'add table ip t; add chain ip t in { type filter hook input priority 0; }'
+      nft 'add rule ip t in ip saddr 10.0.0.6 tcp dport { 4369, 25672 } tcp flags == syn drop'`);
+    const checks = await a.until(`ts check cluster > checks || true; cat checks; grep -q 'not 4369, 25672' checks`);
+    expect(checks).to.match(/^FAIL +10.0.0.6\b.*cannot reach the server 10.0.0.7:25672/m);
+    await c.run('nft delete table ip t');
+  });
+
   it('refuses to erase the queues of a new node, or to add a MongoDB that is down', async () => {
     await d.run(`sh /mnt/prepare-node.sh ${d.address}`);
     await deploy([d], (text) => text.replace('10.0.0.7]', '10.0.0.7, 10.0.0.8]'));
@@ -141,6 +150,13 @@ describe('active-active nodes with a core behind their UI, RabbitMQ and MongoDB'
     for (const name of ['broker', 'documents']) expect((await groupAt(a, name)).servers).to.have.length(3);
     await d.run(`${asGuest('DELETE')}; systemctl start mongod`);
     await d.until('ss -ltn | grep :27017');
+  });
+
+  it('refuses to add a MongoDB that it cannot check for data', async () => {
+    const output = await refusal('ts add host 10.0.0.8 --group documents');
+    expect(output).to.include('may have data');
+    const [advice = 'false'] = /install -o .*mongodb-key/.exec(output) ?? [];
+    await onEach([c, d], advice.replace('KEYFILE', '/etc/mongod.key'));
   });
 
   it('adds a node to all clusters with one command, without restarting the others', async () => {

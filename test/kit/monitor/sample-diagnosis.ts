@@ -26,6 +26,7 @@ export function sampleCheck(host: string, hosts: readonly string[] = HOSTS): Che
       hint: null,
     })),
     servers: hosts.map((each) => ({ server: `${each}:6379`, problem: null, hint: null })),
+    other_ports: [],
     settings: { down_after: 5, lease: 5 },
     findings: [],
   };

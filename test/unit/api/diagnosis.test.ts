@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { monitorId, serverId } from '../../../sentinel/index.js';
+import { peerReach } from '../../../src/api/check.js';
 import { createDiagnosis } from '../../../src/api/diagnosis.js';
 import { loadConfig } from '../../../src/config/load.js';
 import type { LinkState } from '../../../src/net/peers/peer.js';
@@ -25,6 +26,7 @@ const REFUSED: LinkState = {
 const SURVEY: Survey = {
   fsyncMs: async () => 1.26,
   machine: async () => 'a hash',
+  portState: async ({ port }) => (port === 4369 ? 'silent' : 'open'),
   isPersistent: async () => true,
   certificateEndMs: async () => null,
 };
@@ -89,6 +91,15 @@ describe('the self-diagnosis', () => {
       'quorate.yaml lists other hosts',
       'groups[0].servers[0]: is slow',
     ]);
+  });
+
+  it('tests the ports between servers, but only from a host that has one', async () => {
+    const reach = (host: string) =>
+      Promise.all(CONFIG.groups.map((group) => peerReach({ ...group, engine: 'rabbitmq' }, host, SURVEY)));
+    expect((await reach('10.0.0.5')).flat().map(({ server, problem }) => `${server} ${problem}`)).to.deep.equal(
+      ['10.0.0.6', '10.0.0.7'].flatMap((host) => [`${host}:4369 not responding`, `${host}:25672 null`]),
+    );
+    expect(await reach('10.0.0.9')).to.deep.equal([[]]);
   });
 
   it('includes its fsync time, and the round trips of the links that are up', async () => {

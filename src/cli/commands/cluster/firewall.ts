@@ -26,18 +26,10 @@ export function firewallNeeds(documents: readonly CheckDocument[], httpPorts: re
   return {
     hosts: [...new Set(members.map(({ host }) => host))].toSorted(),
     tcp_ports: [
-      ...new Set([...members.map(({ port }) => port), ...httpPorts, ...documents.flatMap(rabbitmqPorts)]),
+      ...new Set([...members.map(({ port }) => port), ...httpPorts, ...documents.flatMap((each) => each.other_ports)]),
     ].toSorted((a, b) => a - b),
     has_vrrp: documents.some(({ settings }) => settings['address_mode'] === 'keepalived'),
   };
-}
-
-/** Where Erlang nodes look up each other's distribution port. */
-const EPMD_PORT = 4369;
-
-function rabbitmqPorts({ settings }: CheckDocument): readonly number[] {
-  const ports = [settings['rabbitmq.management_port'], settings['rabbitmq.distribution_port']];
-  return ports.every((port) => typeof port === 'number') ? [EPMD_PORT, ...ports] : [];
 }
 
 export function firewallSummary({ hosts, tcp_ports: ports, has_vrrp: hasVrrp }: FirewallNeeds): string {

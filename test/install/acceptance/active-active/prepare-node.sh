@@ -33,6 +33,7 @@ StateDirectory=mongod
 ExecStart=/mnt/mongodb/bin/mongod --replSet rs0 --bind_ip_all --dbpath /var/lib/mongod --keyFile /etc/mongod.key \
   --tlsMode requireTLS --tlsCertificateKeyFile /etc/ssl/node.pem --tlsCAFile /mnt/ca.crt \
   --tlsAllowConnectionsWithoutCertificates --oplogSize 50 --wiredTigerCacheSizeGB 0.25 \
+  --setParameter diagnosticDataCollectionEnabled=false \
   --setParameter shutdownTimeoutMillisForSignaledShutdown=1000 --logpath /var/log/mongod.log --logappend
 [Install]
 WantedBy=multi-user.target
