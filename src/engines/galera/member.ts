@@ -10,7 +10,7 @@ import type { GaleraSettings } from './keys.js';
 import { positionSchema, readPosition, type Position } from './position.js';
 import { reportOf } from './report.js';
 import { failureOf, NOT_GALERA, Session } from './session.js';
-import { primaryNodes, type FlowControl, type Member, type MemberState, type Running } from './state.js';
+import { isLeftBehind, primaryNodes, type FlowControl, type Member, type MemberState, type Running } from './state.js';
 import { componentOf, STATUS, VARIABLES, type NodeStatus } from './status.js';
 
 /** State shared by the members of one group. */
@@ -67,6 +67,10 @@ export class GaleraMember implements Member, WatchedServer {
   async execute(sql: string, timeoutMs: number): Promise<void> {
     const session = new Session(this.#endpoint, this.#cluster, () => undefined);
     await session.query(sql, timeoutMs).finally(() => session.close());
+  }
+
+  isStuck(): boolean {
+    return isLeftBehind(this, [...this.#cluster.members.values()]);
   }
 
   onConnectionLost(listener: () => void): void {

@@ -31,6 +31,7 @@ export function reportOf({ server, state, isArbitrator }: Member, around: Surrou
     membershipConcern(server, state, around),
     stateConcern(server, state),
     settingConcern(server, state),
+    connectionsConcern(server, state),
     flowConcern(server, state),
     latencyConcern(server, state, around.settings),
   ].filter((concern) => concern !== null);
@@ -83,6 +84,12 @@ function settingConcern(server: string, { status, variables }: Running): Concern
   if (variables.wsrep_reject_queries !== 'NONE') return stop('rejects queries', advice('wsrep_reject_queries = NONE'));
   if (variables.read_only !== 'OFF') return stop('read-only', advice('read_only = OFF'));
   return status.wsrep_ready === 'ON' ? null : stop('rejects queries', null);
+}
+
+/** The monitor's own login proves nothing, because MariaDB reserves a connection for users with SUPER. */
+function connectionsConcern(server: string, { status, variables }: Running): Concern | null {
+  if (status.Threads_connected < variables.max_connections) return null;
+  return stop('no connections', `${server} accepts no new clients. Raise max_connections, or disconnect idle clients`);
 }
 
 function flowConcern(server: string, { flowControl: { pausedShare, isCause, isStalled } }: Running): Concern | null {

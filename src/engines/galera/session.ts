@@ -81,7 +81,8 @@ export function failureOf(error: unknown): NoReport {
     const reason = 'reason' in error ? String(error.reason) : error.message;
     return faulty('tls-error', `the TLS handshake failed (${reason}): check its certificate, and groups[].tls`);
   }
-  return 'sqlState' in error ? faulty('unhealthy', `it rejects the monitor: ${errorMessage(error)}`) : SILENT;
+  // Not `unhealthy`, for which `auto_restart` would restart every node: the account may be locked or expired.
+  return 'sqlState' in error ? faulty('not-ready', `it rejects the monitor: ${errorMessage(error)}`) : SILENT;
 }
 
 export const NOT_GALERA = faulty('other-engine', 'it is not a Galera node: check wsrep_on and wsrep_provider');
@@ -99,7 +100,7 @@ const FAILURES: Readonly<Record<string, NoReport>> = {
   ER_ACCESS_DENIED_NO_PASSWORD_ERROR: DENIED,
   ER_UNKNOWN_SYSTEM_VARIABLE: NOT_GALERA,
   ER_HOST_NOT_PRIVILEGED: faulty('no-permission', 'it has no user for this host: create the user in auth'),
-  ER_CON_COUNT_ERROR: faulty('unhealthy', 'it accepts no new connections: raise max_connections'),
+  ER_CON_COUNT_ERROR: faulty('not-ready', 'it accepts no new connections: raise max_connections'),
   ER_UNKNOWN_COM_ERROR: faulty('maintenance', 'it rejects all queries: check wsrep_reject_queries'),
   ER_SECURE_TRANSPORT_REQUIRED: faulty('tls-error', 'it requires TLS: set groups[].tls'),
   HANDSHAKE_NO_SSL_SUPPORT: faulty('tls-error', 'it does not offer TLS: set ssl_cert and ssl_key on the server'),

@@ -60,6 +60,15 @@ export function isSplitBrain(members: readonly Member[]): boolean {
   );
 }
 
+/** A node that has left the cluster keeps running, and rejoins a primary component only after a restart. */
+export function isLeftBehind({ state }: Member, members: readonly Member[]): boolean {
+  return (
+    state?.kind === 'running' &&
+    state.status.wsrep_cluster_status === 'Disconnected' &&
+    primaryNodes(members).length > 0
+  );
+}
+
 /** Galera reports the same state for a donor, a backup lock and `wsrep_desync`. */
 export function isDonor({ status, variables }: Running): boolean {
   return status.wsrep_local_state_comment === 'Donor/Desynced' && variables.wsrep_desync !== 'ON';

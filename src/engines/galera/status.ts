@@ -6,6 +6,7 @@ const word = z.string().check(z.maxLength(100));
 const number = z.coerce.number();
 
 const statusSchema = z.object({
+  Threads_connected: number,
   wsrep_cluster_status: word,
   wsrep_cluster_size: number,
   /** Counts the changes of the primary component. */
@@ -29,6 +30,7 @@ const statusSchema = z.object({
 
 const variablesSchema = z.object({
   version: word,
+  max_connections: number,
   read_only: word,
   wsrep_on: word,
   wsrep_cluster_name: word,

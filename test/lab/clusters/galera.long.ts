@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { GALERA_LOGIN, GaleraCluster } from '../../kit/fleet/galera-cluster.js';
@@ -20,6 +20,7 @@ describe('a real Galera cluster with logins and TLS', function () {
     cert_file: certificates.files.cert,
     key_file: certificates.files.key,
   });
+  const restarted = (n: number) => `${fleet.home(n)}/restarted`;
   const groupOn = (n: number) => ({
     name: GROUP,
     engine: 'galera',
@@ -27,6 +28,7 @@ describe('a real Galera cluster with logins and TLS', function () {
     auth: GALERA_LOGIN,
     tls: tls(),
     galera: { check_interval: '2s', position_file: galera.path(n, 'position') },
+    auto_restart: { command: ['touch', restarted(n)], after: '10s' },
   });
   const shows = (n: number, pattern: RegExp) => fleet.shows(n, GROUP, pattern, TIMEOUT_MS);
   const settle = () => fleet.settle(GROUP, TIMEOUT_MS);
@@ -71,6 +73,52 @@ describe('a real Galera cluster with logins and TLS', function () {
     const { servers } = await fleet.group(1, GROUP);
     expect(servers[1]?.details).to.include({ component: 'Primary', cluster_size: 3, state: 'Synced' });
     expect(await readiness(2)).to.equal('200');
+  });
+
+  it('has its certificates and its group port checked, and gets firewall rules for state transfers', async () => {
+    const chain = 'add table ip t; add chain ip t in { type filter hook input priority 0; }';
+    await fleet.exec(3, ['nft', `${chain}; add rule ip t in ip saddr 10.0.0.5 tcp dport 4567 tcp flags == syn drop`]);
+    const { said } = await fleet.ts(1, 'check', 'cluster');
+    await fleet.exec(3, ['nft', 'delete table ip t']);
+    expect(said, said)
+      .to.match(/^10.0.0.5 +ok +ok +not 4567\n10.0.0.6 +ok +ok +ok/m)
+      .and.include('3306, 4444, 4567, 4568');
+    for (const host of fleet.addresses)
+      expect(said).to.include(`certificate of ${host}:3306, or of its issuer, expires`);
+  });
+
+  it('is not ok while only the reserved connection is left', async () => {
+    const ids = async () =>
+      (await galera.sql(2, "SELECT id FROM information_schema.processlist WHERE info LIKE 'DO SLEEP%'")).match(
+        /\d+/g,
+      ) ?? [];
+    // With the three monitors, these fill the lowest possible limit.
+    const clients = Array.from({ length: 7 }, () => galera.sql(2, 'DO SLEEP(150)').catch(String));
+    await waitFor('the clients', async () => (await ids()).length === clients.length);
+    await galera.sql(2, 'SET GLOBAL max_connections = 10');
+    await shows(2, /\.6 active - - no connections/);
+    await waitFor('a higher limit', async () => (await galera.sql(2, 'SET GLOBAL max_connections = 151')) === '');
+    for (const id of await ids()) await galera.sql(2, `KILL ${id}`);
+    await settle();
+  });
+
+  it('does not call the nodes unhealthy when they have locked the account of the monitors', async () => {
+    await galera.sql(1, 'ALTER USER quorate ACCOUNT LOCK');
+    await shows(1, /\.5 active - - not ready[^]*account is locked/);
+    await galera.sql(1, 'ALTER USER quorate ACCOUNT UNLOCK');
+    await settle();
+  });
+
+  it('runs auto_restart for a node that has left the cluster after an inconsistency', async () => {
+    await galera.sql(3, 'SET SESSION wsrep_on = OFF; INSERT INTO bank.entries VALUES (1)');
+    await galera.sql(1, 'INSERT INTO bank.entries VALUES (1)');
+    await shows(3, /\.7 active - - disconnected/);
+    await waitFor('the command', () => existsSync(restarted(3)), TIMEOUT_MS);
+    expect([1, 2].map((n) => existsSync(restarted(n)))).to.deep.equal([false, false]);
+    await galera.nodes.get(3)?.stop(TIMEOUT_MS);
+    await galera.launch(3);
+    await galera.synced(3);
+    await settle();
   });
 
   it('takes a node that refuses writes out of service', async () => {

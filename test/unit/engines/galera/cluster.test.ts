@@ -3,7 +3,7 @@ import { serverId } from '../../../../sentinel/index.js';
 import { findingsOf } from '../../../../src/engines/galera/findings.js';
 import { galeraSettings } from '../../../../src/engines/galera/keys.js';
 import { reportOf } from '../../../../src/engines/galera/report.js';
-import type { Member, MemberState, Running } from '../../../../src/engines/galera/state.js';
+import { isLeftBehind, type Member, type MemberState, type Running } from '../../../../src/engines/galera/state.js';
 import type { NodeStatus, NodeVariables } from '../../../../src/engines/galera/status.js';
 
 const UUID = '5f2c91d0-0000-11f1-8000-000000000001';
@@ -13,6 +13,7 @@ function running(status: Partial<NodeStatus> = {}, variables: Partial<NodeVariab
   return {
     kind: 'running',
     status: {
+      Threads_connected: 3,
       wsrep_cluster_status: 'Primary',
       wsrep_cluster_size: 3,
       wsrep_cluster_conf_id: '3',
@@ -28,6 +29,7 @@ function running(status: Partial<NodeStatus> = {}, variables: Partial<NodeVariab
     },
     variables: {
       version: '10.11',
+      max_connections: 151,
       read_only: 'OFF',
       wsrep_on: 'ON',
       wsrep_cluster_name: 'accounts',
@@ -107,6 +109,14 @@ describe('a Galera member', () => {
       concernsOf(nodeOf(running({ wsrep_local_state_comment: 'Donor/Desynced' }, { wsrep_sst_method })))?.[0];
     expect(donor('rsync')).to.include({ word: 'donor', stopsWrites: true });
     expect(donor('mariabackup')).to.have.keys('word', 'text');
+  });
+
+  it('needs a restart only if it has left a cluster that it can rejoin', () => {
+    const left = nodeOf(running({ wsrep_cluster_status: 'Disconnected' }));
+    expect(isLeftBehind(left, [nodeOf(running())])).to.equal(true);
+    expect(isLeftBehind(left, [nodeOf(nonPrimary())])).to.equal(false);
+    for (const state of [nonPrimary(), { kind: 'listening' } as const])
+      expect(isLeftBehind(nodeOf(state), [nodeOf(running())])).to.equal(false);
   });
 
   it('counts as an arbitrator only if a primary component contains one', () => {
