@@ -1,8 +1,9 @@
 // `npm run bench:groups`: failover times of application and command groups, the idle cost of watched groups, and the
 // speed of `ts status` and of a change.
 
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parse } from 'yaml';
 import { renderTextTable } from '../../src/cli/tables/text-table.js';
 import { pause, systemTimers as timers } from '../../src/platform/timers.js';
 import { Fleet, HOSTS } from '../../test/kit/fleet/fleet.js';
@@ -21,7 +22,10 @@ import { cpuMs } from './process-usage.js';
 const KILLS = 9;
 const SWITCHOVERS = 5;
 const REQUESTS = 21;
-const IDLE_MS = 30_000;
+/** A new process has a burst of about 0.2 s within this time, which would dominate the result. */
+const WARM_UP_MS = 110_000;
+/** The longest interval between checks. */
+const IDLE_MS = 60_000;
 const WEB_SERVER = `for (const port of process.argv.slice(1)) require('http').createServer((_, r) => r.end()).listen(port)`;
 
 /** All use the default timeouts. Each returns a label and its samples. */
@@ -146,15 +150,31 @@ async function timeEach(work: (run: number) => Promise<unknown>): Promise<number
   return times;
 }
 
-/** Measures the whole process of each monitor, with this as its only group. */
+/** Compares each monitor that has only this group with one on the same host that has none. */
 async function measureIdle(fleet: Fleet, keys: object): Promise<readonly [string, number[]]> {
   await fleet.startMonitors([{ name: 'one', servers: fleet.addresses, ...keys }]);
+  const bare = await Promise.all(HOSTS.map((n) => startBareMonitor(fleet, n)));
   await fleet.settle('one', 90_000);
-  await pause(timers, 15_000);
-  const before = [...fleet.monitors.values()].map((monitor) => ({ pid: monitor.pid(), ms: cpuMs(monitor.pid()) }));
-  await pause(timers, IDLE_MS);
+  await pause(timers, WARM_UP_MS);
+  const [totals = [], bases = []] = await Promise.all(
+    [[...fleet.monitors.values()], bare].map((monitors) => Promise.all(monitors.map((each) => cpuPercent(each.pid())))),
+  );
   return [
-    '% of a core for an idle monitor',
-    before.map(({ pid, ms }) => Math.round((10_000 * (cpuMs(pid) - ms)) / IDLE_MS) / 100),
+    `% of a core for the group (the whole monitor: ${median(totals).toFixed(2)})`,
+    totals.map((total, index) => Number((total - (bases[index] ?? 0)).toFixed(2))),
   ];
+}
+
+function startBareMonitor(fleet: Fleet, n: number): ReturnType<Fleet['start']> {
+  const file = join(fleet.home(n), 'bare.yaml');
+  const { monitor } = parse(readFileSync(fleet.configFile(n), 'utf8'));
+  const own = { resp_port: 26_380, http_port: 8380, data_dir: join(fleet.home(n), 'bare') };
+  writeFileSync(file, JSON.stringify({ monitor: { ...monitor, ...own }, groups: [] }));
+  return fleet.start(n, 'bare', [join(ROOT, 'bin/quorated'), '--config', file]);
+}
+
+async function cpuPercent(pid: number): Promise<number> {
+  const beforeMs = cpuMs(pid);
+  await pause(timers, IDLE_MS);
+  return (100 * (cpuMs(pid) - beforeMs)) / IDLE_MS;
 }
