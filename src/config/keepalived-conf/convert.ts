@@ -82,7 +82,10 @@ function namesIn(directory: string): readonly string[] {
 
 function instancesIn(document: Document, found: Difference[]): readonly Instance[] {
   const syncGroups = findBlocks(document, 'vrrp_sync_group').map((block) => readBlock(block, 'vrrp_sync_group'));
-  return findBlocks(document, 'vrrp_instance').flatMap((block) => {
+  const blocks = findBlocks(document, 'vrrp_instance');
+  // With nopreempt, the preferred host says BACKUP too.
+  const hasMaster = blocks.some((block) => readBlock(block, 'vrrp_instance').fields.state === 'MASTER');
+  return blocks.flatMap((block) => {
     const { name, fields } = readBlock(block, 'vrrp_instance');
     if (name === null || addressesOf(fields).length === 0) {
       found.push({ at: block.at, text: 'vrrp_instance is not converted: it needs a name and a valid virtual address' });
@@ -92,7 +95,7 @@ function instancesIn(document: Document, found: Difference[]): readonly Instance
     const own = fields.unicast_src_ip ?? fields.mcast_src_ip ?? '<this-host>';
     const peers = (fields.unicast_peer ?? []).map(({ address }) => address).filter((address) => address !== own);
     const others = peers.length === 0 ? ['<other-host>'] : peers;
-    const hosts = fields.state === 'MASTER' ? [own, ...others] : [...others, own];
+    const hosts = fields.state === 'MASTER' || !hasMaster ? [own, ...others] : [...others, own];
     const scripts = [...(fields.track_script ?? []), ...(sync?.fields.track_script ?? [])];
     return { name, block, fields, syncGroup: sync?.name ?? null, hosts, scripts };
   });
@@ -129,7 +132,7 @@ function groupOf(document: Document, set: InstanceSet, found: Difference[], port
   const scripts = set.flatMap((each) => each.scripts);
   if (scripts.length === 0)
     found.push({ at: block.at, text: `${name} tracks no script, but its addresses now need an open port` });
-  const { port = '<port>', checksPort, check } = convertScripts(document, scripts, found);
+  const { port = '<port>', check } = convertScripts(document, scripts, found);
   const ownPort = ports.has(port) ? '<port>' : port;
   ports.add(port);
   return {
@@ -137,7 +140,8 @@ function groupOf(document: Document, set: InstanceSet, found: Difference[], port
     engine: 'service',
     servers: hosts.map((host) => `${host.includes(':') ? `[${host}]` : host}:${ownPort}`),
     virtual_addresses: set.flatMap(({ fields }) => addressesOf(fields)),
-    ...(check && { check: { ...(checksPort && { port }), ...check } }),
+    // Many scripts never fail: they report a dead service by stopping keepalived.
+    ...(check && { check: { port, ...check } }),
   };
 }
 

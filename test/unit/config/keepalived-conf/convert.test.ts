@@ -63,7 +63,7 @@ describe('the conversion of a keepalived.conf', () => {
   it('needs no arbiter for three hosts, and guesses no hosts with multicast', () => {
     expect(convert(PAIR.replace('10.0.0.6', '10.0.0.6\n10.0.0.7'))).to.not.include('<arbiter>');
     const [{ servers }] = groupsOf(PAIR.replace(/unicast_src_ip[^}]*}/, '').replace('MASTER', 'BACKUP'));
-    expect(servers).to.deep.equal(['<other-host>:<port>', '<this-host>:<port>']);
+    expect(servers).to.deep.equal(['<this-host>:<port>', '<other-host>:<port>']);
   });
 
   it('replaces tests of a process or a port with the TCP check', () => {
@@ -71,14 +71,18 @@ describe('the conversion of a keepalived.conf', () => {
       '/usr/bin/timeout 2 /usr/bin/killall -0 haproxy',
       'systemctl is-active --quiet nginx',
       'pidof x >/dev/null 2>&1',
+      'killall -0 httpd && exit 0 || exit 1',
+      "/usr/bin/pkill -0 -f 'haproxy.cfg'",
+      "/bin/sh -c 'killall -s 0 nginx'",
     ];
     for (const script of tests) expect(withScript(script), script).to.not.have.property('check');
     for (const script of ['</dev/tcp/127.0.0.1/6443', '/bin/nc -z -w 2 localhost 6443'])
       expect(withScript(script).servers, script).to.include('10.0.0.5:6443');
   });
 
-  it('keeps any other script as a command', () => {
+  it('keeps any other script as a command, and checks the port too', () => {
     expect(withScript("/bin/check 'a b'").check).to.deep.equal({
+      port: '<port>',
       command: ['/bin/check', 'a b'],
       interval: '2s',
       timeout: '2s',
@@ -91,6 +95,11 @@ describe('the conversion of a keepalived.conf', () => {
     const text = scripts + PAIR.replace('    alive', 'alive\na\nb');
     expect(groupsOf(text)[0].check).to.deep.include({ port: '<port>', command: ['/bin/a'] });
     expect(convert(text)).to.include('k.conf:4: vrrp_script b is not converted');
+  });
+
+  it('says that one port does not stand for two processes', () => {
+    const text = `vrrp_script dns {\nscript "pidof named"\n}\n${PAIR.replace('    alive', 'alive\ndns')}`;
+    expect(convert(text)).to.include('k.conf:4: vrrp_script alive shares one TCP check');
   });
 
   it('makes one group of a sync group, and of the instances of one service', () => {
