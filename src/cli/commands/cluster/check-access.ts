@@ -13,6 +13,7 @@ import {
   type Address,
 } from '../../../platform/endpoint/host-port.js';
 import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-address.js';
+import { portState } from '../../../engines/http/web-client.js';
 import { engineOf } from '../../../engines/registry.js';
 import { AppError } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
@@ -24,7 +25,7 @@ import { styleOf } from '../../terminal/style.js';
 import { groupsNamed } from '../host/local-config.js';
 import { readRunningConfig } from '../host/running-config.js';
 import { exitCodeOf, renderResults } from './check-result.js';
-import { evaluateAccess, resultsFor } from './evaluate-access.js';
+import { evaluateAccess, evaluatePort, resultsFor } from './evaluate-access.js';
 import { evaluateWebAccess } from './evaluate-web-access.js';
 import { RESPONSE_TIMEOUT_MS, visit, type WebTarget } from './web-access.js';
 import { withAddresses } from '../host/with-addresses.js';
@@ -40,14 +41,23 @@ export async function checkAccess(io: Io, text: string, options: ShowOptions): P
     const hint = 'Test the address with a client for that service.';
     throw new AppError('E_USAGE', `this check does not support the ${group.engine} engine`, { hint });
   }
-  const target = (isWeb ? readUrl(text) : null) ?? readGiven(text, group);
+  const url = isWeb ? readUrl(text) : null;
+  const isService = group.engine === 'service';
+  const isProtocolUnknown = group.engine === 'command' || (isService && url === null);
+  const target = url ?? readGiven(text, group);
   const { host, port } = target;
   const address = serverId(joinAddress(host, port));
   const found = await lookup(host, { all: true }).catch(() => []);
   const resolved = found.map((each) => joinAddress(each.address, port));
   const results = await withAddresses(config, async (resolver) => {
+    if (isProtocolUnknown) {
+      const master = await workingLeader(io, options, group.name);
+      const state = await portState({ host, port }, RESPONSE_TIMEOUT_MS, systemTimers);
+      return resultsFor({ address, resolved }, group.servers, [evaluatePort(state, master)]);
+    }
     if (isWeb) {
-      const leader = isApplication ? await workingLeader(io, options, group.name) : undefined;
+      // The standbys of a service respond exactly like its master.
+      const leader = isApplication && !isService ? await workingLeader(io, options, group.name) : undefined;
       const verdicts = evaluateWebAccess({ ...(await visit(group, target, resolver)), leader, nowUnixMs: Date.now() });
       return resultsFor({ address, resolved }, group.servers, verdicts);
     }

@@ -24,6 +24,12 @@ export function evaluateAccess(access: Access): readonly CheckResult[] {
   return resultsFor(access, [...access.servers.keys()], verdicts);
 }
 
+/** For a server whose protocol is unknown. `master` is null if none is working. */
+export function evaluatePort(state: 'open' | 'refused' | 'silent', master: string | null): Verdict {
+  if (master === null) return fail('the group has no working master', SEE_TABLE);
+  return state === 'open' ? { result: 'pass', text: 'accepts TCP connections', hint: '' } : noResponse(state);
+}
+
 /** Adds what can be said of the address itself. */
 export function resultsFor(
   { address, resolved }: Pick<Access, 'address' | 'resolved'>,
