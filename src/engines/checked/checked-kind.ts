@@ -5,7 +5,7 @@ import type { LedKind } from '../contract/engine-kind.js';
 import { prepareTls } from '../http/prepare-tls.js';
 import { createMemberEngine } from '../member/member-engine.js';
 import { CheckedServer } from './checked-server.js';
-import { CHECK_KEYS, checkHealth, intervalMsOf } from './health-check.js';
+import { CHECK_KEYS, checkHealth, checkInterfaces, intervalMsOf } from './health-check.js';
 
 export const serviceKind: LedKind<'service', typeof CHECK_KEYS> = {
   name: 'service',
@@ -26,22 +26,23 @@ export const serviceKind: LedKind<'service', typeof CHECK_KEYS> = {
   open: (settings, caller) => {
     const { clientName, timers, resolver } = caller;
     const access = { auth: settings.auth, tls: prepareTls(settings.tls, 'service'), clientName, timers };
-    let { check } = settings.engineKeys;
+    let current = settings;
     const engine = createMemberEngine({
       settings,
       caller,
       createLocal: (context) => {
         const address = { ...splitAddress(context.server), resolver };
         return new CheckedServer(context, {
-          run: (signal) => checkHealth(check, { ...access, address }, signal),
-          intervalMs: () => intervalMsOf(check),
+          run: async (signal) =>
+            checkInterfaces(current) ?? (await checkHealth(current.engineKeys.check, { ...access, address }, signal)),
+          intervalMs: () => intervalMsOf(current.engineKeys.check),
         });
       },
     });
     return {
       ...engine,
       reconfigure: (changed) => {
-        check = changed.engineKeys.check;
+        current = changed;
         engine.reconfigure?.(changed);
       },
     };

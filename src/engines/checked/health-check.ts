@@ -2,11 +2,13 @@
 // checks, because it could occupy the only worker of a small server.
 
 import * as z from 'zod/mini';
+import { interfaceProblemOf, readLinkState } from '../../platform/endpoint/link-state.js';
 import { runToEnd } from '../../platform/processes/run-command.js';
 import { portNumber } from '../../platform/values/address.js';
 import { optional, optionalList } from '../../platform/values/key.js';
 import { duration } from '../../platform/values/quantity.js';
 import { text } from '../../platform/values/word.js';
+import type { EngineSettings } from '../contract/engine-kind.js';
 import { urlPath } from '../http/http-kind.js';
 import { createWebClient, portState, type WebClientOptions } from '../http/web-client.js';
 
@@ -46,6 +48,16 @@ export function intervalMsOf(check: CheckSettings): number {
   return check?.interval ?? ((check?.command.length ?? 0) > 0 ? 1000 : 200);
 }
 
+/** The monitors may talk over another interface, so the lease does not prove that clients can connect. Null if all are up. */
+export function checkInterfaces({ virtualAddresses = [], addressMode }: EngineSettings): Health | null {
+  if (addressMode === 'hooks') return null;
+  for (const interfaceName of new Set(virtualAddresses.map((each) => each.interfaceName))) {
+    const detail = interfaceProblemOf({ interfaceName }, readLinkState(interfaceName));
+    if (detail !== null) return unhealthy(detail);
+  }
+  return null;
+}
+
 /** Never rejects. The signal cancels a command. */
 export async function checkHealth(check: CheckSettings, access: Access, signal: AbortSignal): Promise<Health> {
   const { path, port, command = [], timeout: timeoutMs = 2000 } = check ?? {};
@@ -54,7 +66,13 @@ export async function checkHealth(check: CheckSettings, access: Access, signal: 
     const health = await (path === undefined ? checkPort(target, timeoutMs) : checkPage(target, path, timeoutMs));
     if (health.kind !== 'healthy' || command.length === 0) return health;
   }
-  const { problem, exitCode } = await runToEnd({ command, timeoutMs, signal, timers: access.timers });
+  const { problem, exitCode } = await runToEnd({
+    command,
+    timeoutMs,
+    signal,
+    timers: access.timers,
+    leftovers: 'kill',
+  });
   if (problem === null) return HEALTHY;
   const fault = NOT_STARTED.has(exitCode) ? 'bad-script' : 'unhealthy';
   return { kind: 'faulty', fault, detail: `its check.command failed: ${problem}` };
@@ -62,6 +80,7 @@ export async function checkHealth(check: CheckSettings, access: Access, signal: 
 
 async function checkPort({ address, timers }: Access, timeoutMs: number): Promise<Health> {
   const state = await portState(address, timeoutMs, timers);
+  if (state === 'silent') return unhealthy(`port ${address.port} does not respond`);
   return state === 'open' ? HEALTHY : { kind: state };
 }
 
@@ -70,7 +89,14 @@ async function checkPage(access: Access, path: string, timeoutMs: number): Promi
   const reply = await client.send(path, timeoutMs);
   client.close();
   if (reply.kind === 'faulty') return { ...reply, fault: reply.fault === 'tls-error' ? reply.fault : 'unhealthy' };
-  if (reply.kind !== 'page') return { kind: reply.kind === 'refused' ? 'refused' : 'silent' };
+  if (reply.kind === 'refused') return { kind: 'refused' };
+  const request = `GET ${path.slice(0, 200)}`;
+  if (reply.kind !== 'page')
+    return unhealthy(`${request} got no response${access.tls === null ? '; if the port expects TLS, set tls' : ''}`);
   if (reply.status >= 200 && reply.status < 400) return HEALTHY;
-  return { kind: 'faulty', fault: 'unhealthy', detail: `GET ${path.slice(0, 200)} returned status ${reply.status}` };
+  return unhealthy(`${request} returned status ${reply.status}`);
+}
+
+function unhealthy(detail: string): Health {
+  return { kind: 'faulty', fault: 'unhealthy', detail };
 }

@@ -111,7 +111,8 @@ export interface EngineSettings<Keys extends EngineKeys = EngineKeys> extends Se
   /** The configured members and addresses, for engines that configure their servers. */
   readonly servers?: readonly ServerId[];
   readonly voters?: readonly MonitorId[];
-  readonly virtualAddresses?: readonly { readonly address: string }[];
+  readonly virtualAddresses?: readonly { readonly address: string; readonly interfaceName: string }[];
+  readonly addressMode?: 'quorate' | 'keepalived' | 'hooks';
   readonly readerAddresses?: readonly { readonly address: string }[];
   readonly downAfterMs?: number;
   readonly rejoin?: 'automatic' | 'manual';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
-import { PROXY_GROUP, PROXY_HOSTS, Proxies } from '../../kit/fleet/proxies.js';
+import { PROXY_ADDRESS, PROXY_GROUP, PROXY_HOSTS, Proxies } from '../../kit/fleet/proxies.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { requireLab } from '../../kit/lab/hosts/permission.js';
@@ -30,6 +30,8 @@ describe('a pair of HAProxy with a virtual address', function () {
     expect(watch.holdings()).to.deep.equal(before);
   };
   const expectUntouched = async (n: number) => expect(await proxies.get(fleet.address(n))).to.include(`host ${n}`);
+  const ip = async (n: number, line: string) =>
+    expect(await fleet.exec(n, ['ip', ...line.split(' ')])).to.deep.equal({ code: 0, said: '' });
   const set = (key: string, value: string) => fleet.order(3, 'config', 'set', key, value, '--group', 'proxy');
 
   before(async function () {
@@ -37,7 +39,16 @@ describe('a pair of HAProxy with a virtual address', function () {
     proxies = new Proxies((fleet = new Fleet('namespaces')));
     for (const n of PROXY_HOSTS) await proxies.start(n);
     watch = await proxies.watch();
-    await fleet.startMonitors([PROXY_GROUP]);
+    for (const n of PROXY_HOSTS) {
+      await ip(n, 'link add cable up type veth peer name front');
+      await ip(n, 'link set front up');
+      await ip(n, `address add 10.1.0.${n}/24 dev front`);
+    }
+    const addresses = [
+      { address: `${PROXY_ADDRESS}/32`, interface: 'eth0' },
+      { address: '10.1.0.100/32', interface: 'front' },
+    ];
+    await fleet.startMonitors([{ ...PROXY_GROUP, virtual_addresses: addresses }]);
   });
   beforeEach(async () => {
     master = await fleet.settle('proxy', TIMEOUT_MS);
@@ -99,6 +110,19 @@ describe('a pair of HAProxy with a virtual address', function () {
     fleet.network?.cut([]);
   });
 
+  it('moves the addresses off a host whose second interface loses its carrier', async () => {
+    await ip(master, 'link set cable down');
+    await servedBy(standby);
+    await fleet.shows(3, 'proxy', /front\shas\sno\scarrier/);
+    await ip(master, 'link set cable up');
+  });
+
+  it('passes ts check access, by TCP and by URL', async () => {
+    await fleet.order(3, 'check', 'access', PROXY_ADDRESS);
+    await fleet.order(3, 'check', 'access', `http://${PROXY_ADDRESS}/`);
+    expect((await fleet.ts(3, 'check', 'access', `${PROXY_ADDRESS}:81`)).said).to.match(/FAIL.*refuses/);
+  });
+
   it('moves the address when an HTTP check fails, and shows why', async () => {
     await set('check.path', '/healthz');
     await proxies.reload(master, 503);
@@ -112,6 +136,7 @@ describe('a pair of HAProxy with a virtual address', function () {
     await set('check.path', '/healthz');
     proxies.signal(master, 'SIGSTOP');
     await servedBy(standby);
+    await fleet.shows(3, 'proxy', /got\sno\sresponse/);
     proxies.signal(master, 'SIGCONT');
     await expectUntouched(master);
   });

@@ -2,7 +2,8 @@
 
 import type { AddressChange, Binding, KernelAddress } from '../netlink/address-message.js';
 import { Announcer } from './announcer.js';
-import { interfaceProblemOf, problemOf } from './address-problems.js';
+import { interfaceProblemOf } from '../../../platform/endpoint/link-state.js';
+import { problemOf } from './address-problems.js';
 import { announcementsOf, introductionOf } from './frames.js';
 import { macText, macBytes } from '../../../platform/endpoint/ip-bytes.js';
 import type { VirtualAddressReport } from '../mover.js';

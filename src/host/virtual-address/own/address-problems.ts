@@ -2,15 +2,9 @@
 
 import type { KernelAddress } from '../netlink/address-message.js';
 import { isInSubnet } from '../../../platform/endpoint/ip-bytes.js';
-import type { LinkState, NetworkLink } from './network-interface.js';
+import { interfaceProblemOf } from '../../../platform/endpoint/link-state.js';
+import type { NetworkLink } from './network-interface.js';
 import type { VirtualAddress } from '../../../config/config.js';
-
-/** Checks that the interface exists and is usable. */
-export function interfaceProblemOf({ interfaceName }: VirtualAddress, state: LinkState | null): string | null {
-  if (state === null) return `there is no interface ${interfaceName} on this host: correct virtual_addresses`;
-  if (!state.isUp) return `the interface ${interfaceName} is down: ip link set ${interfaceName} up`;
-  return state.hasCarrier ? null : `the interface ${interfaceName} has no carrier: check its cable or switch`;
-}
 
 /** Checks that probes and announcements can be sent. */
 export function linkProblemOf(link: NetworkLink): string | null {

@@ -1,12 +1,11 @@
 // Access to one network interface: its state, raw frames, addresses and address watchdog.
 
-import { readFileSync } from 'node:fs';
 import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-address.js';
 import type { Log } from '../../../platform/log.js';
 import type { Timers } from '../../../platform/timers.js';
 import { createKernel, type Kernel } from '../netlink/kernel.js';
 import { removeRequest, type AddressChange, type Binding } from '../netlink/address-message.js';
-import { macBytes } from '../../../platform/endpoint/ip-bytes.js';
+import { readLinkState, type LinkState } from '../../../platform/endpoint/link-state.js';
 import { uptimeAfter } from '../../../platform/processes/uptime.js';
 import { WireProgram } from '../netlink/wire-program.js';
 
@@ -14,13 +13,6 @@ export interface NetworkLinkOptions {
   readonly interfaceName: string;
   readonly timers: Timers;
   readonly log: Log;
-}
-
-export interface LinkState {
-  readonly index: number;
-  readonly mac: Buffer;
-  readonly isUp: boolean;
-  readonly hasCarrier: boolean;
 }
 
 export interface NetworkLink {
@@ -93,19 +85,4 @@ function watchdogCommand(bindings: readonly Binding[], afterMs: number): Buffer 
     Buffer.from(`${uptimeAfter(afterMs)}\n`),
     ...bindings.map((binding) => removeRequest(binding, 0)),
   ]);
-}
-
-const UP = 1;
-
-function readLinkState(interfaceName: string): LinkState | null {
-  const read = (file: string): string => readFileSync(`/sys/class/net/${interfaceName}/${file}`, 'latin1').trim();
-  try {
-    const mac = macBytes(read('address'));
-    if (mac === null) return null;
-    const isUp = (Number(read('flags')) & UP) !== 0;
-    // The carrier of an interface that is down cannot be read.
-    return { index: Number(read('ifindex')), mac, isUp, hasCarrier: isUp && read('carrier') === '1' };
-  } catch {
-    return null;
-  }
 }

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import { allowlistOf } from '../../../../src/config/allowlist.js';
@@ -11,11 +12,14 @@ import { listLog } from '../../../kit/list-log.js';
 /** Nothing listens on this port. */
 const [LOCAL, OTHER] = [serverId('127.0.0.1:1'), serverId('127.0.0.2:1')];
 
-async function probe(check: object, master = OTHER) {
+async function probe(check: object, master = OTHER, more = {}) {
   const engineKeys = { check: CHECK_KEYS.check.parse({ timeout: '1m', ...check }) };
   const home = { address: '127.0.0.1', directory: '/', group: 'proxy', log: listLog([]) };
   const servers = [LOCAL, OTHER];
-  const engine = serviceKind.open({ auth: null, tls: null, engineKeys, servers }, { clientName: 'test', timers, home });
+  const engine = serviceKind.open(
+    { auth: null, tls: null, engineKeys, servers, ...more },
+    { clientName: 'test', timers, home },
+  );
   engine.noteGroup?.({ servers, voters: [], master });
   const result = await engine.attach(LOCAL).probe(60_000);
   await engine.close?.();
@@ -39,6 +43,18 @@ describe('the engine for any service', () => {
 
   it('tells a missing program from an unhealthy service', async () => {
     expect(await probe({ command: ['/nonexistent'] })).to.include({ fault: 'bad-script' });
+  });
+
+  it('leaves no process of a command behind', async () => {
+    const result = await probe({ command: ['sh', '-c', 'sleep 60 & echo /proc/$! >&2; exit 1'] });
+    const [entry = '/'] = /\/proc\/\d+/.exec(JSON.stringify(result)) ?? [];
+    expect(existsSync(entry)).to.equal(false);
+  });
+
+  it('is unhealthy without the interface of its address, unless hooks move that', async () => {
+    const [check, virtualAddresses] = [{ command: ['true'] }, [{ address: '10.0.0.100', interfaceName: 'absent0' }]];
+    expect(await probe(check, OTHER, { virtualAddresses })).to.include({ fault: 'unhealthy' });
+    expect(await probe(check, OTHER, { virtualAddresses, addressMode: 'hooks' })).to.include({ kind: 'answered' });
   });
 
   it('keeps the command out of the cluster configuration', () => {

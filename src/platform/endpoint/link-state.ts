@@ -1,0 +1,37 @@
+// The state of a network interface of this host.
+
+import { readFileSync } from 'node:fs';
+import { macBytes } from './ip-bytes.js';
+
+export interface LinkState {
+  readonly index: number;
+  readonly mac: Buffer;
+  readonly isUp: boolean;
+  readonly hasCarrier: boolean;
+}
+
+const UP = 1;
+
+/** Null if there is no such interface. */
+export function readLinkState(interfaceName: string): LinkState | null {
+  const read = (file: string): string => readFileSync(`/sys/class/net/${interfaceName}/${file}`, 'latin1').trim();
+  try {
+    const mac = macBytes(read('address'));
+    if (mac === null) return null;
+    const isUp = (Number(read('flags')) & UP) !== 0;
+    // The carrier of an interface that is down cannot be read.
+    return { index: Number(read('ifindex')), mac, isUp, hasCarrier: isUp && read('carrier') === '1' };
+  } catch {
+    return null;
+  }
+}
+
+/** Why the interface cannot carry a virtual address; null if it can. */
+export function interfaceProblemOf(
+  { interfaceName }: { readonly interfaceName: string },
+  state: LinkState | null,
+): string | null {
+  if (state === null) return `there is no interface ${interfaceName} on this host: correct virtual_addresses`;
+  if (!state.isUp) return `the interface ${interfaceName} is down: ip link set ${interfaceName} up`;
+  return state.hasCarrier ? null : `the interface ${interfaceName} has no carrier: check its cable or switch`;
+}
