@@ -52,6 +52,11 @@ describe('the shared volume between stock hosts, set up as its guide says', func
     await client.until(nfsHas('first'));
   }
 
+  it('passes ts check access at its address, but not at that of the replica', async () => {
+    await client.until('ts check access 10.0.0.101');
+    expect((await client.attempt(`ts check access ${replica.address}`)).output).to.include('FAIL');
+  });
+
   it('loses no acknowledged file in a switchover, nor a change that keeps size and time', async () => {
     await master.run(`printf stale > ${DATA}/fresh; touch -d 2020-01-01 ${DATA}/fresh`);
     await replica.until(`stat -c %y ${DATA}/fresh | grep ^2020`);
@@ -81,6 +86,22 @@ describe('the shared volume between stock hosts, set up as its guide says', func
     expect(await replica.run(`ls ${DATA}`)).to.equal(await master.run(`ls ${DATA}`));
   });
 
+  it('switches over with a file that is larger than max_lag', async () => {
+    const sum = await master.run(`head -c 200M /dev/urandom | tee ${DATA}/large | cksum`);
+    await client.until(`ts switchover ${replica.address}`);
+    await awaitTakeover();
+    expect(await master.run(`cksum < ${DATA}/large; rm ${DATA}/large`)).to.equal(sum);
+  });
+
+  it('fences and promotes a copy whose disk is full', async () => {
+    const fill = `cat /dev/zero >> ${DATA}/filler || true`;
+    await replica.run(`unshare --mount bash -ec '
+      mount -t tmpfs -o size=1M full /srv/volume; ${VOLUME} create
+      sed -i s/sealed/open/ /srv/volume/state; ${fill}; ${VOLUME} fence
+      rm ${DATA}/filler; sed -i s/^-/other:2049/ /srv/volume/state; ${fill}; ${VOLUME} promote
+      grep "^- .* 1 sealed " /srv/volume/state'`);
+  });
+
   it('replicates a deletion without keeping the file', async () => {
     await master.run(`rm ${DATA}/hello`);
     await replica.until(`test ! -e ${DATA}/hello`);
@@ -91,6 +112,7 @@ describe('the shared volume between stock hosts, set up as its guide says', func
     await master.run('systemctl stop rsync');
     await replica.run(`rm ${DATA}/*`);
     await shows(replica, 'replica .* syncing');
+    await client.until('ts status | grep "^volume .* degraded"');
     await master.powerOff();
     await client.until('ts history --json | grep no-successor');
     expect((await client.attempt(`ts failover ${replica.address} --force --yes`)).code).to.not.equal(0);
