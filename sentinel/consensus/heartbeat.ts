@@ -37,7 +37,7 @@ import { masterFence } from '../detection/witnesses.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { emitEvent, send, type Peer, type State } from '../state/state.js';
 import { compareGroupStates, isAtRest } from '../model/group-state.js';
-import { localUnfenceDenial } from '../fencing/write-stop.js';
+import { isUnfencing, localUnfenceDenial } from '../fencing/write-stop.js';
 
 /** Whether something has changed, or the group is awake and its interval has passed. */
 export function isHeartbeatDue(state: State): boolean {
@@ -112,6 +112,7 @@ function contentOf(state: State): Omit<Heartbeat, 'seq' | 'lease' | 'withdrawals
     abstainsMs: Math.max(0, Math.ceil(abstainsUntilMs(state) - state.now)),
     highWaterMark: groupState !== null && healthOf(state, groupState.master).isDown ? state.record.highWaterMark : null,
     heldMs: heldMs(state),
+    ...(isUnfencing(state) ? { isUnfencing: true } : {}),
     obstacle: localUnfenceDenial(state),
     ...failuresHere(state),
     ...(highestTimeline === undefined ? {} : { highestTimeline }),

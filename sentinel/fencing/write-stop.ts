@@ -1,7 +1,7 @@
 // Diagnoses why clients cannot write to a responsive master.
 
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { heldMs } from '../lease/lease.js';
+import { heldMs, holdsLease } from '../lease/lease.js';
 import { hasQuorum, isPresent, localMonitorOf, minReplicas, serversOf } from '../members/members.js';
 import { unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import type { View } from '../model/message.js';
@@ -15,6 +15,8 @@ import { isLost, viewsOf } from '../detection/verdict.js';
 export type WriteStop =
   /** Too few voters grant the lease. */
   | { readonly cause: 'no-lease' }
+  /** Its local monitor holds the lease, and the unfence has not finished. */
+  | { readonly cause: 'unfencing' }
   /** The master is fenced although leases are disabled. */
   | { readonly cause: 'fenced' }
   /** It cannot be unfenced before it has loaded or replayed its data. */
@@ -61,7 +63,13 @@ function closure(state: State, localMonitor: MonitorId | null): WriteStop | null
   const reason = isOwn ? localUnfenceDenial(state) : (beat?.obstacle ?? null);
   if (reason !== null) return { cause: 'no-permission', reason };
   const failure = hasQuorum(state) ? unfenceFailureOf(state, master) : null;
-  return failure === null ? { cause: 'no-lease' } : { cause: 'unfence-failed', reason: failure };
+  if (failure !== null) return { cause: 'unfence-failed', reason: failure };
+  return { cause: (isOwn ? isUnfencing(state) : beat?.isUnfencing === true) ? 'unfencing' : 'no-lease' };
+}
+
+/** Whether only the engine's unfence keeps the local master from accepting writes. */
+export function isUnfencing(state: State): boolean {
+  return state.guard.state === 'unfencing' && holdsLease(state);
 }
 
 /** The permission error that prevents unfencing the local server, or null. */

@@ -118,6 +118,8 @@ export interface Heartbeat {
   readonly highWaterMark: Position | null;
   /** For how much longer the sender holds a lease; null if it holds none. */
   readonly heldMs: number | null;
+  /** The sender holds the lease, and is unfencing its server. */
+  readonly isUnfencing?: true | undefined;
   /** The permission error that prevents the sender from unfencing its server, or null. */
   readonly obstacle: string | null;
   /** Why the sender's server could not be unfenced recently, although the sender had the lease; absent if it could. */

@@ -32,7 +32,14 @@ export type WriteRefusal =
   | 'misconfigured';
 
 /** Why clients cannot write to a master that responds: its own refusal, or a fence (`fencing/write-stop.ts`). */
-export type WriteStopCause = WriteRefusal | 'no-lease' | 'loading' | 'fenced' | 'no-permission' | 'unfence-failed';
+export type WriteStopCause =
+  | WriteRefusal
+  | 'no-lease'
+  | 'unfencing'
+  | 'loading'
+  | 'fenced'
+  | 'no-permission'
+  | 'unfence-failed';
 
 /** How many replicas are connected to a master, and how many it requires to accept writes. */
 export interface Shortage {

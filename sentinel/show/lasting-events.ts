@@ -1,7 +1,7 @@
 // Emits the events that no single input causes: writes remain refused, or a pause has expired.
 
 import { isMasterWritable } from '../fencing/master-writable.js';
-import { writeStop } from '../fencing/write-stop.js';
+import { isUnfencing, writeStop } from '../fencing/write-stop.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import { emitEvent, type State } from '../state/state.js';
@@ -34,6 +34,8 @@ function checkWrites(state: State): void {
     lasting.refusal = null;
     return;
   }
+  // Otherwise the peers would blame the lease. An unfence that is quick needs no heartbeat.
+  if (lasting.refusal?.isReported === false && isUnfencing(state)) state.isHeartbeatDue = true;
   lasting.refusal ??= { server, sinceMs: now, isReported: false };
   if (lasting.refusal.isReported || now - lasting.refusal.sinceMs < LASTING_MS) return;
   lasting.refusal.isReported = true;

@@ -17,6 +17,8 @@ export function healthOf(state: State, server: ServerId): ServerHealth {
 
 export function viewOf(state: Pick<State, 'now' | 'divergences'>, health: ServerHealth): View {
   const { report } = health;
+  // The detector keeps the fault until the next report, but it does not describe a server that is lost.
+  const fault = health.isDown && health.unansweredSinceMs !== null ? null : health.fault;
   return {
     server: health.server,
     evidence: health.evidence,
@@ -28,8 +30,8 @@ export function viewOf(state: Pick<State, 'now' | 'divergences'>, health: Server
     refusal: report?.refusal ?? null,
     priority: report?.priority ?? null,
     position: report?.position ?? null,
-    fault: health.fault?.kind ?? null,
-    faultDetail: health.fault?.detail ?? null,
+    fault: fault?.kind ?? null,
+    faultDetail: fault?.detail ?? null,
     answeredAgoMs: health.answeredAtMs === null ? null : Math.max(0, Math.round(state.now - health.answeredAtMs)),
     divergence: saveProgressOf(state, health.server),
     ...(report?.concerns === undefined ? {} : { concerns: report.concerns }),

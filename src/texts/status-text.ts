@@ -68,6 +68,8 @@ export function writeStopText({ stop, successor }: { stop: WriteStop; successor:
   switch (stop.cause) {
     case 'no-lease':
       return `${cause}. If this persists, run ts show lease and check the network to the monitors that do not.`;
+    case 'unfencing':
+      return `${cause}. If this persists, check the log and the load of that host.`;
     case 'loading':
       return `${cause}. Writes resume when it finishes; the server log shows the progress.`;
     case 'no-permission':
@@ -99,6 +101,7 @@ export function causeText(cause: WriteStop['cause'] | 'monitor-late'): string {
 
 const CAUSES = {
   'no-lease': 'too few monitors grant a lease to its local monitor',
+  unfencing: 'its local monitor is still unfencing it',
   loading: 'it is still loading or replaying its data',
   'no-permission': 'its local monitor is not permitted to unfence it',
   'unfence-failed': 'its local monitor cannot unfence it',

@@ -188,6 +188,7 @@ export const MESSAGE_SCHEMAS: { readonly [K in Message['kind']]: z.ZodMiniType<E
       heldMs: z.nullable(timeMs),
       obstacle: z.nullable(text),
       unfenceFailure: z.optional(text),
+      isUnfencing: z.optional(z.literal(true)),
       abandonment: z.optional(evidence),
       muted: z.nullable(muteCause),
       virtualAddressNotes: list(addressNote),

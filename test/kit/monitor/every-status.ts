@@ -48,6 +48,7 @@ const DOUBTS = namesOf<Exclude<Evidence, 'fenced' | 'unfence-failed'>>({
 });
 const STOPS: Readonly<Record<WriteStop['cause'], WriteStop>> = {
   'no-lease': { cause: 'no-lease' },
+  unfencing: { cause: 'unfencing' },
   loading: { cause: 'loading' },
   fenced: { cause: 'fenced' },
   'no-permission': { cause: 'no-permission', reason: 'NOPERM' },

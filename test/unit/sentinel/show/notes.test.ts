@@ -5,6 +5,7 @@ import type { View } from '../../../../sentinel/model/message.js';
 import { healthyReport, type ProbeResult } from '../../../../sentinel/model/report.js';
 import { Lab, M, S, at, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
+const FAULTY = { kind: 'faulty', fault: 'unhealthy', detail: 'status 503' } as const;
 const noGroupState = recordOf({ groupState: null, votedFor: null });
 const start = (): Lab => new Lab({ record: noGroupState }).meet({ version: null }, { version: null });
 
@@ -28,6 +29,9 @@ describe('the notes below the table', () => {
       () => Lab.healthy().feed({ kind: 'unlinked', peer: M(7), isClosed: true }),
       ['Monitor 10.0.0.7:26379 is unreachable'],
     ],
+    ['a slow unfence', () => refusing(null).meet({ isUnfencing: true }), ['its local monitor is still unfencing it']],
+    ['the fault of a server', () => Lab.healthy().see(6, FAULTY), ['status 503']],
+    ['no fault of a server that has exited since', () => Lab.healthy().see(6, FAULTY).see(6, { kind: 'refused' }), []],
     ['no lease', () => refusing(null), ['refuses writes: too few monitors grant a lease']],
     [
       'no permission to unfence the master',

@@ -85,6 +85,7 @@ describe('the status of a server', () => {
       () => Lab.healthy({ settings: { lease } }).meet({ unfenceFailure: 'ENOSPC' }),
     ],
     ['refuses writes (fenced)', 5, () => peersReport({ role: 'master', evidence: 'fenced' })],
+    ['refuses writes (unfencing)', 5, () => Lab.healthy({ settings: { lease } }).meet({ isUnfencing: true })],
     ['refuses writes (no lease)', 5, () => Lab.healthy({ settings: { lease } })],
     [
       'refuses writes (loading)',
