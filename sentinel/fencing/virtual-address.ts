@@ -1,6 +1,6 @@
 // Keeps the virtual addresses on the writable master's host, and on no other.
 
-import { isLocalServer } from '../members/members.js';
+import { isLocalServer, localServer } from '../members/members.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { emit, emitEvent, type State } from '../state/state.js';
 import { newVirtualAddressHold, type VirtualAddressHold } from '../state/virtual-address-state.js';
@@ -159,11 +159,15 @@ interface AddressIncident {
   readonly text: string;
 }
 
-/** Records a problem that would make the addresses unusable on this host; null clears it. */
+/**
+ * Records a problem that would make the addresses unusable on this host; null clears it. An arbiter does not report it,
+ * because it never holds them, and may be on another network.
+ */
 export function onVirtualAddressWarning(state: State, text: string | null): void {
   if (state.virtualAddress.doubt === text) return;
   state.virtualAddress = { ...state.virtualAddress, doubt: text };
   state.isHeartbeatDue = true;
+  if (localServer(state) === null) return;
   emitEvent(state, text === null ? { kind: 'addressWarningCleared' } : { kind: 'addressWarning', text });
 }
 
@@ -176,7 +180,8 @@ export function virtualAddressNotes(state: State): readonly VirtualAddressNote[]
   const host = hostOf(state.config.self);
   const notes: VirtualAddressNote[] = [];
   if (problem !== null) notes.push({ kind: 'virtualAddressProblem', host, reason: problem });
-  if (doubt !== null && doubt !== problem) notes.push({ kind: 'virtualAddressWarning', host, reason: doubt });
+  if (doubt !== null && doubt !== problem && localServer(state) !== null)
+    notes.push({ kind: 'virtualAddressWarning', host, reason: doubt });
   if (incident !== null && state.now - incident.atMs < INCIDENT_MS) {
     notes.push({ kind: 'virtualAddressIncident', host, reason: incident.text });
   }

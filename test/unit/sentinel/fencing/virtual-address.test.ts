@@ -199,6 +199,13 @@ describe('the virtual addresses of a group', () => {
     expect(virtualAddressNotes(lab)).to.deep.equal([]);
   });
 
+  it('cause no warning on a host without a server', () => {
+    const lab = new Lab({ self: 7, record: null, settings: { servers: [S(5), S(6)], hasVirtualAddress: true } });
+    lab.feed({ kind: 'virtualAddressWarning', text: 'there is no interface eth0' });
+    expect(lab.emitted()).to.not.include('addressWarning');
+    expect(lab.notes().join()).to.not.include('eth0');
+  });
+
   it('cause the same note on every monitor, whichever host has the problem', () => {
     const lab = holder().feed({ kind: 'virtualAddressWarning', text: 'eth0 is down' });
     const [sent] = lab.sent('heartbeat').slice(-1);
