@@ -1,6 +1,6 @@
 // Tracks the master's highest known position. Neither a successor nor the master itself may fall far below it.
 
-import { isEnough, serversOf } from '../members/members.js';
+import { isEnough, serversOf, soleVoterOf } from '../members/members.js';
 import { highWaterMarkPeriodMs } from '../members/pace.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { confirmedPosition, furthest, hasDiverged, lagBehind, reachIn } from '../model/position.js';
@@ -113,12 +113,22 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   const isBest = others.every((server) => isNoBetter(state, healthOf(state, server), health));
   const waitedMs = state.now - (health.downSinceMs ?? state.now);
   const isOutvoted = waitedMs > state.config.downAfterMs && isAcceptedByOthers(state, health.server, position);
-  if (!isBest && !isOutvoted && waitedMs <= state.config.rebootAfterMs) return;
+  const isWaitOver = waitedMs > state.config.rebootAfterMs || startsAlone(state, health, others);
+  if (!isBest && !isOutvoted && !isWaitOver) return;
   health.isRestarted = false;
   if (!isBest || health.report?.hasData === false || isBelowHighWaterMark(state, position)) {
     maybeReportLoss(state, health.server, [position]);
   }
   save(state, { highWaterMark: position });
+}
+
+/**
+ * Whether a fixed master has data that is not known to be old, and its replica is down. It then starts as a single host
+ * would. A replica that returned during a wait would replace it, without the writes that it has accepted alone.
+ */
+function startsAlone(state: State, { report }: ServerHealth, others: readonly ServerId[]): boolean {
+  if (soleVoterOf(state) === undefined || report?.hasData !== true || report.position === null) return false;
+  return !isBelowHighWaterMark(state, report.position) && others.every((server) => healthOf(state, server).isDown);
 }
 
 /**
