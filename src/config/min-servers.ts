@@ -6,9 +6,10 @@ import type { GroupConfig } from './config.js';
 
 /** The master, and the replicas without which it refuses writes, if the server of this host is out of service. */
 export function minServers(config: GroupConfig, { servers, self }: GroupSnapshot): number {
-  const { engine, engineKeys, minHealthyReplicas, acknowledgements = 0 } = config;
+  const { engine, engineKeys, minHealthyReplicas } = config;
   const kind = engineOf(engine);
   if (kind.elects === 'servers' || !kind.hasData) return 1;
+  const acknowledgements = kind.continuesAlone?.(engineKeys) === true ? 0 : (config.acknowledgements ?? 0);
   const barred = acknowledgements === 0 ? [] : (kind.neverSynchronous?.(engineKeys) ?? []);
   // These are among the servers that remain, but acknowledge nothing.
   const idle = servers.filter(

@@ -70,6 +70,8 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   unfenceableMs(values: ValuesOf<Keys>): number;
   /** How many replicas must have a write before it is acknowledged. Absent: replication is asynchronous. */
   acknowledgements?(values: ValuesOf<Keys>): number;
+  /** Whether a master that has too few replicas stops waiting for acknowledgements. */
+  continuesAlone?(values: ValuesOf<Keys>): boolean;
   /** The servers whose acknowledgements do not count. */
   neverSynchronous?(values: ValuesOf<Keys>): readonly string[];
   /** Any responding server may become the first master. Otherwise the operator chooses among several. */

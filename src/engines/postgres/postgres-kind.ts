@@ -33,6 +33,7 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   localProbeFactor: 3,
   unfenceableMs: () => STANDBY_SILENCE_MS + FENCE_MARGIN_MS,
   acknowledgements: ({ postgres }) => postgres?.acknowledgements ?? 0,
+  continuesAlone: ({ postgres }) => postgres?.when_alone === 'continue',
   neverSynchronous: ({ postgres }) => (postgres === undefined ? [] : neverSynchronous(postgres)),
   releaseEffects: ({ postgres }) => [
     "The master's standby.signal, the fence in pg_hba.conf and Quorate's replication slots are removed, and your own timeouts are restored.",
