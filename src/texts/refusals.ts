@@ -201,8 +201,8 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   groupTooLarge: ['E_NOT_ELIGIBLE', ({ max }) => `a group can have at most ${max} servers and voters`],
   masterFixed: [
     'E_NOT_ELIGIBLE',
-    () =>
-      'a group with a fixed master has at most two hosts; first remove the other, or run: ts config unset fixed_master',
+    () => 'a group with a fixed master has at most two hosts. To add a third, first run: ts config unset fixed_master',
+    'To replace a host that is lost, make sure that it is off, and first run: ts reset-cluster',
   ],
   serverUnmonitored: [
     'E_NOT_ELIGIBLE',

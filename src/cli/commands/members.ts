@@ -7,8 +7,7 @@ import type { Io } from '../terminal/io.js';
 import { withMonitor, type ChangeOptions } from '../client/session.js';
 import { fetchGroup, requestAddMember, requestRemoveMember, requireQuorum } from '../client/requests.js';
 import { isWatched, type GroupDocument } from '../../api/group.js';
-import { pause, systemTimers, type Timers } from '../../platform/timers.js';
-import type { MonitorClient } from '../client/monitor-client.js';
+import { awaitSync } from './await-sync.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, type Entry } from './definition.js';
 import { fetchConfig, requestHosts } from '../client/cluster-config.js';
 import { ADD_GROUP, REMOVE_GROUP } from './config.js';
@@ -137,7 +136,6 @@ async function replaceHost(
   if (oldHost === newHost)
     throw new AppError('E_USAGE', 'a host cannot replace itself', { hint: 'Specify two different hosts.' });
   const timeoutMs = readTimeoutMs(options.timeout);
-  const timers = io.timers ?? systemTimers;
   const isHost = await isInCluster(io, options, oldHost);
   const led: GroupChange = {
     describe(group) {
@@ -149,10 +147,9 @@ async function replaceHost(
         : `add host ${next} to ${group.group} and, once it has synced, remove ${former}`;
     },
     async send(client, name) {
-      const untilMs = timers.nowMs() + timeoutMs;
       const addition = planReplacement(await fetchGroup(client, name), oldHost, next);
       if (addition !== null) await requestAddMember(client, name, addition);
-      await waitForSync({ client, name, timers, untilMs }, newHost);
+      await awaitSync({ io, client, name, timeoutMs }, ({ host }) => host === newHost);
       return requestRemoveMember(client, name, former);
     },
   };
@@ -220,15 +217,6 @@ function checkDeparture(groups: readonly GroupDocument[], address: string, isHos
   });
 }
 
-const POLL_INTERVAL_MS = 500;
-
-interface Step {
-  readonly client: MonitorClient;
-  readonly name: string;
-  readonly timers: Timers;
-  readonly untilMs: number;
-}
-
 function isMasterOn({ servers }: GroupDocument, host: string): boolean {
   return servers.some((server) => server.host === host && server.role === 'master');
 }
@@ -254,19 +242,6 @@ function planReplacement(group: GroupDocument, oldHost: string, newAddress: stri
   }
   // The old host was already removed by an earlier attempt, which had added the new one.
   return null;
-}
-
-async function waitForSync(step: Step, host: string): Promise<void> {
-  for (;;) {
-    const server = (await fetchGroup(step.client, step.name)).servers.find((each) => each.host === host);
-    if (server === undefined || server.is_ok) return;
-    if (step.timers.nowMs() >= step.untilMs) {
-      throw new AppError('E_TIMEOUT', `${host} is a member now, but not ready: ${server.status.text}`, {
-        hint: 'Nothing was removed. Repeat the command to continue.',
-      });
-    }
-    await pause(step.timers, POLL_INTERVAL_MS);
-  }
 }
 
 function isMember(group: GroupDocument, host: string): boolean {

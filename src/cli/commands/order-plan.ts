@@ -83,7 +83,7 @@ function checkVoters({ monitors }: GroupDocument, { added, removed }: OrderPlan,
   const removals = removed.map(({ server, host }) => `To remove ${server} nevertheless: ts remove host ${host}`);
   if (voters.length - staying.length >= majorityOf(voters.length))
     refuse('E_MISSING_SERVER', 'the majority of the voters', removals);
-  if (staying.length + joining < MIN_VOTERS)
+  if (staying.length + joining < Math.min(MIN_VOTERS, voters.length))
     refuse('E_MISSING_SERVER', 'and leave too few voters to survive a failure', removals);
   const absent = staying.flatMap(({ host, isLive }) => (isLive ? [] : host));
   if (staying.length + joining - absent.length < majorityOf(staying.length + joining))

@@ -7,7 +7,6 @@ import { parseAddress } from '../../platform/endpoint/host-port.js';
 import { AppError, EXIT, type ErrorCode } from '../../platform/errors.js';
 import { printable } from '../../platform/values/printable.js';
 import { fetchConfig, requestHosts } from '../client/cluster-config.js';
-import type { MonitorClient } from '../client/monitor-client.js';
 import {
   fetchGroup,
   previewOrder,
@@ -23,12 +22,9 @@ import type { Io } from '../terminal/io.js';
 import { renderDone } from '../terminal/json-output.js';
 import { readTimeoutMs } from '../terminal/timeout.js';
 import { checkOrder, isAt, namesOf, planOrder, type OrderPlan } from './order-plan.js';
+import { awaitSync, type SyncWait } from './await-sync.js';
 
-interface Progress {
-  readonly io: Io;
-  readonly client: MonitorClient;
-  readonly name: string;
-  readonly timeoutMs: number;
+interface Progress extends SyncWait {
   /** No group was selected, so there is only one, and its members are those of the cluster. */
   readonly isOnlyGroup: boolean;
 }
@@ -60,7 +56,7 @@ export async function setServers(
       checkOrder(group, addresses, (await fetchConfig(client)).configuration.hosts);
       if (options.dryRun === true) return describe(plan, addresses);
       const isOnlyGroup = options.group === undefined;
-      await changeMembers({ io, client, name: group.group, timeoutMs, isOnlyGroup }, plan);
+      await changeMembers({ io, client, name: group.group, timeoutMs, isOnlyGroup }, plan, addresses);
       return retry(io, WHILE_BUSY, () => requestOrder(client, group.group, addresses));
     }).catch((error: unknown) => {
       throw error instanceof AppError && error.code === 'E_NOT_MEMBER' ? refusal : error;
@@ -93,14 +89,15 @@ function describe({ added, removed }: OrderPlan, addresses: readonly string[]): 
   return printable(`Would request to ${steps.join('; ')}. The monitors may still refuse.`);
 }
 
-async function changeMembers(progress: Progress, plan: OrderPlan): Promise<void> {
+async function changeMembers(progress: Progress, plan: OrderPlan, addresses: readonly string[]): Promise<void> {
   const { io, client, name, isOnlyGroup } = progress;
   const report = (text: string) => io.stderr.write(`${printable(text)}\n`);
   for (const host of plan.added) {
     await retry(io, WHILE_BUSY, () => requestAddMember(client, name, { host }));
     report(`Added ${host}.`);
   }
-  await awaitCopies(progress, plan);
+  await awaitSync(progress, (server) => isAwaited(server, plan));
+  await checkNewMaster(progress, addresses);
   for (const { server, host } of plan.removed) {
     await retry(io, WHILE_BUSY, () => requestRemoveMember(client, name, server));
     if (isOnlyGroup) await retry(io, WHILE_BUSY, () => requestHosts(client, 'remove', host));
@@ -108,20 +105,19 @@ async function changeMembers(progress: Progress, plan: OrderPlan): Promise<void>
   }
 }
 
-/** A server that is not down is given up only when all replicas that stay are healthy. */
-function awaitCopies({ io, client, name, timeoutMs }: Progress, { added, removed }: OrderPlan): Promise<void> {
-  const losesCopy = removed.some(({ status }) => status.kind !== 'down');
-  const isAwaited = (server: ServerDocument): boolean =>
-    server.role !== 'master' &&
-    !namesOf(removed).includes(server.server) &&
-    (losesCopy || added.some((address) => isAt(address, server)));
-  return retry(io, { codes: ['E_NOT_READY'], timeoutMs }, async () => {
-    const late = (await fetchGroup(client, name)).servers.find((server) => isAwaited(server) && !server.is_ok);
-    if (late === undefined) return;
-    throw new AppError('E_NOT_READY', `${late.server} is not ready: ${late.status.text}`, {
-      hint: 'Nothing was removed. Repeat the command to continue.',
-    });
+/** A switchover that the monitors would refuse must not cost a server first. */
+function checkNewMaster({ io, client, name }: Progress, addresses: readonly string[]): Promise<void> {
+  return retry(io, WHILE_BUSY, async () => {
+    const group = await fetchGroup(client, name);
+    if (group.servers.some((server) => server.role === 'master' && isAt(addresses[0] ?? '', server))) return;
+    await previewOrder(client, name, [...addresses, ...namesOf(planOrder(group, addresses).removed)]);
   });
+}
+
+/** A server that is not down is given up only when all replicas that stay are healthy. */
+function isAwaited(server: ServerDocument, { added, removed }: OrderPlan): boolean {
+  if (server.role === 'master' || namesOf(removed).includes(server.server)) return false;
+  return removed.some(({ status }) => status.kind !== 'down') || added.some((address) => isAt(address, server));
 }
 
 function withSyncAdvice({ servers }: GroupDocument, [first = '']: readonly string[], refusal: AppError): AppError {

@@ -71,6 +71,24 @@ describe('ts add server with other servers than the group has', () => {
     expect(memberChanges()).to.deep.equal([]);
   });
 
+  it('removes nothing if the first entry cannot become master', async () => {
+    grow([8], true);
+    bed.supervisor.preview = () => ({
+      kind: 'answered',
+      outcome: { kind: 'serverSilent', server: serverId('10.0.0.6:6379') },
+    });
+    expect((await run('6 5 7')).stderr).to.include('E_NOT_ELIGIBLE');
+    expect(memberChanges()).to.deep.equal([]);
+  });
+
+  it('replaces one of two hosts', async () => {
+    const { servers, order, monitors } = sampleSnapshot();
+    bed.supervisor.snapshots = [
+      sampleSnapshot({ servers: servers.slice(0, 2), order: order.slice(0, 2), monitors: monitors.slice(0, 2) }),
+    ];
+    expect((await run('5 8', '--dry-run')).stdout).to.include('remove 10.0.0.6');
+  });
+
   it('sets the order if the members match the list by the time that it looks', async () => {
     await run('6 5 7');
     expect(bed.supervisor.requests.map(({ change }) => change.kind)).to.deep.equal(['order', 'order']);
