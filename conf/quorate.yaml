@@ -183,7 +183,8 @@ groups:
     # manual: after a failover the first server in the order remains failed, and does not replicate, until ts rejoin.
     rejoin: automatic
 
-    # For a cluster of two hosts: the master continues without the other host, and is replaced only by command.
+    # For a cluster of two hosts: the master continues without the other host, and is replaced only by command,
+    # or if it restarts with less data than the replica.
     fixed_master: false
 
     # Servers that are never promoted, such as a reporting or remote replica.

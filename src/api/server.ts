@@ -90,7 +90,7 @@ export function serverDocument(source: ServerDocumentSource): ServerDocument {
     ...(roleLabel === undefined ? {} : { role_label: roleLabel }),
     master: snapshot.master === null ? null : shown(snapshot.master),
     replicas: server.role === 'master' && !isActive ? replicasOf(server, snapshot).map(shown) : [],
-    status: statusDocument(server, labels),
+    status: statusDocument(server, snapshot, labels),
     is_ok: server.status.kind === 'ok',
     last_changed_seconds: lastChangedSeconds,
     ...splitAddress(server.server),
@@ -108,8 +108,9 @@ export function serverDocument(source: ServerDocumentSource): ServerDocument {
   };
 }
 
-function statusDocument({ status }: ServerSnapshot, labels: Labels): FactDocument {
-  const label = labelFor(status);
+function statusDocument({ status, role }: ServerSnapshot, { notes }: GroupSnapshot, labels: Labels): FactDocument {
+  const isSuspended = role === 'replica' && status.kind === 'ok' && notes.some(({ kind }) => kind === 'paused');
+  const label = isSuspended && labels.inactive !== undefined ? 'inactive' : labelFor(status);
   const word = label === null ? undefined : labels[label];
   return word === undefined ? factDocument(status, statusText(status)) : { ...factDocument(status, word), label };
 }

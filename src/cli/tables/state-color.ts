@@ -17,8 +17,8 @@ const STATE_COLORS: Readonly<Record<GroupStatus, Color>> = {
 };
 
 export function statusColor({ is_ok, status }: ServerDocument): Color {
-  if (is_ok) return 'green';
   if (status['label'] === 'inactive') return 'gray';
+  if (is_ok) return 'green';
   return FAILURES.has(status.kind) ? 'red' : 'yellow';
 }
 

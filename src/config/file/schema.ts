@@ -333,7 +333,10 @@ const labels = z.strictObject({
   master: label('the master role', '`master`; `active` in an active-active group'),
   replica: label('the replica role', '`replica`'),
   ok: label('a healthy server', '`ok`'),
-  inactive: label('a server that responds, but has no quorum or has not joined yet', 'the status itself'),
+  inactive: label(
+    'a server that responds, but has no quorum or has not joined yet, and a replica during `ts pause`',
+    'the status itself',
+  ),
   failed: label('a former master that waits for `ts rejoin`', '`failed`'),
   takeover: label('the server that replaced it', '`takeover`'),
 });
@@ -432,7 +435,7 @@ const group = z.strictObject({
   fixed_master: withDefault(
     flag,
     false,
-    'For a cluster of two hosts: the master continues without the other host, and is replaced only by command.',
+    'For a cluster of two hosts: the master continues without the other host, and is replaced only by command, or if it restarts with less data than the replica.',
   ),
   never_promote: optionalList(
     endpoint,

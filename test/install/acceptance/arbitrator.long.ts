@@ -144,7 +144,8 @@ describe('the arbitrator profile, with a Galera database,', function () {
 
   it('stops and starts automatic takeover from the master', async () => {
     await master.run('ts pause --for 1h --reason maintenance');
-    await shows(slave, 'appliance', /paused.*maintenance/);
+    await shows(slave, 'appliance', /master \.5 \.6 ACTIVE.*\n\.6 slave \.5 - INACTIVE[^]*paused.*maintenance/);
+    await slave.until('ts show server --group appliance --color always | grep -F "[90mINACTIVE"');
     await master.run('ts resume');
     await settle();
   });
@@ -252,6 +253,20 @@ describe('the arbitrator profile, with a Galera database,', function () {
     await bootstrapSlave();
     expect(await sql(master, 'SELECT MAX(id) FROM app.devices')).to.equal('20002');
     await expectSameData();
+  });
+
+  it('keeps a copy of the database on the arbitrator, which never works', async () => {
+    await arbitrator.run(`${node(arbitrator)}
+      systemctl disable --now garb
+      systemctl enable --now mariadb
+      ts config set servers '[10.0.0.5, 10.0.0.6, 10.0.0.7]' --group database`);
+    await shows(master, 'database', /^ok\n[^]*\.7\S* active - - ok/);
+    await sql(master, "INSERT INTO app.devices VALUES (20003, 'after the copy')");
+    expect(await sql(arbitrator, 'SELECT COUNT(*) FROM app.devices')).to.equal('10003');
+    expect(await arbitrator.run('mariadb-dump --single-transaction app devices | tail -30')).to.include(
+      'after the copy',
+    );
+    expect((await master.attempt('ts switchover 10.0.0.7 --group appliance')).output).to.include('E_UNKNOWN_SERVER');
   });
 });
 
