@@ -7,7 +7,7 @@ import { currentPause } from '../state/pause.js';
 import { currentRestore } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { hasLostData } from './lost-data.js';
+import { hasLostData, isFixedMasterAhead } from './lost-data.js';
 import { successors } from './successor.js';
 import { localVerdict, pastFailureOf } from './past-failures.js';
 import { isMasterFixed } from '../members/fixed-master.js';
@@ -22,7 +22,9 @@ export function isFailoverAllowed(state: State): boolean {
 /** A fixed master is replaced automatically only if it returns without its data, which would empty the replica. */
 export function awaitsOperator(state: State): boolean {
   const master = state.record.groupState?.master;
-  return master !== undefined && isMasterFixed(state) && !hasLostData(state, healthOf(state, master));
+  if (master === undefined || !isMasterFixed(state)) return false;
+  const health = healthOf(state, master);
+  return !hasLostData(state, health) || isFixedMasterAhead(state, health);
 }
 
 /**

@@ -1,15 +1,22 @@
 // Tracks the master's highest known position. Neither a successor nor the master itself may fall far below it.
 
-import { isEnough, serversOf, soleVoterOf } from '../members/members.js';
+import { isEnough } from '../members/members.js';
 import { highWaterMarkPeriodMs } from '../members/pace.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { confirmedPosition, furthest, hasDiverged, lagBehind, reachIn } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { missingMs, type ServerHealth } from '../state/detector.js';
 import { isDataReplaced } from '../state/restore.js';
-import { healthOf } from '../state/server-health.js';
 import { emitEvent, save, type State } from '../state/state.js';
-import { hasLostData, hasRestarted, isAlone } from './lost-data.js';
+import {
+  hasLostData,
+  hasRestarted,
+  isAlone,
+  isFixedMasterAhead,
+  isFixedMasterEmpty,
+  isKnownBehind,
+  othersOf,
+} from './lost-data.js';
 import { lacksData } from './successor.js';
 import { viewsOf } from './verdict.js';
 
@@ -34,7 +41,7 @@ export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { be
     ? report.position
     : confirmedPosition(known, report.position, state.config.maxLagBytes);
   if (position !== report.position) health.isReportWanted = true;
-  if (isBelowHighWaterMark(state, position)) maybeReportLoss(state, health.server, [position]);
+  if (isKnownBehind(state.record.highWaterMark, position)) maybeReportLoss(state, health.server, [position]);
   remember(state, isAlone(state) ? position : nextHighWaterMark(state.record.highWaterMark, position));
 }
 
@@ -59,7 +66,7 @@ function isNewLineageSettled(state: State, master: ServerHealth, position: Posit
   const { highWaterMark } = state.record;
   const writtenBytes = position.offset - (highWaterMark === null ? 0 : (reachIn(highWaterMark, position) ?? 0));
   if (isAlone(state) || writtenBytes > state.config.maxLagBytes) return true;
-  const others = serversOf(state).flatMap((server) => (server === master.server ? [] : healthOf(state, server)));
+  const others = othersOf(state, master);
   if (others.some(({ report }) => report?.position?.lineage === position.lineage)) return true;
   const known = [highWaterMark, ...others.map(({ report }) => report?.position ?? null)];
   const lacksNothing = known.every((each) => each === null || !hasDiverged(position, each));
@@ -109,33 +116,23 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   const position = health.report?.position ?? null;
   if (!health.isDown || missingMs(health, state.now) > 0 || position === null || !hasLostData(state, health)) return;
   if (isDataReplaced(state)) return;
-  const others = serversOf(state).filter((server) => server !== health.server);
-  const isBest = others.every((server) => isNoBetter(state, healthOf(state, server), health));
+  const others = othersOf(state, health);
+  const isBest = others.every((other) => isNoBetter(state, other, health));
   const waitedMs = state.now - (health.downSinceMs ?? state.now);
   const isOutvoted = waitedMs > state.config.downAfterMs && isAcceptedByOthers(state, health.server, position);
-  const isWaitOver = waitedMs > state.config.rebootAfterMs || startsAlone(state, health, others);
-  if (!isBest && !isOutvoted && !isWaitOver) return;
+  if (!isBest && !isOutvoted && !isWaitOver(state, health, others)) return;
   health.isRestarted = false;
-  if (!isBest || health.report?.hasData === false || isBelowHighWaterMark(state, position)) {
+  if (!isBest || health.report?.hasData === false || isKnownBehind(state.record.highWaterMark, position)) {
     maybeReportLoss(state, health.server, [position]);
   }
   save(state, { highWaterMark: position });
 }
 
-/**
- * Whether a fixed master has data that is not known to be old, and its replica is down. It then starts as a single host
- * would. A replica that returned during a wait would replace it, without the writes that it has accepted alone.
- */
-function startsAlone(state: State, { report }: ServerHealth, others: readonly ServerId[]): boolean {
-  if (soleVoterOf(state) === undefined || report?.hasData !== true || report.position === null) return false;
-  return !isBelowHighWaterMark(state, report.position) && others.every((server) => healthOf(state, server).isDown);
-}
-
-/**
- * False if the lineages cannot be compared, as after a restart from an append-only file, which may have lost nothing.
- */
-function isBelowHighWaterMark({ record: { highWaterMark } }: State, position: Position): boolean {
-  return highWaterMark !== null && hasDiverged(position, highWaterMark) && lagBehind(highWaterMark, position) !== null;
+/** Whether no server with better data is to be expected any more. */
+function isWaitOver(state: State, master: ServerHealth, others: readonly ServerHealth[]): boolean {
+  if (isFixedMasterEmpty(state, master)) return false;
+  if (state.now - (master.downSinceMs ?? state.now) > state.config.rebootAfterMs) return true;
+  return isFixedMasterAhead(state, master) && others.every((other) => other.isDown || isFinal(state, other, master));
 }
 
 /**
@@ -168,13 +165,16 @@ function isAcceptedByOthers(state: State, master: ServerId, { lineage }: Positio
  */
 function isNoBetter(state: State, other: ServerHealth, master: ServerHealth): boolean {
   const { highWaterMark } = state.record;
-  const { report, unansweredSinceMs, loadingSinceMs, reportedAtMs } = other;
+  const { report, unansweredSinceMs, loadingSinceMs } = other;
   if (report === null || unansweredSinceMs !== null || loadingSinceMs !== null) return false;
   if (highWaterMark === null || report.position === null) return false;
   const reach = reachIn(highWaterMark, report.position);
   if (reach === null) return master.report?.hasData === true || report.hasData === false;
-  // An earlier report may omit writes that were in flight.
-  const isFinal = (reportedAtMs ?? 0) > (master.downSinceMs ?? state.now) + state.periods.graceMs;
   const own = master.report?.position ?? null;
-  return isFinal && own !== null && reach <= (reachIn(highWaterMark, own) ?? -1);
+  return isFinal(state, other, master) && own !== null && reach <= (reachIn(highWaterMark, own) ?? -1);
+}
+
+/** An earlier report may omit writes that were in flight. */
+function isFinal(state: State, { reportedAtMs }: ServerHealth, master: ServerHealth): boolean {
+  return (reportedAtMs ?? 0) > (master.downSinceMs ?? state.now) + state.periods.graceMs;
 }

@@ -1,8 +1,8 @@
 // Detects a master that restarted empty or with old data.
 
-import { serversOf } from '../members/members.js';
+import { serversOf, soleVoterOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
-import { hasDiverged, reachIn } from '../model/position.js';
+import { hasDiverged, reachIn, lagBehind } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import type { ServerHealth } from '../state/detector.js';
 import { currentPause } from '../state/pause.js';
@@ -28,6 +28,35 @@ export function hasRestarted({ record: { highWaterMark } }: State, { report, isR
 /** The data of a group's only server is authoritative, even after a loss. */
 export function isAlone(state: State): boolean {
   return serversOf(state).length === 1;
+}
+
+/**
+ * Whether a restarted fixed master is the better copy, although it cannot prove it: its data is not known to be old, and
+ * the replica is down or lacks writes. Only the sole voter knows what the master has accepted alone.
+ */
+export function isFixedMasterAhead(state: State, master: ServerHealth): boolean {
+  const [soleVoter, position] = [soleVoterOf(state), master.report?.position ?? null];
+  if (soleVoter === undefined || position === null || master.report?.hasData !== true) return false;
+  const mark = state.peers.get(soleVoter)?.heartbeat?.highWaterMark ?? state.record.highWaterMark;
+  if (mark === null || isKnownBehind(mark, position)) return false;
+  return othersOf(state, master).every(({ isDown, report }) => {
+    const reached = isDown ? null : (report?.position ?? null);
+    return reached === null || lagBehind(mark, reached) !== 0;
+  });
+}
+
+/** Such a master would overwrite the only other copy, however late that returns. */
+export function isFixedMasterEmpty(state: State, master: ServerHealth): boolean {
+  return soleVoterOf(state) !== undefined && master.report?.hasData === false && hasLostData(state, master);
+}
+
+/** False if the lineages cannot be compared, as after a restart from an append-only file, which may have lost nothing. */
+export function isKnownBehind(highWaterMark: Position | null, position: Position): boolean {
+  return highWaterMark !== null && hasDiverged(position, highWaterMark) && lagBehind(highWaterMark, position) !== null;
+}
+
+export function othersOf(state: State, master: ServerHealth): readonly ServerHealth[] {
+  return serversOf(state).flatMap((server) => (server === master.server ? [] : healthOf(state, server)));
 }
 
 /** Whether another server has writes that the master has lost, and more than the master has taken since its restart. */

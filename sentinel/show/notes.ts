@@ -42,6 +42,7 @@ import type { View, VirtualAddressNote } from '../model/message.js';
 import type { Concern } from '../model/report.js';
 import type { Removal } from '../model/event.js';
 import type { ReplicaEligibility, MuteCause } from '../model/outcome.js';
+import { isFixedMasterEmpty } from '../detection/lost-data.js';
 
 export type Note =
   | VirtualAddressNote
@@ -96,6 +97,8 @@ export type Note =
   | { readonly kind: 'lossUnconfirmed'; readonly master: ServerId; readonly delayMs: number }
   /** The fixed master is down, and an operator could replace it. */
   | { readonly kind: 'fixedMasterDown'; readonly master: ServerId }
+  /** The fixed master has restarted empty, and stays fenced until it is replaced or forced. */
+  | { readonly kind: 'fixedMasterEmpty'; readonly master: ServerId }
   /** Recent failovers were ineffective, so the next one is delayed. */
   | ({ readonly kind: 'backoff' } & Backoff)
   /** The preferred master was replaced, and waits for an operator. */
@@ -193,6 +196,8 @@ function waitingNotes(state: State): readonly Note[] {
   const [master, failure] = [state.record.groupState?.master, currentFailure(state)];
   if (master === undefined) return notes;
   if (failure !== null) notes.push({ kind: 'serverFailed', ...failure, master });
+  if (state.isOdown && isFixedMasterEmpty(state, healthOf(state, master)))
+    notes.push({ kind: 'fixedMasterEmpty', master });
   if (awaitsOperator(state))
     return state.isOdown && successors(state).length > 0 ? [...notes, { kind: 'fixedMasterDown', master }] : notes;
   const backoff = currentBackoff(state);

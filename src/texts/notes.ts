@@ -143,6 +143,7 @@ type ServerNote = NoteOf<
   | 'onlyServerDown'
   | 'lossUnconfirmed'
   | 'fixedMasterDown'
+  | 'fixedMasterEmpty'
   | 'serverFailed'
   | 'serverFaulty'
   | 'syncLost'
@@ -171,6 +172,8 @@ function serverText(note: ServerNote): string {
       return `The master ${note.master} is down. It will be replaced if it stays down for ${durationText(note.delayMs)} (confirm_delay), or keeps crashing for that long. To replace it now: ts failover.`;
     case 'fixedMasterDown':
       return `The master ${note.master} is down, and is not replaced automatically (fixed_master). Restart it, or to replace it: ts failover.`;
+    case 'fixedMasterEmpty':
+      return `The master ${note.master} has restarted empty, and stays fenced: forcing it would erase the replica. Make sure that the replica and its monitor are running.`;
     case 'serverFailed':
       return `${note.server} has failed, and ${note.master} has taken over (decided by ${note.by} at ${zonedTime(note.atUnixMs)}). Repair and start it, then run: ts rejoin.`;
     case 'onlyServerDown':
