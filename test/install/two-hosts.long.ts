@@ -60,6 +60,21 @@ describe('two stock Debian hosts with a fixed master for Redis and PostgreSQL', 
     await site.settle();
   });
 
+  it('keep what the master has accepted alone when it restarts beside a stale replica', async () => {
+    await first.run(`${REDIS} CONFIG SET appendonly yes; echo 'appendonly yes' >> /etc/redis/redis.conf`);
+    site.partition([first], [second]);
+    await first.run(KEEP_WRITING);
+    const counts = await first.run(READ);
+    // The kernel would deliver the pending stream once the link is back.
+    await second.run(`${REDIS} CLIENT KILL TYPE master`);
+    await first.powerOff();
+    site.heal();
+    await first.powerOn();
+    await site.settle();
+    expect(await first.run(READ)).to.equal(counts);
+    await first.run(WRITE);
+  });
+
   it('replace a stopped master only by command', async () => {
     await first.run('systemctl stop redis-server');
     await second.until('ts show server --group redis | grep fixed_master');
