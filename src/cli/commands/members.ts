@@ -94,8 +94,9 @@ function addMember(io: Io, kind: 'host' | 'arbiter', address: string, options: C
         group.monitors.some(({ monitor }) => isOn(server.host, monitor)),
       );
       if (kind === 'arbiter' || (!isOnHosts && options.group === undefined)) return SAME_SERVERS;
-      const added = serverOf(address, group.servers[0]?.port);
-      return watched.change(group, { added });
+      // An arbitrator has no role, and another port than the servers.
+      const model = group.servers.find(({ role }) => role !== null) ?? group.servers[0];
+      return watched.change(group, { added: serverOf(address, model?.port) });
     },
     finish: (client) => requestHosts(client, 'add', host),
   });
