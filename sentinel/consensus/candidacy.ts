@@ -10,7 +10,15 @@ import { isCrowded } from './admission.js';
 import type { Amendments, Campaigning, Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { awaitsToken, isFencedHere } from '../fencing/guard.js';
-import { holdsLease, isUnusable, localMaster, leaseEndMs, leaseForbids, leaseInUse } from '../lease/lease.js';
+import {
+  holdsLease,
+  isUnusable,
+  localMaster,
+  leaseEndMs,
+  leaseForbids,
+  leaseInUse,
+  abstainsMsOf,
+} from '../lease/lease.js';
 import { isUnattended } from '../lease/unfenceable.js';
 import {
   canLead,
@@ -76,8 +84,7 @@ export function dueAmendments(state: State): Amendments | null {
 /** Whether the voter is present and able to vote, and does not abstain for longer than a candidate can wait. */
 export function mayVote(state: State, voter: MonitorId): boolean {
   if (!isPresent(state, voter) || mutedReason(state, voter) !== null) return false;
-  const peer = state.peers.get(voter);
-  return (peer?.heartbeatAtMs ?? 0) + (peer?.heartbeat?.abstainsMs ?? 0) - state.now < voteDelayMs(state);
+  return voter === state.config.self || abstainsMsOf(state, voter) < voteDelayMs(state);
 }
 
 /** Whether this monitor defers to another. A failover does not wait for a leader that has already finished. */

@@ -10,7 +10,7 @@ import { fire } from './transitions.js';
 import { isFencedHere } from '../fencing/guard.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isUnusable, leaseForbids } from '../lease/lease.js';
+import { isUnusable, leaseForbids, abstainsMsOf } from '../lease/lease.js';
 import {
   canLead,
   hasQuorum,
@@ -204,6 +204,9 @@ function whyLate(state: State, { to }: PendingRequest): Outcome {
   const { self } = state.config;
   const master = state.record.groupState?.master;
   const localMonitor = master === undefined ? null : localMonitorOf(state, master);
+  const coordinator = to ?? self;
+  const leftMs = Math.ceil(abstainsMsOf(state, coordinator));
+  if (coordinator === localMonitor && leftMs > 0) return { kind: 'coordinatorAbstains', coordinator, leftMs };
   if (to !== null) return { kind: 'coordinatorTimeout', coordinator: to };
   if (localMonitor === null || isPresent(state, localMonitor)) return { kind: 'late' };
   return { kind: 'localMonitorSilent', localMonitor, by: self };

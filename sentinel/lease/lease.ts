@@ -350,6 +350,13 @@ export function abstainsUntilMs(state: State): number {
   return Math.max(forgottenUntilMs(state), unfenceableUntilMs(state));
 }
 
+/** For how much longer the voter abstains, as far as this monitor knows; not positive if it votes. */
+export function abstainsMsOf(state: State, voter: MonitorId): number {
+  if (voter === state.config.self) return abstainsUntilMs(state) - state.now;
+  const peer = state.peers.get(voter);
+  return (peer?.heartbeatAtMs ?? 0) + (peer?.heartbeat?.abstainsMs ?? 0) - state.now;
+}
+
 /** Until when a restarted voter may be bound by a promise that it has forgotten. */
 function forgottenUntilMs({ config, lease }: State): number {
   return isRuleOn(config, 'wait-after-restart') ? lease.owedUntilMs : 0;

@@ -241,6 +241,8 @@ export type Late =
   | { readonly kind: 'late' }
   /** The request was forwarded to the coordinator. */
   | { readonly kind: 'coordinatorTimeout'; readonly coordinator: MonitorId }
+  /** Only the master's local monitor can lead, and it must first wait for the leases of its last run to expire. */
+  | { readonly kind: 'coordinatorAbstains'; readonly coordinator: MonitorId; readonly leftMs: number }
   | { readonly kind: 'coordinatorLost'; readonly coordinator: MonitorId }
   /** `by` cannot hear the monitor beside the master, so it was not elected. */
   | { readonly kind: 'localMonitorSilent'; readonly localMonitor: MonitorId; readonly by: MonitorId }

@@ -272,6 +272,11 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   ],
 
   late: ['E_TIMEOUT', () => 'the request timed out; check ts show server'],
+  coordinatorAbstains: [
+    'E_TIMEOUT',
+    ({ coordinator, leftMs }) =>
+      `the master's monitor ${coordinator} has restarted, and must wait for a lease to expire; try again in ${Math.ceil(leftMs / 1000)} s`,
+  ],
   coordinatorTimeout: [
     'E_TIMEOUT',
     ({ coordinator }) => `the request timed out on its coordinator ${coordinator}; check ts show server`,

@@ -195,6 +195,7 @@ const OUTCOMES: { readonly [K in Outcome['kind']]: z.ZodMiniType<Extract<Outcome
   newServerFollowed: of('newServerFollowed', { server, replicas: list(server) }),
   late: of('late', {}),
   coordinatorTimeout: of('coordinatorTimeout', { coordinator: monitor }),
+  coordinatorAbstains: of('coordinatorAbstains', { coordinator: monitor, leftMs: timeMs }),
   coordinatorLost: of('coordinatorLost', { coordinator: monitor }),
   localMonitorSilent: of('localMonitorSilent', { localMonitor: monitor, by: monitor }),
   rollbackTimeout: of('rollbackTimeout', { master: server }),

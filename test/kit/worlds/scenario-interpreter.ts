@@ -69,7 +69,8 @@ function prepareLine(setup: Setup, line: string): boolean {
   else if (word === 'stateless') setup.settings = { ...setup.settings, picksFirstMaster: true };
   else if (word === 'takeover') setup.settings = { ...setup.settings, isTakingOver: true };
   else if (word === 'own') setup.settings = { ...setup.settings, actsFrom: 'own-host' };
-  else if (word === 'leases') setup.settings = { ...setup.settings, lease: LEASE };
+  else if (word === 'leases')
+    setup.settings = { ...setup.settings, lease: { ...LEASE, lengthMs: Number(first) || LEASE.lengthMs } };
   else if (word === 'first' && first === 'masters') setup.prepare.push((world) => beMasters(world, numbers));
   else if (word === 'first' && first === 'down') setup.prepare.push((world) => world.killServer(numbers[0] ?? 0));
   else if (word === 'first' && first === 'empty') setup.prepare.push((world) => world.server(numbers[0] ?? 0).lose());

@@ -28,6 +28,8 @@ import {
 } from './drain.js';
 import { readParallel } from './parallel.js';
 import { spreadMasters } from './spread.js';
+import { fetchGroups } from '../../client/requests.js';
+import { pause, systemTimers } from '../../../platform/timers.js';
 
 interface RollingOptions extends WaitOptions, MoveOptions {
   readonly resume: string | undefined;
@@ -210,6 +212,8 @@ async function rollHost(io: Io, options: RollingOptions, given: Draining, args: 
     retry(io, { codes, timeoutMs: Math.min(timeoutMs, readTimeoutMs(options)) }, () =>
       withHostMonitor(io, host, options, request),
     );
+  const awaitVote = () => persist(SHORT_FAULT_MS, (client) => awaitAbstention(io, client, given));
+  await awaitVote();
   if (given.claim.force) await persist(SHORT_FAULT_MS, (client) => post(client, '/api/v1/host/drain', given.claim));
   await persist(SHORT_FAULT_MS, async (client) => {
     const found = await drainHost(io, client, owned);
@@ -218,8 +222,17 @@ async function rollHost(io: Io, options: RollingOptions, given: Draining, args: 
   await runFor(io, options, host, args);
   await persist(Number.POSITIVE_INFINITY, (client) => undrainGroups(io, client, owned));
   await awaitAll(io, options, watchFaults(io, options, { drained: [host] }));
+  await awaitVote();
   await persist(SHORT_FAULT_MS, (client) => post(client, '/api/v1/host/undrain', owned.claim));
   log(`${host} is back in service.`);
+}
+
+/** For the length of a lease, a restarted monitor can neither move its masters nor vote on the next host's. */
+async function awaitAbstention(io: Io, client: MonitorClient, { host, log }: Draining): Promise<void> {
+  const leftMs = Math.max(0, ...(await fetchGroups(client, undefined)).map(({ lease }) => lease.abstains_ms));
+  if (leftMs === 0) return;
+  log(`waiting: the monitor on ${host} has restarted, and votes again in ${Math.ceil(leftMs / 1000)} s`);
+  await pause(io.timers ?? systemTimers, leftMs);
 }
 
 async function runFor(
