@@ -98,6 +98,13 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
     });
 
     if (program === undefined) {
+      it('shows a member as syncing until it has the data', async () => {
+        const { states } = set instanceof MongoStandIn ? set : new MongoStandIn([]);
+        states[secondary() - 1] = 'STARTUP2';
+        await fleet.shows(1, GROUP, /^degraded[^]*replica \S+ - syncing/);
+        states[secondary() - 1] = 'SECONDARY';
+      });
+
       it('refuses changes with two primaries, or without a successor that has caught up', async () => {
         const { states, lagSeconds } = set instanceof MongoStandIn ? set : new MongoStandIn([]);
         states[secondary() - 1] = 'PRIMARY';
