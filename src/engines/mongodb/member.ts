@@ -223,7 +223,11 @@ export class MongoMember implements WatchedServer {
     this.#unusualSinceMs = USUAL_STATES.has(stateStr) ? null : (this.#unusualSinceMs ?? timers.nowMs());
     if (this.#unusualSinceMs !== null) {
       const isOverdue = timers.nowMs() - this.#unusualSinceMs > settings.stuck_after;
-      const text = `${name} has been ${stateStr} for more than ${durationText(settings.stuck_after)}. Check its log, then restart or resync it`;
+      const advice =
+        stateStr === 'STARTUP2'
+          ? 'Its log shows the progress of the initial sync, which a restart would discard'
+          : 'Check its log, then restart or resync it';
+      const text = `${name} has been ${stateStr} for more than ${durationText(settings.stuck_after)}. ${advice}`;
       concerns.push({ word: stateStr.toLowerCase() || 'unknown', text: isOverdue ? text : null });
     }
     const wantedSeconds = config.members.find(({ host }) => host === name)?.secondaryDelaySecs ?? 0;

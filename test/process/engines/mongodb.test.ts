@@ -98,10 +98,10 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
     });
 
     if (program === undefined) {
-      it('shows a member as syncing until it has the data', async () => {
+      it('does not count a member as working during its initial sync', async () => {
         const { states } = set instanceof MongoStandIn ? set : new MongoStandIn([]);
         states[secondary() - 1] = 'STARTUP2';
-        await fleet.shows(1, GROUP, /^degraded[^]*replica \S+ - syncing/);
+        await fleet.shows(1, GROUP, /^degraded[^]*replica \S+ - startup2[^]*working: 2\/3[^]*a restart would discard/);
         states[secondary() - 1] = 'SECONDARY';
       });
 
