@@ -104,6 +104,8 @@ interface ServerFence {
   readonly queue: ActionQueue;
   /** When to reapply or check the block; null if the server is known to be unblocked. */
   renewAtMs: number | null;
+  /** How many fences the server itself has confirmed. */
+  confirmations: number;
 }
 
 function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFence {
@@ -117,7 +119,7 @@ function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFen
   engineServer.onProcess?.((processId) => serverProcess.learn(processId));
   const mayAskAgain = () => mayWait(options);
   const escalation = { engineServer, serverProcess, portBlock, timers, log, onFenceAttempt, mayAskAgain };
-  return { engineServer, escalation, queue: new ActionQueue(), renewAtMs: null };
+  return { engineServer, escalation, queue: new ActionQueue(), renewAtMs: null, confirmations: 0 };
 }
 
 /** Hundreds of fences at once delay each other. That is no reason to kill a server that the kernel stops anyway. */
@@ -136,16 +138,23 @@ const WAIT_FRACTION = 0.25;
 /** The fraction of its timeout that a fence waits for a slow disk. */
 const SAVE_FRACTION = 0.1;
 
-function requestFence(options: FencerOptions, { escalation, queue }: ServerFence, request: FenceOptions) {
+function requestFence(options: FencerOptions, fence: ServerFence, request: FenceOptions) {
+  const { escalation, queue, confirmations } = fence;
   const { timers } = options;
   const { askMs, timeoutMs, keepsClients = false } = request;
   const untilMs = timers.nowMs() + timeoutMs;
   const saveTimeoutMs = SAVE_FRACTION * timeoutMs;
+  // A server that has confirmed an earlier fence since this request accepts no writes, and must not be killed in haste.
+  const mayAskAgain = async () => fence.confirmations > confirmations || escalation.mayAskAgain();
   return queue.submit({
     name: keepsClients ? 'fence, keep clients' : 'fence',
     isCancellable: false,
-    start: () =>
-      escalate(escalation, { askMs, timeoutMs: Math.max(1, untilMs - timers.nowMs()), keepsClients, saveTimeoutMs }),
+    start: async () => {
+      const times = { askMs, timeoutMs: Math.max(1, untilMs - timers.nowMs()), saveTimeoutMs };
+      const result = await escalate({ ...escalation, mayAskAgain }, { ...times, keepsClients });
+      if (result.isDone && result.position !== null) fence.confirmations += 1;
+      return result;
+    },
     deadline: () => new Promise((resolve) => void timers.after(WAIT_FRACTION * timeoutMs, resolve)),
   });
 }

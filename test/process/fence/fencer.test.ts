@@ -209,6 +209,25 @@ describe('the fencer', () => {
     });
   }
 
+  for (const [title, isQueued, rest] of [
+    ['asks a silent server again if it has confirmed another fence since the request', true, SPARED],
+    ['kills a silent server that confirmed a fence only before the request', false, KILLED],
+  ] as const) {
+    it(title, async () => {
+      const server = await startServer();
+      const { fencer } = await bed.start(server);
+      const fence = (keepsClients: boolean) => fencer.fence(server.id, { askMs: 1000, timeoutMs: 8000, keepsClients });
+      const [first, queued] = [fence(true), isQueued ? fence(false) : null];
+      done(await first);
+      process.kill(server.pid, 'SIGSTOP');
+      const second = queued ?? fence(false);
+      await waitFor('the second fence to fail', () => bed.methods().length > 2);
+      await server.kill('SIGCONT');
+      done(await second);
+      expect(bed.methods().slice(2)).to.deep.equal(['refuse failed', ...rest]);
+    });
+  }
+
   for (const [what, words] of [
     ['script', ['EVAL', 'while true do end', '0']],
     ['function', ['FCALL', 'spin', '0']],
