@@ -6,7 +6,7 @@ import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { awaitFork } from '../../kit/lab/postgres/faults.js';
-import { tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { succeedOn, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 const SUBTRANSACTIONS = `do $$ begin for i in 1..100 loop
@@ -51,6 +51,24 @@ describe('a long transaction', () => {
     await lab.settle();
     const [{ id }] = JSON.parse((await tsOn(master, 'lost', 'list', '--json')).stdout).lost;
     return id;
+  }
+
+  /** Decides which standby has more WAL when the master crashes. Under load it could be either. */
+  async function putAhead(ahead: PostgresLabHost, behind: PostgresLabHost): Promise<void> {
+    const senders = await master.server.sql(
+      `select pid from pg_stat_replication where state = 'streaming' and client_addr = '${behind.address}'`,
+    );
+    expect(senders).to.have.length(1);
+    for (const { pid } of senders) process.kill(Number(pid), 'SIGSTOP');
+    await master.server.sql('insert into public.other values (2)', APP);
+    await waitFor('the replay', async () => (await ahead.server.sql('table public.other', APP)).length > 1);
+  }
+
+  async function failOverWithout(stuck: PostgresLabHost, successor: PostgresLabHost): Promise<void> {
+    await lab.crash(master);
+    stuck.server.signal('SIGKILL');
+    await lab.shows(successor, /--accept-loss 1/);
+    await succeedOn(successor, 'failover', '--accept-loss', '1');
   }
 
   async function holdUpReplay(): Promise<void> {
@@ -106,14 +124,27 @@ describe('a long transaction', () => {
   it('with many subtransactions does not keep a restarted standby from following a new master', async () => {
     await overflowSnapshots();
     const [stuck, other] = lab.others(master);
-    await lab.crash(master);
-    stuck.server.signal('SIGKILL');
+    await putAhead(other, stuck);
     const output = await agentLogDuring(stuck, async () => {
-      await lab.shows(other, /--accept-loss 1/);
-      expect(await tsOn(other, 'failover', '--accept-loss', '1')).to.include({ code: 0 });
+      await failOverWithout(stuck, other);
       await lab.shows(other, new RegExp(`master ${other.address};.* ${stuck.address} ok`));
     });
     expect(output).to.include('switching to the current master');
+    await expectSound(lab);
+  });
+
+  it('with many subtransactions keeps a restarted standby that is ahead of the new master down until ts reinit', async () => {
+    await overflowSnapshots();
+    await lab.writers.stop();
+    const [stuck, other] = lab.others(master);
+    await putAhead(stuck, other);
+    const serverLog = (): string => readFileSync(stuck.server.logFile, 'utf8');
+    const { length } = serverLog();
+    await failOverWithout(stuck, other);
+    await waitFor('the refusal to follow', () => serverLog().includes('forked off', length), 30_000);
+    await lab.shows(other, new RegExp(`${stuck.address} down \\(loading\\)`));
+    await succeedOn(other, 'reinit', stuck.address, '--yes');
+    await lab.shows(other, new RegExp(`master ${other.address};.* ${stuck.address} ok`));
     await expectSound(lab);
   });
 
