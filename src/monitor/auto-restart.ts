@@ -117,6 +117,7 @@ function isUsable(snapshot: GroupSnapshot): boolean {
 /** A group that only rejects the monitor, or only blocks writes, has not disconnected its clients. */
 function isOut(snapshot: GroupSnapshot): boolean {
   const isGone = ({ status }: ServerSnapshot): boolean =>
-    status.kind === 'down' || (status.kind === 'faulty' && ['paused', 'unhealthy'].includes(status.fault));
+    status.kind === 'down' ||
+    (status.kind === 'faulty' && ['paused', 'maintenance', 'unhealthy'].includes(status.fault));
   return !isUsable(snapshot) && snapshot.servers.some(isGone);
 }

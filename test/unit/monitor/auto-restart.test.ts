@@ -80,6 +80,13 @@ describe('auto_restart', () => {
     expect(reports[0]).to.include('was restarted, because broker was down');
   });
 
+  it('counts it as an outage while the members of the needed group run, but accept no clients', async () => {
+    const { pass } = start();
+    await pass(60, OK, groupWith({ kind: 'faulty', fault: 'maintenance' }));
+    await pass(60, OK, groupWith({ kind: 'faulty', fault: 'paused' }));
+    expect(await pass(300, OK)).to.eql([10]);
+  });
+
   it('reports a command that fails, and repeats it with backoff until it is closed', async () => {
     const { pass, reports, restart } = start('access denied');
     await pass(200, OK, DOWN);
