@@ -179,7 +179,7 @@ export class Jobs implements JobRunner {
   /** Never rejects. */
   async #attendTo(group: string): Promise<void> {
     const { timers, groups } = this.#options;
-    if (timers.nowMs() >= (this.#relistAtMs.get(group) ?? 0)) {
+    if (this.reports.of(group) === undefined || timers.nowMs() >= (this.#relistAtMs.get(group) ?? 0)) {
       await this.#list(group).catch(() => undefined);
       // The others wait for a first report.
       if (this.reports.of(group) === undefined) this.#report(group, {});

@@ -172,7 +172,7 @@ describe('three telemetry servers', function () {
 
   it('take backups on a schedule, and keep a state file and a log', async () => {
     await ts01.run("ts config set backup '{ interval: 5m }'");
-    await ts01.until('ts backup list | grep -i verified');
+    await ts01.until('ts backup list | grep -E "[0-9] +verified"');
     await ts01.run('ls /var/lib/quorate/state*; journalctl -u quorated -o cat | grep -c master-changed');
   });
 

@@ -174,3 +174,20 @@ describe('the backups of a Redis group', function () {
     );
   });
 });
+
+describe('a group without backup settings', function () {
+  this.timeout(90_000);
+  let bed: Bed;
+  before(async () => {
+    bed = new Bed(191);
+    await bed.start();
+    await bed.settle();
+  });
+  after(() => bed.close());
+
+  it('starts a new schedule at once, even if its backups have just been listed', async () => {
+    expect((await bed.ts(1, 'backup', 'list')).stdout).to.contain('There are no backups');
+    expect(await bed.ts(1, 'config', 'set', 'backup.interval', '300d')).to.include({ code: 0 });
+    await waitFor('a verified backup', async () => /s, verified/.test((await bed.ts(1, 'status')).stdout));
+  });
+});
