@@ -41,6 +41,7 @@ export async function follow(peer: RedisPeer, request: FollowRequest): Promise<A
     optional: [...withholding, ['CONFIG', 'REWRITE'], ...(keepsClients ? [] : KILL_CLIENTS)],
   };
   const [refusal, after] = await changeRole(peer, change, (report) => isFollowing(report, master));
+  peer.fullSync?.invalidate();
   if (isFollowing(after, master) && !(isFull && refusal !== null)) return { isDone: true, position: after.position };
   return { isDone: false, reason: whyNotFollowing(master, refusal?.text) };
 }

@@ -2,7 +2,7 @@
 // (docs/internals/adr/0056-no-copy-before-acceptance.md). A promotion or unfence allows full syncs again.
 
 import type { ServerReport } from '../../../../sentinel/index.js';
-import { parseWhole } from '../connection/info.js';
+import { parseWhole, type InfoFields } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf } from '../connection/reply.js';
 import type { Command } from '../connection/transaction.js';
@@ -34,12 +34,23 @@ export class FullSyncGuard {
     this.#reconciled = state;
   }
 
+  /** Makes the next probe read the delay. A server can leave a state and return to it between two probes. */
+  invalidate(): void {
+    this.#reconciled = '';
+  }
+
   /** True once for a process first seen as a fenced master, whose redis.conf may not withhold full syncs yet. */
   takeFirstUnfence(): boolean {
     const { isFirstUnfenceDue } = this.#process;
     this.#process = { ...this.#process, isFirstUnfenceDue: false };
     return isFirstUnfenceDue;
   }
+}
+
+/** Whether INFO replication lists a replica or a backup that waits for a snapshot. */
+export function isFullSyncAwaited(fields: InfoFields): boolean {
+  for (let n = 0; fields.has(`slave${n}`); n++) if (fields.get(`slave${n}`)?.includes('state=wait_bgsave')) return true;
+  return false;
 }
 
 export async function isWithholding(link: RedisLink): Promise<boolean> {

@@ -44,6 +44,51 @@ describe('full syncs of a Redis server in a group with leases', () => {
     expect(await delayOf(server)).to.equal(FOR_EVER);
   });
 
+  describe('on a replica that looks the same at every probe', () => {
+    const isLinked = async (server: RedisProcess) => (await server.cli('INFO')).includes('master_link_status:up');
+    async function startReplica() {
+      const [master, server] = await Promise.all([start(), start()]);
+      const toServer = led(server);
+      const probeUntil = (what: string, isMet: () => Promise<boolean>) =>
+        waitFor(what, async () => (await toServer.probe(TIMEOUT_MS)) && isMet(), 10_000);
+      await toServer.follow(master.id, { keepsClients: true, timeoutMs: TIMEOUT_MS });
+      await waitFor('a link', () => isLinked(server));
+      await probeUntil('no delay', async () => (await delayOf(server)) === '0');
+      return { master, server, toServer, probeUntil };
+    }
+
+    it('are served again after a reinit that ended between two probes', async () => {
+      const { master, server, toServer, probeUntil } = await startReplica();
+      const control = { signal: new AbortController().signal, onPercent: () => undefined };
+      await toServer.runJob?.({ kind: 'reinit', master: master.id }, control);
+      await waitFor('a link', () => isLinked(server));
+      expect(await delayOf(server)).to.equal(FOR_EVER);
+      await probeUntil('no delay', async () => (await delayOf(server)) === '0');
+    });
+
+    it('are served to a waiting client, even if another program has withheld them', async () => {
+      const { server, probeUntil } = await startReplica();
+      await server.cli('CONFIG', 'SET', 'repl-diskless-sync-delay', FOR_EVER);
+      const client = await start(`replicaof ${server.id.replace(':', ' ')}`);
+      await probeUntil('a full sync', () => isLinked(client));
+    });
+  });
+
+  it('are not served to a waiting client by a fenced master or by a replica without a link', async () => {
+    const delay = `repl-diskless-sync-delay ${FOR_EVER}`;
+    const server = await start('min-replicas-to-write 1000000', delay);
+    const toServer = led(server);
+    await start(`replicaof ${server.id.replace(':', ' ')}`);
+    await waitFor('a waiting client', async () => (await server.cli('INFO')).includes('state=wait_bgsave'));
+    const delayAfterProbes = async () => {
+      for (const _ of [1, 2, 3]) await toServer.probe(TIMEOUT_MS);
+      return delayOf(server);
+    };
+    expect(await delayAfterProbes()).to.equal(FOR_EVER);
+    await toServer.follow((await start(delay)).id, { keepsClients: true, timeoutMs: TIMEOUT_MS });
+    expect(await delayAfterProbes()).to.equal(FOR_EVER);
+  });
+
   it('are withheld again after the data was saved to lost and found', async () => {
     const server = await start(`repl-diskless-sync-delay ${FOR_EVER}`);
     await server.cli('SET', 'k', 'v');
