@@ -16,6 +16,7 @@ const overviewSchema = z.object({ node: name, cluster_name: name, rabbitmq_versi
 const nodeSchema = z.object({
   name,
   running: flag,
+  uptime: orElse(z.nullable(z.number()), null),
   partitions: names,
   mem_alarm: flag,
   disk_free_alarm: flag,
@@ -56,6 +57,15 @@ export async function readView(web: WebClient, timeoutMs: number): Promise<Clust
   const queues = await read('/api/queues', z.array(queueSchema), queueSchema.shape);
   if (queues.kind !== 'document') return queues;
   return { kind: 'view', overview: overview.value, nodes: nodes.value, queues: queues.value };
+}
+
+/**
+ * A node is listed as running from early in its start, where it can hang after a partition. Its statistics appear only
+ * at the end, unless no node collects any.
+ */
+export function hasStarted({ nodes }: ClusterView, node: string | null): boolean {
+  const hasStatistics = nodes.some(({ uptime }) => uptime !== null);
+  return nodes.some((each) => each.name === node && each.running && (each.uptime !== null || !hasStatistics));
 }
 
 /** Makes a request that the node can serve without its peers. Returns null on success. */

@@ -13,7 +13,7 @@ import type { PreparedTls } from '../http/prepare-tls.js';
 import { Canary } from './canary.js';
 import { concernsOf, leadersOn, type Expectation } from './findings.js';
 import type { RabbitmqSettings } from './keys.js';
-import { ping, readView, type ClusterView } from './management.js';
+import { hasStarted, ping, readView, type ClusterView } from './management.js';
 
 /** State shared by the nodes of one group. */
 export interface Cluster extends Caller {
@@ -159,10 +159,7 @@ export class RabbitNode implements WatchedServer {
       return { kind: 'refused' };
     if ((await portState(this.#endpoint, timeoutMs, timers)) === 'open')
       return faulty('not-ready', 'its management port is closed: run rabbitmq-plugins enable rabbitmq_management');
-    const isSeenRunning = [...nodes.values()].some(({ view }) =>
-      view?.nodes.some(({ name, running }) => name === this.name && running),
-    );
-    return isSeenRunning
+    return [...nodes.values()].some(({ view }) => view !== null && hasStarted(view, this.name))
       ? MAINTENANCE
       : faulty(
           'paused',

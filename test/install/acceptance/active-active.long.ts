@@ -207,6 +207,9 @@ describe('active-active nodes with a core behind their UI, RabbitMQ and MongoDB'
   });
 
   it('stops serving without a majority, and recovers without a command', async () => {
+    // RabbitMQ sometimes hangs when it rejoins. The profile then restarts it, but only after five minutes.
+    await a.run(`sed -i '/restart, rabbitmq/s/5m/30s/' /etc/quorate/quorate.yaml; systemctl reload quorated`);
+    await settle(a);
     site.partition([a], [b, d]);
     await shows(a, 'broker', '10.0.0.5 +active .* paused');
     await shows(a, 'documents', 'No server claims to be master');
@@ -215,6 +218,14 @@ describe('active-active nodes with a core behind their UI, RabbitMQ and MongoDB'
     await b.until(publish('tasks', 'majority'));
     site.heal();
     await expectMembers(a, b, d);
+  });
+
+  it('restarts a broker that hangs in its start, while its peers list it as running', async () => {
+    const pid = await pidOf(a, 'rabbitmq-server');
+    await a.run(`rabbitmqctl stop_app; rabbitmqctl eval 'mnesia:start().'`);
+    await shows(a, 'broker', '10.0.0.5 +active .* paused');
+    await expectMembers(a, b, d);
+    expect(await pidOf(a, 'rabbitmq-server')).to.not.equal(pid);
   });
 
   it('restarts a MongoDB member that is neither PRIMARY nor SECONDARY for long', async () => {

@@ -94,6 +94,15 @@ describe('a real cluster of RabbitMQ', function () {
     fleet.network?.cut([]);
   });
 
+  it('does not take a node that hangs in its start for a drained one', async () => {
+    await rabbit.ctl(3, 'stop_app');
+    await fleet.shows(3, GROUP, /does not see rabbit@\.7 running/);
+    await rabbit.ctl(3, 'eval', 'mnesia:start().');
+    await fleet.shows(3, GROUP, /^(?![^]*does not see)[^]*\.7 active - - paused/);
+    await rabbit.nodes.get(3)?.stop(TIMEOUT_MS);
+    await rabbit.nodes.get(3)?.restart();
+  });
+
   it('reports the queues that have no redundancy left when a node is killed', async () => {
     rabbit.nodes.get(2)?.kill('SIGKILL');
     await fleet.shows(

@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import { concernsOf, queuesNeeding, removalProblem } from '../../../../src/engines/rabbitmq/findings.js';
-import type { ClusterView, Queue } from '../../../../src/engines/rabbitmq/management.js';
+import { hasStarted, type ClusterView, type Queue } from '../../../../src/engines/rabbitmq/management.js';
 
 const NAMES = ['a', 'b', 'c'];
 const EXPECTED = { servers: 3, names: NAMES, queues: /^orders/ };
 const QUORUM = { type: 'quorum', members: NAMES, online: NAMES };
 
 function viewWith(queue: Partial<Queue>, own: Partial<ClusterView['nodes'][number]> = {}): ClusterView {
-  const node = { running: true, partitions: [], mem_alarm: false, disk_free_alarm: false, config_files: [] };
+  const node = { running: true, uptime: 1, partitions: [], mem_alarm: false, disk_free_alarm: false, config_files: [] };
   const copies = { members: [], online: [], slave_nodes: [], synchronised_slave_nodes: [] };
   const plain = {
     name: 'orders',
@@ -61,5 +61,17 @@ describe('the findings for a RabbitMQ cluster', () => {
   it('name the nodes from which a node is partitioned', () => {
     const [concern] = concernsOf(viewWith(QUORUM, { partitions: ['c'] }), EXPECTED);
     expect(`${concern?.word}: ${concern?.text}`).to.match(/^partitioned: a is partitioned from c/);
+  });
+});
+
+describe('a RabbitMQ node as its peers list it', () => {
+  it('has started once it is running and has statistics', () => {
+    const verdicts = [{}, { uptime: null }, { running: false }].map((own) => hasStarted(viewWith({}, own), 'a'));
+    expect(verdicts).to.deep.equal([true, false, false]);
+  });
+
+  it('has started once it is running, if no node collects statistics', () => {
+    const view = viewWith({});
+    expect(hasStarted({ ...view, nodes: view.nodes.map((node) => ({ ...node, uptime: null })) }, 'a')).to.equal(true);
   });
 });
