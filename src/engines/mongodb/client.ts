@@ -28,6 +28,7 @@ export class ProbeFailure extends Error {
 }
 
 const CONNECT_TIMEOUT_MS = 2000;
+const CLOSE_TIMEOUT_MS = 1000;
 
 export class DirectClient {
   readonly #server: ServerId;
@@ -60,10 +61,12 @@ export class DirectClient {
     }
   }
 
+  /** Never rejects. The driver would wait for ever to end its sessions on a connection that has just been lost. */
   async close(): Promise<void> {
-    const opening = this.#client;
+    if (this.#client === null) return;
+    const work = this.#client.then((client) => client.close()).catch(() => undefined);
     this.#client = null;
-    await opening?.then((client) => client.close()).catch(() => undefined);
+    await within({ timers: this.#access.timers, timeoutMs: CLOSE_TIMEOUT_MS, work, onTimeout: () => undefined });
   }
 
   async #open(): Promise<MongoClient> {

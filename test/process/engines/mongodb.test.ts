@@ -1,7 +1,12 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { serverId } from '../../../sentinel/index.js';
+import { DirectClient } from '../../../src/engines/mongodb/client.js';
+import { mongodbDefaults } from '../../../src/engines/mongodb/keys.js';
+import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { MONGOD_BIN, askMongo, startMongods, startStandIn, type MongoSet } from '../../kit/fleet/mongo-set.js';
@@ -58,6 +63,20 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
         },
         10_000,
       );
+    });
+
+    either('lets a client close whose connection was lost in the same moment', async () => {
+      const address = fleet.address(primary);
+      const access = { auth: null, tls: null, settings: mongodbDefaults(), timers, clientName: 'test', address };
+      const client = new DirectClient(serverId(`${address}:27017`), access);
+      const sockets: Socket[] = [];
+      const collect = (message: unknown) => void sockets.push((message as { socket: Socket }).socket);
+      subscribe('net.client.socket', collect);
+      await client.run({ hello: 1 }, 10_000).finally(() => unsubscribe('net.client.socket', collect));
+      for (const socket of sockets) socket.destroy();
+      let isClosed = false;
+      void client.close().then(() => (isClosed = true));
+      await waitFor('the client to close', () => isClosed, 10_000);
     });
 
     either('follows an election, and refuses to drain a member that the majority needs', async () => {
