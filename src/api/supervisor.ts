@@ -63,6 +63,8 @@ export interface Supervisor {
   cautions(group: string, change: MasterChange): Promise<readonly Caution[]>;
   /** A peer's identity in the Sentinel protocol; null before the first contact. */
   runIdOf(monitor: MonitorId): string | null;
+  /** The host that Sentinel clients are given for a member's. Absent if that is always the same. */
+  readonly announce?: ((host: string) => string) | undefined;
   /** A monitor's display name; null before the first contact. */
   nameOf(monitor: MonitorId): string | null;
   /** Why a monitor that is running has no link, and what to do; null if it has one, or is not known to run. */

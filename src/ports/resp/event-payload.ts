@@ -2,7 +2,7 @@
 
 import type { GroupEvent, MonitorId, ServerId } from '../../../sentinel/index.js';
 import type { SettingsChange } from '../../api/supervisor.js';
-import { wireAddress, type RunIdOf } from './identity.js';
+import { wireAddress, type Announce, type RunIdOf } from './identity.js';
 import { EVENTS } from '../../texts/events.js';
 
 export function eventChannel({ kind }: Pick<GroupEvent, 'kind'>): string {
@@ -13,9 +13,10 @@ export function eventChannels(): readonly string[] {
   return [...new Set(Object.values(EVENTS).map(({ channel }) => channel))];
 }
 
-export function eventPayload(group: string, event: GroupEvent, runIdOf: RunIdOf): string {
+export function eventPayload(group: string, event: GroupEvent, runIdOf: RunIdOf, announce?: Announce): string {
+  const address: AddressText = (id) => spaced(id, announce);
   const runId = (monitor: MonitorId): string => nameOf(monitor, runIdOf);
-  const parts = { group, instance: instance(group, event, runIdOf), address: spaced, runId };
+  const parts = { group, instance: instance(group, event, runIdOf, address), address, runId };
   return EVENTS[event.kind].payload?.(event, parts) ?? parts.instance;
 }
 
@@ -28,32 +29,33 @@ const SET_OPTIONS = [
 ] as const;
 
 /** The channel and payload of each message. */
-export function settingsMessages({
-  group,
-  before,
-  after,
-}: SettingsChange): readonly (readonly [(typeof SETTINGS_CHANNELS)[number], string])[] {
-  const master = `master ${group} ${spaced(after?.master ?? before?.master ?? null)}`;
+export function settingsMessages(
+  { group, before, after }: SettingsChange,
+  announce?: Announce,
+): readonly (readonly [(typeof SETTINGS_CHANNELS)[number], string])[] {
+  const master = `master ${group} ${spaced(after?.master ?? before?.master ?? null, announce)}`;
   if (after === undefined) return [['-monitor', master]];
   if (before === undefined) return [['+monitor', `${master} quorum ${after.quorum}`]];
   const changed = SET_OPTIONS.filter(([, key]) => before[key] !== after[key]);
   return changed.map(([option, key]) => ['+set', `${master} ${option} ${after[key]}`]);
 }
 
+type AddressText = (id: MonitorId | ServerId | null) => string;
+
 /** The server or monitor that the event is about: the whole payload of most events. */
-function instance(group: string, event: GroupEvent, runIdOf: RunIdOf): string {
+function instance(group: string, event: GroupEvent, runIdOf: RunIdOf, address: AddressText): string {
   const { master } = event;
-  const where = `@ ${group} ${spaced(master)}`;
-  if ('server' in event && event.server !== master) return `slave ${event.server} ${spaced(event.server)} ${where}`;
-  if ('monitor' in event) return `sentinel ${nameOf(event.monitor, runIdOf)} ${spaced(event.monitor)} ${where}`;
-  return `master ${group} ${spaced(master)}`;
+  const where = `@ ${group} ${address(master)}`;
+  if ('server' in event && event.server !== master) return `slave ${event.server} ${address(event.server)} ${where}`;
+  if ('monitor' in event) return `sentinel ${nameOf(event.monitor, runIdOf)} ${address(event.monitor)} ${where}`;
+  return `master ${group} ${address(master)}`;
 }
 
 function nameOf(monitor: MonitorId, runIdOf: RunIdOf): string {
   return runIdOf(monitor) ?? monitor;
 }
 
-function spaced(id: MonitorId | ServerId | null): string {
-  const { host, port } = wireAddress(id);
+function spaced(id: MonitorId | ServerId | null, announce: Announce): string {
+  const { host, port } = wireAddress(id, announce);
   return `${host} ${port}`;
 }

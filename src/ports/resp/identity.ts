@@ -10,11 +10,13 @@ interface WireAddress {
   readonly port: string;
 }
 
+export type Announce = Supervisor['announce'];
+
 /** An unknown address becomes `?` and `0`, as in Sentinel. */
-export function wireAddress(id: MonitorId | ServerId | null): WireAddress {
+export function wireAddress(id: MonitorId | ServerId | null, announce: Announce): WireAddress {
   if (id === null) return { host: '?', port: '0' };
   const { host, port } = splitAddress(id);
-  return { host, port: String(port) };
+  return { host: announce?.(host) ?? host, port: String(port) };
 }
 
 /** Returns null for a peer that has not sent a message yet. */

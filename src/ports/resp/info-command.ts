@@ -125,7 +125,7 @@ function groupLine({ supervisor }: Pick<Context, 'supervisor'>, group: string, i
   const snapshot = supervisor.snapshot(group);
   if (snapshot === undefined) return [];
   const master = snapshot.servers.find((one) => one.server === snapshot.clientMaster);
-  const { host, port } = wireAddress(snapshot.clientMaster);
+  const { host, port } = wireAddress(snapshot.clientMaster, supervisor.announce);
   const { workers } = snapshot;
   const isDown = workers?.isActiveActive === true ? workers.working < workers.needed : (master?.isOdown ?? true);
   const status = isDown ? 'odown' : master?.isSdown === true ? 'sdown' : 'ok';

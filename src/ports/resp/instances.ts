@@ -2,7 +2,8 @@
 
 import type { GroupSnapshot, ServerSnapshot, View, MonitorSnapshot } from '../../../sentinel/index.js';
 import type { GroupSettings } from '../../api/supervisor.js';
-import { wireAddress, type RunIdOf } from './identity.js';
+import { joinAddress } from '../../platform/endpoint/host-port.js';
+import { wireAddress, type Announce, type RunIdOf } from './identity.js';
 
 /** The order of the fields matters: clients and tests read some of them by position. */
 export type Field = readonly [name: string, value: string];
@@ -13,6 +14,7 @@ export interface GroupView {
   readonly unixNowMs: number;
   /** This monitor's uptime, used as the age of a reply that never arrived. */
   readonly upMs: number;
+  readonly announce?: Announce;
 }
 
 /** A group that has a master. */
@@ -23,7 +25,7 @@ export interface MasterView extends GroupView {
 /** Includes the group's settings. */
 export function masterFields(group: MasterView): readonly Field[] {
   const { snapshot, settings, master } = group;
-  const { host, port } = wireAddress(master.server);
+  const { host, port } = wireAddress(master.server, group.announce);
   const link = linkFields(group, master);
   const downMs = wholeMs(master.sdownForMs ?? 0);
   return [
@@ -49,11 +51,11 @@ export function masterFields(group: MasterView): readonly Field[] {
 }
 
 export function replicaFields(group: MasterView, replica: ServerSnapshot): readonly Field[] {
-  const { host, port } = wireAddress(replica.server);
-  const upstream = wireAddress(localView(group, replica)?.follows ?? null);
+  const { host, port } = wireAddress(replica.server, group.announce);
+  const upstream = wireAddress(localView(group, replica)?.follows ?? null, group.announce);
   const link = linkFields(group, replica);
   return [
-    ['name', replica.server],
+    ['name', joinAddress(host, port)],
     ['ip', host],
     ['port', port],
     ['runid', replica.instance ?? ''],
@@ -74,7 +76,7 @@ export function replicaFields(group: MasterView, replica: ServerSnapshot): reado
 }
 
 export function peerFields(group: GroupView, peer: MonitorSnapshot, runIdOf: RunIdOf): readonly Field[] {
-  const { host, port } = wireAddress(peer.monitor);
+  const { host, port } = wireAddress(peer.monitor, group.announce);
   const runId = runIdOf(peer.monitor);
   const age = wholeMs(peer.heardAgoMs ?? group.upMs);
   return [

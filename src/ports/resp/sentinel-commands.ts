@@ -136,7 +136,7 @@ function masterAddress({ args: [, , group = ''], context }: Call): Reply | Promi
   const answer = (): Reply => {
     const master = context.supervisor.clientMaster(group);
     if (master === null) return { kind: 'nullArray' };
-    const { host, port } = wireAddress(master);
+    const { host, port } = wireAddress(master, context.supervisor.announce);
     return bulks([host, port]);
   };
   return context.failoverWait.of(group)?.then(answer) ?? answer();
@@ -308,7 +308,7 @@ function groupView({ supervisor, unixNowMs }: Viewed, group: string): GroupView 
   const settings = supervisor.settings(group);
   if (snapshot === undefined || settings === undefined) return null;
   const now = unixNowMs();
-  return { snapshot, settings, unixNowMs: now, upMs: now - supervisor.startedUnixMs };
+  return { snapshot, settings, unixNowMs: now, upMs: now - supervisor.startedUnixMs, announce: supervisor.announce };
 }
 
 /**

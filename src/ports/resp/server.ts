@@ -110,7 +110,7 @@ export class RespServer {
       supervisor.listen((group, event) => publish(this.#context, group, event)),
       supervisor.listen((group, event) => this.#context.failoverWait.note(group, event)),
       supervisor.listenToSettings((change) => {
-        for (const [channel, payload] of settingsMessages(change))
+        for (const [channel, payload] of settingsMessages(change, supervisor.announce))
           this.#context.subscriptions.publish(channel, payload);
       }),
     ];
@@ -196,5 +196,5 @@ function publish(context: Context, group: string, event: GroupEvent): void {
   const { supervisor, sentinelState, subscriptions } = context;
   if (event.kind === 'monitorPaused') sentinelState.tiltSinceMs.set(group, context.nowMs());
   if (event.kind === 'monitorResumed') sentinelState.tiltSinceMs.delete(group);
-  subscriptions.publish(eventChannel(event), eventPayload(group, event, runIdOf(supervisor)));
+  subscriptions.publish(eventChannel(event), eventPayload(group, event, runIdOf(supervisor), supervisor.announce));
 }

@@ -44,3 +44,17 @@ describe('resp/event-payload', () => {
     });
   }
 });
+
+describe('+switch-master', () => {
+  it('has the announced hosts', () => {
+    const event = { kind: 'masterChanged', former: master, master: replica, atUnixMs: 0, version: null } as const;
+    expect(
+      eventPayload(
+        'g',
+        event,
+        () => null,
+        (host) => `pod-${host.at(-1)}`,
+      ),
+    ).to.equal('g pod-5 6379 pod-6 6379');
+  });
+});

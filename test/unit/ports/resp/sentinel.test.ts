@@ -42,6 +42,16 @@ describe('resp/sentinel-commands', () => {
     expect(await client.ask('PING')).to.equal('+PONG\r\n');
   });
 
+  it('names every member by its announced host', async () => {
+    Object.assign(bed.supervisor, { announce: (host: string) => `pod-${host.at(-1)}` });
+    for (const word of ['GET-MASTER-ADDR-BY-NAME', 'MASTER', 'REPLICAS'])
+      expect(await client.ask('SENTINEL', word, 'telemetry'))
+        .to.include('pod-5')
+        .and.not.to.include('127.0.0.');
+    expect(await client.ask('SENTINEL', 'SENTINELS', 'telemetry')).to.include('pod-7');
+    expect(await client.ask('INFO', 'sentinel')).to.include('address=pod-5:6379');
+  });
+
   it('MASTERS and INFO list hundreds of groups', async () => {
     const names = Array.from({ length: 300 }, (_, n) => `g${n}`);
     const settings = bed.supervisor.settings('telemetry');
