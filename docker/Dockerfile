@@ -9,6 +9,9 @@ COPY . .
 RUN npm run package -- --format tree --output /packages && mv /packages/quorate_* /tree
 
 FROM $BASE_IMAGE
+# For the watchdog, where the container is given NET_ADMIN.
+RUN test -x /usr/sbin/nft \
+  || { apt-get update && apt-get install --yes --no-install-recommends nftables && rm -r /var/lib/apt/lists/*; }
 COPY --from=build /tree/ /
 # The official Redis image uses the same UID, which allows the monitor to kill a hung server.
 RUN groupadd --gid 999 quorate \

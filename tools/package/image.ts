@@ -16,7 +16,7 @@ export function buildImage(build: Build): string {
   const tag = `quorate:${version}`;
   const base = ['--build-arg', `BASE_IMAGE=${build.baseImage ?? debianImage(build)}`];
   const sources = ['--build-context', `build=${stage}`, '--file', join(CHECKOUT, 'docker/Dockerfile'), stage];
-  // The build needs no network, so it also works where containers cannot be started.
+  // With this isolation the build also works where containers cannot be started.
   runTool('podman', ['build', '--isolation=chroot', `--arch=${node.arch}`, '--tag', tag, ...base, ...sources]);
   const file = join(output, `quorate_${version}_${node.arch}.image.tar`);
   rmSync(file, { force: true });
@@ -33,7 +33,7 @@ function debianImage({ node, scratch }: Build): string {
   process.stderr.write(`package: cannot pull ${DEBIAN}; using ${own}, made with debootstrap\n`);
   if (succeeds('image', 'exists', own)) return own;
   const [root, archive] = [join(scratch, 'debian'), join(scratch, 'debian.tar')];
-  runTool('debootstrap', ['--variant=minbase', `--arch=${node.arch}`, 'bookworm', root]);
+  runTool('debootstrap', ['--variant=minbase', '--include=nftables', `--arch=${node.arch}`, 'bookworm', root]);
   const unneeded = ['var/cache/apt', 'var/lib/apt/lists', 'usr/share/locale'].map((path) => `--exclude=./${path}/*`);
   runTool('tar', ['--create', '--file', archive, '--directory', root, ...unneeded, '.']);
   runTool('podman', ['import', `--arch=${node.arch}`, archive, own]);

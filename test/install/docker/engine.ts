@@ -37,7 +37,7 @@ export async function startEngine(): Promise<Engine> {
   };
   try {
     await waitFor('the engine', () => existsSync(join(dir, 'docker.sock')), RUN_TIMEOUT_MS);
-    await makeImages(dir, engine.pid ?? 0);
+    await makeImages(engine.pid ?? 0);
   } catch (error) {
     await close();
     throw error;
@@ -45,19 +45,11 @@ export async function startEngine(): Promise<Engine> {
   return { run: (typed) => runCommand('sh', [script('compose.sh'), dir, ROOT, typed], RUN_TIMEOUT_MS), close };
 }
 
-async function makeImages(dir: string, engine: number): Promise<void> {
+async function makeImages(engine: number): Promise<void> {
   const npm = join((await runCommand('npm', ['root', '--global'])).trim(), 'npm');
   const first = readFileSync(`/proc/${engine}/task/${engine}/children`, 'latin1').trim();
   const inside = ['--target', first, '--net', '--mount', '--pid'];
-  const make = [
-    'sh',
-    script('make-images.sh'),
-    dir,
-    ROOT,
-    process.execPath,
-    npm,
-    readNode(process.execPath).licenseFile,
-  ];
+  const make = ['sh', script('make-images.sh'), ROOT, process.execPath, npm, readNode(process.execPath).licenseFile];
   await runCommand('nsenter', [...inside, ...make], MAKE_TIMEOUT_MS);
 }
 
