@@ -74,6 +74,17 @@ monitor:
       #port: 25
       #timeout: 30s
 
+  # Written by the Helm chart: docs/guides/kubernetes.md
+  #kubernetes:
+    #namespace: default
+    #stateful_set: cache
+    #domain: cache-headless.default.svc.cluster.local
+    #master_service: cache-master
+    #pod_address: 10.244.1.5
+    #api_server: 10.96.0.1:443
+    #announce: addresses
+    #stop_file: /run/quorate/stopping
+
   log_level: info                      # debug, info, warn, error
 
 # Event receivers: docs/guides/notifications.md. After a change, reload every host and run ts config apply.

@@ -19,6 +19,7 @@ export const HOST_FINDING_KINDS = [
   'restart-pending',
   'rotation-unfinished',
   'release-unfinished',
+  'kubernetes',
 ] as const;
 
 export const configDocumentSchema = documentSchema(() => ({
@@ -60,11 +61,7 @@ const configHostSchema = documentSchema(() => ({
 const hostFindingSchema = documentSchema(() => ({
   /** The difference, and the command that resolves it on that host. */
   text: string,
-  /**
-   * `group-unusable`, `receiver-unusable`, `not-allowed`, `limit-too-low`, `file-invalid`, `file-differs`,
-   * `file-outdated`, `reload-pending`, `restart-pending`, `rotation-unfinished` or `release-unfinished`; see
-   * [the guide](../guides/configuration.md#the-file-on-each-host).
-   */
+  /** See [the guide](../guides/configuration.md#the-file-on-each-host). */
   kind: z.enum(HOST_FINDING_KINDS),
 }));
 export type HostFinding = Infer<typeof hostFindingSchema>;

@@ -6,7 +6,7 @@ import type { EngineName } from '../engines/registry.js';
 import type { TlsSettings } from '../net/tls/monitor-tls.js';
 import type { Labels } from '../texts/status-text.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
-import type { AutoRestartSettings, BackupSettings } from './file/schema.js';
+import type { AutoRestartSettings, BackupSettings, KubernetesSettings } from './file/schema.js';
 
 export interface MonitorConfig {
   /** Display name. */
@@ -28,6 +28,8 @@ export interface MonitorConfig {
   readonly lostAndFound: LostAndFoundConfig;
   /** Null if no group uses keepalived. */
   readonly keepalived: KeepalivedFileConfig | null;
+  /** Absent outside a pod of the Helm chart. */
+  readonly kubernetes?: KubernetesSettings;
   readonly notifications: readonly ReceiverConfig[];
   readonly peers: readonly MonitorId[];
   /** Shared secrets, preferred first; empty if peers are not authenticated. */

@@ -47,6 +47,7 @@ export function resolveConfig(tree: ConfigTree, external: ExternalValues): Monit
       maxBytes: monitor.lost_and_found.max_bytes,
     },
     keepalived: resolveKeepalivedFile(tree),
+    ...(monitor.kubernetes && { kubernetes: monitor.kubernetes }),
     notifications: tree.notifications.map((receiver, index) =>
       resolveReceiver(receiver, textsUnder(external.texts, `notifications[${index}]`)),
     ),

@@ -47,7 +47,8 @@ export interface ApplierOptions {
   readonly onReceivers: (receivers: readonly ReceiverConfig[]) => void;
   /** Called whenever the file has been compared with what is in force. */
   readonly onReport: () => void;
-  readonly rotationFindings: () => readonly HostFinding[];
+  /** Those of a rotation, and of a pod. */
+  readonly otherFindings: () => readonly HostFinding[];
   readonly timers: Timers;
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>;
 }
@@ -196,7 +197,7 @@ export class Applier {
     const lacking = shortages(this.#effective.config.groups, this.#limits).map(
       (text) => ({ kind: 'limit-too-low', text }) as const,
     );
-    const findings = [...lacking, ...this.#options.rotationFindings(), ...this.#options.releases.findings(), ...ofFile];
+    const findings = [...lacking, ...this.#options.otherFindings(), ...this.#options.releases.findings(), ...ofFile];
     const admission = valueAt(file.loaded.data, ['monitor', 'admission']);
     const admitted = typeof admission === 'string' ? { admission } : {};
     const isNew = reports.publish({ revision: this.#revision.number, findings, ...admitted });

@@ -31,6 +31,7 @@ import type { Effective } from '../config/cluster/effective.js';
 import { readProposal, refuse, withMembers, type Members } from '../config/cluster/proposal.js';
 import { nextAccessRevision, nextLevelRevision, nextRevision, type Revision } from '../config/cluster/revision.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
+import { managedByHelm } from '../kubernetes/pod.js';
 import { AppError } from '../platform/errors.js';
 import type { Timers } from '../platform/timers.js';
 import { countText } from '../platform/values/measure-text.js';
@@ -113,7 +114,13 @@ export class ClusterController implements ClusterControl {
     return { monitor: self, revision: number, has_quorum: hasQuorum, configuration, hosts: this.hosts(), history };
   }
 
-  async apply(request: ConfigRequest): Promise<ConfigChangeDocument> {
+  apply(request: ConfigRequest): Promise<ConfigChangeDocument> {
+    const isInPod = this.#options.local.config().kubernetes !== undefined;
+    return isInPod ? Promise.reject(managedByHelm()) : this.replace(request);
+  }
+
+  /** Like `apply`, whoever manages the configuration. */
+  async replace(request: ConfigRequest): Promise<ConfigChangeDocument> {
     const { local, nowUnixMs } = this.#options;
     await this.#requireQuorum();
     const current = this.#current();

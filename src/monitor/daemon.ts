@@ -7,6 +7,7 @@ import {
   CLUSTER,
   isBusy,
   isLinkMessage,
+  monitorId,
   serverId,
   type Change,
   type DurableRecord,
@@ -22,10 +23,11 @@ import { hostsIn, type MonitorConfig, type ReceiverConfig } from '../config/conf
 import type { EventFile } from '../events/history/event-file.js';
 import type { Channel } from '../events/notifications/channels/channel.js';
 import type { ProgressFile } from '../events/notifications/progress-file.js';
+import { announcedHost, managedByHelm, Pod } from '../kubernetes/pod.js';
 import { PeerLinks, type PeerInfo } from '../net/peers/links.js';
 import { Machines } from '../net/peers/machines.js';
 import { createWantedPeers } from '../net/peers/wanted-peers.js';
-import { splitAddress } from '../platform/endpoint/host-port.js';
+import { joinAddress, splitAddress } from '../platform/endpoint/host-port.js';
 import type { Log } from '../platform/log.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 import { LEVELS } from '../platform/version.js';
@@ -55,7 +57,7 @@ import { releaseGroups } from './release-control.js';
 import { Releases } from './releases.js';
 import { Rotation } from './rotation.js';
 import { AddressBook } from '../platform/endpoint/address-book.js';
-import { boundAddress } from '../platform/endpoint/resolver.js';
+import { ADDRESS_BOOK_NAME, boundAddress } from '../platform/endpoint/resolver.js';
 
 export interface DaemonOptions {
   readonly file: TrackedFile;
@@ -109,6 +111,7 @@ export class Daemon {
   readonly #machines: Machines;
   readonly #jobs: Jobs;
   readonly #readers: ReaderAddresses;
+  readonly #pod: Pod | null;
   readonly #wanted;
   #builder: GroupBuilder | null = null;
   #hasStarted = false;
@@ -147,6 +150,7 @@ export class Daemon {
     const problemsWith: ConstructorParameters<typeof HostReports>[0]['problemsWith'] = (document) =>
       Object.values(this.#applier.problemsWith(document)).flat();
     this.#reports = new HostReports({ self: this.#self, send, problemsWith, timers });
+    this.#pod = this.#createPod();
     this.addresses = this.#createAddressBook();
     this.#releases = this.#createReleases();
     this.#applier = new Applier({
@@ -158,7 +162,7 @@ export class Daemon {
       reports: this.#reports,
       records: this.#records,
       onReport: () => this.#joining.noteMembers(),
-      rotationFindings: () => this.#rotation.findings(),
+      otherFindings: () => [...this.#rotation.findings(), ...(this.#pod?.findings() ?? [])],
       onGroups: (names) => this.#events.setGroups(names),
       onReceivers: (receivers) => this.#events.notifier.update({ channels: options.channels(receivers) }),
     });
@@ -221,6 +225,7 @@ export class Daemon {
     this.#cluster.start();
     this.#rotation.start();
     this.#jobs.startSchedule();
+    this.#pod?.start(this.supervisor);
     file.watch(() => this.#applier.report());
   }
 
@@ -251,6 +256,7 @@ export class Daemon {
   async close(stop?: Stop): Promise<void> {
     this.#cancelAdmission?.();
     this.#options.file.close();
+    this.#pod?.close();
     this.#rotation.close();
     this.#controller.close();
     const closeGroups = () => Promise.all([this.#groups.close(stop), this.#readers.close()]);
@@ -351,13 +357,37 @@ export class Daemon {
     return this.#options.store.write(this.#records);
   }
 
+  #createPod(): Pod | null {
+    const file = this.#options.file.started;
+    const {
+      kubernetes: settings,
+      respPort,
+      groups: [group],
+    } = file.config;
+    if (settings === undefined || group === undefined) return null;
+    const monitorOf = (pod: string) => monitorId(joinAddress(pod, respPort));
+    return new Pod({
+      ...this.#options,
+      settings,
+      file,
+      group: group.name,
+      linkedAddressOf: (pod) => (this.links.isLinked(monitorOf(pod)) ? this.#machines.addressOf(monitorOf(pod)) : null),
+      isRemoved: (pod) => this.#cluster.formerHosts().includes(monitorOf(pod)),
+      probe: async () => (await this.#builder?.probe(file.config, group)) ?? new Map(),
+      disconnectClients: async (...given) => await this.#groups.get(group.name)?.dismiss?.(...given),
+      applyValues: (request) => this.#controller.replace(request),
+      onFindings: () => this.#applier.report(),
+    });
+  }
+
   #createAddressBook(): AddressBook {
-    const { config } = this.#options.file.started;
+    const [{ config }, pod] = [this.#options.file.started, this.#pod];
     return new AddressBook({
       ...this.#options,
       self: config,
+      ...(pod && { lookUp: (name) => pod.addresses.lookUp(name) }),
       hosts: () => hostsIn(this.config()),
-      file: join(dirname(config.stateFile), 'addresses.json'),
+      file: join(dirname(config.stateFile), ADDRESS_BOOK_NAME),
       onChange: () => this.#applier.report(),
     });
   }
@@ -567,6 +597,7 @@ export class Daemon {
   #createSupervisor(): Supervisor {
     const { nowUnixMs, runId, version } = this.#options;
     const config = this.config();
+    const { kubernetes } = config;
     return {
       monitor: config.monitor,
       name: config.name,
@@ -582,6 +613,7 @@ export class Daemon {
       cautions: async (group, change) => (await this.#groups.get(group)?.cautions?.(change)) ?? [],
       settings: (group) => this.#applier.settings(group),
       runIdOf: (monitor) => (monitor === config.monitor ? runId : (this.#peerInfo.get(monitor)?.runId ?? null)),
+      announce: kubernetes && ((pod) => announcedHost(kubernetes, pod, this.addresses.addressesOf(pod)[0])),
       nameOf: (monitor) => (monitor === config.monitor ? config.name : (this.#peerInfo.get(monitor)?.name ?? null)),
       refusalOf: (monitor) => this.links.refusalOf(monitor),
       request: (group, change) =>
@@ -590,7 +622,8 @@ export class Daemon {
       cluster: this.#controller,
       joining: this.#joining,
       jobs: this.#jobs,
-      rotate: (request) => this.#rotation.rotate(request),
+      rotate: (request) =>
+        kubernetes === undefined ? this.#rotation.rotate(request) : Promise.reject(managedByHelm()),
       release: (request) => this.#release(request),
       listen: (listener) => this.#events.listen(listener),
       listenToSettings: (listener) => this.#groups.listen(listener),

@@ -69,6 +69,8 @@ export interface Group extends JobGroup {
   cautions?(change: MasterChange): Promise<readonly Caution[]>;
   /** Absent for a watched group, and undefined if the engine cannot rotate a password. */
   changePassword?(server: ServerId, change: PasswordChange): Promise<ActionResult> | undefined;
+  /** Closes the connections of a server's clients. Absent for a watched group. */
+  dismiss?(server: ServerId, timeoutMs: number): Promise<ActionResult>;
   /** The duration of each server's last successful probe. */
   probeMs(): ReadonlyMap<ServerId, number | null>;
   /** The state of the virtual addresses on this host. */
@@ -154,6 +156,10 @@ export class LedGroup implements Group {
 
   changePassword(server: ServerId, change: PasswordChange): Promise<ActionResult> | undefined {
     return this.#reach(server).changePassword?.(change);
+  }
+
+  dismiss(server: ServerId, timeoutMs: number): Promise<ActionResult> {
+    return this.#reach(server).dismiss(timeoutMs);
   }
 
   runJob(server: ServerId, job: Job, control: JobControl): Promise<JobResult> | undefined {

@@ -45,7 +45,8 @@ export function hostFindings(facts: HostFacts): readonly HostFinding[] {
     ),
     ...(facts.unallowed.length === 0 ? [] : [finding('not-allowed', unallowedText(facts.unallowed, path))]),
     ...nameFindings(facts),
-    ...fileFindings(facts),
+    // A pod applies its file by itself, and that lists only the founders.
+    ...(facts.file.started.config.kubernetes === undefined ? fileFindings(facts) : []),
     ...restartFindings(facts),
   ];
 }

@@ -6,9 +6,10 @@ import { hostname } from 'node:os';
 import { HTTP_PORT, readHost, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { nodeFileSystem } from '../../platform/files/file-system.js';
+import { parseJson } from '../../platform/json.js';
 import { KEYRING_NAME, parseSecrets } from '../../platform/secrets.js';
 import { isOwnHost, ownInterfaces } from '../../platform/endpoint/own-address.js';
-import { boundAddress, isDirect } from '../../platform/endpoint/resolver.js';
+import { ADDRESS_BOOK_NAME, boundAddress, isDirect } from '../../platform/endpoint/resolver.js';
 import { parseMonitorAddress } from './monitor-address.js';
 
 export interface HostConfig {
@@ -20,6 +21,7 @@ export interface HostConfig {
   readonly monitors: readonly Address[];
   readonly secretFile: string | null;
   readonly dataDir: string;
+  readonly isPod: boolean;
   /** Null if TLS is off. Without `caFile`, the system's CAs are trusted. */
   readonly tls: { readonly caFile: string | null } | null;
 }
@@ -92,6 +94,16 @@ export async function readSecrets(config: HostConfig | null): Promise<readonly s
   return valuesInForce(entryOf(parseKeyring(rotated) ?? [], null), inFile);
 }
 
+/** By host: this one, and in a pod the others as its monitor knows them, because DNS lags behind a new pod. */
+export async function readAddresses(config: HostConfig | null): Promise<ReadonlyMap<string, string>> {
+  const book = config?.isPod === true ? await readIfPossible(join(config.dataDir, ADDRESS_BOOK_NAME)) : null;
+  const addresses = new Map<string, string>();
+  for (const [host, known] of asMap(book && parseJson(book)))
+    if (Array.isArray(known) && typeof known[0] === 'string') addresses.set(host, known[0]);
+  if (config?.local && config.localAddress !== null) addresses.set(config.local.host, config.localAddress);
+  return addresses;
+}
+
 /** Returns null if TLS is off. */
 export async function readCa(config: HostConfig | null): Promise<{ readonly ca: string | null } | null> {
   const tls = config?.tls ?? null;
@@ -121,6 +133,7 @@ function hostConfig(document: unknown, directory: string): HostConfig {
     monitors: addresses.filter((item) => typeof item === 'string').map((item) => withHttpPort(item, port)),
     secretFile: inDirectory(monitor.get('secret_file')),
     dataDir: typeof dataDir === 'string' ? dataDir : DEFAULT_DATA_DIR,
+    isPod: monitor.has('kubernetes'),
     tls: tls === undefined ? null : { caFile: inDirectory(asMap(tls).get('ca_file')) },
   };
 }

@@ -56,7 +56,8 @@ export function createMonitorClient({
 }: MonitorClientOptions): MonitorClient {
   const agent = createAgent(operator.tls, isBulk ? BULK_CONNECTIONS : 1);
   const readTimeoutMs = isBulk ? BULK_READ_TIMEOUT_MS : null;
-  const target = monitor.host === operator.local?.host ? targetAt(monitor, operator.local.address) : monitor;
+  const address = operator.addresses?.get(monitor.host);
+  const target = address === undefined ? monitor : targetAt(monitor, address);
   const send = async (request: Omit<Exchange, 'monitor' | 'tls' | 'agent' | 'timers'>): Promise<HttpResponse> =>
     await exchange({ monitor: target, tls: operator.tls, agent: await agent, timers, ...request });
   const get = (path: string, headers = {}, timeoutMs = readTimeoutMs): Promise<HttpResponse> =>

@@ -14,8 +14,8 @@ export interface Operator {
   readonly secrets: readonly string[];
   /** Null if TLS is off. `ca` is PEM text, or null for the system's CAs. */
   readonly tls: { readonly ca: string | null; readonly isVerified?: boolean } | null;
-  /** Where the monitor of this host listens, if that is not the address by which it is known. */
-  readonly local?: { readonly host: string; readonly address: string } | undefined;
+  /** The IP addresses of the hosts that are reached without DNS or NAT. */
+  readonly addresses?: ReadonlyMap<string, string>;
 }
 
 /** The invoking user, even under sudo, encoded for use in a header. */

@@ -3,7 +3,14 @@
 import { joinAddress, HTTP_PORT, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { systemTimers } from '../../platform/timers.js';
-import { DEFAULT_CONFIG_FILE, readCa, readHostConfig, readSecrets, type HostConfig } from './host-config.js';
+import {
+  DEFAULT_CONFIG_FILE,
+  readAddresses,
+  readCa,
+  readHostConfig,
+  readSecrets,
+  type HostConfig,
+} from './host-config.js';
 import type { Io } from '../terminal/io.js';
 import type { ColorChoice } from '../terminal/style.js';
 import { createMonitorClient, type MonitorClient, type MonitorClientOptions } from './monitor-client.js';
@@ -89,9 +96,8 @@ export async function findOperator(io: Io, options: CommonOptions): Promise<Oper
 
 async function readOperator(io: Io, { keyFile }: CommonOptions, config: HostConfig | null): Promise<Operator> {
   const key = await readKey(io.env, keyFile);
-  const [host, address] = [config?.local?.host, config?.localAddress ?? null];
-  const local = host === undefined || address === null ? undefined : { host, address };
-  return { name: operatorName(io.env), key, secrets: await readSecrets(config), tls: await readCa(config), local };
+  const addresses = await readAddresses(config);
+  return { name: operatorName(io.env), key, secrets: await readSecrets(config), tls: await readCa(config), addresses };
 }
 
 function shouldTryNext(error: unknown): error is AppError {

@@ -168,6 +168,17 @@ const receiver = z.strictObject({
   ),
 });
 
+const kubernetes = z.strictObject({
+  namespace: required(plainName, 'The namespace of this pod. The Helm chart writes all keys of `kubernetes`.'),
+  stateful_set: required(plainName, 'The StatefulSet whose pods are the members of the first group.'),
+  domain: required(hostAddress, 'The full DNS name of its headless Service.'),
+  master_service: required(plainName, 'The Service without a selector that follows the master.'),
+  pod_address: required(ipAddress, 'The IP address of this pod.'),
+  api_server: required(endpoint, 'The address of the API server.'),
+  announce: required(oneOf('addresses', 'names'), 'Whether Sentinel clients get IP addresses or full DNS names.'),
+  stop_file: required(path, 'The file that the preStop hook creates. The monitor removes it when the server may stop.'),
+});
+
 const monitor = z.strictObject({
   name: optional(plainName, 'the host name', 'Display name of this monitor.'),
   address: required(
@@ -230,6 +241,7 @@ const monitor = z.strictObject({
   ),
   lost_and_found: z.prefault(lostAndFound, {}),
   keepalived: z.prefault(keepalivedFile, {}),
+  kubernetes: z.optional(kubernetes),
   log_level: withDefault(oneOf('debug', 'info', 'warn', 'error'), 'info', 'Minimum severity to log.'),
 });
 
@@ -471,6 +483,8 @@ export const configSchema = z.strictObject({
 
 /** The validated file, with its original key names. */
 export type ConfigTree = z.output<typeof configSchema>;
+
+export type KubernetesSettings = z.output<typeof kubernetes>;
 
 /** A group's `auto_restart` keys. Durations are in ms. */
 export type AutoRestartSettings = z.output<typeof autoRestart>;

@@ -71,6 +71,11 @@ export class Machines {
     this.#file.save(Object.fromEntries(this.#known));
   }
 
+  /** The address at the other end of the peer's latest link. */
+  addressOf(monitor: MonitorId): string | null {
+    return this.#links.get(monitor)?.address ?? null;
+  }
+
   /** `hasExited`: the peer closed the connection, as it does when its process ends. */
   noteLost(monitor: MonitorId, hasExited: boolean): void {
     const link = this.#links.get(monitor);

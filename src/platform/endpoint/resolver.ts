@@ -91,6 +91,9 @@ export function listenerOf(server: ServerId, self: ThisHost | undefined): Server
 
 export const EVERY_ADDRESS = '*';
 
+/** The file in `data_dir` in which the monitor keeps the addresses of each name. */
+export const ADDRESS_BOOK_NAME = 'addresses.json';
+
 /** The one address on which this host listens; null if it listens on all. */
 export function boundAddress({ address, listen }: ThisHost): string | null {
   const bound = listen ?? address;

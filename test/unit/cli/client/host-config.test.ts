@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { readHostConfig } from '../../../../src/cli/client/host-config.js';
+import { readAddresses, readHostConfig } from '../../../../src/cli/client/host-config.js';
 
 describe('the monitor that ts finds in quorate.yaml', () => {
   let dir: string;
@@ -21,4 +21,11 @@ describe('the monitor that ts finds in quorate.yaml', () => {
       expect((await readHostConfig(join(dir, 'quorate.yaml')))?.local).to.deep.equal({ host: '10.0.0.5', port: 81 });
     });
   }
+
+  it('supplies the addresses of the other pods', async () => {
+    writeFileSync(join(dir, 'quorate.yaml'), `monitor: { address: a, data_dir: ${dir}, kubernetes: {} }`);
+    writeFileSync(join(dir, 'addresses.json'), JSON.stringify({ a: ['10.0.0.5'], b: ['10.0.0.6'], c: [] }));
+    const addresses = await readAddresses(await readHostConfig(join(dir, 'quorate.yaml')));
+    expect(Object.fromEntries(addresses)).to.deep.equal({ a: '127.0.0.1', b: '10.0.0.6' });
+  });
 });

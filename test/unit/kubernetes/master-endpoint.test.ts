@@ -1,0 +1,101 @@
+import { expect } from 'chai';
+import { valueAt } from '../../../src/config/file/path.js';
+import type { KubernetesApi } from '../../../src/kubernetes/api.js';
+import { MasterEndpoint } from '../../../src/kubernetes/master-endpoint.js';
+import { createManualTimers } from '../../kit/manual-timers.js';
+import { groupOf, settingsOf } from './pod-bed.js';
+
+/** One EndpointSlice. `before` runs once, while the next such request is on its way. */
+class World {
+  readonly timers = createManualTimers();
+  readonly before: Partial<Record<'get' | 'patch', () => Promise<unknown>>> = {};
+  writes = 0;
+  disconnects = 0;
+  #slice: object = { metadata: { resourceVersion: '0' } };
+  #group = { master: 0, version: 1 };
+
+  readonly #api: KubernetesApi = {
+    get: async (_, schema) => this.#delay('get').then(() => schema.parse(this.#slice)),
+    patch: async (_, patch) => {
+      await this.#delay('patch');
+      const { metadata } = patch as { metadata: { resourceVersion?: string } };
+      if (Number(metadata.resourceVersion ?? this.writes) !== this.writes) return false;
+      this.#slice = { ...this.#slice, ...patch, metadata: { ...metadata, resourceVersion: String(++this.writes) } };
+      return true;
+    },
+    apply: () => expect.fail(),
+    close: () => undefined,
+  };
+
+  get address(): unknown {
+    return valueAt(this.#slice, ['endpoints', 0, 'addresses', 0]);
+  }
+
+  pod(self: number, settings = settingsOf(self)): MasterEndpoint {
+    return new MasterEndpoint({
+      settings,
+      api: this.#api,
+      snapshot: () => groupOf({ ...this.#group, self }),
+      timers: this.timers,
+      log: { info: () => undefined },
+      isStopping: () => false,
+      disconnectClients: () => Promise.resolve(this.disconnects++),
+    });
+  }
+
+  elect(master: number): MasterEndpoint {
+    this.#group = { master, version: this.#group.version + 1 };
+    return this.pod(master);
+  }
+
+  async #delay(request: 'get' | 'patch'): Promise<void> {
+    const work = this.before[request];
+    delete this.before[request];
+    await work?.();
+  }
+}
+
+describe("the master's EndpointSlice", () => {
+  it('is written once, and only by the holder of the lease', async () => {
+    const world = new World();
+    for (const pod of [1, 0, 0, 2]) await world.pod(pod).step();
+    expect(world).to.include({ address: '10.0.0.0', writes: 1 });
+  });
+
+  for (const request of ['get', 'patch'] as const) {
+    for (const [successor, which] of [
+      [2, 'a new master'],
+      [0, 'the master that it names already'],
+    ] as const) {
+      it(`stays with ${which} when the ${request} of an old master is late`, async () => {
+        const world = new World();
+        await world.elect(0).step();
+        world.before[request] = () => world.elect(successor).step();
+        await world.elect(1).step();
+        expect(world.address).to.equal(`10.0.0.${successor}`);
+      });
+    }
+  }
+
+  it('loses the former address of a pod that has returned as a replica', async () => {
+    const world = new World();
+    await world.elect(0).step();
+    world.elect(1);
+    await world.pod(0, settingsOf(9)).step();
+    expect(world.address).to.equal(undefined);
+  });
+
+  it('has moved before the former master disconnects its late clients', async () => {
+    const world = new World();
+    const former = world.elect(0);
+    const run = async () => {
+      for (let step = 0; step < 30; step++) world.timers.advance(await former.step());
+      return world.disconnects;
+    };
+    await run();
+    const successor = world.elect(1);
+    expect(await run()).to.equal(0);
+    await successor.step();
+    expect(await run()).to.equal(3);
+  });
+});
