@@ -13,6 +13,8 @@ export interface ClientPlan {
   /** A fixed server; null to ask the monitors. */
   readonly server: Endpoint | null;
   readonly password?: string;
+  /** Reconnects when a write has waited this long. By default the client waits for good. */
+  readonly timeoutMs?: number;
 }
 
 /** Monotonic milliseconds, the same in every process and namespace of the machine. */

@@ -34,6 +34,7 @@ tick();
 function tick(): void {
   if (link?.isReady() && !isEnding) link.add(issued++);
   if (finder !== null && link !== null && link.pendingMs() > STALL_MS) lookSoon(RETRY_MS);
+  if (link !== null && link.pendingMs() > (plan.timeoutMs ?? Number.POSITIVE_INFINITY)) link.close();
   const nowMs = sharedNowMs();
   const nextMs = beganMs + Math.ceil((nowMs - beganMs + 1) / plan.everyMs) * plan.everyMs;
   timers.after(nextMs - nowMs, tick);

@@ -15,6 +15,8 @@ const LOAD_TIMEOUT_MS = 10_000;
 
 interface Wanted {
   readonly hostDirs: readonly string[];
+  /** Default: that of the lab. */
+  readonly group?: string;
   /** The sets to look for. */
   readonly keys: readonly string[];
   /** Older entries cannot contain these sets. */
@@ -25,7 +27,7 @@ interface Wanted {
 export async function savedWrites(wanted: Wanted): Promise<ReadonlyMap<string, ReadonlySet<number>>> {
   const found = new Map(wanted.keys.map((key) => [key, new Set<number>()]));
   const isRecent = (entry: string) => statSync(join(entry, 'manifest.json')).mtimeMs >= wanted.sinceUnixMs;
-  for (const entry of wanted.hostDirs.flatMap(savedEntriesOf).filter(isRecent)) {
+  for (const entry of wanted.hostDirs.flatMap((dir) => savedEntriesOf(dir, wanted.group)).filter(isRecent)) {
     await withSpareServer(entry, async (ask) => {
       for (const [key, values] of found) for (const value of await ask('SMEMBERS', key)) values.add(Number(value));
     });
@@ -34,8 +36,8 @@ export async function savedWrites(wanted: Wanted): Promise<ReadonlyMap<string, R
 }
 
 /** The directories of all lost-and-found entries on a host. */
-export function savedEntriesOf(hostDir: string): readonly string[] {
-  const place = join(hostDir, 'quorate', 'lost-and-found', LAB_GROUP);
+export function savedEntriesOf(hostDir: string, group = LAB_GROUP): readonly string[] {
+  const place = join(hostDir, 'quorate', 'lost-and-found', group);
   if (!existsSync(place)) return [];
   return readdirSync(place)
     .map((id) => join(place, id))
