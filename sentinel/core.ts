@@ -33,7 +33,7 @@ import { newGuard } from './state/guard-state.js';
 import { canShareStep, type Input } from './model/input.js';
 import { checkInvariants } from './invariant.js';
 import { snapshot, type GroupSnapshot } from './show/snapshot.js';
-import { evaluateLocalMonitor } from './lease/unfenceable.js';
+import { evaluateLocalMonitor, missedAtMs } from './lease/unfenceable.js';
 import { mayBeRenewed, onLeased, onRelease } from './lease/lease.js';
 import { onRestarting } from './lease/lease-length.js';
 import { noteSpentGroupStates } from './lease/token.js';
@@ -390,7 +390,14 @@ function onUnlinked(state: State, monitor: MonitorId, isClosed: boolean): void {
   const peer = state.peers.get(monitor);
   if (peer === undefined) return;
   const { heartbeat, durableEpoch } = peer;
-  state.peers.set(monitor, { ...newPeer(), heartbeat, durableEpoch, hasClosed: isClosed, linkChangedAtMs: state.now });
+  state.peers.set(monitor, {
+    ...newPeer(),
+    heartbeat,
+    durableEpoch,
+    hasClosed: isClosed,
+    linkChangedAtMs: state.now,
+    missedAtMs: isClosed ? null : Math.min(state.now, missedAtMs(state, monitor)),
+  });
   emitEvent(state, { kind: 'monitorDisconnected', monitor });
   const isLeader = (peer.heartbeat?.leads ?? null) !== null || state.record.votedFor === monitor;
   if (isLeader) state.standDownUntilMs = Math.min(state.standDownUntilMs, state.now);

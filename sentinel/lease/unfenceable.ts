@@ -66,10 +66,11 @@ export function isLocalMonitorGone(state: State, server: ServerId): boolean {
   return peer?.hasClosed === true || state.now - lastMs >= GONE_LEASES * (state.config.lease?.lengthMs ?? 0);
 }
 
-/** When the monitor's silence makes it absent; -Infinity if it was not heard in this run. */
-function missedAtMs(state: State, monitor: MonitorId): number {
+/** When the monitor's silence makes it absent; -Infinity if it has exited, or was not heard in this run. */
+export function missedAtMs(state: State, monitor: MonitorId): number {
   const peer = state.peers.get(monitor);
-  return (peer?.heardAtMs ?? Number.NEGATIVE_INFINITY) + (peer === undefined ? 0 : livenessMs(state, peer));
+  if (peer === undefined || peer.heardAtMs === null) return peer?.missedAtMs ?? Number.NEGATIVE_INFINITY;
+  return peer.heardAtMs + livenessMs(state, peer);
 }
 
 /**

@@ -15,6 +15,7 @@ export function newPeer(): Peer {
     hasClosed: false,
     linkChangedAtMs: null,
     heardAtMs: null,
+    missedAtMs: null,
     heartbeat: null,
     heartbeatAtMs: null,
     standing: null,

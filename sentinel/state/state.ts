@@ -153,6 +153,8 @@ export interface Peer {
   linkChangedAtMs: number | null;
   /** When its last heartbeat came, or the link last repeated it; null if none came on this link. */
   heardAtMs: number | null;
+  /** When it became absent, if its last link timed out; otherwise null. */
+  missedAtMs: number | null;
   heartbeat: Heartbeat | null;
   /** When that heartbeat itself came. The times in it count from then. */
   heartbeatAtMs: number | null;

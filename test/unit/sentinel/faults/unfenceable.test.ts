@@ -97,6 +97,34 @@ describe('a master whose local monitor hangs', () => {
   }
 });
 
+describe("a master whose local monitor's links time out before down_after", () => {
+  const long = { ...lease, lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 };
+
+  /** From the partition to the promotion. */
+  function failoverMs({ cutAtMs, timeoutAtMs }: { cutAtMs: number; timeoutAtMs: number }): number {
+    const world = new World({ settings: { lease: long, downAfterMs: 5000 } });
+    world.runUntil('a healthy group', () => isHealthy(world));
+    world.run(20_000);
+    if (cutAtMs > 0) world.pause(5);
+    world.scheduler.later(cutAtMs, () => world.network.cut(5));
+    for (const n of [6, 7])
+      world.scheduler.later(timeoutAtMs, () => world.processes.unlink(world.host(n), world.host(5), false));
+    return world.runUntil('a new master', () => world.server(6).role === 'master', 30_000) - cutAtMs;
+  }
+
+  it('is replaced after down_after if it fell silent with that monitor', () => {
+    expect(failoverMs({ cutAtMs: 0, timeoutAtMs: 2500 })).to.be.below(7000);
+  });
+
+  it('is unfenceable if it responds after the timeout', () => {
+    expect(failoverMs({ cutAtMs: 2100, timeoutAtMs: 2000 })).to.be.at.least(long.unfenceableMs);
+  });
+
+  it('stays unfenceable if it responded after that monitor was missed', () => {
+    expect(failoverMs({ cutAtMs: 4000, timeoutAtMs: 6000 })).to.be.at.least(long.unfenceableMs);
+  });
+});
+
 describe('a successor whose local monitor is dead', () => {
   it('is promoted fenced, and unfenced by the leader when a majority has the new group state on disk', () => {
     const unfenced: string[] = [];
