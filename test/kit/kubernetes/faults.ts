@@ -47,5 +47,6 @@ function signalServer(signal: 'KILL' | 'STOP'): Fault {
     const pid = await processOf(set, traffic.master, SERVER);
     await traffic.duringLapse(() => set.cluster.run(`kill -${signal} ${pid}`));
     await traffic.awaitWrites(['sentinel']);
+    await set.cluster.run(`kill -CONT ${pid} || true`);
   };
 }
