@@ -60,6 +60,8 @@ export class MasterEndpoint {
     const group = snapshot();
     if (!holdsLease(group)) return this.#release(slice, group);
     [this.#route, this.#pollMs] = ['here', PERIOD_MS.min];
+    // kube-proxy applies one change a second, which the successor needs.
+    if (group.phase !== 'stable') return PERIOD_MS.min;
     if (slice === null) await this.#create();
     return slice !== null && (await this.#claim(slice, group)) ? PERIOD_MS.max : PERIOD_MS.min;
   }

@@ -11,6 +11,7 @@ class World {
   readonly before: Partial<Record<'get' | 'patch', () => Promise<unknown>>> = {};
   writes = 0;
   disconnects = 0;
+  phase: 'stable' | 'switchover' = 'stable';
   #slice: object = { metadata: { resourceVersion: '0' } };
   #group = { master: 0, version: 1 };
 
@@ -35,7 +36,7 @@ class World {
     return new MasterEndpoint({
       settings,
       api: this.#api,
-      snapshot: () => groupOf({ ...this.#group, self }),
+      snapshot: () => ({ ...groupOf({ ...this.#group, self }), phase: this.phase }),
       timers: this.timers,
       log: { info: () => undefined },
       isStopping: () => false,
@@ -60,6 +61,14 @@ describe("the master's EndpointSlice", () => {
     const world = new World();
     for (const pod of [1, 0, 0, 2]) await world.pod(pod).step();
     expect(world).to.include({ address: '10.0.0.0', writes: 1 });
+  });
+
+  it('is left to the successor during a switchover', async () => {
+    const world = new World();
+    await world.elect(0).step();
+    world.phase = 'switchover';
+    await world.elect(0).step();
+    expect(world.writes).to.equal(1);
   });
 
   for (const request of ['get', 'patch'] as const) {
