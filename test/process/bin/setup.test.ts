@@ -113,7 +113,7 @@ describe('bin/setup', () => {
         status: 1,
         stdout: '',
         stderr:
-          'setup: usage: bin/setup [redis|postgres|patroni|bench|answers|lab|test|docker|device|screenshots|address|package|lintian]\n',
+          'setup: usage: bin/setup [redis|postgres|patroni|bench|answers|lab|test|docker|kubernetes|device|screenshots|address|package|lintian]\n',
       });
     });
   }
