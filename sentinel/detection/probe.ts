@@ -50,12 +50,29 @@ export function onProbeResult(state: State, server: ServerId, reported: ProbeRes
   const { refusalGapMs } = state.periods;
   const retryMs = health.isDown ? spacedMs(state, refusalGapMs) : refusalGapMs;
   const restMs = isProbedRarely(state, health) ? spacingMs(state.liveness) + backPressureMs(state) : 0;
-  const gapMs = Math.max(result.kind === 'refused' ? retryMs : probePeriodMs(state, server), restMs);
+  const periodMs = probePeriodMs(state, server) / probesPerPeriod(state, health);
+  const gapMs = Math.max(result.kind === 'refused' ? retryMs : periodMs, restMs);
   // If a report was requested while a ping was in progress, the next probe follows immediately.
   const isOwed = health.isReportWanted && result.kind === 'alive';
   health.nextProbeAtMs = isOwed ? state.now : askedAtMs + gapMs;
   if ((health.fault?.kind ?? null) !== wasFaulty) state.isHeartbeatDue = true;
   if (result.kind === 'answered') onReport(state, health, before, result);
+}
+
+/** Each group adds to the interval, so that the extra pings of a monitor cost no more with several groups. */
+const MASTER_PING_MS = { min: 400, perGroup: 200 };
+
+/**
+ * Silence counts from the first unanswered probe, so the probe interval adds to the outage when the master's host is
+ * lost. A remote master is therefore pinged between its regular probes too, unless the engine's probes are costly.
+ */
+function probesPerPeriod(state: State, { server, evidence }: ServerHealth): number {
+  const { record, config, periods, liveness } = state;
+  if (server !== record.groupState?.master || evidence !== null) return 1;
+  if (config.isCluster === true || config.localProbeFactor !== undefined) return 1;
+  const intervalMs = Math.max(MASTER_PING_MS.min, MASTER_PING_MS.perGroup * liveness.groups.size);
+  const count = Math.floor(periods.probeMs / intervalMs);
+  return count > 1 && !isLocalServer(state, server) ? count : 1;
 }
 
 /** With many groups, a lost server is left to its local monitor, because each attempt costs a connection. */
@@ -128,8 +145,9 @@ function isDue(state: State, health: ServerHealth): boolean {
 }
 
 /** For a sleeping group. A local server that is down may return as a writable master, and must then be fenced at once. */
-export function isProbedBetweenRounds(state: State, { isReportWanted, isDown, server }: ServerHealth): boolean {
-  return isReportWanted || (isDown && isLocalServer(state, server));
+export function isProbedBetweenRounds(state: State, health: ServerHealth): boolean {
+  const { isReportWanted, isDown, server } = health;
+  return isReportWanted || (isDown && isLocalServer(state, server)) || probesPerPeriod(state, health) > 1;
 }
 
 /** Waking up costs more than a ping, so groups share their rounds. The batches are spread over the probe interval. */

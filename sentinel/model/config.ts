@@ -40,7 +40,7 @@ export interface CoreConfig {
    * state holds the number in force. Absent if the engine has no such setting.
    */
   readonly acknowledgements?: number;
-  /** Probe frequency of the local server, as a multiple of that of remote servers. Default: 10. */
+  /** Probe frequency of the local server, as a multiple of that of remote servers. Default: 10, for cheap probes. */
   readonly localProbeFactor?: number;
   /** How long the quorum must consider the master down before it is replaced automatically. Absent: not at all. */
   readonly confirmDelayMs?: number;

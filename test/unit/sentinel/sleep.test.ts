@@ -36,9 +36,22 @@ describe('a group in which nothing changes', () => {
     const { world, count } = asleep();
     const lastSteps = (): readonly number[] => HOSTS.map((n) => world.state(n).lasting.checkedAtMs);
     const before = lastSteps();
-    expect(count(60_000)).to.deep.equal({ linkHeartbeat: 360, linkAck: 360, report: 432 });
+    expect(count(60_000)).to.deep.equal({ linkHeartbeat: 360, linkAck: 360, report: 432, ping: 192 });
     expect(lastSteps()).to.deep.equal(before);
     expect(isHealthy(world)).to.equal(true);
+  });
+
+  it('replaces a master within 600 ms after down_after, whenever its host is cut off', () => {
+    for (let phaseMs = 0; phaseMs < 1250; phaseMs += 100) {
+      const { world } = asleep(1);
+      world.run(phaseMs);
+      world.network.cut(5);
+      expect(world.runUntil('a new master', () => world.server(6).role === 'master')).to.be.within(4990, 5600);
+    }
+  });
+
+  it('does not ping the master between the rounds beside a few other groups', () => {
+    expect(asleep(3).count(60_000)).not.to.have.property('ping');
   });
 
   it('pings only its local server and the master, and asks for few reports, beside many other groups', () => {
