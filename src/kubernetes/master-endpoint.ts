@@ -25,6 +25,8 @@ const PERIOD_MS = { min: 50, max: 2000 };
  * needs some milliseconds, a second if it has just run, and longer in a large cluster.
  */
 const DISCONNECT_AFTER_MS = [200, 1200, 10_000];
+/** A pod that is stopping has no readers to spare, so its late clients need not wait that long. */
+const DISCONNECT_EVERY_MS = 150;
 
 const strings = z.optional(z.record(z.string(), z.string()));
 const endpointSchema = z.looseObject({
@@ -121,10 +123,10 @@ export class MasterEndpoint {
   }
 
   async #disconnectLateClients(): Promise<number> {
-    const { timers, snapshot, disconnectClients } = this.#options;
+    const { timers, snapshot, disconnectClients, isStopping } = this.#options;
     const [atMs = Number.POSITIVE_INFINITY, ...later] = this.#disconnectsAtMs;
     if (timers.nowMs() < atMs) return Math.min(PERIOD_MS.max, atMs - timers.nowMs());
-    this.#disconnectsAtMs = later;
+    this.#disconnectsAtMs = isStopping() ? [timers.nowMs() + DISCONNECT_EVERY_MS] : later;
     const group = snapshot();
     const local = findLocalServer(group)?.server;
     if (group.phase === 'stable' && local?.role === 'replica') await disconnectClients(local.server, PERIOD_MS.max);

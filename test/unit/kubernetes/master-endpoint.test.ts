@@ -11,6 +11,7 @@ class World {
   readonly before: Partial<Record<'get' | 'patch', () => Promise<unknown>>> = {};
   writes = 0;
   disconnects = 0;
+  isStopping = false;
   phase: 'stable' | 'switchover' = 'stable';
   #slice: object = { metadata: { resourceVersion: '0' } };
   #group = { master: 0, version: 1 };
@@ -39,7 +40,7 @@ class World {
       snapshot: () => ({ ...groupOf({ ...this.#group, self }), phase: this.phase }),
       timers: this.timers,
       log: { info: () => undefined },
-      isStopping: () => false,
+      isStopping: () => this.isStopping,
       disconnectClients: () => Promise.resolve(this.disconnects++),
     });
   }
@@ -106,5 +107,16 @@ describe("the master's EndpointSlice", () => {
     expect(await run()).to.equal(0);
     await successor.step();
     expect(await run()).to.equal(3);
+  });
+
+  it('leaves no client with a former master that is stopping, however late kube-proxy is', async () => {
+    const world = new World();
+    const former = world.elect(0);
+    await former.step();
+    world.isStopping = true;
+    await world.elect(1).step();
+    for (const endMs = world.timers.nowMs() + 3000; world.timers.nowMs() < endMs; )
+      world.timers.advance(await former.step());
+    expect(world.disconnects).to.be.at.least(15);
   });
 });
