@@ -31,6 +31,7 @@ export async function reconcileMembers(options: MembersOptions): Promise<number>
   if (before.phase === 'unsettled') return found(options, before).then(() => PERIOD_MS.changing);
   if (!holdsLease(before)) return PERIOD_MS.idle;
   const replicas = await readReplicas(options);
+  if (replicas === null) throw new Error('it does not exist. Restore it with helm upgrade');
   if (replicas < FOUNDERS) {
     const command = `kubectl scale statefulset ${settings.stateful_set} --namespace ${settings.namespace}`;
     throw new Error(`it has fewer than ${FOUNDERS} replicas. Run: ${command} --replicas ${FOUNDERS}`);
@@ -45,10 +46,11 @@ export async function reconcileMembers(options: MembersOptions): Promise<number>
   return (surplus ?? missing) === undefined ? PERIOD_MS.idle : PERIOD_MS.changing;
 }
 
-/** The number of pods that the StatefulSet asks for; 0 if it has been deleted. */
-export async function readReplicas({ api, settings }: Pick<PodContext, 'api' | 'settings'>): Promise<number> {
+/** The number of pods that the StatefulSet asks for; null if it has been deleted, which its pods may outlive. */
+export async function readReplicas({ api, settings }: Pick<PodContext, 'api' | 'settings'>): Promise<number | null> {
   const schema = z.object({ spec: z.object({ replicas: z.optional(z.number()) }) });
-  return (await api.get({ kind: 'Scale', name: settings.stateful_set }, schema))?.spec.replicas ?? 0;
+  const scale = await api.get({ kind: 'Scale', name: settings.stateful_set }, schema);
+  return scale && (scale.spec.replicas ?? 0);
 }
 
 /** Every new server is a replica of nothing. If several of them have data, the table asks the operator to choose. */

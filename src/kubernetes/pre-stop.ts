@@ -58,7 +58,7 @@ export class PreStop {
     this.#mayBeDrained = true;
     // Neither an operator's own drain nor a full disk may prevent the switchover.
     await supervisor.host.mark(true, CLAIM).catch(() => undefined);
-    const replicas = await readReplicas(this.#context).catch(() => Number.POSITIVE_INFINITY);
+    const replicas = (await readReplicas(this.#context).catch(() => null)) ?? Number.POSITIVE_INFINITY;
     return { instance, sinceMs, replicas, neededAtMs: sinceMs };
   }
 

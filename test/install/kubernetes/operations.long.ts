@@ -51,6 +51,10 @@ describe('operating the chart', function () {
       survive(release, async () => {
         const refusal = await release.upgrade({ 'persistence.size': '9Gi' }).catch(String);
         await run(/kubectl delete .*orphan/.exec(refusal ?? '')?.[0] ?? expect.fail(refusal ?? 'accepted'));
+        const { name } = await release.master();
+        expect(await run(`kubectl logs --follow --tail 1 ${name} & kubectl delete pod ${name}; wait`)).to.include(
+          'switchover',
+        );
         await release.upgrade({ 'persistence.size': '9Gi' });
       }));
 
