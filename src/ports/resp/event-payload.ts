@@ -2,6 +2,7 @@
 
 import type { GroupEvent, MonitorId, ServerId } from '../../../sentinel/index.js';
 import type { SettingsChange } from '../../api/supervisor.js';
+import { joinAddress } from '../../platform/endpoint/host-port.js';
 import { wireAddress, type Announce, type RunIdOf } from './identity.js';
 import { EVENTS } from '../../texts/events.js';
 
@@ -16,7 +17,7 @@ export function eventChannels(): readonly string[] {
 export function eventPayload(group: string, event: GroupEvent, runIdOf: RunIdOf, announce?: Announce): string {
   const address: AddressText = (id) => spaced(id, announce);
   const runId = (monitor: MonitorId): string => nameOf(monitor, runIdOf);
-  const parts = { group, instance: instance(group, event, runIdOf, address), address, runId };
+  const parts = { group, instance: instance(group, event, runIdOf, announce), address, runId };
   return EVENTS[event.kind].payload?.(event, parts) ?? parts.instance;
 }
 
@@ -43,10 +44,14 @@ export function settingsMessages(
 type AddressText = (id: MonitorId | ServerId | null) => string;
 
 /** The server or monitor that the event is about: the whole payload of most events. */
-function instance(group: string, event: GroupEvent, runIdOf: RunIdOf, address: AddressText): string {
+function instance(group: string, event: GroupEvent, runIdOf: RunIdOf, announce: Announce): string {
+  const address: AddressText = (id) => spaced(id, announce);
   const { master } = event;
   const where = `@ ${group} ${address(master)}`;
-  if ('server' in event && event.server !== master) return `slave ${event.server} ${address(event.server)} ${where}`;
+  if ('server' in event && event.server !== master) {
+    const { host, port } = wireAddress(event.server, announce);
+    return `slave ${joinAddress(host, port)} ${host} ${port} ${where}`;
+  }
   if ('monitor' in event) return `sentinel ${nameOf(event.monitor, runIdOf)} ${address(event.monitor)} ${where}`;
   return `master ${group} ${address(master)}`;
 }
