@@ -67,7 +67,7 @@ export class KubernetesCluster {
     } catch (cause) {
       const log = readFileSync(join(cluster.directory, 'log'), 'utf8');
       await cluster.close();
-      throw new Error(`the cluster did not start:\n${log.slice(-2000)}`, { cause });
+      throw new Error(`the cluster did not start: ${errorMessage(cause)}\n${log.slice(-2000)}`, { cause });
     }
   }
 
