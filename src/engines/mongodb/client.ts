@@ -36,6 +36,7 @@ export class DirectClient {
   #client: Promise<MongoClient> | null = null;
   /** The driver logs in with this password for as long as its client lives. */
   #password = '';
+  #isClosed = false;
 
   constructor(server: ServerId, access: Access) {
     this.#server = server;
@@ -44,6 +45,7 @@ export class DirectClient {
 
   /** Rejects with `ProbeFailure`, or with the server's error. */
   async run(command: Document, timeoutMs: number, database = 'admin'): Promise<unknown> {
+    if (this.#isClosed) throw new ProbeFailure({ kind: 'silent' });
     const opening = (this.#client ??= this.#open());
     const [password, untilMs] = [this.#password, this.#access.timers.nowMs() + timeoutMs];
     const work = opening.then((client) => client.db(database).command(command, { readPreference: 'primaryPreferred' }));
@@ -53,7 +55,7 @@ export class DirectClient {
     } catch (error) {
       const failure = failureOf(error);
       // The driver would wait for the member to return, whereas a new client reports the cause immediately.
-      if (failure !== null && this.#client === opening) void this.close();
+      if (failure !== null && this.#client === opening) void this.#disconnect();
       const isRejected = failure?.result.kind === 'faulty' && failure.result.fault === 'wrong-password';
       if (isRejected && password !== (this.#access.auth?.password ?? ''))
         return this.run(command, Math.max(0, untilMs - this.#access.timers.nowMs()), database);
@@ -61,8 +63,14 @@ export class DirectClient {
     }
   }
 
-  /** Never rejects. The driver would wait for ever to end its sessions on a connection that has just been lost. */
-  async close(): Promise<void> {
+  /** Never rejects. The remaining commands of a probe in progress fail, instead of connecting again. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#disconnect();
+  }
+
+  /** The driver would wait for ever to end its sessions on a connection that has just been lost. */
+  async #disconnect(): Promise<void> {
     if (this.#client === null) return;
     const work = this.#client.then((client) => client.close()).catch(() => undefined);
     this.#client = null;

@@ -77,6 +77,7 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
       let isClosed = false;
       void client.close().then(() => (isClosed = true));
       await waitFor('the client to close', () => isClosed, 10_000);
+      expect(await client.run({ hello: 1 }, 10_000).catch(String)).to.include('not responding');
     });
 
     either('follows an election, and refuses to drain a member that the majority needs', async () => {
