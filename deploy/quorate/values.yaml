@@ -6,7 +6,8 @@ flavor: redis
 replicas: 3
 # The name that Sentinel clients ask for. It cannot be changed later.
 masterName: mymaster
-# The prefix of all object names. Default: the name of the release, in a subchart followed by that of the chart.
+# The prefix of all object names. It cannot be changed later.
+# Default: the name of the release, in a subchart followed by that of the chart.
 fullnameOverride: ''
 clusterDomain: cluster.local
 
@@ -91,7 +92,7 @@ podDisruptionBudget:
   enabled: true
 
 preflight:
-  # Tries server.config and both images in a pod of their own, before an installation or upgrade changes anything.
+  # Looks for your Secrets, and tries the settings and both images in a pod, before anything is changed.
   # Turn it off if a service mesh keeps that pod from ending, or if it needs a volume or Secret of the same release.
   enabled: true
 

@@ -16,10 +16,10 @@ fail() {
   exit 1
 }
 
-# The domain is unique, so two releases cannot log in to each other even if they are given the same Secret.
+# Two releases cannot log in to each other even if they are given the same Secret.
 [ ${#SECRET} -ge 16 ] || fail 'monitor.existingSecret: its key "secret" needs at least 16 characters'
-digest "links $DOMAIN $SECRET" > /etc/quorate/secret
-replication=$(digest "servers $DOMAIN $SECRET")
+digest "links $RELEASE $SECRET" > /etc/quorate/secret
+replication=$(digest "servers $RELEASE $SECRET")
 echo "$replication" > /etc/quorate/server-password
 login=nopass
 if [ "${PASSWORD+set}" ]; then

@@ -72,6 +72,26 @@
   {{- end }}
 {{- end }}
 
+{{- /* A parent chart may create the Secret. Without a cluster, as in helm template, nothing is found at all. */}}
+{{- if and .Values.preflight.enabled .Chart.IsRoot (lookup "v1" "ServiceAccount" .Release.Namespace "default") }}
+  {{- range $part, $keys := dict "auth" (list .Values.auth.existingSecretKey) "monitor" (list "secret") "tls" (list "tls.crt" "tls.key" "ca.crt") }}
+    {{- $values := get $.Values $part }}
+    {{- range $keys }}
+      {{- if and $values.existingSecret (dig "enabled" true $values) (lookup "v1" "Secret" $.Release.Namespace $values.existingSecret | dig "data" . "" | not) }}
+        {{- fail (printf "%s.existingSecret: the namespace %s has no Secret %s with the key %s; create it first, or correct the name" $part $.Release.Namespace $values.existingSecret .) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- if .Release.IsUpgrade }}
+  {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+    {{- if and (eq (dig "annotations" "quorate/origin" "" .metadata) (include "quorate.origin" $)) (ne .metadata.name $name) }}
+      {{- fail (printf "fullnameOverride: pods with other names would start without the data; keep %s, or install a new release" .metadata.name) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
   {{- $masterName := dig "annotations" "quorate/master-name" $.Values.masterName .metadata }}
   {{- if ne $masterName $.Values.masterName }}

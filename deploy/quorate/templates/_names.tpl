@@ -2,6 +2,11 @@
 {{ .Values.fullnameOverride | default (.Chart.IsRoot | ternary .Release.Name (print .Release.Name "-" (lower .Chart.Name))) }}
 {{- end }}
 
+{{/* Identifies this use of the chart, whatever its objects are named. */}}
+{{- define "quorate.origin" -}}
+{{ .Release.Name }}/{{ dir .Template.BasePath }}
+{{- end }}
+
 {{/* A pod's full DNS name is its own name and this. */}}
 {{- define "quorate.domain" -}}
 {{ include "quorate.name" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
@@ -27,6 +32,12 @@ metadata:
     {{- include "quorate.selector" $root | nindent 4 }}
     app.kubernetes.io/version: {{ $root.Chart.AppVersion | quote }}
     app.kubernetes.io/managed-by: {{ $root.Release.Service }}
+{{- end }}
+
+{{/* Takes the same, and gives the data of that Secret as JSON. It is empty unless this chart has created the Secret. */}}
+{{- define "quorate.keptSecret" -}}
+{{- $secret := print (include "quorate.name" (first .)) (last .) | lookup "v1" "Secret" (first .).Release.Namespace }}
+{{- dig "metadata" "labels" "app.kubernetes.io/name" "" $secret | eq "quorate" | ternary $secret.data dict | default dict | toJson }}
 {{- end }}
 
 {{- define "quorate.tlsSecret" -}}

@@ -1,5 +1,6 @@
 {{- if .Values.preflight.enabled }}
-# Only the server knows all its directives. If it rejects one, or an image cannot be pulled, no pod is replaced.
+{{- $mounts := empty .Values.monitor.notifications | ternary list .Values.monitor.extraVolumeMounts }}
+# Only the programs know all their settings. If they reject one, or an image cannot be pulled, no pod is replaced.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -21,8 +22,9 @@ spec:
         - -c
         - |
           printenv DIRECTIVES > /data/server.conf
-          timeout 1 {{ .Values.flavor }}-server /data/server.conf --dir /data --bind 127.0.0.1
+          timeout 1 {{ .Values.flavor }}-server /data/server.conf --dir /data --bind 127.0.0.1 > /data/log 2>&1
           case $? in 0 | 124) exit 0 ;; esac
+          cat /data/log
           echo 'server.config: the server does not start with it; correct the directive above, or flavor and server.image'
           exit 1
       resources: {{ toJson .Values.monitor.resources }}
@@ -31,12 +33,26 @@ spec:
       image: {{ .Values.monitor.image | quote }}
       imagePullPolicy: {{ .Values.imagePullPolicy }}
       {{- include "quorate.restricted" . | nindent 6 }}
-      command: [quorated, --version]
+      env:
+        - { name: SETTINGS, value: {{ include "quorate.monitorFile" . | trim | replace "$" "$$" | toJson }} }
+      # The generated secrets and certificates may not exist yet.
+      command:
+        - sh
+        - -ec
+        - |
+          cd /etc/quorate
+          umask 077
+          for file in secret server-password; do cat /proc/sys/kernel/random/uuid > $file; done
+          printenv SETTINGS | sed '/^ *tls:/d; s/@POD_NAME@/{{ include "quorate.name" . }}-0/; s/@POD_IP@/192.0.2.1/; s/@API_SERVER@/192.0.2.2:443/' > quorate.yaml
+          ts check config --offline quorate.yaml && exit
+          echo 'monitor: it does not start with these values; correct the key above, in monitor.settings or monitor.notifications'
+          exit 1
       resources: {{ toJson .Values.monitor.resources }}
+      volumeMounts: {{ dict "name" "data" "mountPath" "/etc/quorate" | append $mounts | toJson }}
   volumes:
     - { name: data, emptyDir: {} }
     {{- range $volume := .Values.extraVolumes }}
-    {{- if contains (printf "\"name\":%q" .name) (toJson $.Values.server.extraVolumeMounts) }}
+    {{- if contains (printf "\"name\":%q" .name) (concat $.Values.server.extraVolumeMounts $mounts | toJson) }}
     - {{ toJson $volume }}
     {{- end }}
     {{- end }}

@@ -1,27 +1,27 @@
-{{- /* Generated values are read back from the cluster, so that an upgrade keeps them. */}}
+{{- /* Generated values are read back, and kept even if they are no longer used: older pods and a rollback need them. */}}
 {{- $name := include "quorate.name" . }}
-{{- $hasPassword := and .Values.auth.enabled (not .Values.auth.existingSecret) }}
-{{- if or $hasPassword (not .Values.monitor.existingSecret) }}
-{{- $kept := (lookup "v1" "Secret" .Release.Namespace $name).data | default dict }}
+{{- $data := include "quorate.keptSecret" (list . "") | fromJson }}
+{{- if and .Values.auth.enabled (not .Values.auth.existingSecret) }}
+  {{- $_ := .Values.auth.password | b64enc | default $data.password | default (randAlphaNum 32 | b64enc) | set $data "password" }}
+{{- end }}
+{{- if not .Values.monitor.existingSecret }}
+  {{- $_ := $data.secret | default (randAlphaNum 48 | b64enc) | set $data "secret" }}
+{{- end }}
+{{- if $data }}
 apiVersion: v1
 kind: Secret
 {{ include "quorate.metadata" (list . "") }}
-data:
-  {{- if $hasPassword }}
-  password: {{ .Values.auth.password | b64enc | default $kept.password | default (randAlphaNum 32 | b64enc) | quote }}
-  {{- end }}
-  {{- if not .Values.monitor.existingSecret }}
-  secret: {{ $kept.secret | default (randAlphaNum 48 | b64enc) | quote }}
-  {{- end }}
+data: {{ toJson $data }}
 {{- end }}
-{{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
+{{- $kept := include "quorate.keptSecret" (list . "-tls") | fromJson }}
+{{- if and .Values.tls.enabled (or $kept (not .Values.tls.existingSecret)) }}
 ---
 apiVersion: v1
 kind: Secret
 {{ include "quorate.metadata" (list . "-tls") }}
 type: kubernetes.io/tls
 data:
-  {{- with (lookup "v1" "Secret" .Release.Namespace (print $name "-tls")).data }}
+  {{- with $kept }}
   {{- toYaml . | nindent 2 }}
   {{- else }}
   {{- $names := concat (include "quorate.pods" . | fromJsonArray) (list "localhost" (print "*." (include "quorate.domain" .))) }}

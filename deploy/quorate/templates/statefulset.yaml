@@ -1,12 +1,15 @@
 {{- include "quorate.checks" . }}
 {{- $name := include "quorate.name" . }}
 {{- $selector := include "quorate.selector" . | fromYaml }}
+{{- /* A required rule also repels new pods that lack it, so it must select only those that have it. */}}
+{{- $labels := merge (dict "quorate/anti-affinity" .Values.antiAffinity) $selector }}
 {{- $scheme := .Values.tls.enabled | ternary "HTTPS" "HTTP" -}}
 apiVersion: apps/v1
 kind: StatefulSet
 {{ include "quorate.metadata" (list . "") }}
   annotations:
     quorate/master-name: {{ .Values.masterName | quote }}
+    quorate/origin: {{ include "quorate.origin" . | quote }}
     quorate/persistence: {{ toJson .Values.persistence | quote }}
     quorate/tls: {{ .Values.tls.enabled | quote }}
 spec:
@@ -28,11 +31,13 @@ spec:
         {{- end }}
   template:
     metadata:
-      labels: {{ merge dict $selector .Values.podLabels | toJson }}
+      labels: {{ merge dict $labels .Values.podLabels | toJson }}
       annotations:
         kubectl.kubernetes.io/default-container: monitor
-        {{- with .Values.auth.password }}
-        checksum/password: {{ print (include "quorate.domain" $) . | sha256sum | quote }}
+        {{- /* The Secret keeps a password that is removed from the values, so its rollout must go on. */}}
+        {{- $kept := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "template" "metadata" "annotations" "checksum/password" "" }}
+        {{- with empty .Values.auth.password | ternary $kept (print (include "quorate.domain" .) .Values.auth.password | sha256sum) }}
+        checksum/password: {{ quote . }}
         {{- end }}
         # Unlike a ConfigMap, these belong to one revision: a pod keeps them through a reboot, and a rollback restores them.
         quorate/prepare.sh: |
@@ -71,14 +76,14 @@ spec:
             - { weight: 100, podAffinityTerm: { topologyKey: kubernetes.io/hostname, labelSelector: {{ $others }} } }
           {{- else }}
           requiredDuringSchedulingIgnoredDuringExecution:
-            - { topologyKey: kubernetes.io/hostname, labelSelector: {{ $others }} }
+            - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: {{ toJson $labels }} } }
           {{- end }}
       initContainers:
         - name: prepare
           {{- include "quorate.serverContainer" . | nindent 10 }}
           command: [sh, /chart/prepare.sh, {{ .Values.flavor }}-server]
           env:
-            - { name: DOMAIN, value: {{ include "quorate.domain" . }} }
+            - { name: RELEASE, value: {{ $name }}.{{ .Release.Namespace }} }
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - { name: SECRET, valueFrom: { secretKeyRef: { name: {{ .Values.monitor.existingSecret | default $name | quote }}, key: secret } } }
@@ -111,6 +116,8 @@ spec:
           command: [sh, -ec]
           {{- end }}
           args: ['exec 9>> /data/monitor.lock; flock 9; exec quorated --config /etc/quorate/quorate.yaml']
+          # For commands that write a file, such as ts report.
+          workingDir: /tmp
           ports:
             - { name: sentinel, containerPort: 26379 }
             - { name: http, containerPort: 8379 }
