@@ -6,6 +6,7 @@ import type { Note } from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { isoTime } from '../platform/values/times.js';
 import { groupsText, listText, outcomesText, serversText, type Outcome } from '../texts/outcome-text.js';
+import { podAdvice } from '../texts/pod-text.js';
 import type { ClusterView, GroupView, HostView } from './cluster-view.js';
 import { isServing } from './group-status.js';
 import { documentSchema, string, stringOrNull, type Infer } from './schema.js';
@@ -46,8 +47,8 @@ export function findingsIn(cluster: ClusterView): readonly Finding[] {
   return FINDERS.flatMap((find) => find(cluster)).toSorted(bySeverity);
 }
 
-function unreachableHosts({ hosts }: ClusterView): readonly Finding[] {
-  return lossOf(hosts, 'unreachable', (names, isOne) => ({
+function unreachableHosts(cluster: ClusterView): readonly Finding[] {
+  return lossOf(cluster, 'unreachable', (names, isOne) => ({
     kind: 'host-unreachable',
     text: `${names} ${isOne ? 'is' : 'are'} unreachable`,
     advice: isOne
@@ -56,8 +57,8 @@ function unreachableHosts({ hosts }: ClusterView): readonly Finding[] {
   }));
 }
 
-function stoppedMonitors({ hosts }: ClusterView): readonly Finding[] {
-  return lossOf(hosts, 'monitor-down', (names, isOne) => ({
+function stoppedMonitors(cluster: ClusterView): readonly Finding[] {
+  return lossOf(cluster, 'monitor-down', (names, isOne) => ({
     kind: 'monitor-down',
     text: isOne ? `The monitor on ${names} is unreachable` : `The monitors on ${names} are unreachable`,
     advice: 'The servers there respond. Start quorated there, and check that no firewall blocks its port.',
@@ -66,11 +67,11 @@ function stoppedMonitors({ hosts }: ClusterView): readonly Finding[] {
 
 /** One finding for all hosts in a state, because their effects on a group cannot be told apart. */
 function lossOf(
-  hosts: readonly HostView[],
+  cluster: ClusterView,
   state: HostView['state'],
   describe: (names: string, isOne: boolean) => Record<'kind' | 'text' | 'advice', string>,
 ): readonly Finding[] {
-  const lost = hosts.filter((host) => host.state === state);
+  const lost = cluster.hosts.filter((host) => host.state === state);
   if (lost.length === 0) return [];
   const { kind, text, advice } = describe(listText(lost.map(({ name }) => name)), lost.length === 1);
   const times = lost.flatMap(({ since }) => since ?? []).toSorted();
@@ -79,7 +80,21 @@ function lossOf(
   const outcomes = groups.map((group) => ({ group: group.overview.group, outcome: outcomeOf(group, lost) }));
   const quorum = groups.flatMap(({ overview }) => overview.notes).find((note) => note.kind === 'no-quorum');
   const summary = `${text}${since}; ${outcomesText(outcomes)}.`;
-  return [about(groups, { kind, text: summary, advice: refusalAdvice(lost) ?? quorum?.text ?? advice })];
+  return [
+    about(groups, {
+      kind,
+      text: summary,
+      advice: refusalAdvice(lost) ?? quorum?.text ?? adviceInPod(cluster, lost) ?? advice,
+    }),
+  ];
+}
+
+function adviceInPod(
+  { supervisor: { namespace } }: ClusterView,
+  pods: readonly { readonly host: string }[],
+): string | null {
+  const names = pods.map(({ host }) => host);
+  return namespace === undefined ? null : podAdvice(names, namespace);
 }
 
 /** Starting a monitor does not help if it runs, and its link is refused. */
@@ -112,14 +127,22 @@ function unhealthyGroups(cluster: ClusterView): readonly Finding[] {
     const groups = same.map(({ group }) => group);
     const effect = outcomesText(groups.map(({ overview }) => ({ group: overview.group, outcome })));
     const text = `${[effect, ...serversText(servers, groups.length)].join('; ')}.`;
-    return about(groups, { kind: 'group', text, advice: advice === '' ? serverAdvice(first, servers) : advice });
+    return about(groups, {
+      kind: 'group',
+      text,
+      advice: advice === '' ? serverAdvice(cluster, first, servers) : advice,
+    });
   });
 }
 
-function serverAdvice({ overview }: GroupView, servers: readonly { readonly status: string }[]): string | null {
+function serverAdvice(
+  cluster: ClusterView,
+  { overview }: GroupView,
+  servers: readonly Record<'host' | 'status', string>[],
+): string | null {
   if (servers.length === 0) return null;
   if (servers.every(({ status }) => status === 'down'))
-    return 'Check the server log for the cause, and start the server.';
+    return adviceInPod(cluster, servers) ?? 'Check the server log for the cause, and start the server.';
   return `For details: ts show server --group ${overview.group}`;
 }
 
@@ -187,14 +210,15 @@ function isOn({ host }: HostView, monitor: string): boolean {
   return splitAddress(monitor).host === host;
 }
 
-function drainedHosts({ hosts }: ClusterView): readonly Finding[] {
+function drainedHosts({ hosts, supervisor }: ClusterView): readonly Finding[] {
+  const isPod = supervisor.namespace !== undefined;
   return hosts
     .filter(({ state }) => state === 'drained')
     .map(({ host, name, groups }) => ({
       kind: 'host-drained',
       severity: 'warning',
-      text: `${name} is drained for maintenance.`,
-      advice: `When finished: ts undrain ${host}`,
+      text: `${name} is ${isPod ? 'restarting, or ' : ''}drained for maintenance.`,
+      advice: `${isPod ? 'If you have drained it' : 'When finished'}: ts undrain ${host}`,
       groups: namesOf(groups),
     }));
 }

@@ -63,6 +63,8 @@ export interface Supervisor {
   cautions(group: string, change: MasterChange): Promise<readonly Caution[]>;
   /** A peer's identity in the Sentinel protocol; null before the first contact. */
   runIdOf(monitor: MonitorId): string | null;
+  /** The Kubernetes namespace; absent unless the hosts are pods. */
+  readonly namespace?: string | undefined;
   /** The host that Sentinel clients are given for a member's. Absent if that is always the same. */
   readonly announce?: ((host: string) => string) | undefined;
   /** A monitor's display name; null before the first contact. */

@@ -6,12 +6,13 @@ import {
   hostOf,
   monitorId,
   serverId,
+  type Change,
   type GroupSnapshot,
   type MonitorId,
   type ProbeResult,
   type ServerId,
 } from '../../sentinel/index.js';
-import { isServing } from '../api/group-status.js';
+import { groupStatus, isServing } from '../api/group-status.js';
 import { joinAddress, splitAddress } from '../platform/endpoint/host-port.js';
 import { holdsLease, ordinalOf, promotionOf, requireDone, type PodContext } from './context.js';
 import { podSchema } from './pod-addresses.js';
@@ -29,13 +30,10 @@ export async function reconcileMembers(options: MembersOptions): Promise<number>
   const { snapshot, supervisor, settings } = options;
   const before = snapshot();
   if (before.phase === 'unsettled') return found(options, before).then(() => PERIOD_MS.changing);
-  if (!holdsLease(before)) return PERIOD_MS.idle;
+  if (!holdsLease(before)) return explainOutage(options, before).then(() => PERIOD_MS.idle);
   const replicas = await readReplicas(options);
   if (replicas === null) throw new Error('it does not exist. Restore it with helm upgrade');
-  if (replicas < FOUNDERS) {
-    const command = `kubectl scale statefulset ${settings.stateful_set} --namespace ${settings.namespace}`;
-    throw new Error(`it has fewer than ${FOUNDERS} replicas. Run: ${command} --replicas ${FOUNDERS}`);
-  }
+  requireReplicas(replicas, FOUNDERS, settings);
   const group = snapshot();
   const hosts = supervisor.cluster.hosts().map(({ monitor }) => monitorId(monitor));
   const surplus = hosts.findLast((host) => ordinalOf(host) >= replicas && host !== group.self);
@@ -44,6 +42,23 @@ export async function reconcileMembers(options: MembersOptions): Promise<number>
   if (surplus !== undefined) await remove(options, surplus, replicas);
   else if (missing !== undefined) await add(options, `${settings.stateful_set}-${missing}`);
   return (surplus ?? missing) === undefined ? PERIOD_MS.idle : PERIOD_MS.changing;
+}
+
+/** Only a master removes members, so the pods that were scaled away without one must return first. */
+async function explainOutage(options: MembersOptions, group: GroupSnapshot): Promise<void> {
+  if (!['no-master', 'no-quorum'].includes(groupStatus(group))) return;
+  const replicas = await readReplicas(options).catch(() => null);
+  if (replicas !== null) requireReplicas(replicas, Math.max(...group.order.map(ordinalOf)) + 1, options.settings);
+}
+
+function requireReplicas(replicas: number, needed: number, { stateful_set, namespace }: PodContext['settings']): void {
+  const command = `kubectl scale statefulset ${stateful_set} --namespace ${namespace} --replicas ${needed}`;
+  if (replicas < needed)
+    throw new Error(`it has fewer than the ${needed} replicas that the group needs. Run: ${command}`);
+}
+
+export function removesFounder(change: Change): boolean {
+  return change.kind === 'remove' && [change.monitor, change.server].some((id) => id && ordinalOf(id) < FOUNDERS);
 }
 
 /** The number of pods that the StatefulSet asks for; null if it has been deleted, which its pods may outlive. */

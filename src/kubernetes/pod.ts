@@ -8,7 +8,6 @@ import { sharedPartOf } from '../config/cluster/document.js';
 import type { KubernetesSettings } from '../config/file/schema.js';
 import type { HostFile } from '../config/load.js';
 import { isHostName } from '../platform/endpoint/host-port.js';
-import { AppError } from '../platform/errors.js';
 import { createKubernetesApi, type KubernetesApi } from './api.js';
 import { holdsLease, type PodContext } from './context.js';
 import { ControlLoop } from './control-loop.js';
@@ -112,11 +111,4 @@ export class Pod {
 export function announcedHost({ announce, domain }: KubernetesSettings, pod: string, address?: string): string {
   if (!isHostName(pod)) return pod;
   return (announce === 'addresses' ? address : undefined) ?? `${pod}.${domain}`;
-}
-
-/** For a change that the next pod would undo. */
-export function managedByHelm(): AppError {
-  return new AppError('E_NOT_ELIGIBLE', 'the settings and secrets of this cluster come from its Helm release', {
-    hint: 'Nothing was changed. Change the values with helm upgrade; see docs/guides/kubernetes.md',
-  });
 }

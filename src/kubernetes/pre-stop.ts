@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import type { GroupSnapshot, ServerId } from '../../sentinel/index.js';
 import { isDrained, isServing } from '../api/group-status.js';
+import { ledBlocker } from '../api/host.js';
 import { findLocalServer } from '../api/probe.js';
 import { ordinalOf, promotionOf, requireDone, type PodContext } from './context.js';
 import { FOUNDERS, readReplicas } from './members.js';
@@ -45,7 +46,9 @@ export class PreStop {
     if (!existsSync(settings.stop_file)) return this.#resume().then(() => PERIOD_MS.idle);
     const stop = (this.#stop ??= await this.#begin());
     const [group, nowMs] = [snapshot(), timers.nowMs()];
-    if (isNeeded(group, stop.replicas, supervisor.host.check().is_safe)) stop.neededAtMs = nowMs;
+    // A master that is out of memory does not count as healthy, and waiting would only delay the rollout that cures it.
+    const isSpare = group.writeStop === null ? supervisor.host.check().is_safe : ledBlocker(group, 1) === null;
+    if (isNeeded(group, stop.replicas, isSpare)) stop.neededAtMs = nowMs;
     if (nowMs - stop.neededAtMs >= LINGER_MS) await rm(settings.stop_file, { force: true });
     else if (nowMs - stop.sinceMs >= NOTICE_MS) await this.#switchOver(group, stop.replicas);
     return PERIOD_MS.stopping;

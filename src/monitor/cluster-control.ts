@@ -31,7 +31,7 @@ import type { Effective } from '../config/cluster/effective.js';
 import { readProposal, refuse, withMembers, type Members } from '../config/cluster/proposal.js';
 import { nextAccessRevision, nextLevelRevision, nextRevision, type Revision } from '../config/cluster/revision.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
-import { managedByHelm } from '../kubernetes/pod.js';
+import { managedByHelm } from '../texts/pod-text.js';
 import { AppError } from '../platform/errors.js';
 import type { Timers } from '../platform/timers.js';
 import { countText } from '../platform/values/measure-text.js';

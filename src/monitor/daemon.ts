@@ -23,7 +23,10 @@ import { hostsIn, type MonitorConfig, type ReceiverConfig } from '../config/conf
 import type { EventFile } from '../events/history/event-file.js';
 import type { Channel } from '../events/notifications/channels/channel.js';
 import type { ProgressFile } from '../events/notifications/progress-file.js';
-import { announcedHost, managedByHelm, Pod } from '../kubernetes/pod.js';
+import { removesFounder } from '../kubernetes/members.js';
+import { announcedHost, Pod } from '../kubernetes/pod.js';
+import { REFUSAL_HINTS } from '../net/peers/handshake/refusal.js';
+import { managedByHelm, POD_SECRET_HINT } from '../texts/pod-text.js';
 import { PeerLinks, type PeerInfo } from '../net/peers/links.js';
 import { Machines } from '../net/peers/machines.js';
 import { createWantedPeers } from '../net/peers/wanted-peers.js';
@@ -418,7 +421,7 @@ export class Daemon {
           const levels = { oldest_level: protocols?.oldest ?? null, newest_level: protocols?.newest ?? null };
           return { version, ...levels, protocol: this.links.protocolOf(monitor) };
         },
-        refusalOf: (monitor) => this.links.refusalOf(monitor),
+        refusalOf: (monitor) => this.#refusalOf(monitor),
       },
     });
   }
@@ -564,10 +567,20 @@ export class Daemon {
     });
   }
 
+  #refusalOf(monitor: MonitorId): ReturnType<Supervisor['refusalOf']> {
+    const why = this.links.refusalOf(monitor);
+    return this.#pod !== null && why?.hint === REFUSAL_HINTS['wrong-secret'] ? { ...why, hint: POD_SECRET_HINT } : why;
+  }
+
+  #request(group: string, change: Change): Promise<Answer> {
+    if (this.#pod !== null && removesFounder(change)) return Promise.reject(managedByHelm());
+    return change.kind === 'add' ? this.#controller.addToGroup(group, change) : this.#host.request(group, change);
+  }
+
   /** The core sees no difference between a monitor that has stopped and one whose link is refused. */
   #withRefusals(snapshot: GroupSnapshot | undefined): readonly Note[] {
     const refused = (snapshot?.monitors ?? []).flatMap(({ monitor }) => {
-      const why = this.links.refusalOf(monitor);
+      const why = this.#refusalOf(monitor);
       return why === null
         ? []
         : ({ kind: 'monitorAbsent', monitor, refusal: `${why.problem}. To fix this, ${why.hint}.` } as const);
@@ -613,11 +626,11 @@ export class Daemon {
       cautions: async (group, change) => (await this.#groups.get(group)?.cautions?.(change)) ?? [],
       settings: (group) => this.#applier.settings(group),
       runIdOf: (monitor) => (monitor === config.monitor ? runId : (this.#peerInfo.get(monitor)?.runId ?? null)),
+      namespace: kubernetes?.namespace,
       announce: kubernetes && ((pod) => announcedHost(kubernetes, pod, this.addresses.addressesOf(pod)[0])),
       nameOf: (monitor) => (monitor === config.monitor ? config.name : (this.#peerInfo.get(monitor)?.name ?? null)),
       refusalOf: (monitor) => this.links.refusalOf(monitor),
-      request: (group, change) =>
-        change.kind === 'add' ? this.#controller.addToGroup(group, change) : this.#host.request(group, change),
+      request: (group, change) => this.#request(group, change),
       host: this.#host,
       cluster: this.#controller,
       joining: this.#joining,

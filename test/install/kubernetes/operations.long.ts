@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { FAULTS, MONITOR, processOf } from '../../kit/kubernetes/faults.js';
-import { Release } from '../../kit/kubernetes/release.js';
+import { CHART, Release } from '../../kit/kubernetes/release.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { survive, useCluster } from './use-cluster.js';
 
@@ -17,7 +17,7 @@ describe('operating the chart', function () {
   const scale = (count: number) => run(`kubectl scale statefulset cache --replicas ${count}`);
 
   describe('with Redis', () => {
-    before(async () => void (release = await Release.install(cluster(), 'cache', { antiAffinity: 'preferred' })));
+    before(async () => void (release = await Release.install(cluster(), 'cache')));
     after(() => release.uninstall());
 
     it('applies changed values in an upgrade, and keeps the secrets', async () => {
@@ -33,16 +33,35 @@ describe('operating the chart', function () {
     });
 
     it('refuses changes that the next pod would undo, or that pods cannot make one by one', async () => {
-      for (const words of ['config set down_after 9s', 'rotate secret'])
+      for (const words of ['config set down_after 9s', 'rotate secret', 'invite', 'remove host cache-2'])
         expect(await release.ts(words)).to.include('helm upgrade');
       expect(await release.upgrade({ masterName: 'other' }).catch(String)).to.include('masterName: cannot be changed');
       expect(await release.upgrade({ 'tls.enabled': true }).catch(String)).to.include('tls.enabled: old and new pods');
+      expect(await release.upgrade({ fullnameOverride: 'other' }).catch(String)).to.include('keep cache');
     });
 
-    it('refuses a directive that the server does not know, before it replaces a pod', async () => {
+    it('refuses a Secret that does not exist, and keeps the generated values if it is told not to look', async () => {
+      const secrets = () => run('kubectl get secret cache --output jsonpath={.data}');
+      const [before, keys] = [await secrets(), ['auth.existingSecret', 'monitor.existingSecret']];
+      for (const key of keys)
+        expect(await release.upgrade({ [key]: 'typo' }).catch(String)).to.include(`${key}: the namespace default`);
+      const typos = keys.map((key) => `${key}=typo`).join();
+      await run(`helm upgrade cache '${CHART}' --reuse-values --set preflight.enabled=false,${typos}`);
+      await cluster().until('kubectl get pod cache-2 | grep ConfigError');
+      await waitFor('advice', async () => (await release.ts('status')).includes('kubectl describe pod cache-2'));
+      await release.upgrade({});
+      expect(await secrets()).to.equal(before);
+    });
+
+    it('writes a report, although the image is read-only', () => run('kubectl exec cache-0 -- ts report'));
+
+    it('refuses what the server or the monitor would not start with, before it replaces a pod', async () => {
       const before = await release.pods();
       const refusal = await release.upgrade({ 'server.config.no-such-directive': 1 }).catch(String);
       expect(refusal).to.include("'no-such-directive 1'").and.to.include('correct the directive');
+      const receiver = Object.entries({ name: 'pager', type: 'webhook', url: 'nonsense' });
+      const values = Object.fromEntries(receiver.map(([key, value]) => [`monitor.notifications[0].${key}`, value]));
+      expect(await release.upgrade(values).catch(String)).to.include('notifications[0].url: is not a supported URL');
       await release.settle();
       expect(await release.pods()).to.deep.equal(before);
     });
@@ -60,7 +79,7 @@ describe('operating the chart', function () {
 
     it('grows to five pods and shrinks to three, with the master among those that go', () =>
       survive(release, async () => {
-        await release.upgrade({ replicas: 5 });
+        await release.upgrade({ replicas: 5, antiAffinity: 'preferred' });
         await awaitMembers(5);
         await release.switchTo('cache-3');
         await release.upgrade({ replicas: 3 });
@@ -76,6 +95,38 @@ describe('operating the chart', function () {
         }
       }));
 
+    it('asks for its master back when that was scaled away while all pods were stopped', async () => {
+      await scale(5);
+      await awaitMembers(5);
+      await release.settle();
+      await release.switchTo('cache-4');
+      await survive(release, async () => {
+        await scale(0);
+        await run(`kubectl wait pods ${release.selector} --for delete --timeout 90s`);
+        await scale(3);
+        const advice = `kubectl exec cache-0 -- ts status --json | grep -o -m 1 'kubectl scale [^"]* 5'`;
+        await cluster().until(advice);
+        await run(await run(advice));
+      });
+      await scale(3);
+      await awaitMembers(3);
+    });
+
+    it('lets a pod go without waiting for the timeout while the master is out of memory', async () => {
+      const master = await release.settle();
+      const pods = await release.pods();
+      for (const pod of pods) await release.ask(pod, 'config set maxmemory 1');
+      await waitFor('the refusal', async () => (await release.ts('status')).includes('memory'));
+      const { name } = pods.find((pod) => pod.name !== master.name) ?? expect.fail();
+      const uid = await run(`kubectl get pod ${name} --output jsonpath={.metadata.uid}`);
+      await run(`kubectl delete pod ${name}`);
+      for (const pod of pods) if (pod.name !== name) await release.ask(pod, 'config set maxmemory 64mb');
+      await release.settle();
+      expect(await run(`kubectl get events --field-selector involvedObject.uid=${uid}`)).not.to.include(
+        'FailedPreStop',
+      );
+    });
+
     it('stops writes and keeps the data when it is scaled to one pod', async () => {
       await release.switchTo('cache-2');
       await survive(release, async () => {
@@ -89,6 +140,9 @@ describe('operating the chart', function () {
     it("changes the clients' password, and keeps the data through a reinstallation that turns appendonly on again", async () => {
       await release.upgrade({ 'auth.password': 'a "new" $one', 'server.config.appendonly': false });
       expect(await release.password()).to.equal('a "new" $one');
+      const pods = await release.pods();
+      await release.upgrade({ 'auth.password': '' });
+      expect(await release.pods()).to.deep.equal(pods);
       await release.ask(await release.master(), 'set kept 1');
       await run(`helm uninstall cache\nkubectl wait pods ${release.selector} --for delete --timeout 90s`);
       expect(await run('kubectl get endpointslices --output name')).not.to.include('cache');

@@ -51,6 +51,12 @@ describe('the members of a StatefulSet', () => {
     expect((await stepOf(groupOf({ size: 5 }), { replicas: 2 }))[0]).to.include('--replicas 3');
   });
 
+  it('must all return if the group has no majority without those that were scaled away', async () => {
+    const group = { ...groupOf({ size: 7, master: 4 }), hasQuorum: false };
+    expect((await stepOf(group, { replicas: 3 }))[0]).to.include('--replicas 7');
+    expect(await stepOf(group, { replicas: 7 })).to.deep.equal([]);
+  });
+
   it('stay while only one of the remaining pods has the data', async () => {
     const group = groupOf({ size: 5 });
     const servers = group.servers.map((each, ordinal) =>

@@ -13,6 +13,7 @@ import type { FoundServer, Preparation } from '../../../engines/contract/setup.j
 import { ENGINE_NAMES, engineOf, type EngineName } from '../../../engines/registry.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
+import { managedByHelm } from '../../../texts/pod-text.js';
 import { directorySteps, writeSteps, type NewFile } from '../../../platform/files/steps.js';
 import { DEFAULT_CONFIG_FILE, DEFAULT_DATA_DIR } from '../../client/host-config.js';
 import type { ChangeOptions } from '../../client/session.js';
@@ -233,6 +234,7 @@ export function tlsFile({ path, data }: HostFile, key: string): string | null {
 
 /** @throws AppError E_SETUP if the file names none, or it cannot be used */
 export function readAuthority(file: HostFile): Authority {
+  if (file.config.kubernetes !== undefined) throw managedByHelm();
   const [certFile, keyFile] = [tlsFile(file, 'ca_file'), tlsFile(file, 'ca_key_file')];
   if (certFile === null || keyFile === null) {
     throw new AppError('E_SETUP', `${file.path} was written by hand: it has no monitor.tls.ca_key_file`, {
