@@ -629,7 +629,7 @@ export class Daemon {
       namespace: kubernetes?.namespace,
       announce: kubernetes && ((pod) => announcedHost(kubernetes, pod, this.addresses.addressesOf(pod)[0])),
       nameOf: (monitor) => (monitor === config.monitor ? config.name : (this.#peerInfo.get(monitor)?.name ?? null)),
-      refusalOf: (monitor) => this.links.refusalOf(monitor),
+      refusalOf: (monitor) => this.#refusalOf(monitor),
       request: (group, change) => this.#request(group, change),
       host: this.#host,
       cluster: this.#controller,
