@@ -25,7 +25,6 @@ import type { Channel } from '../events/notifications/channels/channel.js';
 import type { ProgressFile } from '../events/notifications/progress-file.js';
 import { removesFounder } from '../kubernetes/members.js';
 import { announcedHost, Pod } from '../kubernetes/pod.js';
-import { REFUSAL_HINTS } from '../net/peers/handshake/refusal.js';
 import { managedByHelm, POD_SECRET_HINT } from '../texts/pod-text.js';
 import { PeerLinks, type PeerInfo } from '../net/peers/links.js';
 import { Machines } from '../net/peers/machines.js';
@@ -421,7 +420,7 @@ export class Daemon {
           const levels = { oldest_level: protocols?.oldest ?? null, newest_level: protocols?.newest ?? null };
           return { version, ...levels, protocol: this.links.protocolOf(monitor) };
         },
-        refusalOf: (monitor) => this.#refusalOf(monitor),
+        refusalOf: (monitor) => this.links.refusalOf(monitor),
       },
     });
   }
@@ -523,7 +522,7 @@ export class Daemon {
 
   #createLinks(): PeerLinks {
     const { credentials, log, random, runId, timers, version } = this.#options;
-    const { monitor, name, peers } = this.config();
+    const { kubernetes, monitor, name, peers } = this.config();
     const voters = [...this.#records.values()].flatMap(({ groupState }) => groupState?.voters ?? []);
     return new PeerLinks({
       self: { monitor, runId, instance: randomBytes(16).toString('hex'), name, version },
@@ -531,6 +530,7 @@ export class Daemon {
       ...credentials,
       expected: [...peers, ...voters].filter((peer) => peer !== monitor),
       machines: this.#machines,
+      ...(kubernetes && { hints: { 'wrong-secret': POD_SECRET_HINT } }),
       resolver: this.addresses,
       localAddress: boundAddress(this.config()),
       timers,
@@ -567,11 +567,6 @@ export class Daemon {
     });
   }
 
-  #refusalOf(monitor: MonitorId): ReturnType<Supervisor['refusalOf']> {
-    const why = this.links.refusalOf(monitor);
-    return this.#pod !== null && why?.hint === REFUSAL_HINTS['wrong-secret'] ? { ...why, hint: POD_SECRET_HINT } : why;
-  }
-
   #request(group: string, change: Change): Promise<Answer> {
     if (this.#pod !== null && removesFounder(change)) return Promise.reject(managedByHelm());
     return change.kind === 'add' ? this.#controller.addToGroup(group, change) : this.#host.request(group, change);
@@ -580,7 +575,7 @@ export class Daemon {
   /** The core sees no difference between a monitor that has stopped and one whose link is refused. */
   #withRefusals(snapshot: GroupSnapshot | undefined): readonly Note[] {
     const refused = (snapshot?.monitors ?? []).flatMap(({ monitor }) => {
-      const why = this.#refusalOf(monitor);
+      const why = this.links.refusalOf(monitor);
       return why === null
         ? []
         : ({ kind: 'monitorAbsent', monitor, refusal: `${why.problem}. To fix this, ${why.hint}.` } as const);
@@ -629,7 +624,7 @@ export class Daemon {
       namespace: kubernetes?.namespace,
       announce: kubernetes && ((pod) => announcedHost(kubernetes, pod, this.addresses.addressesOf(pod)[0])),
       nameOf: (monitor) => (monitor === config.monitor ? config.name : (this.#peerInfo.get(monitor)?.name ?? null)),
-      refusalOf: (monitor) => this.#refusalOf(monitor),
+      refusalOf: (monitor) => this.links.refusalOf(monitor),
       request: (group, change) => this.#request(group, change),
       host: this.#host,
       cluster: this.#controller,

@@ -36,6 +36,8 @@ export interface PeerLinksOptions extends ConnectorOptions {
   /** Call `noteLevel` when the level has changed. */
   readonly protocols: () => Protocols;
   readonly machines?: Pick<Machines, 'refusalOf' | 'noteLinked' | 'noteLost'>;
+  /** Replaces the usual advice for a refused link. */
+  readonly hints?: Partial<typeof REFUSAL_HINTS>;
   /** Secrets that all monitors share, the preferred one first; empty when none is configured. */
   readonly secrets: () => readonly string[];
   readonly timers: Timers;
@@ -327,7 +329,7 @@ export class PeerLinks {
     const mismatch = this.#mismatchOf(refused);
     const failure = mismatch ?? {
       problem: REFUSAL_TEXTS[reason].replace('link refused: ', ''),
-      hint: REFUSAL_HINTS[reason],
+      hint: this.#options.hints?.[reason] ?? REFUSAL_HINTS[reason],
     };
     const other = peer ?? (caller === null ? undefined : this.#peers.get(caller));
     if (other !== undefined && LASTING.includes(reason))

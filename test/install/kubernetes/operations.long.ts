@@ -53,6 +53,18 @@ describe('operating the chart', function () {
       expect(await secrets()).to.equal(before);
     });
 
+    it("reports pods with different monitors' secrets, and recovers in both ways that it suggests", async () => {
+      const former = await run('kubectl get secret cache --output jsonpath={.data.secret}');
+      const restartWith = (secret: string) =>
+        run(`kubectl patch secret cache --patch '${JSON.stringify({ data: { secret } })}'\nkubectl delete pod cache-2`);
+      for (const remedy of [() => restartWith(former), () => run(`kubectl delete pods ${release.selector}`)])
+        await survive(release, async () => {
+          await restartWith(btoa('another-secret-for-the-monitors'));
+          await cluster().until("kubectl exec cache-0 -- ts status --json | grep 'undo the change of the Secret'");
+          await remedy();
+        });
+    });
+
     it('writes a report, although the image is read-only', () => run('kubectl exec cache-0 -- ts report'));
 
     it('refuses what the server or the monitor would not start with, before it replaces a pod', async () => {
