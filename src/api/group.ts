@@ -7,6 +7,7 @@ import { shownAddresses } from '../platform/endpoint/host-port.js';
 import { isoTime, toSeconds } from '../platform/values/times.js';
 import { groupToName, withGroup } from '../texts/advice.js';
 import { noteText } from '../texts/notes.js';
+import { podNoteText } from '../texts/pod-text.js';
 import type { Labels } from '../texts/status-text.js';
 import { muteText } from '../texts/voting-text.js';
 import { factDocument, factDocumentSchema } from './fact.js';
@@ -89,11 +90,12 @@ export interface GroupDocumentSource {
   readonly prospects?: readonly ServerOutlook[];
   /** The group that the commands in the notes must name, if any. */
   readonly namedGroup?: string | null;
+  readonly namespace?: Supervisor['namespace'];
   readonly nowUnixMs: number;
 }
 
 export function groupDocument(source: GroupDocumentSource): GroupDocument {
-  const { snapshot, engine, prospects, labels, namedGroup = null, nowUnixMs } = source;
+  const { snapshot, engine, prospects, labels, namedGroup = null, namespace, nowUnixMs } = source;
   const summary = summaryOf(source);
   const shown = shownAddresses(snapshot.servers.map(({ server }) => server));
   const shownOrNull = (server: string | null) => (server === null ? null : shown(server));
@@ -113,7 +115,9 @@ export function groupDocument(source: GroupDocumentSource): GroupDocument {
     quorum: snapshot.quorum,
     majority: snapshot.majority,
     has_quorum: snapshot.hasQuorum,
-    notes: snapshot.notes.map((note) => factDocument(note, withGroup(noteText(note, prospects), namedGroup))),
+    notes: snapshot.notes.map((note) =>
+      factDocument(note, withGroup(podNoteText(note, namespace) ?? noteText(note, prospects), namedGroup)),
+    ),
     ...(summary === null ? {} : { summary }),
     servers: snapshot.servers
       .toSorted((a, b) => compareAddresses(a.server, b.server))
@@ -284,7 +288,7 @@ export function groupSummary(document: GroupDocument): GroupSummary {
 }
 
 export function createGroupDocuments(options: {
-  supervisor: Pick<Supervisor, 'groupNames' | 'settings' | 'forecast'>;
+  supervisor: Pick<Supervisor, 'groupNames' | 'settings' | 'forecast' | 'namespace'>;
   nowUnixMs: () => number;
 }): (snapshot: GroupSnapshot) => GroupDocument {
   const { supervisor, nowUnixMs } = options;
@@ -298,6 +302,7 @@ export function createGroupDocuments(options: {
       labels: supervisor.settings(snapshot.group)?.labels,
       countsMembers: supervisor.settings(snapshot.group)?.rejoin === 'manual',
       namedGroup: groupToName(snapshot.group, supervisor.groupNames()),
+      namespace: supervisor.namespace,
       nowUnixMs: nowUnixMs(),
     });
 }

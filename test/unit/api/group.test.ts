@@ -28,6 +28,15 @@ describe('the group document', () => {
     expect(document.servers.map(({ server }) => server)).to.deep.equal(['10.0.0.9', '10.0.0.10']);
   });
 
+  it('points to kubectl for the unreachable monitor of a pod, unless its link is refused', () => {
+    const absent = { kind: 'monitorAbsent', monitor: monitorId('cache-1:26379') } as const;
+    const snapshot = sampleSnapshot({ notes: [absent, { ...absent, refusal: 'wrong secret' }] });
+    const { notes } = groupDocument({ snapshot, engine: 'redis', namespace: 'shop', nowUnixMs: NOW_UNIX_MS });
+    expect(notes[0]?.text).to.include('kubectl describe pod cache-1 --namespace shop');
+    expect(notes[1]?.text).to.include('wrong secret');
+    expect(documentOf(snapshot).notes[0]?.text).to.include('start quorated');
+  });
+
   it('lists the replicas only on the master, in the configured order', () => {
     const order = ['10.0.0.7:6379', '10.0.0.6:6379', '10.0.0.5:6379'].map(serverId);
     const document = documentOf(sampleSnapshot({ order, master: serverId('10.0.0.6:6379') }));
