@@ -1,7 +1,7 @@
 // Finds the address of a pod by its name. The API server is asked first, because DNS caches the address of a deleted
 // pod for up to half a minute. Either of them is enough, and neither is needed for a pod that is connected.
 
-import { Resolver } from 'node:dns/promises';
+import { NOTFOUND, Resolver } from 'node:dns/promises';
 import { isIPv6 } from 'node:net';
 import * as z from 'zod/mini';
 import type { KubernetesSettings } from '../config/file/schema.js';
@@ -29,7 +29,7 @@ export class PodAddresses {
     this.#options = options;
   }
 
-  /** Rejects with the error of DNS. */
+  /** Rejects with a DNS error code. */
   async lookUp(pod: string): Promise<readonly string[]> {
     const { settings, self, linkedAddressOf, isRemoved } = this.#options;
     if (pod === self) return [settings.pod_address];
@@ -37,6 +37,8 @@ export class PodAddresses {
     const known = this.#answers.get(pod);
     if (known !== undefined && known === linkedAddressOf(pod)) return [known];
     const address = isRemoved(pod) ? undefined : await this.#askApiServer(pod);
+    // DNS would cache its negative answer, and give it to clients after the pod has started.
+    if (address === null) throw Object.assign(new Error(`the pod ${pod} has no address`), { code: NOTFOUND });
     const addresses = address === undefined ? await this.#askDns(pod) : [address];
     this.#answers.set(pod, addresses[0]);
     return addresses;
@@ -46,8 +48,12 @@ export class PodAddresses {
     this.#dns.cancel();
   }
 
-  async #askApiServer(name: string): Promise<string | undefined> {
-    return (await this.#options.api.get({ kind: 'Pod', name }, podSchema).catch(() => null))?.status.podIP;
+  /** Null if the pod has no address; undefined if the request fails. */
+  #askApiServer(name: string): Promise<string | null | undefined> {
+    return this.#options.api.get({ kind: 'Pod', name }, podSchema).then(
+      (pod) => pod?.status.podIP ?? null,
+      () => undefined,
+    );
   }
 
   #askDns(pod: string): Promise<string[]> {
