@@ -23,7 +23,9 @@ spec:
           expect() {
             wanted=$1
             shift
-            for attempt in 1 2 3 4 5; do
+            # Cluster DNS usually caches a missing or former address of a pod for 30 s.
+            deadline=$(($(date +%s) + 45))
+            while [ "$(date +%s)" -lt "$deadline" ]; do
               reply=$(cli "$@" 2>&1) || true
               echo "$*: $reply"
               [ "$reply" != "$wanted" ] || return 0
@@ -32,7 +34,7 @@ spec:
             return 1
           }
           value=$(date +%s)
-          expect OK {{ $name }}-master set quorate:helm-test "$value" ex 60
+          expect OK {{ $name }}-master set quorate:helm-test "$value" ex 300
           expect "$value" {{ $name }}-read get quorate:helm-test
           master=$(cli {{ $name }}-sentinel -p 26379 sentinel get-master-addr-by-name {{ .Values.masterName }} | head -n 1)
           expect 1 "$master" del quorate:helm-test

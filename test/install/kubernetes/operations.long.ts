@@ -217,6 +217,15 @@ describe('operating the chart', function () {
       expect(await run('helm test cache --logs')).to.include(`${name}.cache-headless.default.svc.cluster.local del`);
       await cluster().until('kubectl exec cache-1 -- ts backup --verify');
     });
+
+    it('passes helm test while DNS caches the former address of the master', async () => {
+      const ping = '-h cache-4.cache-headless.default.svc.cluster.local ping';
+      await waitFor('an answer', async () => (await release.ask({ name: 'cache-0' }, ping)) === 'PONG', 60_000);
+      await run('kubectl delete pod cache-4');
+      await release.settle();
+      await release.switchTo('cache-4');
+      await run('helm test cache --logs >&2');
+    });
   });
 
   describe('with the watchdog', () => {
