@@ -102,7 +102,7 @@ export function evaluateRequests(state: State): void {
       forwardRequest(state, id, { ...request, to: localMonitor, evaluateAfterMs: null });
       continue;
     }
-    if (isTooEarlyToCampaign(state) || isBeingFenced(state) || isSavingCheckpoint(state)) continue;
+    if (isTooEarlyToCampaign(state) || isBeingFenced(state) || isSavingCheckpoint(state) || isAmending(state)) continue;
     if (!isSeenSince(state, request.evaluateAfterMs)) continue;
     const { change } = request;
     if (isNewMemberAwaited(state, change, request.evaluateAfterMs) || isCatchUpAwaited(state, request)) continue;
@@ -176,6 +176,13 @@ function isLateReplicaAwaited(state: State, change: Change, sinceMs: number): bo
 function isBeingFenced(state: State): boolean {
   const { groupState } = state.record;
   return groupState !== null && state.isOdown && !isFencedHere(state, groupState.master);
+}
+
+/** Whether this monitor is recording changed settings on its own initiative. That is brief, so requests wait for it. */
+function isAmending({ leadership }: State): boolean {
+  if (leadership.state === 'looking') return leadership.cause === 'amend';
+  if (leadership.state === 'campaigning') return leadership.intent.kind === 'amend';
+  return 'task' in leadership && leadership.task.kind === 'amend' && leadership.task.request === null;
 }
 
 /** Handles the reply to a forwarded request. */
@@ -299,7 +306,7 @@ function busy(state: State, change: Change, asId = ''): Outcome | null {
     return groupState === null || isAtRest(groupState) || change.kind === 'force' ? null : { kind: 'changeEnding' };
   }
   const running = [...state.requests].find(([id, request]) => id !== asId && isUnderway(request))?.[1];
-  if (running === undefined) return { kind: 'failoverUnderway' };
+  if (running === undefined) return isAmending(state) ? null : { kind: 'failoverUnderway' };
   if (running.change.kind === 'checkpoint') return null;
   return isSameChange(running.change, change) ? null : { kind: 'otherRequest', change: running.change };
 }

@@ -29,6 +29,18 @@ describe('a change of acknowledgements', () => {
     });
   }
 
+  for (const phase of ['looking', 'campaigning', 'recording']) {
+    it(`delays a switchover that is requested in the state ${phase}, and does not refuse it`, () => {
+      const { world, seen } = syncWorld(0);
+      configure(world, 1);
+      world.runUntil(phase, () => world.state(5).leadership.state === phase);
+      world.request(5, 'move', { kind: 'order', order: [S(6), S(5), S(7)] });
+      world.run(4000);
+      expect(agreedMaster(world), world.answers.get('move')?.text).to.equal(S(6));
+      expect([...seen].at(-1)).to.equal('1/1');
+    });
+  }
+
   it('is made only by the master’s local monitor', () => {
     const { world, seen } = syncWorld(1);
     for (const n of [6, 7]) world.reconfigure(n, { acknowledgements: 0 });
