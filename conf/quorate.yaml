@@ -138,6 +138,9 @@ groups:
     # The kernel stops the traffic of a master whose monitor is dead or hangs for a whole lease. A failover follows.
     watchdog: true
 
+    # The last resort against a hung master that the packet filter cannot stop: docs/concepts/fencing.md
+    allow_kill: true
+
     # If no monitor confirms that a failed master is fenced, its host is powered off before the failover.
     #power_fence:
       #command: [/etc/quorate/power, 'off', '{host}']

@@ -50,6 +50,7 @@ import { newPace } from './state/pace-state.js';
 import { maybeRecoverState, maybeRetryPersist, onPersistFailed, onPersisted } from './consensus/persistence.js';
 import type { Message } from './model/message.js';
 import { isHeartbeatDue, onHeartbeat, onNonMemberHeartbeat, sendHeartbeat } from './consensus/heartbeat.js';
+import { onInspected } from './detection/activity.js';
 import { evaluateMaster } from './detection/verdict.js';
 import { expireRequests, onForwardedResponse, onRequest, evaluateRequests } from './failover/request-checks.js';
 import { EMPTY_RECORD, type DurableRecord } from './model/record.js';
@@ -268,6 +269,8 @@ function onInput(state: State, input: Input): void {
   switch (input.kind) {
     case 'probed':
       return onProbeResult(state, input.server, input.result);
+    case 'inspected':
+      return onInspected(state, input.server, input.process);
     case 'received':
       return onMessage(state, input.from, input.message);
     case 'linked':
@@ -405,7 +408,7 @@ function onUnlinked(state: State, monitor: MonitorId, isClosed: boolean): void {
 
 function onPerformed(state: State, input: Extract<Input, { kind: 'performed' }>): void {
   const { action, server, result } = input;
-  if (action === 'fence' || action === 'unfence') onGuarded(state, { action, server, result });
+  if (action === 'fence' || action === 'unfence' || action === 'wake') onGuarded(state, { action, server, result });
   if (action === 'saveDivergedWrites') onSaveResult(state, server, result);
   if (action === 'follow' && result.isDone) healthOf(state, server).isMadeReplica = true;
   if (result.isDone) endAction(state, input, { kind: 'done', position: result.position });

@@ -1,6 +1,6 @@
 // The core's public interface. The shell imports nothing else from this folder.
 
-export type { Action, ActionResult, DelegatedAction, Requester, ServerAction } from './model/action.js';
+export type { Action, ActionResult, DelegatedAction, LastResort, Requester, ServerAction } from './model/action.js';
 export type { GroupEvent, FailoverSummary, EventData, Removal } from './model/event.js';
 export type { CoreConfig, LeaseLength } from './model/config.js';
 export type { Backoff } from './detection/confirmation.js';
@@ -10,6 +10,7 @@ export { detachmentHere, isFenceConfirmed } from './detection/witnesses.js';
 export type { Detachment } from './detection/witnesses.js';
 export { forkOf } from './model/position.js';
 export type { Fork } from './model/position.js';
+export { isAtWork } from './detection/activity.js';
 export { smallGroup } from './model/config.js';
 export { completed } from './model/position.js';
 export { healthyReport, MAX_ANCESTORS, MAX_CONCERNS } from './model/report.js';
@@ -36,6 +37,8 @@ export type {
   Position,
   ProbeResult,
   ServerReport,
+  Activity,
+  ProcessReport,
   Shortage,
   Upstream,
   WriteRefusal,

@@ -94,7 +94,8 @@ function isQuiet(state: State): boolean {
   if (record.promised !== groupState.epoch || state.durable.groupState !== groupState) return false;
   if (now < lease.owedUntilMs || now < state.standDownUntilMs || whyCannotPromise(state) !== null) return false;
   const isSteady = (health: ServerHealth): boolean =>
-    isHealthy(state, health) ? !isOverdue(state, health) : health.server !== groupState.master && isGone(health);
+    health.process === null &&
+    (isHealthy(state, health) ? !isOverdue(state, health) : health.server !== groupState.master && isGone(health));
   if (!serversOf(state).every((server) => isSteady(healthOf(state, server)))) return false;
   return isMember(state, state.config.self) && hasQuorum(state) && isGuardSteady(state, groupState);
 }

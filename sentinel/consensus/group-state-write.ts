@@ -24,6 +24,7 @@ import { masterFence } from '../detection/witnesses.js';
 import { sendHeartbeatSoon, emitEvent, save, send, sendAll, type State } from '../state/state.js';
 import { currentPause, noteNewPause } from '../state/pause.js';
 import { recentLosses } from '../state/failures.js';
+import { activityOf } from '../detection/activity.js';
 import { newTenure } from '../state/tenure.js';
 import {
   MAX_SHORT_LIVED,
@@ -287,7 +288,7 @@ function adopt(state: State, groupState: GroupState, from: MonitorId | null, ext
     state.isOdown = false;
     state.isOdownReported = false;
     state.tenureSinceMs = state.now;
-    state.tenure = newTenure();
+    state.tenure = newTenure(activityOf(state, before.master) !== null);
     dropLease(state);
     if (from !== null) onSameGroupState(state, from);
     if (from !== null) emitEvent(state, { kind: 'groupStateReceived', monitor: from });

@@ -6,6 +6,7 @@ import { isLive } from '../members/members.js';
 import { isTooLate, waitMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { hasManyGroups, linkTo } from '../state/liveness-state.js';
+import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
 /** Brings the presence of peers and the ends of promises up to date. It decides nothing and has no effects. */
@@ -24,10 +25,14 @@ export function followLinks(state: State): void {
   pace.lateSinceMs = isLate ? (pace.lateSinceMs ?? state.now) : null;
 }
 
-/** Whether this monitor is the master's local monitor, and should have the lease. */
+/**
+ * Whether this monitor is the master's local monitor, and should have the lease. It keeps that of a silent master until
+ * the fence has succeeded, because the master may respond to its clients again at any moment.
+ */
 export function wantsLease(state: State): boolean {
   const master = state.record.groupState?.master;
-  return master !== undefined && mayRequest(state) && !shouldAbandon(state, master);
+  if (master === undefined || !mayRequest(state)) return false;
+  return !shouldAbandon(state, master) || (healthOf(state, master).process !== null && state.guard.state !== 'fenced');
 }
 
 /**

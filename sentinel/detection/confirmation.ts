@@ -7,6 +7,8 @@ import { currentPause } from '../state/pause.js';
 import { currentRestore } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
+import { missingMs } from '../state/detector.js';
+import { activityOf, isAtWork } from './activity.js';
 import { hasLostData, isFixedMasterAhead } from './lost-data.js';
 import { successors } from './successor.js';
 import { localVerdict, pastFailureOf } from './past-failures.js';
@@ -16,7 +18,23 @@ import { isMasterFixed } from '../members/fixed-master.js';
 export function isFailoverAllowed(state: State): boolean {
   if (currentRestore(state) !== null) return false;
   if (currentPause(state) !== null || awaitsOperator(state)) return false;
-  return !isLossUnconfirmed(state) && currentBackoff(state) === null;
+  return !isLossUnconfirmed(state) && currentBackoff(state) === null && !isBusyAgain(state);
+}
+
+/** For this long after a busy master was replaced, the same trouble on its successor counts as having followed. */
+const BUSY_AGAIN_MS = 300_000;
+
+/**
+ * Whether the master is busy as its predecessor was. Clients repeat a slow command on each new master, so another
+ * failover would only move it again. The master gets `rebootAfterMs` to finish.
+ */
+export function isBusyAgain(state: State): boolean {
+  const { record, tenure, now } = state;
+  if (record.groupState === null || !tenure.followsBusyMaster) return false;
+  const { master } = record.groupState;
+  const [activity, silentMs] = [activityOf(state, master), missingMs(healthOf(state, master), now)];
+  if (!isAtWork(activity) || activity === 'shutting-down') return false;
+  return silentMs < state.config.rebootAfterMs && now - silentMs - state.tenureSinceMs < BUSY_AGAIN_MS;
 }
 
 /** A fixed master is replaced automatically only if it returns without its data, which would empty the replica. */

@@ -1,6 +1,7 @@
 // Schedules probes, processes their results, and updates each server's health (sdown).
 
 import { maybeAcceptLoss, maybeRaiseHighWaterMark } from './high-water-mark.js';
+import { maybeInspect } from './activity.js';
 import { noteEnforcement } from './acknowledgements.js';
 import { isDownForRestore } from './restored.js';
 import { noteTimeline } from './timeline.js';
@@ -271,6 +272,7 @@ export function evaluateServers(state: State): void {
     if (evaluateHealth(health, healthContext(state, health), state)) state.isHeartbeatDue = true;
     maybeReportHealth(state, health);
     maybeAlertPeers(state, health);
+    maybeInspect(state, health);
   }
 }
 

@@ -7,16 +7,20 @@ import { canLead, isNewlyLinked, localMonitorOf, needed, serversOf } from '../me
 import type { View } from '../model/message.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
+import { activityOf } from './activity.js';
+import { isSpared } from './busy-master.js';
 import { autoSwitchover } from './successor.js';
 import { countViews, isReachableByMajority, viewsOf } from './verdict.js';
 
 /**
  * Whether enough voters to win an election cannot reach the master, so that clients probably cannot either. The master
- * is retained if they cannot reach a possible successor.
+ * is retained if they cannot reach a possible successor. If its process does not respond at all, its local monitor
+ * decides alone (`busy-master.ts`).
  */
 export function isAbandoned(state: State, master: ServerId): boolean {
   // Fast path: this runs several times per step, and the master is nearly always reachable.
   if (!mayBeMissed(state, master) || countViews(state, master, isUnreachable) < needed(state)) return false;
+  if (activityOf(state, master) !== null) return false;
   return serversOf(state).some(
     (server) => server !== master && mayReplace(state, server) && isReachableByMajority(state, server),
   );
@@ -59,6 +63,7 @@ function mayReplace(state: State, server: ServerId): boolean {
  * switchover that this monitor cannot lead.
  */
 export function shouldAbandon(state: State, master: ServerId): boolean {
+  if (isSpared(state, master)) return false;
   if (isUnusable(healthOf(state, master)) || isAbandoned(state, master)) return true;
   return autoSwitchover(state) !== null && !canLead(state);
 }

@@ -34,7 +34,7 @@ export function delegateActions(state: State): void {
 }
 
 /** Only the local monitor fences a server and saves its diverged writes, and power fencing needs no local monitor. */
-type LeadersAction = Exclude<ServerAction, { readonly kind: 'fence' | 'saveDivergedWrites' | 'powerOff' }>;
+type LeadersAction = Exclude<ServerAction, { readonly kind: 'fence' | 'wake' | 'saveDivergedWrites' | 'powerOff' }>;
 
 /** Which actions a leader can delegate. */
 const IS_DELEGATED: Readonly<Record<LeadersAction['kind'], boolean>> = {

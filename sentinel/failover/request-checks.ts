@@ -28,6 +28,7 @@ import { awaitsCandidate, isElectionOpen, mayVote } from '../consensus/candidacy
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
 import { answer, isUnderway, requestTimeoutMs, whyNotNext } from './request-replies.js';
+import { isSpared } from '../detection/busy-master.js';
 import { isRefusing } from '../detection/selection.js';
 import { send, sendAll, type PendingRequest, type State } from '../state/state.js';
 import {
@@ -175,7 +176,8 @@ function isLateReplicaAwaited(state: State, change: Change, sinceMs: number): bo
 /** Whether a lost master on this host has yet to be fenced, which takes precedence over requests. */
 function isBeingFenced(state: State): boolean {
   const { groupState } = state.record;
-  return groupState !== null && state.isOdown && !isFencedHere(state, groupState.master);
+  if (groupState === null || !state.isOdown) return false;
+  return !isFencedHere(state, groupState.master) && !isSpared(state, groupState.master);
 }
 
 /** Whether this monitor is recording changed settings on its own initiative. That is brief, so requests wait for it. */

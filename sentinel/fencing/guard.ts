@@ -12,6 +12,8 @@ import { newGuard, type Guard, type Obstacle } from '../state/guard-state.js';
 import { isAwaitingVoters, ownRemoval, localServer, serversOf } from '../members/members.js';
 import { requiredReplicas, unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import { maxLateMs } from '../members/pace.js';
+import { isSpared, lastResortFor } from '../detection/busy-master.js';
+import { forgetSilence } from '../state/detector.js';
 import { isComparisonDue } from '../detection/lost-data.js';
 import { shouldAbandon } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -19,7 +21,7 @@ import { currentPause } from '../state/pause.js';
 import { emit, emitEvent, type State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 
-/** Fence timeouts for a server that is already down: for one last request to refuse writes, and for stopping it. */
+/** Fence timeouts for a server that is already down: for one last request to refuse writes, and for the escalation. */
 const HUNG = { askMs: 40, timeoutMs: 300 };
 
 export const GUARD_RETRY_MS = 50;
@@ -69,7 +71,8 @@ export function reconcileGuard(state: State): void {
   if (state.guard.state === 'fenced' && isRelinquished(state, server)) maybeRelease(state);
   noteTampering(state, server);
   if (isGone(state, server)) return;
-  if (shouldUnfence(state, server) && !lacksToken(state, server)) maybeUnfence(state, server);
+  if (holdsLease(state) && isSpared(state, server)) maybeWake(state, server);
+  else if (shouldUnfence(state, server) && !lacksToken(state, server)) maybeUnfence(state, server);
   else maybeFence(state, server);
 }
 
@@ -130,15 +133,17 @@ export function finalWatchdogCommand(state: State): WatchdogCommand | null {
 }
 
 interface Guarded {
-  readonly action: 'fence' | 'unfence';
+  readonly action: 'fence' | 'unfence' | 'wake';
   readonly server: ServerId;
   readonly result: ActionResult;
 }
 
-/** Handles the result of a fence or unfence. Ignores remote servers. */
+/** Handles the result of a fence, an unfence or a wake. Ignores remote servers. */
 export function onGuarded(state: State, { action, server, result }: Guarded): void {
   if (server !== guardedServer(state)) return;
   const { isDone } = result;
+  if (action === 'fence' && result.isDone) noteLastResort(state, server, result.process ?? null);
+  if (action === 'wake' && !isDone) state.guard = { ...state.guard, process: 'suspended' };
   if (action === 'fence' && state.guard.state === 'fencing') {
     state.guard = { ...state.guard, failures: isDone ? 0 : state.guard.failures + 1 };
     become(state, isDone ? 'fenced' : 'unknown');
@@ -153,6 +158,23 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
       Object.assign(healthOf(state, server), { refusals: 0, nextProbeAtMs: state.now });
     if (isDone) reportGuard(state, 'serverUnfenced');
   } else if (action === 'unfence' && !isDone) state.guard = { ...state.guard, minReplicas: null };
+}
+
+function noteLastResort(state: State, server: ServerId, process: Guard['process']): void {
+  if (process === state.guard.process || state.guard.process === 'killed') return;
+  state.guard = { ...state.guard, process };
+  state.isHeartbeatDue = true;
+  if (process !== null) emitEvent(state, { kind: process === 'killed' ? 'serverKilled' : 'serverSuspended', server });
+}
+
+/** A suspended master may run again under a lease. Its silence so far says nothing about it. */
+function maybeWake(state: State, server: ServerId): void {
+  const { guard } = state;
+  if (guard.process !== 'suspended' || guard.state === 'fencing' || state.now - guard.sinceMs < GUARD_RETRY_MS) return;
+  state.guard = { ...guard, process: null };
+  become(state, 'unknown');
+  forgetSilence(healthOf(state, server), state.now);
+  emit(state, { kind: 'wake', server });
 }
 
 /**
@@ -234,7 +256,7 @@ function maybeAdjust(state: State, server: ServerId): void {
 
 function maybeFence(state: State, server: ServerId): void {
   const { guard } = state;
-  if (guard.state === 'fenced' || guard.state === 'fencing') return;
+  if (guard.state === 'fencing' || (guard.state === 'fenced' && !isKillDue(state, server))) return;
   if (guard.state === 'unknown' && isLeftAlone(state, server)) return;
   if (guard.state === 'unfenced' && !isRuleOn(state.config, 'fence-before-lease-ends')) return;
   become(state, 'fencing');
@@ -246,15 +268,30 @@ function maybeFence(state: State, server: ServerId): void {
   const lostFounding = isFirstFence && groupState?.version === 1 && groupState.master !== server;
   // A server that has been unresponsive this long is unlikely to respond now, so escalate quickly.
   const { askMs, timeoutMs } =
-    isDown && unansweredSinceMs !== null ? hungFenceTimeouts(guard) : fenceTimeouts(state, isHarmless || lostFounding);
+    isDown && unansweredSinceMs !== null ? hungFenceTimeouts(state) : fenceTimeouts(state, isHarmless || lostFounding);
   // A server that has not responded yet may just be busy, so its clients stay connected until it is down.
   const keepsClients = isMadeReplica || (report === null ? !isDown : report.role === 'replica');
-  emit(state, { kind: 'fence', server, askMs, timeoutMs, keepsClients });
+  emit(state, { kind: 'fence', server, askMs, timeoutMs, keepsClients, lastResort: lastResortFor(state, server) });
 }
 
-/** Doubles the timeout after each failed attempt, up to a few seconds, in case the host is overloaded. */
-function hungFenceTimeouts({ failures }: Guard): typeof HUNG {
-  return { ...HUNG, timeoutMs: HUNG.timeoutMs * 2 ** Math.min(4, failures) };
+const KILL_RETRY_MS = 1000;
+
+/** A suspended server that has been replaced can never run again: it would acknowledge the writes in its queue. */
+function isKillDue(state: State, server: ServerId): boolean {
+  const { guard, record, now } = state;
+  if (guard.process !== 'suspended' || now - guard.sinceMs < KILL_RETRY_MS) return false;
+  const isReplaced = record.groupState?.phase === 'stable' && record.groupState.master !== server;
+  return isReplaced && lastResortFor(state, server) === 'kill';
+}
+
+/**
+ * Doubles the timeout after each failed attempt, up to a few seconds, in case the host is overloaded. A server that
+ * nothing else can stop is then given longer to respond, so that the request is waiting for it when it does.
+ */
+function hungFenceTimeouts({ guard: { failures }, periods }: State): typeof HUNG {
+  const timeoutMs = HUNG.timeoutMs * 2 ** Math.min(4, failures);
+  const askMs = failures === 0 ? 0 : Math.min(timeoutMs, periods.fenceLeadMs) / 4;
+  return { askMs: Math.max(HUNG.askMs, askMs), timeoutMs };
 }
 
 /** The fraction of the timeout spent on the first fencing method before escalating. */
@@ -262,7 +299,7 @@ const FIRST_METHOD_FRACTION = 0.45;
 
 /**
  * A fence must complete within the remaining promises, less this monitor's scheduling delay. Two cases get the full
- * `downAfterMs`, so that a slow server is not stopped as hung: a server that predates the group state, for which there
+ * `downAfterMs`, so that a slow server is not taken for hung: a server that predates the group state, for which there
  * are no promises, and a harmless server that started fenced and was never unfenced.
  */
 function fenceTimeouts(state: State, mayBeSlow: boolean): { askMs: number; timeoutMs: number } {
@@ -271,7 +308,7 @@ function fenceTimeouts(state: State, mayBeSlow: boolean): { askMs: number; timeo
     return { askMs: config.downAfterMs, timeoutMs: 2 * config.downAfterMs };
   }
   const leftMs = lease.heldUntilMs > now ? lease.heldUntilMs - now - maxLateMs(state) : periods.fenceLeadMs;
-  // No failover waits for the fence of a restore, and escalation would kill a master whose data is yet to be saved.
+  // No failover waits for the fence of a restore, and escalation would cut off a master whose data is yet to be saved.
   const limitMs = isDataReplaced(state) ? Math.max(periods.fenceLeadMs, leftMs) : periods.fenceLeadMs;
   // A fence that has waited behind many others is late whatever it does, and must not blame its server for that.
   const timeoutMs = Math.max(HUNG.askMs, Math.min(limitMs, Math.max(leftMs, liveness.load.backlogMs)));
@@ -349,6 +386,13 @@ function noteTampering(state: State, server: ServerId): void {
 
 /** Detects a restart of the server: whether the new process is fenced is not known yet. */
 function noteProcess(state: State, server: ServerId): void {
+  const { answeredAtMs } = healthOf(state, server);
+  const isOver = isGone(state, server) || (answeredAtMs ?? 0) > state.guard.sinceMs + GUARD_RETRY_MS;
+  // Another program has continued or ended the process.
+  if (state.guard.process === 'suspended' && state.guard.state === 'fenced' && isOver) {
+    state.guard = { ...state.guard, process: null };
+    become(state, 'unknown');
+  }
   const instance = healthOf(state, server).report?.instance ?? null;
   if (instance === null || instance === state.guard.instance || healthOf(state, server).refusals > 0) return;
   state.guard = { ...newGuard(state.guard.instance === null ? state.guard.sinceMs : state.now), instance };

@@ -18,7 +18,7 @@ export type ServerAction =
     }
   /**
    * Make the local server refuse writes, verify it, and disconnect its clients unless `keepsClients` (a replica's
-   * readers). Escalate after `askMs`, and stop the server if the fence cannot be verified within `timeoutMs`.
+   * readers). Escalate after `askMs`, up to `lastResort`, so that writes have stopped within `timeoutMs`.
    */
   | {
       readonly kind: 'fence';
@@ -26,7 +26,10 @@ export type ServerAction =
       readonly askMs: number;
       readonly timeoutMs: number;
       readonly keepsClients: boolean;
+      readonly lastResort: LastResort;
     }
+  /** Let the local server run again, after a fence has suspended it. */
+  | { readonly kind: 'wake'; readonly server: ServerId }
   /**
    * Let a server accept writes, subject to the operator's limits and the current `minReplicas`. Applies to the local
    * server, or to a master without a local monitor. Repeated on the local server when `minReplicas` changes. `token` is
@@ -58,6 +61,9 @@ export type ServerAction =
   /** Release the held writes. On a former master, then disconnect the clients. */
   | { readonly kind: 'resume'; readonly server: ServerId; readonly disconnectsClients: boolean };
 
+/** The most that a fence may do to a process that neither refuses writes nor can be blocked. */
+export type LastResort = 'none' | 'suspend' | 'kill';
+
 export type Action = ServerAction['kind'];
 
 /**
@@ -76,8 +82,13 @@ export interface Requester {
 export type ActionResult =
   /**
    * `position` was read from the server after the action; null if the engine has none. `text`: what an operator should
-   * know.
+   * know. `process`: the last resort that a fence took.
    */
-  | { readonly isDone: true; readonly position: Position | null; readonly text?: string }
+  | {
+      readonly isDone: true;
+      readonly position: Position | null;
+      readonly text?: string;
+      readonly process?: 'suspended' | 'killed';
+    }
   /** `isForbidden`: permission was denied, so a retry will fail too. */
   | { readonly isDone: false; readonly reason: string; readonly isForbidden?: boolean };

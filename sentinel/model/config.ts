@@ -31,6 +31,8 @@ export interface CoreConfig {
   readonly lease: LeaseLength | null;
   /** Before a failover promotes, the lost master's local monitor confirms its fence, or its host is powered off. */
   readonly hasPowerFence?: boolean;
+  /** The operator forbids killing a server, even if nothing else can stop it. */
+  readonly isKillForbidden?: boolean;
   /** Whether the group has virtual addresses, at which its master accepts writes. */
   readonly hasVirtualAddress: boolean;
   /** With fewer linked replicas the master itself refuses writes; null: half of the current servers. */

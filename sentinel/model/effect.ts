@@ -21,6 +21,8 @@ export type Effect =
       readonly depth: 'ping' | 'report';
       readonly timeoutMs: number;
     }
+  /** Look at the process of the local server, which does not respond; report with `inspected`. */
+  | { readonly kind: 'inspect'; readonly server: ServerId }
   /** Act on a server; report with `performed`. */
   | ServerAction
   /** Act on the local server, because the leader has asked for it (`actionRequest`); report with `performedFor`. */

@@ -47,6 +47,7 @@ export type EventData =
   | { readonly kind: 'roleMatches' | 'roleMismatch'; readonly server: ServerId; readonly role: 'master' | 'replica' }
   | { readonly kind: 'serverDemoted' | 'replicaCorrected'; readonly server: ServerId }
   | { readonly kind: 'serverFenced' | 'serverUnfenced'; readonly server: ServerId }
+  | { readonly kind: 'serverSuspended' | 'serverKilled'; readonly server: ServerId }
   | {
       readonly kind: 'divergedWritesSaved' | 'divergedWritesNotSaved' | 'divergedWritesDiscarded';
       readonly server: ServerId;

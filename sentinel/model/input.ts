@@ -5,7 +5,7 @@ import type { CoreConfig } from './config.js';
 import type { MonitorId, ServerId } from './ids.js';
 import type { Message } from './message.js';
 import type { DurableRecord } from './record.js';
-import type { ProbeResult } from './report.js';
+import type { ProbeResult, ProcessReport } from './report.js';
 import type { Change } from './request.js';
 
 export type Input =
@@ -17,6 +17,8 @@ export type Input =
       /** In a watched group: the problems of the cluster as a whole. */
       readonly findings?: readonly string[];
     }
+  /** The response to an `inspect` effect. Engines whose servers have no process of their own give none. */
+  | { readonly kind: 'inspected'; readonly server: ServerId; readonly process: ProcessReport }
   /** A peer's message, already validated against its schema. */
   | { readonly kind: 'received'; readonly from: MonitorId; readonly message: Message }
   /** The link to a peer came up, or went down. */

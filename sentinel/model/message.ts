@@ -4,7 +4,7 @@ import type { ActionResult, DelegatedAction } from './action.js';
 import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { Levels } from './levels.js';
 import type { ActionRefusal, MuteCause, Outcome, VoteRefusal } from './outcome.js';
-import type { Concern, Fault, Position, WriteRefusal } from './report.js';
+import type { Activity, Concern, Fault, Position, WriteRefusal } from './report.js';
 import type { Change } from './request.js';
 import type { GroupState, Version } from './group-state.js';
 
@@ -197,6 +197,8 @@ export interface View {
   /** From its last report; absent if there are none. */
   readonly concerns?: readonly Concern[] | undefined;
   readonly isRestored?: true | undefined;
+  /** Only from its local monitor: why it does not respond, or did not a moment ago. */
+  readonly activity?: Activity | undefined;
 }
 
 /** Progress in saving the diverged writes that keep a server from rejoining. */

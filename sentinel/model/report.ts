@@ -65,6 +65,18 @@ export type Fault =
   /** An intermediary is down, or the monitor cannot open a connection, so the server's health is unknown. */
   | 'no-route';
 
+/** What the host shows of a local server that does not respond. */
+export interface ProcessReport {
+  readonly activity: Exclude<Activity, 'suspended' | 'killed'>;
+  /** Whether the packet filter can keep all clients from it. False without one, and if it listens on a Unix socket. */
+  readonly isBlockable: boolean;
+  /** Whether its acknowledged writes are on disk, so that they survive a kill. */
+  readonly isDurable: boolean;
+}
+
+/** Why a server on a running host does not respond. `suspended` and `killed` are the work of its local monitor. */
+export type Activity = 'saving' | 'shutting-down' | 'slow-command' | 'unknown' | 'suspended' | 'killed';
+
 /** A problem with a responsive server or its cluster, described by the engine. */
 export interface Concern {
   /** A word or two for the status of the server; null if the status stays as it is. */

@@ -4,7 +4,15 @@ import { isImpossible } from '../consensus/epoch-check.js';
 import { isRestoredByHand } from '../detection/restored.js';
 import type { MonitorId, Epoch, ServerId } from '../model/ids.js';
 import { virtualAddressNotes } from '../fencing/virtual-address.js';
-import { currentBackoff, isLossUnconfirmed, type Backoff, awaitsOperator } from '../detection/confirmation.js';
+import { activityOf, isAtWork } from '../detection/activity.js';
+import {
+  currentBackoff,
+  isBusyAgain,
+  isFailoverAllowed,
+  isLossUnconfirmed,
+  type Backoff,
+  awaitsOperator,
+} from '../detection/confirmation.js';
 import { currentFailure, isDrained, pauseNotice } from '../state/pause.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { maxLengthMs } from '../lease/lease-length.js';
@@ -39,7 +47,7 @@ import {
 } from '../detection/successor.js';
 import { healthOf } from '../state/server-health.js';
 import type { View, VirtualAddressNote } from '../model/message.js';
-import type { Concern } from '../model/report.js';
+import type { Activity, Concern } from '../model/report.js';
 import type { Removal } from '../model/event.js';
 import type { ReplicaEligibility, MuteCause } from '../model/outcome.js';
 import { isFixedMasterEmpty } from '../detection/lost-data.js';
@@ -109,6 +117,18 @@ export type Note =
   | { readonly kind: 'concern'; readonly problem: string }
   /** The engine has found something that affects neither clients nor failover. */
   | { readonly kind: 'notice'; readonly problem: string }
+  /**
+   * The master runs but does not respond, and is not being replaced. `why`: no replica is eligible, its predecessor was
+   * busy too, or only killing it would stop it.
+   */
+  | {
+      readonly kind: 'masterBusy';
+      readonly master: ServerId;
+      readonly activity: Activity;
+      readonly why: 'no-successor' | 'busy-again' | 'needs-kill';
+    }
+  /** Its local monitor has suspended the server's process, because nothing else could stop its writes. */
+  | { readonly kind: 'serverSuspended'; readonly server: ServerId; readonly isReplaced: boolean }
   /** The only server of the group is down. */
   | { readonly kind: 'onlyServerDown'; readonly server: ServerId }
   /** The master is down. `isPromotableWithLoss`: a replica could be promoted if a loss of writes were accepted. */
@@ -166,7 +186,8 @@ export function notesOf(state: State): readonly Note[] {
     ...monitorNotes(state),
     ...disputeNotes(state),
     ...startNotes(state),
-    ...failoverNotes(state),
+    ...(busyNotes(state) ?? failoverNotes(state)),
+    ...suspensionNotes(state),
     ...faultNotes(state),
     ...concernNotes(serversOf(state).flatMap((server) => viewsOf(state, server).map(({ view }) => view))),
     ...divergenceNotes(state),
@@ -290,6 +311,26 @@ function startNotes(state: State): readonly Note[] {
   const silent = servers.filter((server) => !isReachable(state, server));
   if (silent.length > 0) return [{ kind: 'serversAwaited', servers: silent }];
   return masters.length === 1 ? [] : [{ kind: 'noMaster', servers }];
+}
+
+/** Null unless the master is waited for. The advice for a dead master, to restart it, would then destroy data. */
+function busyNotes(state: State): readonly Note[] | null {
+  const { groupState } = state.record;
+  if (groupState?.phase !== 'stable' || !state.isOdown) return null;
+  const { master } = groupState;
+  const activity = activityOf(state, master);
+  if (activity === null || activity === 'suspended' || activity === 'killed') return null;
+  const note = { kind: 'masterBusy', master, activity } as const;
+  if (successors(state).length === 0) return isAtWork(activity) ? [{ ...note, why: 'no-successor' }] : null;
+  if (isBusyAgain(state)) return [{ ...note, why: 'busy-again' }];
+  const isLeased = state.lease.given?.isRenewed === true;
+  return isLeased && isFailoverAllowed(state) ? [{ ...note, why: 'needs-kill' }] : null;
+}
+
+function suspensionNotes(state: State): readonly Note[] {
+  return serversOf(state)
+    .filter((server) => activityOf(state, server) === 'suspended')
+    .map((server) => ({ kind: 'serverSuspended', server, isReplaced: server !== state.record.groupState?.master }));
 }
 
 function failoverNotes(state: State): readonly Note[] {

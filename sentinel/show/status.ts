@@ -4,7 +4,8 @@ import { isRestoredByHand } from '../detection/restored.js';
 import { hasQuorum, isPresent, localMonitorOf, needed, serversOf, usableVoters, votersOf } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
-import type { CopyProgress, Fault } from '../model/report.js';
+import type { Activity, CopyProgress, Fault } from '../model/report.js';
+import { activityOf } from '../detection/activity.js';
 import { knownLag } from '../detection/force.js';
 import { isSuspected, isLost, viewsOf } from '../detection/verdict.js';
 import type { State } from '../state/state.js';
@@ -19,7 +20,7 @@ import { concernsIn } from './notes.js';
  */
 export type Status =
   /** `down`: the quorum finds it down. `suspect`: only some monitors see a problem, or only for a short time. */
-  | { readonly kind: 'down' | 'suspect'; readonly evidence: Evidence }
+  | { readonly kind: 'down' | 'suspect'; readonly evidence: Evidence; readonly activity?: Exclude<Activity, 'unknown'> }
   /** It responds, but cannot be supervised. */
   | { readonly kind: 'faulty'; readonly fault: Fault }
   /** Clients cannot write to the master. */
@@ -65,15 +66,13 @@ export function statusOf(state: State, server: ServerId): Status {
   const views = viewsOf(state, server);
   const doubtful = views.filter(isSuspected);
   const down = doubtful.filter(({ view }) => view.isDown);
-  if (isLost(state, views)) return { kind: 'down', evidence: mostFrequent(down.map(({ view }) => view.evidence)) };
+  if (isLost(state, views)) return { kind: 'down', ...causeOf(state, server, down) };
   const divergence = views.find(({ view }) => view.divergence !== null)?.view.divergence ?? null;
   if (divergence?.kind === 'failed') return { kind: 'divergedWritesNotSaved' };
   if (divergence !== null) return { kind: 'savingDivergedWrites', percent: divergence.percent };
   const stop = server === state.record.groupState?.master ? writeStop(state) : null;
   if (stop !== null) return { kind: 'writesRefused', stop };
-  if (doubtful.length > 0) {
-    return { kind: 'suspect', evidence: mostFrequent(doubtful.map(({ view }) => view.evidence)) };
-  }
+  if (doubtful.length > 0) return { kind: 'suspect', ...causeOf(state, server, doubtful) };
   const view = bestView(state, server, views);
   if (view.fault !== null) return { kind: 'faulty', fault: view.fault };
   if (view.role === null) return { kind: 'unknown' };
@@ -84,6 +83,12 @@ export function statusOf(state: State, server: ServerId): Status {
   if (typeof notice === 'string') return { kind, notice };
   const copy = kind === 'syncing' ? healthOf(state, server).report?.upstream?.copy : undefined;
   return copy === undefined ? { kind } : { kind: 'copying', ...copy };
+}
+
+function causeOf(state: State, server: ServerId, views: readonly { readonly view: View }[]) {
+  const [evidence, activity] = [mostFrequent(views.map(({ view }) => view.evidence)), activityOf(state, server)];
+  const isCause = evidence === 'silent' || (evidence === 'refused' && activity === 'killed');
+  return isCause && activity !== null && activity !== 'unknown' ? { evidence, activity } : { evidence };
 }
 
 /** The engine's label for the worst problem that it found, or null. */

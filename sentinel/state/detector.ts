@@ -3,7 +3,7 @@
 import type { CoreConfig, Moment } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
-import type { Fault, Position, ProbeResult, ServerReport } from '../model/report.js';
+import type { Fault, Position, ProbeResult, ProcessReport, ServerReport } from '../model/report.js';
 import type { Streak } from './tenure.js';
 import { measured, type Recent } from './recent.js';
 
@@ -50,6 +50,10 @@ export interface ServerHealth {
   mismatchSinceMs: number | null;
   /** Whether peers were already asked to probe the server since it stopped answering. */
   hasAlertedPeers: boolean;
+  /** For the local server: what the host showed of its process while it did not respond; otherwise null. */
+  process: ProcessReport | null;
+  /** When the host was last asked for that. */
+  inspectedAtMs: number;
   evidence: Evidence | null;
   isDown: boolean;
   downSinceMs: number | null;
@@ -85,6 +89,8 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     fencedSinceMs: null,
     mismatchSinceMs: null,
     hasAlertedPeers: false,
+    process: null,
+    inspectedAtMs: Number.NEGATIVE_INFINITY,
     evidence: null,
     isDown: false,
     downSinceMs: null,

@@ -12,6 +12,8 @@ export interface Guard {
   readonly failures: number;
   /** Why the server could not be unfenced when that was last tried; null if it could. */
   readonly obstacle: Obstacle | null;
+  /** The last resort that a fence has taken against this process; null if none is in effect. */
+  readonly process: 'suspended' | 'killed' | null;
 }
 
 /** `isForbidden`: permission was denied, so a retry will fail too. */
@@ -21,5 +23,13 @@ export interface Obstacle {
 }
 
 export function newGuard(now: number): Guard {
-  return { state: 'unknown', sinceMs: now, instance: null, minReplicas: null, failures: 0, obstacle: null };
+  return {
+    state: 'unknown',
+    sinceMs: now,
+    instance: null,
+    minReplicas: null,
+    failures: 0,
+    obstacle: null,
+    process: null,
+  };
 }

@@ -3,7 +3,7 @@
 import { newHealth, type ServerHealth } from './detector.js';
 import type { ServerId } from '../model/ids.js';
 import type { SaveProgress, View } from '../model/message.js';
-import type { ServerReport } from '../model/report.js';
+import type { Activity, ServerReport } from '../model/report.js';
 import type { State } from './state.js';
 
 /** Creates the entry on first use. */
@@ -15,8 +15,9 @@ export function healthOf(state: State, server: ServerId): ServerHealth {
   return health;
 }
 
-export function viewOf(state: Pick<State, 'now' | 'divergences'>, health: ServerHealth): View {
+export function viewOf(state: Pick<State, 'now' | 'divergences' | 'guard'>, health: ServerHealth): View {
   const { report } = health;
+  const activity = localActivity(state, health);
   // The detector keeps the fault until the next report, but it does not describe a server that is lost.
   const fault = health.isDown && health.unansweredSinceMs !== null ? null : health.fault;
   return {
@@ -36,7 +37,13 @@ export function viewOf(state: Pick<State, 'now' | 'divergences'>, health: Server
     divergence: saveProgressOf(state, health.server),
     ...(report?.concerns === undefined ? {} : { concerns: report.concerns }),
     ...(report?.isRestored && { isRestored: true }),
+    ...(activity !== null && { activity }),
   };
+}
+
+/** Null for a remote server, and for one that responds. */
+export function localActivity({ guard }: Pick<State, 'guard'>, { process }: ServerHealth): Activity | null {
+  return process === null ? null : (guard.process ?? process.activity);
 }
 
 /** A replica that never had a link to its master counts as copying, even before the copy starts. */

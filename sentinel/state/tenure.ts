@@ -10,6 +10,8 @@ export interface Tenure {
   replicatedSinceMs: number | null;
   /** Whether the failover to it was effective. */
   hasProvenStable: boolean;
+  /** Whether the master before it was replaced while it did not respond on a running host. */
+  readonly followsBusyMaster: boolean;
   /** Its crashes since it was last healthy for `STABLE_MS`, or null. */
   crashes: Streak | null;
   /** Whether it has not come back from the last of them. */
@@ -27,7 +29,7 @@ export interface Streak {
   readonly lastAtMs: number;
 }
 
-export function newTenure(): Tenure {
+export function newTenure(followsBusyMaster = false): Tenure {
   const well = { healthySinceMs: null, replicatedSinceMs: null, hasProvenStable: false };
-  return { ...well, crashes: null, isCrashed: false, unfenceFailures: null, abandonment: null };
+  return { ...well, followsBusyMaster, crashes: null, isCrashed: false, unfenceFailures: null, abandonment: null };
 }

@@ -6,6 +6,7 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import type { ElectedMaster, Observation } from '../model/message.js';
 import type { ServerHealth } from '../state/detector.js';
 import type { Liveness } from '../state/liveness-state.js';
+import { newGuard } from '../state/guard-state.js';
 import { viewOf } from '../state/server-health.js';
 
 /** Times are monotonic ms. */
@@ -66,7 +67,8 @@ export function freshObservations(watch: Watch): readonly HeardObservation[] {
 }
 
 export function ownObservation({ master, now, serverHealth, isDrained }: Watch): Observation {
-  const views = [...serverHealth.values()].map((health) => viewOf({ now, divergences: new Map() }, health));
+  const unled = { now, divergences: new Map(), guard: newGuard(now) };
+  const views = [...serverHealth.values()].map((health) => viewOf(unled, health));
   return { kind: 'observation', views, master, ...(isDrained ? { isDrained } : {}) };
 }
 

@@ -27,6 +27,7 @@ export function sharedSettings(group: GroupConfig): Settings {
     virtual_addresses: group.virtualAddresses.map((each) => `${virtualAddressText(each)} on ${each.interfaceName}`),
     address_mode: group.addressMode,
     address_conflict: group.virtualAddressConflict,
+    ...(group.isKillForbidden === true && { allow_kill: false }),
     ...(group.confirmDelayMs === undefined ? {} : { confirm_delay: toSeconds(group.confirmDelayMs) }),
     ...(group.neverPromoted === undefined ? {} : { never_promote: group.neverPromoted.toSorted() }),
     ...(group.powerFence === undefined ? {} : { power_fence: true }),

@@ -152,6 +152,7 @@ function optionalSettings(group: GroupTree, engineKeys: GroupConfig['engineKeys'
     ...(kind.elects === 'monitors' && kind.hasTokens === true ? { hasTokens: true } : {}),
     ...(confirm_delay === 0 ? {} : { confirmDelayMs: confirm_delay }),
     ...(rejoin === 'manual' ? { rejoin } : {}),
+    ...(!group.allow_kill && { isKillForbidden: true }),
     ...(group.fixed_master && { hasFixedMaster: true }),
     ...(neverPromoted.length === 0 ? {} : { neverPromoted }),
     ...(group.never_read.length === 0 ? {} : { neverRead: serverIdsOf(group.never_read, kind.defaultPort) }),

@@ -106,7 +106,13 @@ export class GroupBuilder {
     const powerFence =
       group.powerFence &&
       new PowerFence({ ...group.powerFence, address: config.address, run: createRunCommand({ timers }), timers, log });
-    const fencer = fencerOf(this.#options, group, { engine, portBlock: this.#portBlock, programs, watchdogs });
+    const fencer = fencerOf(this.#options, group, {
+      engine,
+      portBlock: this.#portBlock,
+      hasPacketFilter: packetFilter !== null,
+      programs,
+      watchdogs,
+    });
     const lostAndFound = kind.hasData ? lostAndFoundOf(this.#options, group, await this.#lostStore) : null;
     return { engine, fencer, watchdogs, powerFence, mover, lostAndFound };
   }
@@ -314,6 +320,7 @@ function ownMover(
 interface FenceDependencies {
   readonly engine: Engine;
   readonly portBlock: PortBlock;
+  readonly hasPacketFilter: boolean;
   readonly programs: CoprocessPool;
   readonly watchdogs: readonly Watchdog[];
 }
@@ -325,6 +332,8 @@ function fencerOf(options: BuildGroupOptions, group: GroupConfig, dependencies: 
     resolver: options.resolver,
     engine: dependencies.engine,
     portBlock: dependencies.portBlock,
+    hasPacketFilter: dependencies.hasPacketFilter,
+    nowUnixMs: options.nowUnixMs,
     watchdogs: dependencies.watchdogs,
     isBusy: options.isBusy,
     openProcesses: () => dependencies.programs('quorate-process'),

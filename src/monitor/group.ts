@@ -206,6 +206,8 @@ export class LedGroup implements Group {
         return this.#detach(effect.server);
       case 'probe':
         return void this.#probe(effect);
+      case 'inspect':
+        return void this.#inspect(effect.server);
       case 'prepareVirtualAddress':
         return this.#mover?.prepare();
       case 'claimVirtualAddress':
@@ -229,6 +231,11 @@ export class LedGroup implements Group {
     const seen = this.#options.fencer?.completeProbe(server, result);
     this.#options.powerFence?.maybeCheck(server);
     this.feed({ kind: 'probed', server, result: this.#withConcerns(server, seen ?? result) });
+  }
+
+  async #inspect(server: ServerId): Promise<void> {
+    const process = (await this.#options.fencer?.inspect(server)) ?? null;
+    if (process !== null) this.feed({ kind: 'inspected', server, process });
   }
 
   /** Adds any problems with the watchdogs and the power fence. */
@@ -286,7 +293,7 @@ export class LedGroup implements Group {
     return acting.finally(() => this.#actions.delete(acting));
   }
 
-  /** Waits for running actions: a fence would mistake the closed connection for a hung server, and kill it. */
+  /** Waits for running actions: a fence would mistake the closed connection for a hung server. */
   #detach(server: ServerId): void {
     const attached = this.#servers.get(server);
     this.#servers.delete(server);

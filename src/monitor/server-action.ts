@@ -32,6 +32,8 @@ export function actOnServer(
       return promote(effect, dependencies);
     case 'fence':
       return fencer?.fence(effect.server, effect) ?? NO_FENCER;
+    case 'wake':
+      return fencer?.wake(effect.server, timeoutMs) ?? NO_FENCER;
     case 'unfence':
       return fencer?.unfence(effect.server, timeoutMs, effect.token) ?? NO_FENCER;
     case 'follow':

@@ -124,7 +124,7 @@ class ModelGroup {
     if (effect.kind === 'send') this.#send(self, effect.to, effect.message);
     if (effect.kind === 'link') return { kind: 'linked', peer: effect.peer };
     if (effect.kind === 'persist') return { kind: 'persisted', record: effect.record };
-    if (!('server' in effect) || effect.kind === 'detach') return null;
+    if (!('server' in effect) || effect.kind === 'detach' || effect.kind === 'inspect') return null;
     const { kind, server } = effect;
     if (kind === 'probe') return { kind: 'probed', server, result: this.#probe(server) };
     if (kind === 'promote' || kind === 'follow') this.#upstreams.set(server, kind === 'follow' ? effect.master : null);

@@ -360,10 +360,22 @@ const MEMBERSHIP = {
 const FENCING = {
   serverFenced: {
     description:
-      'The local server was fenced, or killed because it hung. Replicas are fenced too, until they are promoted. A process that exits by itself causes only `server-down`.',
+      'The local server was fenced. Replicas are fenced too, until they are promoted. A process that exits by itself causes only `server-down`.',
     text: ({ server }) => `fenced ${server}`,
     channel: '+fenced',
     isVerbose: true,
+  },
+  serverSuspended: {
+    description:
+      'The process of the local server was suspended, because it did not respond to a fence and the packet filter could not stop it. It keeps its memory.',
+    text: ({ server }) => `suspended the process of ${server}, because nothing else could stop its writes`,
+    channel: '+suspended',
+  },
+  serverKilled: {
+    description:
+      'The process of the local server was killed, because it did not respond to a fence, the packet filter could not stop it, and another server takes over.',
+    text: ({ server }) => `killed the process of ${server}, because nothing else could stop its writes`,
+    channel: '+killed',
   },
   serverUnfenced: {
     description: 'The server accepts writes. Reported by its local monitor, or by the leader if that monitor is down.',

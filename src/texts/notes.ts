@@ -2,6 +2,7 @@
 
 import type { FirstStart, MonitorId, Note, Removal, ServerId, ServerOutlook } from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
+import { busyText } from './busy-text.js';
 import { backoffText, pauseText, restoreText } from './maintenance-text.js';
 import { orderCommand, acceptLossText, forceText, replicasText } from './exclusion-text.js';
 import { muteText, voterCountText } from './voting-text.js';
@@ -45,6 +46,9 @@ export function noteText(note: Note, prospects: readonly ServerOutlook[] = []): 
     case 'concern':
     case 'notice':
       return note.problem.endsWith('.') ? note.problem : `${note.problem}.`;
+    case 'masterBusy':
+    case 'serverSuspended':
+      return busyText(note);
     case 'mastersElected':
       return electedText(note.masters);
     case 'monitorAbsent':

@@ -1,13 +1,14 @@
 // The wording of the Status column, and of the reasons why a master refuses writes.
 
-import type { PlainStatus, Status, WriteStop, ServerId } from '../../sentinel/index.js';
+import { isAtWork, type PlainStatus, type Status, type WriteStop, type ServerId } from '../../sentinel/index.js';
 
 /** Every status is documented in docs/reference/status.md. */
 export function statusText(status: Status): string {
   switch (status.kind) {
     case 'down':
     case 'suspect':
-      return `${status.kind} (${status.evidence})`;
+      if (status.activity === undefined) return `${status.kind} (${status.evidence})`;
+      return `${isAtWork(status.activity) ? 'busy' : status.kind} (${status.activity.replace('-', ' ')})`;
     case 'faulty':
       return status.fault.replace('-', ' ');
     case 'writesRefused':

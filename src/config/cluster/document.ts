@@ -35,6 +35,7 @@ const SHARED_GROUP_KEYS = [
   'down_after',
   'lease',
   'watchdog',
+  'allow_kill',
   'min_healthy_replicas',
   'reboot_after',
   'max_lag',

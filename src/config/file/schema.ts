@@ -388,6 +388,11 @@ const group = z.strictObject({
     true,
     'Whether the kernel stops the traffic of a Redis or PostgreSQL master whose monitor is dead or hangs for a whole lease. A failover follows. With `false` such a master keeps accepting writes, even after it is replaced.',
   ),
+  allow_kill: withDefault(
+    flag,
+    true,
+    'Whether a Redis or PostgreSQL server may be killed if it does not respond, the packet filter cannot stop it, and a successor takes over. With `false` such a master is replaced only on request, or if it loses its lease. Its process is then suspended.',
+  ),
   power_fence: z.optional(powerFence),
   min_healthy_replicas: optional(
     wholeNumber(0, 1000),

@@ -1,7 +1,15 @@
 // The contract between the monitor and an engine. Engines make no decisions. Unless noted otherwise, their methods
 // return every outcome as a value instead of throwing, and complete within the given timeout.
 
-import type { ActionResult, Detachment, MonitorId, Position, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import type {
+  ActionResult,
+  Detachment,
+  MonitorId,
+  Position,
+  ProbeResult,
+  ProcessReport,
+  ServerId,
+} from '../../../sentinel/index.js';
 import type { CopyRequest, CopyResult } from './diverged-writes.js';
 import type { Job, JobControl, JobResult } from './jobs.js';
 import type { MemberChange, MemberStep } from './members.js';
@@ -177,12 +185,25 @@ export interface EngineServer extends WatchedServer {
   release?(options: ReleaseOptions): Promise<ReleaseResult>;
   /** Runs one of its engine's `jobs` on the local server. Unlike the other methods, it rejects on failure. */
   runJob?(job: Job, control: JobControl): Promise<JobResult>;
-  /** Reports the server's PID on each new connection. Only for engines without `stop`. */
+  /** Reports the server's PID on each new connection. Only for servers that consist of one process. */
   onProcess?(listener: (processId: number) => void): void;
-  /** Kills all of the server's processes. Absent for single-process servers, where the PID suffices. */
+  /** The local server's processes, if the engine controls them itself. */
+  readonly process?: ServerProcess;
+  /** Waits once more for a program to stop its work. Only for engines that control no process. */
   stop?(timeoutMs: number): Promise<ActionResult>;
   /** The server does work without clients, so blocking its port does not fence it. */
   readonly isUnblockable?: true;
+}
+
+/** The processes of a local server. They can be controlled while the server does not respond. */
+export interface ServerProcess {
+  /** What cannot be seen counts as `unknown`, and as no Unix socket. */
+  inspect(timeoutMs: number): Promise<Omit<ProcessReport, 'isBlockable'> & { readonly hasUnixSocket: boolean }>;
+  /**
+   * `suspend` and `wake` send SIGSTOP and SIGCONT. `kill` fails while the server saves its data. `isForbidden`: no signal
+   * was sent.
+   */
+  signal(signal: 'suspend' | 'wake' | 'kill', timeoutMs: number): Promise<ActionResult>;
 }
 
 /** A problem that affects failover time or safety, and how to fix it. */

@@ -125,7 +125,6 @@ function remoteServer(
     follow: refuse,
     hold: refuse,
     resume: refuse,
-    stop: refuse,
     close: () => Promise.resolve(prober.close()),
   };
 }

@@ -18,6 +18,7 @@ import type {
   ReleaseOptions,
   ReleaseResult,
   ResumeOptions,
+  ServerProcess,
   UnfenceOptions,
 } from '../contract/engine.js';
 import type { CopyRequest, CopyResult } from '../contract/diverged-writes.js';
@@ -57,6 +58,14 @@ const KEEPALIVE_MS = 1000;
 export class LocalServer implements EngineServer {
   readonly server: ServerId;
   readonly onConnectionLost: LocalServerOptions['onConnectionLost'];
+  /** Only the agent sees the server's Unix socket, which it uses itself. */
+  readonly process: ServerProcess = {
+    inspect: () => {
+      const hasAgent = this.#fault?.kind !== 'faulty' || this.#fault.fault !== 'no-agent';
+      return Promise.resolve({ activity: 'unknown', hasUnixSocket: hasAgent, isDurable: true });
+    },
+    signal: (kind, timeoutMs) => this.#act({ kind }, timeoutMs),
+  };
   readonly #options: LocalServerOptions;
   /** The fault in the agent's latest status, if any. */
   #fault: ProbeResult | null = null;
@@ -149,10 +158,6 @@ export class LocalServer implements EngineServer {
     return this.#act({ kind: 'resume' }, timeoutMs);
   }
 
-  stop(timeoutMs: number): Promise<ActionResult> {
-    return this.#act({ kind: 'stop' }, timeoutMs);
-  }
-
   /** Without its agent, a primary would keep the old password, and a standby the old passfile. */
   async changePassword(change: PasswordChange): Promise<ActionResult> {
     if (this.#fault?.kind !== 'faulty') return this.#options.changePassword(change);
@@ -178,7 +183,7 @@ export class LocalServer implements EngineServer {
     const { agent, prober } = this.#options;
     const untilMs = agent.timers.nowMs() + timeoutMs;
     const problem = this.#fault?.kind === 'faulty' && this.#fault.fault !== 'no-agent' ? this.#fault : null;
-    // A timeout would count against a server that is not prepared yet, and could get it killed.
+    // A timeout would count against a server that is not prepared yet, and could get it replaced.
     const result = this.#withConcerns(await prober.probe(depth, problem === null ? timeoutMs : timeoutMs / 2));
     this.#hasResponded ||= result.kind === 'answered';
     if (result.kind === 'answered' && result.isNeverUnfenced === true && problem?.fault !== 'other-cluster')

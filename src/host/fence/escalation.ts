@@ -1,21 +1,20 @@
-// Tries the fencing methods in turn, from a changed setting to killing the process, until writes are refused.
+// Tries the fencing methods in turn, from a changed setting to the last resort, until no write can be acknowledged.
 
-import type { ActionResult, ServerId } from '../../../sentinel/index.js';
-import type { EngineServer, FenceResult } from '../../engines/contract/engine.js';
+import type { ActionResult, LastResort } from '../../../sentinel/index.js';
+import type { EngineServer, FenceResult, ServerProcess } from '../../engines/contract/engine.js';
 import { errorMessage } from '../../platform/errors.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
 import type { PortBlock } from './port-block.js';
-import { done, failed, skipped, outcomeOf, type FenceMethod, type FenceOutcome, type FenceAttempt } from './method.js';
-import { splitAddress } from '../../platform/endpoint/host-port.js';
-import { isThisHost, listenerOf, type Resolver } from '../../platform/endpoint/resolver.js';
-import type { LineCoprocess } from '../../platform/processes/coprocess.js';
-import { uptimeAfter } from '../../platform/processes/uptime.js';
+import { done, failed, skipped, type FenceMethod, type FenceOutcome, type FenceAttempt } from './method.js';
 
 export interface EscalationOptions {
   readonly engineServer: EngineServer;
-  readonly serverProcess: ServerProcess;
+  /** Null if the engine controls no process. */
+  readonly serverProcess: ServerProcess | null;
   readonly portBlock: PortBlock;
+  /** Whether a port block keeps out every TCP client. False without nftables, and on loopback addresses. */
+  readonly hasPacketFilter: boolean;
   readonly timers: Timers;
   readonly log: Log;
   readonly onFenceAttempt: (report: FenceAttempt) => void;
@@ -35,34 +34,25 @@ export interface EscalationRequest {
   /** For a replica: clients stay connected, and only the first fencing method is used. */
   readonly keepsClients: boolean;
   readonly saveTimeoutMs: number;
+  readonly lastResort: LastResort;
 }
 
-interface Step {
-  readonly method: Exclude<FenceMethod, 'refuse'>;
-  /** The method's deadline, as a fraction of the total timeout. */
-  readonly fraction: number;
-}
+type Method = Exclude<FenceMethod, 'refuse'>;
 
 const INTERRUPT_FRACTION = 0.3;
 const RETRY_FRACTION = 0.5;
 const DISCONNECT_FRACTION = 0.9;
-const STEPS: Readonly<Record<'answers' | 'silent', readonly Step[]>> = {
-  answers: [
-    { method: 'disconnect', fraction: 0.55 },
-    { method: 'block', fraction: 0.75 },
-    { method: 'stop', fraction: 1 },
-  ],
-  silent: [
-    { method: 'stop', fraction: 0.8 },
-    { method: 'block', fraction: 1 },
-  ],
+
+/** The deadline of each method after a failed refusal, as a fraction of the total timeout. */
+const FRACTIONS: Readonly<Record<Method, number>> = {
+  disconnect: 0.55,
+  stop: 0.8,
+  block: 0.85,
+  kill: 0.95,
+  suspend: 1,
 };
 
-/**
- * Each method has a deadline at a fixed fraction of the timeout, so unused time passes to the next one. A responsive
- * server that rejects the fence is blocked before it is stopped. A hung server is stopped first, because it could
- * resume and execute the writes that clients have queued.
- */
+/** Each method has a deadline at a fixed fraction of the timeout, so unused time passes to the next one. */
 export async function escalate(escalation: EscalationOptions, request: EscalationRequest): Promise<ActionResult> {
   const { timeoutMs, keepsClients } = request;
   const startedAtMs = escalation.timers.nowMs();
@@ -87,14 +77,48 @@ export async function escalate(escalation: EscalationOptions, request: Escalatio
     const askMs = Math.min(LONGEST_ASK_MS, Math.max(UNHURRIED.askMs, 2 * request.askMs));
     return escalate(escalation, { ...request, askMs, timeoutMs: 2 * askMs });
   }
-  const reasons = [refused.reason];
-  for (const { method, fraction } of STEPS[refused.server]) {
-    const { result, detail } = await attempt(escalation, method, leftMs(fraction), keepsClients);
-    if (result === 'done' && method !== 'disconnect') return { isDone: true, position: null };
-    reasons.push(`${method}: ${detail}`);
+  return force(escalation, { ...refused, lastResort: request.lastResort, leftMs });
+}
+
+interface Unfenced extends Extract<FenceResult, { isDone: false }> {
+  readonly lastResort: LastResort;
+  readonly leftMs: (fraction: number) => number;
+}
+
+/** Stops the writes of a server that did not refuse them. */
+async function force(escalation: EscalationOptions, unfenced: Unfenced): Promise<ActionResult> {
+  const { server, reason, leftMs } = unfenced;
+  const inspection = server === 'silent' ? escalation.serverProcess?.inspect(leftMs(FRACTIONS.block)) : undefined;
+  const reasons = [reason];
+  for (const method of methodsFor(escalation, unfenced)) {
+    const fraction = method === 'block' && escalation.serverProcess === null ? 1 : FRACTIONS[method];
+    const { result, detail } = await attempt(escalation, method, leftMs(fraction), false);
+    const isBypassed = method === 'block' && result === 'done' && (await inspection)?.hasUnixSocket === true;
+    if (result === 'done' && method !== 'disconnect' && !isBypassed)
+      return { isDone: true, position: null, ...MARKS[method] };
+    reasons.push(`${method}: ${isBypassed ? 'it does not stop the clients of a Unix socket' : detail}`);
   }
   return { isDone: false, reason: reasons.join('; ') };
 }
+
+const MARKS: Readonly<Partial<Record<Method, { readonly process: 'suspended' | 'killed' }>>> = {
+  suspend: { process: 'suspended' },
+  kill: { process: 'killed' },
+};
+
+/** A server that must not be killed after all, because it has begun to save, is suspended instead. */
+function methodsFor(escalation: EscalationOptions, { server, lastResort }: Unfenced): readonly Method[] {
+  const isSilent = server === 'silent';
+  if (escalation.serverProcess === null) return isSilent ? ['stop', 'block'] : ['disconnect', 'block', 'stop'];
+  const harmless: readonly Method[] = !isSilent ? ['disconnect', 'block'] : escalation.hasPacketFilter ? ['block'] : [];
+  return [...harmless, ...LAST_RESORTS[lastResort]];
+}
+
+const LAST_RESORTS: Readonly<Record<LastResort, readonly Method[]>> = {
+  none: [],
+  suspend: ['suspend'],
+  kill: ['kill', 'suspend'],
+};
 
 async function refuse(
   escalation: EscalationOptions,
@@ -124,7 +148,7 @@ function refusalOutcome(result: FenceResult): FenceOutcome {
 
 async function attempt(
   escalation: EscalationOptions,
-  method: Step['method'],
+  method: Method,
   timeoutMs: number,
   keepsClients: boolean,
 ): Promise<FenceOutcome> {
@@ -146,7 +170,7 @@ async function attempt(
 /** Requested by the caller, and therefore not logged as a warning. */
 const CLIENTS_STAY: FenceOutcome = skipped('clients stay connected');
 
-async function act(escalation: EscalationOptions, method: Step['method'], timeoutMs: number): Promise<FenceOutcome> {
+async function act(escalation: EscalationOptions, method: Method, timeoutMs: number): Promise<FenceOutcome> {
   const { engineServer, portBlock, serverProcess } = escalation;
   switch (method) {
     case 'disconnect': {
@@ -156,12 +180,19 @@ async function act(escalation: EscalationOptions, method: Step['method'], timeou
     case 'block':
       if (engineServer.isUnblockable === true) return skipped('blocking the port would not stop it');
       return portBlock.block(engineServer.server, timeoutMs);
-    case 'stop': {
-      const result = await engineServer.stop?.(timeoutMs);
-      if (result === undefined) return serverProcess.stop(timeoutMs);
-      return result.isDone ? done(result.text ?? 'all its processes were killed') : failed(result.reason);
-    }
+    case 'stop':
+      return outcomeOfAction(await engineServer.stop?.(timeoutMs), 'it has stopped');
+    case 'suspend':
+      return outcomeOfAction(await serverProcess?.signal(method, timeoutMs), 'all its processes were suspended');
+    case 'kill':
+      return outcomeOfAction(await serverProcess?.signal(method, timeoutMs), 'all its processes were killed');
   }
+}
+
+function outcomeOfAction(result: ActionResult | undefined, text: string): FenceOutcome {
+  if (result === undefined) return skipped('the engine has no such method');
+  if (result.isDone) return done(result.text ?? text);
+  return result.isForbidden === true ? skipped(result.reason) : failed(result.reason);
 }
 
 function report(escalation: EscalationOptions, method: FenceMethod, startedAtMs: number, outcome: FenceOutcome): void {
@@ -172,42 +203,4 @@ function report(escalation: EscalationOptions, method: FenceMethod, startedAtMs:
   if (outcome.result === 'done' || outcome === CLIENTS_STAY) log.info(fields, 'fence');
   else log.warn(fields, 'fence');
   onFenceAttempt({ server, method, ...outcome, durationMs });
-}
-
-export interface ServerProcess {
-  /** Records the PID that the server reported. */
-  learn(processId: number): void;
-  /**
-   * Kills the process and waits for it to exit, but only if the recorded PID still holds the socket that listens at the
-   * server's address on this host.
-   */
-  stop(timeoutMs: number): Promise<FenceOutcome>;
-}
-
-/** The program enforces the timeout itself; its reply may arrive this much later. */
-const REPLY_GRACE_MS = 20;
-
-/** Starts `quorate-process` ahead of time only for this host's own server. `open` always returns the same program. */
-export function createServerProcess(
-  server: ServerId,
-  open: (() => LineCoprocess) | null,
-  resolver?: Resolver,
-): ServerProcess {
-  const { host } = splitAddress(server);
-  // `isThisHost` lists the network interfaces, which is too slow to do for every server at startup.
-  const isOwn = resolver === undefined ? isThisHost(host, resolver) : host === resolver.self.address;
-  if (isOwn) open?.();
-  let known = 0;
-  return {
-    learn: (processId) => void (known = processId > 1 ? processId : 0),
-    stop: async (timeoutMs) => {
-      if (open === null || !(isOwn || isThisHost(host, resolver))) return skipped('it is not on this host');
-      return outcomeOf(
-        await open().ask(
-          `stop ${listenerOf(server, resolver?.self)} ${known} ${uptimeAfter(timeoutMs)}`,
-          timeoutMs + REPLY_GRACE_MS,
-        ),
-      );
-    },
-  };
 }

@@ -3,16 +3,21 @@
 import {
   MAX_CONCERNS,
   type ActionResult,
+  type LastResort,
   type ProbeResult,
+  type ProcessReport,
   type ServerId,
   type ServerReport,
 } from '../../../sentinel/index.js';
-import type { Engine, EngineServer } from '../../engines/contract/engine.js';
+import type { Engine, EngineServer, ServerProcess } from '../../engines/contract/engine.js';
 import type { Resolving } from '../../platform/endpoint/resolver.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
-import { escalate, createServerProcess, UNHURRIED, type EscalationOptions } from './escalation.js';
+import { runToEnd } from '../../platform/processes/run-command.js';
+import { isoTime } from '../../platform/values/times.js';
+import { escalate, UNHURRIED, type EscalationOptions } from './escalation.js';
+import { SingleProcess } from './server-process.js';
 import type { Log } from '../../platform/log.js';
-import type { Timers } from '../../platform/timers.js';
+import type { Cancel, Timers } from '../../platform/timers.js';
 import type { PortBlock } from './port-block.js';
 import type { FenceAttempt } from './method.js';
 import type { Watchdog } from './watchdog.js';
@@ -22,7 +27,10 @@ export interface FencerOptions extends Resolving {
   readonly engine: Engine;
   readonly timers: Timers;
   readonly log: Log;
+  readonly nowUnixMs: () => number;
   readonly portBlock: PortBlock;
+  /** Whether a port block keeps out every TCP client. False without nftables, and on loopback addresses. */
+  readonly hasPacketFilter: boolean;
   readonly watchdogs?: readonly Watchdog[];
   /** Whether this monitor is behind with its work, and may not have read a response. Default: never. */
   readonly isBusy?: () => boolean;
@@ -33,12 +41,16 @@ export interface FencerOptions extends Resolving {
 
 /** Runs one action per server at a time. The latest request wins. */
 export interface Fencer {
-  /** Call before connecting: the server reports its PID on connection, and cannot be stopped without it. */
+  /** Call before connecting: the server reports its PID on connection, which identifies its process. */
   attach(engineServer: EngineServer): void;
   /** Sets the number of healthy replicas that a master needs. Call before fencing or unfencing. */
   require(minReplicas: number): void;
   /** Escalates until writes have stopped. Resolves within the timeout, unless a watchdog stops the server. */
   fence(server: ServerId, options: FenceOptions): Promise<ActionResult>;
+  /** Continues a process that a fence has suspended. */
+  wake(server: ServerId, timeoutMs: number): Promise<ActionResult>;
+  /** Looks at the process of a local server. Null if the engine controls none. */
+  inspect(server: ServerId): Promise<ProcessReport | null>;
   /** Waits for a running fence first. */
   unfence(server: ServerId, timeoutMs: number, token?: number): Promise<ActionResult>;
   /**
@@ -58,6 +70,8 @@ export interface FenceOptions {
   readonly timeoutMs: number;
   /** For a switchover. Default: false. */
   readonly keepsClients?: boolean;
+  /** Default: `none`. */
+  readonly lastResort?: LastResort;
 }
 
 export function createFencer(options: FencerOptions): Fencer {
@@ -71,13 +85,21 @@ export function createFencer(options: FencerOptions): Fencer {
     },
     fence: async (server, request) => {
       const expired = options.watchdogs?.find((watchdog) => watchdog.hasExpired());
-      // Until the watchdog admits this monitor, the server would appear hung and be killed.
+      // Until the watchdog admits this monitor, the server would appear hung.
       if (expired !== undefined) await expired.settled();
       const found = fences.get(server);
-      // A monitor that has just started or resumed must not kill a server because of its own slowness.
+      // A monitor that has just started or resumed must not blame a server for its own slowness.
       const adjusted =
         expired === undefined || request.timeoutMs >= UNHURRIED.timeoutMs ? request : { ...request, ...UNHURRIED };
       return found === undefined ? unknown(server) : requestFence(options, found, adjusted);
+    },
+    wake: (server, timeoutMs) =>
+      fences.get(server)?.escalation.serverProcess?.signal('wake', timeoutMs) ?? unknown(server),
+    inspect: async (server) => {
+      const found = await fences.get(server)?.escalation.serverProcess?.inspect(INSPECT_MS);
+      if (found === undefined) return null;
+      const { hasUnixSocket, ...report } = found;
+      return { ...report, isBlockable: options.hasPacketFilter && !hasUnixSocket };
     },
     unfence: (server, timeoutMs, token) => {
       const found = fences.get(server);
@@ -86,43 +108,66 @@ export function createFencer(options: FencerOptions): Fencer {
     completeProbe: (server, result) => {
       const isBlocked = options.portBlock.isBlocked(server);
       const found = fences.get(server);
-      if (found !== undefined) void maybeRenewBlock(options, found);
-      if (result.kind !== 'answered') return result;
-      if (found !== undefined) maybeReadmit(options, found, result);
-      return isBlocked ? blockedReport(server, result) : result;
+      if (found !== undefined) maybeRenewBlock(options, found);
+      if (result.kind !== 'answered' || found === undefined) return result;
+      maybeReadmit(options, found, result);
+      return withKillNotice(options, found, isBlocked ? blockedReport(server, result) : result);
     },
     isBlocked: (server) => options.portBlock.isBlocked(server),
     close: async () => {
       await Promise.all([...fences.values()].map(({ queue }) => queue.close()));
+      for (const fence of fences.values()) fence.cancelRenewal?.();
+      fences.clear();
     },
   };
 }
+
+const INSPECT_MS = 2000;
 
 interface ServerFence {
   readonly engineServer: EngineServer;
   readonly escalation: EscalationOptions;
   readonly queue: ActionQueue;
-  /** When to reapply or check the block; null if the server is known to be unblocked. */
-  renewAtMs: number | null;
+  /** Ends the periodic renewal of the block; null if the server is known to be unblocked. */
+  cancelRenewal: Cancel | null;
+  /** When a fence last killed the server; null if none has. */
+  killedAtUnixMs: number | null;
   /** How many fences the server itself has confirmed. */
   confirmations: number;
 }
 
 function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFence {
-  const { log, onFenceAttempt, openProcesses, portBlock, timers } = options;
-  const { server } = engineServer;
-  const serverProcess = createServerProcess(
-    server,
-    engineServer.stop === undefined ? openProcesses : null,
-    options.resolver,
-  );
-  engineServer.onProcess?.((processId) => serverProcess.learn(processId));
-  const mayAskAgain = () => mayWait(options);
-  const escalation = { engineServer, serverProcess, portBlock, timers, log, onFenceAttempt, mayAskAgain };
-  return { engineServer, escalation, queue: new ActionQueue(), renewAtMs: null, confirmations: 0 };
+  const { log, onFenceAttempt, portBlock, hasPacketFilter, timers } = options;
+  const escalation = {
+    ...{ engineServer, portBlock, hasPacketFilter, timers, log, onFenceAttempt },
+    serverProcess: engineServer.process ?? singleProcessOf(options, engineServer),
+    mayAskAgain: () => mayWait(options),
+  };
+  return {
+    engineServer,
+    escalation,
+    queue: new ActionQueue(),
+    cancelRenewal: null,
+    killedAtUnixMs: null,
+    confirmations: 0,
+  };
 }
 
-/** Hundreds of fences at once delay each other. That is no reason to kill a server that the kernel stops anyway. */
+function singleProcessOf(
+  { openProcesses, resolver, timers }: FencerOptions,
+  engineServer: EngineServer,
+): ServerProcess | null {
+  if (engineServer.onProcess === undefined) return null;
+  const isStopping = async (unit: string, timeoutMs: number): Promise<boolean> => {
+    const command = ['systemctl', 'show', '--property=ActiveState', '--value', '--', unit];
+    return (await runToEnd({ command, timeoutMs, timers, output: 'keep' })).output?.trim() === 'deactivating';
+  };
+  const single = new SingleProcess(engineServer.server, { open: openProcesses, resolver, isStopping });
+  engineServer.onProcess((processId) => single.learn(processId));
+  return single;
+}
+
+/** Hundreds of fences at once delay each other. That is no reason to escalate against a server that the kernel stops anyway. */
 async function mayWait({ watchdogs = [], isBusy }: FencerOptions): Promise<boolean> {
   if (isBusy?.() !== true || watchdogs.length === 0 || !watchdogs.every((each) => each.isFiltering())) return false;
   for (const watchdog of watchdogs) await watchdog.settled();
@@ -141,17 +186,19 @@ const SAVE_FRACTION = 0.1;
 function requestFence(options: FencerOptions, fence: ServerFence, request: FenceOptions) {
   const { escalation, queue, confirmations } = fence;
   const { timers } = options;
-  const { askMs, timeoutMs, keepsClients = false } = request;
+  const { askMs, timeoutMs, keepsClients = false, lastResort = 'none' } = request;
   const untilMs = timers.nowMs() + timeoutMs;
   const saveTimeoutMs = SAVE_FRACTION * timeoutMs;
-  // A server that has confirmed an earlier fence since this request accepts no writes, and must not be killed in haste.
+  // A server that has confirmed an earlier fence since this request accepts no writes, so there is no hurry.
   const mayAskAgain = async () => fence.confirmations > confirmations || escalation.mayAskAgain();
   return queue.submit({
     name: keepsClients ? 'fence, keep clients' : 'fence',
     isCancellable: false,
     start: async () => {
       const times = { askMs, timeoutMs: Math.max(1, untilMs - timers.nowMs()), saveTimeoutMs };
-      const result = await escalate({ ...escalation, mayAskAgain }, { ...times, keepsClients });
+      const result = await escalate({ ...escalation, mayAskAgain }, { ...times, keepsClients, lastResort });
+      if (result.isDone && result.process === 'killed') fence.killedAtUnixMs = options.nowUnixMs();
+      maybeRenewBlock(options, fence);
       if (result.isDone && result.position !== null) fence.confirmations += 1;
       return result;
     },
@@ -175,17 +222,39 @@ function blockedReport(server: ServerId, report: ServerReport): ServerReport {
   return { ...report, isFenced: true, concerns };
 }
 
+/** How long the table tells of a kill. A service manager restarts the server before anybody can see it down. */
+const KILL_NOTICE_MS = 600_000;
+
+function withKillNotice({ nowUnixMs }: FencerOptions, fence: ServerFence, report: ServerReport): ServerReport {
+  const { engineServer, killedAtUnixMs } = fence;
+  if (killedAtUnixMs === null || nowUnixMs() - killedAtUnixMs > KILL_NOTICE_MS) return report;
+  const text =
+    `Quorate killed ${engineServer.server} at ${isoTime(killedAtUnixMs)}, because it did not respond and the packet ` +
+    'filter could not stop it. To forbid that: ts config set allow_kill false';
+  const concerns = [{ word: null, text, isNotice: true } as const, ...(report.concerns ?? [])].slice(0, MAX_CONCERNS);
+  return { ...report, concerns };
+}
+
 /** Blocks are reapplied at this interval, because a firewall reload removes all rules. */
 const RENEW_MS = 1000;
 
-async function maybeRenewBlock({ log, portBlock, timers }: FencerOptions, fence: ServerFence): Promise<void> {
+/** Has a timer of its own, because the probes of a silent server are seconds apart. */
+function maybeRenewBlock(options: FencerOptions, fence: ServerFence): void {
+  const { log, portBlock, timers } = options;
   const { server } = fence.engineServer;
-  fence.renewAtMs = portBlock.mayBeBlocked(server) ? (fence.renewAtMs ?? timers.nowMs() + RENEW_MS) : null;
-  if (fence.renewAtMs === null || timers.nowMs() < fence.renewAtMs) return;
-  fence.renewAtMs = Number.POSITIVE_INFINITY;
-  const { result, detail } = await portBlock.renew(server, RENEW_MS);
-  fence.renewAtMs = null;
-  if (result !== 'done') log.warn({ server, port: detail }, 'cannot renew the port block');
+  if (fence.cancelRenewal !== null || !portBlock.mayBeBlocked(server)) return;
+  let isCancelled = false;
+  const renew = async (): Promise<void> => {
+    const { result, detail } = await portBlock.renew(server, RENEW_MS);
+    if (result !== 'done') log.warn({ server, port: detail }, 'cannot renew the port block');
+    fence.cancelRenewal = null;
+    if (!isCancelled) maybeRenewBlock(options, fence);
+  };
+  const cancel = timers.after(RENEW_MS, () => void renew());
+  fence.cancelRenewal = () => {
+    isCancelled = true;
+    cancel();
+  };
 }
 
 /** Applies separately to fencing a blocked server and to unblocking it. */

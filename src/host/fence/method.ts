@@ -23,8 +23,8 @@ export function outcomesOf(answer: ProgramAnswer, count: number): readonly Fence
   });
 }
 
-/** In order of increasing force. */
-export type FenceMethod = 'refuse' | 'disconnect' | 'block' | 'stop';
+/** In order of increasing force. `stop` is for programs and scripts, which have no process that Quorate may signal. */
+export type FenceMethod = 'refuse' | 'disconnect' | 'block' | 'stop' | 'suspend' | 'kill';
 
 /** `failed`: the method had no effect, or an unknown one. `skipped`: it is unavailable, and was not attempted. */
 export interface FenceOutcome {

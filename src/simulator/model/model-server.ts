@@ -27,6 +27,10 @@ export class ModelServer {
   isUp = true;
   /** The process is paused. Requests from clients and monitors wait in the backlogs. */
   isHung = false;
+  /** Its monitor has paused it, and only that monitor lets it continue. */
+  isSuspended = false;
+  /** Its monitor's packet filter drops the traffic of all other clients. This outlasts a restart of the server. */
+  isBlocked = false;
   clientBacklog: (() => void)[] = [];
   backlog: (() => void)[] = [];
   role: 'master' | 'replica' = 'replica';
@@ -110,7 +114,7 @@ export class ModelServer {
   /** Whether a client's write would be acknowledged at this moment. */
   get isWritable(): boolean {
     const isAnswering = this.isUp && !this.isHung && this.fault === null && this.now < this.passesUntilMs;
-    const isRefusing = this.isFenced || this.isHeld || this.refusal !== null;
+    const isRefusing = this.isFenced || this.isBlocked || this.isHeld || this.refusal !== null;
     return this.role === 'master' && isAnswering && !isRefusing && !this.hasTooFewReplicas;
   }
 
@@ -142,6 +146,7 @@ export class ModelServer {
 
   /** Resumes a hung process, which first works through the backlogs of clients and monitors. */
   wake(): void {
+    if (this.isSuspended) return;
     this.isHung = false;
     for (const run of [...this.clientBacklog.splice(0), ...this.backlog.splice(0)]) run();
   }
@@ -149,6 +154,7 @@ export class ModelServer {
   restart(as: 'before' | 'master' | 'empty' = 'before'): void {
     this.isUp = true;
     this.isHung = false;
+    this.isSuspended = false;
     this.backlog = [];
     this.clientBacklog = [];
     this.#busyUntilMs = 0;

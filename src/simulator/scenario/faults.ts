@@ -12,6 +12,7 @@ import {
   type State,
 } from '../../../sentinel/index.js';
 import { keepBusy, localTime } from '../model/host.js';
+import { snapshotsOf } from '../model/group-health.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { World } from '../world/world.js';
 import { newestGroupState } from '../model/voters.js';
@@ -175,6 +176,26 @@ export function repair(world: World): void {
     world.processes.start(host);
   }
   world.heal();
+  resumeSuspended(world);
+}
+
+const OPERATOR_INTERVAL_MS = 1500;
+
+/** Follows the note about a suspended server that was replaced: an operator stops its clients, and lets it continue. */
+function resumeSuspended(world: World): void {
+  const suspended = [...world.servers.values()].filter(({ isSuspended }) => isSuspended);
+  if (suspended.length === 0) return;
+  world.scheduler.later(OPERATOR_INTERVAL_MS, () => {
+    const notes = snapshotsOf(world).flatMap((snapshot) => snapshot.notes);
+    for (const server of suspended) {
+      if (!notes.some((note) => note.kind === 'serverSuspended' && note.isReplaced && note.server === server.id))
+        continue;
+      world.note(null, () => `an operator lets server ${server.n} continue`);
+      Object.assign(server, { isSuspended: false, isFenced: true });
+      server.wake();
+    }
+    resumeSuspended(world);
+  });
 }
 
 /** Restarts every server that has exited, as a service manager would, except for `lost`. */

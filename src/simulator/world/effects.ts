@@ -6,7 +6,6 @@ import {
   type ActionResult,
   type Requester,
   type Effect,
-  type Input,
   type ProbeResult,
   type ServerId,
   type Message,
@@ -15,16 +14,12 @@ import {
 import { worldTime, type Host } from '../model/host.js';
 import { perform, type ModelAction, type ModelServer } from '../model/model-server.js';
 import type { Cluster } from '../model/cluster.js';
+import { escalate, maybeReadmit, type ProcessContext } from './server-process.js';
 import { gatherWrites, prepareSuccessor, type WitnessCheck } from './synchronous-replication.js';
 
 /** What an effect needs from the process that runs it. */
-export interface EffectContext {
-  readonly cluster: Cluster;
-  readonly feed: (host: Host, input: Input) => void;
+export interface EffectContext extends ProcessContext {
   readonly receive: (host: Host, from: MonitorId, message: Message) => void;
-  /** Schedules `run`, which is dropped if the monitor's process exits first. */
-  readonly later: (host: Host, ms: number, run: () => void) => void;
-  readonly killServer: (server: ModelServer) => void;
 }
 
 type ProbeEffect = Extract<Effect, { kind: 'probe' }>;
@@ -44,6 +39,7 @@ export function probe(host: Host, { server: id, depth, timeoutMs }: ProbeEffect,
   const timeOut = (): void => context.later(host, timeoutMs, () => finish({ kind: 'silent' }));
   const respond = (): void => {
     if (host.incarnation !== incarnation) return;
+    if (host.n === server.n) maybeReadmit(server);
     const result = answerOf(host, server, { depth, report: server.report(replicasOf(cluster, server)) });
     if (!cluster.network.reaches(host.n, server.n)) return timeOut();
     context.later(host, delayMs / 2, () => finish(result));
@@ -73,14 +69,11 @@ export function act(host: Host, action: ModelAction, context: EffectContext, req
   const { instance } = server;
   context.later(host, timeoutMs, () => {
     if (isOver) return;
-    // The last step of the escalation: a server that cannot be fenced is killed, unless it is a replica or has
-    // restarted.
-    const isStopped = action.kind === 'fence' && !action.keepsClients && server.instance === instance;
-    if (isStopped) {
-      cluster.note(host, () => `stops server ${server.n}`);
-      context.killServer(server);
-    }
-    end(isStopped ? { isDone: true, position: null } : { isDone: false, reason: 'no answer' });
+    // A replica accepts no writes, and a process that has restarted has not been asked.
+    const isEscalated = action.kind === 'fence' && !action.keepsClients && server.instance === instance;
+    end(
+      isEscalated ? escalate(server, action.lastResort, { ...context, host }) : { isDone: false, reason: 'no answer' },
+    );
   });
   if (!cluster.network.admits(host.n, server.n)) return;
   const isWanted = host.n === server.n ? trackFenceRequest(host, action) : always;
@@ -221,6 +214,7 @@ function apply(host: Host, server: ModelServer, action: ModelAction, cluster: Cl
   if (action.kind === 'unfence' && replicaRule !== null && host.state !== null)
     server.replicaRule = { ...replicaRule, minReplicas: minReplicas(host.state) };
   if (action.kind === 'promote' && host.state !== null) prepareSuccessor(server, host.state);
+  if (action.kind === 'unfence' && host.n === server.n) server.isBlocked = false;
   const result = perform(server, action);
   cluster.observers.onAction(server, action, host);
   return result;

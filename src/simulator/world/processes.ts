@@ -32,6 +32,7 @@ import {
   type State,
 } from '../../../sentinel/index.js';
 import { moveVirtualAddress, act, hostOfMonitor, probe, sendMessage, type EffectContext } from './effects.js';
+import { inspect, wake } from './server-process.js';
 import { eventLine } from './trace.js';
 import { isAwake, localTime, delayUntilHandled, waitedMs, worldTime, type Host } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
@@ -425,6 +426,11 @@ export class Processes {
         return (isLinkMessage(effect.message) ? this.#first : this).#send(host, effect);
       case 'probe':
         return probe(host, effect, this.#context);
+      case 'inspect':
+        return inspect(host, effect.server, this.#context);
+      case 'wake':
+        cluster.note(host, () => `wake ${hostOf(effect.server)}`);
+        return wake(host, effect.server, this.#context);
       case 'event':
         return cluster.note(host, () => eventLine(effect.event));
       case 'answer':

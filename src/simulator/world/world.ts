@@ -264,7 +264,7 @@ export class World implements Cluster {
   #replicate(): void {
     for (const server of this.servers.values()) {
       server.now = this.now;
-      if (this.hasWatchdog) this.network.blockPort(server.n, this.now >= server.passesUntilMs);
+      if (this.hasWatchdog) this.network.blockPort(server.n, server.isBlocked || this.now >= server.passesUntilMs);
     }
     const groupState = newestGroupState(this);
     for (const server of this.servers.values()) {

@@ -16,6 +16,8 @@ const NOTES: { readonly [K in Note['kind']]: Omit<NoteOf<K>, 'kind'> } = {
   notMember: { group, monitor },
   restoring: { server, saved: server, backup: 'latest', step: 'saving' },
   restoredByHand: { server },
+  masterBusy: { master: server, activity: 'slow-command', why: 'busy-again' },
+  serverSuspended: { server, isReplaced: true },
   notice: { problem: 'A change of max_connections needs a restart' },
   paused: { untilUnixMs: 1_800_000_000_000, reason: 'new disks', isMasterDown: false },
   lossUnconfirmed: { master: server, delayMs: 60_000 },

@@ -27,13 +27,15 @@ const toServer = engine.attach(server);
 const fencer = createFencer({
   engine,
   portBlock: createPortBlock(() => programs('quorate-block')),
+  hasPacketFilter: true,
   timers: systemTimers,
+  nowUnixMs: Date.now,
   log,
   onFenceAttempt: ({ method, result }) => console.log(`${method} ${result}`),
   openProcesses: () => programs('quorate-process'),
 });
 fencer.attach(toServer);
-console.log(JSON.stringify(await fencer.fence(server, { askMs: 900, timeoutMs: 2000 })));
+console.log(JSON.stringify(await fencer.fence(server, { askMs: 900, timeoutMs: 2000, lastResort: 'kill' })));
 await fencer.close();
 await toServer.close();
 await engine.close?.();

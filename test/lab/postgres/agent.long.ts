@@ -309,7 +309,7 @@ describe('the agent', () => {
   it('kills all processes of a server that hangs', async () => {
     const master = await groupOf().startMaster();
     await master.kill('SIGSTOP');
-    expect(await master.send({ kind: 'stop' })).to.deep.equal(DONE);
+    expect(await master.send({ kind: 'kill' })).to.deep.equal(DONE);
     expect(master.files.pids()).to.deep.equal([]);
   });
 

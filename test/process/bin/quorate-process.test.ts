@@ -108,7 +108,7 @@ describe('quorate-process', () => {
     const allowed = join(directory, 'allowed');
     await listen('127.0.0.1');
     const pid = children[0]?.pid;
-    const line = `stop 127.0.0.1:${port} ${pid} ${uptimeAfter(TIMEOUT_MS)}`;
+    const line = `kill 127.0.0.1:${port} ${pid} ${uptimeAfter(TIMEOUT_MS)}`;
     writeFileSync(allowed, `server 127.0.0.1:${port + 1}\naddress eth0 127.0.0.1/32\n`);
     expect(await ask(line, allowed)).to.equal(`refused 127.0.0.1:${port} is not a configured server on this host`);
     expect(await ask(line, join(directory, 'missing'))).to.include('missing: No such file');
@@ -136,11 +136,11 @@ describe('quorate-process', () => {
   it('exits after an invalid request', async () => {
     for (const line of [
       '',
-      'stop',
-      'stop 127.0.0.1 1 1',
+      'kill',
+      'kill 127.0.0.1 1 1',
       'tail /etc/shadow 10',
       'read 127.0.0.1:1 1',
-      'stop 127.0.0.1:1 -1 1',
+      'kill 127.0.0.1:1 -1 1',
     ]) {
       expect(await ask(line), line).to.match(/^! quorate-process: invalid request/);
     }

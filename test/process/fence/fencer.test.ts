@@ -14,7 +14,7 @@ import { waitFor } from '../../kit/wait-for.js';
 import { FencerBed, limitsOf } from './fencer-bed.js';
 
 const TIMEOUT_MS = 2000;
-const FENCE = { askMs: TIMEOUT_MS / 2, timeoutMs: TIMEOUT_MS };
+const FENCE = { askMs: TIMEOUT_MS / 2, timeoutMs: TIMEOUT_MS, lastResort: 'kill' } as const;
 
 describe('the fencer', () => {
   let bed: FencerBed;
@@ -175,22 +175,47 @@ describe('the fencer', () => {
     await server.kill('SIGSTOP');
     const written = client.set('key', 'x').then(String, () => 'lost');
     const beganAtMs = systemTimers.nowMs();
-    done(await fencer.fence(server.id, { askMs: 0.45 * TIMEOUT_MS, timeoutMs: TIMEOUT_MS }));
+    done(await fencer.fence(server.id, { ...FENCE, askMs: 0.45 * TIMEOUT_MS }));
     expect(systemTimers.nowMs() - beganAtMs).to.be.below(TIMEOUT_MS);
-    expect(bed.methods()).to.deep.equal(['refuse failed', 'stop done']);
+    expect(bed.methods()).to.deep.equal(['refuse failed', 'kill done']);
     await server.kill('SIGCONT');
     expect(await written).to.equal('lost');
     expect((await toServer.probe(TIMEOUT_MS)).kind).to.equal('refused');
     await server.restart();
     expect(await server.cli('EXISTS', 'key')).to.equal('0');
+    const { concerns } = answered(fencer.completeProbe(server.id, await toServer.probe(TIMEOUT_MS)));
+    expect(concerns?.[0]?.text).to.include(`Quorate killed ${server.id} at `);
   });
 
-  const [SPARED, KILLED] = [['refuse done', 'disconnect done'], ['stop done']];
+  for (const [title, lines, lastResort, method] of [
+    ['only blocks a silent server, even if it may kill it', [], 'kill', 'block done'],
+    [
+      'also suspends a silent server that listens on a Unix socket',
+      ['unixsocket local.sock'],
+      'suspend',
+      'suspend done',
+    ],
+  ] as const) {
+    it(title, async () => {
+      const server = await startServer(...lines);
+      const ask = async () => ({ isAnswered: true, line: 'done as asked' }) as const;
+      const { fencer } = await bed.start(server, nodeFileSystem, { ask, close: async () => undefined });
+      await server.cli('SET', 'key', 'x');
+      await server.kill('SIGSTOP');
+      done(await fencer.fence(server.id, { askMs: 100, timeoutMs: 10_000, lastResort }));
+      expect(bed.methods().at(-1)).to.equal(method);
+      done(await fencer.wake(server.id, TIMEOUT_MS));
+      expect(await server.cli('GET', 'key')).to.equal('x');
+      await fencer.close();
+    });
+  }
+
+  const [SPARED, KILLED] = [['refuse done', 'disconnect done'], ['kill done']];
   for (const [title, { isBusy = true, reply = 'done', device }, rest] of [
     ['asks a silent server again if the monitor is busy and the packet filter is armed', {}, SPARED],
-    ['kills a silent server under the packet filter if the monitor is not busy', { isBusy: false }, KILLED],
-    ['kills a silent server if the packet filter could not be armed', { reply: 'failed no nft' }, KILLED],
-    ['kills a silent server before a watchdog device resets the host', { device: '/dev/watchdog99' }, KILLED],
+    ['escalates under the packet filter if the monitor is not busy', { isBusy: false }, KILLED],
+    ['escalates if the packet filter could not be armed', { reply: 'failed no nft' }, KILLED],
+    ['escalates before a watchdog device resets the host', { device: '/dev/watchdog99' }, KILLED],
   ] as [string, { isBusy?: boolean; reply?: string; device?: string }, string[]][]) {
     it(title, async () => {
       const [server, timers] = [await startServer(), systemTimers];
@@ -211,12 +236,12 @@ describe('the fencer', () => {
 
   for (const [title, isQueued, rest] of [
     ['asks a silent server again if it has confirmed another fence since the request', true, SPARED],
-    ['kills a silent server that confirmed a fence only before the request', false, KILLED],
+    ['escalates if the server confirmed a fence only before the request', false, KILLED],
   ] as const) {
     it(title, async () => {
       const server = await startServer();
       const { fencer } = await bed.start(server);
-      const fence = (keepsClients: boolean) => fencer.fence(server.id, { askMs: 1000, timeoutMs: 8000, keepsClients });
+      const fence = (keepsClients: boolean) => fencer.fence(server.id, { ...FENCE, timeoutMs: 8000, keepsClients });
       const [first, queued] = [fence(true), isQueued ? fence(false) : null];
       done(await first);
       process.kill(server.pid, 'SIGSTOP');
@@ -272,7 +297,7 @@ describe('the fencer', () => {
     const script = server.cli('EVAL', 'redis.call("set", "other", "x") while true do end', '0').catch(String);
     await waitFor('the server says BUSY', async () => (await server.cli('GET', 'key')).includes('BUSY'));
     done(await fencer.fence(server.id, FENCE));
-    expect(bed.methods()).to.deep.equal(['refuse failed', 'disconnect failed', 'block skipped', 'stop done']);
+    expect(bed.methods()).to.deep.equal(['refuse failed', 'disconnect failed', 'block skipped', 'kill done']);
     expect((await toServer.probe(TIMEOUT_MS)).kind).to.equal('refused');
     await script;
   });
@@ -287,7 +312,7 @@ describe('the fencer', () => {
     const details = bed.reports.slice(busy).map(({ method, detail }) => `${method}: ${detail}`);
     expect(details[0]).to.match(/^refuse: \S+ answered CONFIG GET with "NOPERM/);
     expect(details[2]).to.equal('block: nftables (the program nft) is not installed');
-    expect(details[3]).to.equal(`stop: process ${server.pid} was killed`);
+    expect(details[3]).to.equal(`kill: process ${server.pid} was killed`);
   });
 
   for (const [what, command] of [

@@ -1,9 +1,12 @@
+import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { serverId, type ServerId } from '../../../sentinel/index.js';
-import { createServerProcess } from '../../../src/host/fence/escalation.js';
+import { SingleProcess } from '../../../src/host/fence/server-process.js';
 import { openLineCoprocess, type LineCoprocess } from '../../../src/platform/processes/coprocess.js';
 import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { systemTimers } from '../../../src/platform/timers.js';
+import { done } from '../../kit/contract/engine-contract.js';
+import { waitFor } from '../../kit/wait-for.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
 
@@ -17,7 +20,54 @@ describe('the process of a server', () => {
   afterEach(() => program.close());
 
   const start = () => startRedis({ host: freshHost(), port: 6379 });
-  const processOf = (server: ServerId) => createServerProcess(server, () => program);
+  const processOf = (server: ServerId) =>
+    new SingleProcess(server, { open: () => program, isStopping: async () => false });
+  const kill = async (its: SingleProcess, timeoutMs: number) => {
+    const result = await its.signal('kill', timeoutMs);
+    if (result.isDone) return { result: 'done', detail: result.text };
+    return { result: result.isForbidden === true ? 'skipped' : 'failed', detail: result.reason };
+  };
+  const startKnown = async (...args: string[]) => {
+    const server = await startRedis({ host: freshHost(), port: 6379, args });
+    const its = processOf(server.id);
+    its.learn(server.pid);
+    return { server, its, activity: async () => (await its.inspect(5000)).activity };
+  };
+
+  it('keeps its data while it is suspended', async () => {
+    const { server, its } = await startKnown();
+    await server.cli('SET', 'key', 'x');
+    done(await its.signal('suspend', 5000));
+    await waitFor('the process is stopped', () => /\) T /.test(readFileSync(`/proc/${server.pid}/stat`, 'utf8')));
+    expect((await its.inspect(5000)).activity).to.equal('unknown');
+    done(await its.signal('wake', 5000));
+    expect(await server.cli('GET', 'key')).to.equal('x');
+  });
+
+  it('shows a slow command', async () => {
+    const { server, activity } = await startKnown();
+    await waitFor('an idle server', async () => (await activity()) === 'unknown');
+    void server.cli('EVAL', 'while true do end', '0').catch(String);
+    await waitFor('the slow command', async () => (await activity()) === 'slow-command');
+  });
+
+  it('shows a save, and is not killed in it', async () => {
+    const { server, its, activity } = await startKnown('rdb-key-save-delay 30000000');
+    await server.cli('SET', 'key', 'x');
+    void server.cli('SAVE').catch(String);
+    await waitFor('the save', async () => (await activity()) === 'saving');
+    expect(await kill(its, 5000)).to.deep.equal({
+      result: 'skipped',
+      detail: `process ${server.pid} is saving its data`,
+    });
+    expect(server.isAlive()).to.equal(true);
+  });
+
+  it('shows whether it listens on a Unix socket', async () => {
+    const [plain, local] = [await startKnown(), await startKnown('unixsocket local.sock')];
+    expect(await plain.its.inspect(5000)).to.include({ hasUnixSocket: false });
+    expect(await local.its.inspect(5000)).to.include({ hasUnixSocket: true });
+  });
 
   it('is killed, even if it is stopped', async () => {
     const server = await start();
@@ -25,8 +75,8 @@ describe('the process of a server', () => {
     its.learn(server.pid);
     await server.kill('SIGSTOP');
     const { pid } = server;
-    expect(await its.stop(1000)).to.deep.equal({ result: 'done', detail: `process ${pid} was killed` });
-    expect(await its.stop(1000)).to.deep.include({
+    expect(await kill(its, 1000)).to.deep.equal({ result: 'done', detail: `process ${pid} was killed` });
+    expect(await kill(its, 1000)).to.deep.include({
       result: 'done',
       detail: `process ${pid} has exited, and nothing is listening`,
     });
@@ -38,18 +88,18 @@ describe('the process of a server', () => {
     const server = await startRedis({ host, port, args: ['bind 0.0.0.0'] });
     const its = processOf(server.id);
     its.learn(server.pid);
-    expect((await its.stop(1000)).result).to.equal('done');
+    expect((await kill(its, 1000)).result).to.equal('done');
   });
 
   it('is not killed if the server never reported its PID', async () => {
-    expect((await processOf((await start()).id).stop(1000)).result).to.equal('skipped');
+    expect((await kill(processOf((await start()).id), 1000)).result).to.equal('skipped');
   });
 
   it('is never killed for a server on another host', async () => {
     const server = await startRedis({ host: freshHost(), port: 6379 });
     const its = processOf(serverId('192.0.2.1:6379'));
     its.learn(server.pid);
-    expect(await its.stop(1000)).to.deep.equal({
+    expect(await kill(its, 1000)).to.deep.equal({
       result: 'skipped',
       detail: 'it is not on this host',
     });
@@ -60,7 +110,7 @@ describe('the process of a server', () => {
     const its = processOf((await start()).id);
     for (const pid of [process.pid, 0, 1, -1, 2 ** 30]) {
       its.learn(pid);
-      expect((await its.stop(1000)).result, String(pid)).to.equal('skipped');
+      expect((await kill(its, 1000)).result, String(pid)).to.equal('skipped');
     }
   });
 
@@ -68,7 +118,7 @@ describe('the process of a server', () => {
     const [server, other] = [await start(), await start()];
     const its = processOf(server.id);
     its.learn(other.pid);
-    expect((await its.stop(1000)).detail).to.include('does not hold the listening socket');
+    expect((await kill(its, 1000)).detail).to.include('does not hold the listening socket');
     expect(await other.cli('PING')).to.equal('PONG');
   });
 
@@ -77,7 +127,7 @@ describe('the process of a server', () => {
     const its = processOf(server.id);
     its.learn(server.pid);
     await server.restart();
-    expect((await its.stop(1000)).detail).to.include('another process is listening');
+    expect((await kill(its, 1000)).detail).to.include('another process is listening');
     expect(await server.cli('PING')).to.equal('PONG');
   });
 
@@ -85,7 +135,7 @@ describe('the process of a server', () => {
     const server = await start();
     const its = processOf(server.id);
     its.learn(server.pid);
-    expect((await its.stop(0)).result).to.equal('failed');
+    expect((await kill(its, 0)).result).to.equal('failed');
     expect(await server.cli('PING')).to.equal('PONG');
   });
 });

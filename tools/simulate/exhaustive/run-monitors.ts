@@ -136,6 +136,8 @@ function perform(world: SmallWorld, monitor: SmallMonitor, effect: OutgoingEffec
       return act(world, monitor, effect);
     case 'probe':
       return void monitor.probes.push(effect.server);
+    case 'inspect':
+    case 'wake':
     case 'performFor':
     case 'powerOff':
     case 'link':

@@ -44,6 +44,9 @@ const FAST_INTERVAL_MS = 50;
 /** How long a postmaster may take to exit after closing its port. */
 const EXIT_MS = 20;
 
+/** The commands that stop writes. They are executed however late they arrive. */
+const FENCES: ReadonlySet<AgentCommand['kind']> = new Set(['fence', 'suspend', 'kill']);
+
 export class Agent {
   readonly #context: AgentContext;
   readonly #watchdog: Watchdog;
@@ -147,8 +150,7 @@ export class Agent {
   async handle({ command, sentAtMs }: AgentRequest, call: Call): Promise<AgentResponse> {
     try {
       // Commands use separate connections, so one sent before a fence may arrive after it.
-      if (command.kind === 'fence' || command.kind === 'stop')
-        this.#fenceSentAtMs = Math.max(sentAtMs, this.#fenceSentAtMs);
+      if (FENCES.has(command.kind)) this.#fenceSentAtMs = Math.max(sentAtMs, this.#fenceSentAtMs);
       else if (call.leftMs() <= 0 || (command.kind === 'unfence' && sentAtMs < this.#fenceSentAtMs))
         throw new Error('received the command too late');
       return (await this.#execute(command, call)) ?? { kind: 'done' };
@@ -186,7 +188,7 @@ export class Agent {
     if ('master' in command) requireTrusted(command.master, site.server, this.#listed());
     if (rejoin.isDataUnavailable() && command.kind === 'follow') return rejoin.follow(command.master);
     // A server keeps running, and committing, after its files are deleted.
-    if (contentOf(site) === 'nothing' && ['fence', 'stop'].includes(command.kind)) return postmaster.kill();
+    if (contentOf(site) === 'nothing' && FENCES.has(command.kind)) return postmaster.kill();
     if (rejoin.isDataUnavailable() && ['fence', 'dismiss', 'resume'].includes(command.kind)) return undefined;
     if (rejoin.isDataUnavailable() || !isAdopted(site)) throw new Error("does not have the group's database");
     return this.#act(command, call);
@@ -199,7 +201,12 @@ export class Agent {
         await writes.fence();
         if (postmaster.running() === null) return this.#status('none');
         return void this.#watchdog.publishFlags().catch(() => undefined);
-      case 'stop':
+      case 'suspend':
+        writes.interrupt();
+        return postmaster.suspend();
+      case 'wake':
+        return postmaster.wake();
+      case 'kill':
         writes.interrupt();
         return postmaster.kill();
       case 'dismiss':

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { serverId, type ActionResult } from '../../../../sentinel/index.js';
+import { serverId, type ActionResult, type LastResort } from '../../../../sentinel/index.js';
 import type { EngineServer, FenceResult } from '../../../../src/engines/contract/engine.js';
 import { escalate, type EscalationOptions } from '../../../../src/host/fence/escalation.js';
 import { done, failed, skipped, type FenceOutcome, type FenceAttempt } from '../../../../src/host/fence/method.js';
@@ -15,7 +15,11 @@ interface Site {
   readonly fence: FenceResult;
   readonly dismiss?: ActionResult | 'breaks';
   readonly block?: FenceOutcome | 'never';
-  readonly stop?: FenceOutcome | 'never';
+  readonly kill?: FenceOutcome | 'never';
+  readonly suspend?: FenceOutcome;
+  readonly lastResort?: LastResort;
+  readonly hasPacketFilter?: boolean;
+  readonly hasUnixSocket?: boolean;
   readonly keepsClients?: boolean;
   readonly mayAskAgain?: boolean;
 }
@@ -27,7 +31,11 @@ describe('the escalation', () => {
     fence,
     dismiss = OK,
     block,
-    stop,
+    kill,
+    suspend,
+    lastResort = 'kill',
+    hasPacketFilter = true,
+    hasUnixSocket = false,
     keepsClients = false,
     mayAskAgain = false,
   }: Site) => {
@@ -43,7 +51,14 @@ describe('the escalation', () => {
     };
     const escalation: EscalationOptions = {
       engineServer: engineServer as EngineServer,
-      serverProcess: { learn: () => undefined, stop: () => outcome(stop) },
+      serverProcess: {
+        inspect: () => Promise.resolve({ activity: 'unknown', isDurable: false, hasUnixSocket }),
+        signal: async (signal) => {
+          const { result, detail } = await outcome(signal === 'kill' ? kill : suspend);
+          return result === 'done' ? OK : { isDone: false, reason: detail, isForbidden: result === 'skipped' };
+        },
+      },
+      hasPacketFilter,
       portBlock: {
         block: () => outcome(block),
         renew: () => outcome(),
@@ -58,7 +73,7 @@ describe('the escalation', () => {
       onFenceAttempt: (report) => reports.push(report),
       mayAskAgain: () => Promise.resolve(mayAskAgain),
     };
-    const running = escalate(escalation, { askMs: 45, timeoutMs: 100, keepsClients, saveTimeoutMs: 10 });
+    const running = escalate(escalation, { askMs: 45, timeoutMs: 100, keepsClients, saveTimeoutMs: 10, lastResort });
     const nextTurn = () => new Promise<null>((resolve) => setImmediate(resolve, null));
     while ((await Promise.race([running, nextTurn()])) === null) timers.advance(1);
     const [result, tookMs] = [await running, timers.nowMs()];
@@ -90,39 +105,68 @@ describe('the escalation', () => {
     ],
     [
       'kills a server that cannot be blocked',
-      { fence: answers, stop: done('killed') },
-      ['refuse failed', 'disconnect done', 'block skipped', 'stop done'],
-      true,
-    ],
-    ['immediately kills a hung server', { fence: silent, stop: done('killed') }, ['refuse failed', 'stop done'], true],
-    [
-      'kills a hung server after three more attempts if it may ask again',
-      { fence: silent, stop: done('killed'), mayAskAgain: true },
-      ['refuse failed', 'refuse failed', 'refuse failed', 'refuse failed', 'stop done'],
+      { fence: answers, kill: done('killed') },
+      ['refuse failed', 'disconnect done', 'block skipped', 'kill done'],
       true,
     ],
     [
-      'blocks a hung server that cannot be killed',
-      { fence: silent, block: done('blocked') },
-      ['refuse failed', 'stop skipped', 'block done'],
+      'only blocks a hung server',
+      { fence: silent, block: done('blocked'), kill: done('killed') },
+      ['refuse failed', 'block done'],
       true,
+    ],
+    [
+      'blocks a hung server after three more attempts if it may ask again',
+      { fence: silent, block: done('blocked'), mayAskAgain: true },
+      ['refuse failed', 'refuse failed', 'refuse failed', 'refuse failed', 'block done'],
+      true,
+    ],
+    [
+      'kills a hung server if there is no packet filter',
+      { fence: silent, hasPacketFilter: false, block: done('blocked'), kill: done('killed') },
+      ['refuse failed', 'kill done'],
+      true,
+    ],
+    [
+      'kills a hung server that listens on a Unix socket',
+      { fence: silent, hasUnixSocket: true, block: done('blocked'), kill: done('killed') },
+      ['refuse failed', 'block done', 'kill done'],
+      true,
+    ],
+    [
+      'suspends a hung server that it may not kill',
+      { fence: silent, lastResort: 'suspend', kill: done('killed'), suspend: done('suspended') },
+      ['refuse failed', 'block skipped', 'suspend done'],
+      true,
+    ],
+    [
+      'suspends a hung server that has begun to save',
+      { fence: silent, kill: skipped('is saving'), suspend: done('suspended') },
+      ['refuse failed', 'block skipped', 'kill skipped', 'suspend done'],
+      true,
+    ],
+    [
+      'fails if a block is not enough, and there is no last resort',
+      { fence: silent, lastResort: 'none', hasUnixSocket: true, block: done('blocked'), suspend: done('suspended') },
+      ['refuse failed', 'block done'],
+      false,
     ],
     [
       'continues when a fencing method times out',
-      { fence: answers, block: 'never', stop: done('killed') },
-      ['refuse failed', 'disconnect done', 'block failed', 'stop done'],
+      { fence: answers, block: 'never', kill: done('killed') },
+      ['refuse failed', 'disconnect done', 'block failed', 'kill done'],
       true,
     ],
     [
       'fails if all fencing methods fail',
-      { fence: answers, block: failed('no'), stop: 'never' },
-      ['refuse failed', 'disconnect done', 'block failed', 'stop failed'],
+      { fence: answers, block: failed('no'), kill: 'never' },
+      ['refuse failed', 'disconnect done', 'block failed', 'kill failed', 'suspend skipped'],
       false,
     ],
     [
       'fails for a hung server if no other fencing method is available',
       { fence: silent },
-      ['refuse failed', 'stop skipped', 'block skipped'],
+      ['refuse failed', 'block skipped', 'kill skipped', 'suspend skipped'],
       false,
     ],
   ];
@@ -146,8 +190,8 @@ describe('the escalation', () => {
   }
 
   it('continues after a fencing method that throws an error', async () => {
-    const { methods } = await runEscalation({ fence: answers, dismiss: 'breaks', stop: done('killed') });
-    expect(methods).to.deep.equal(['refuse failed', 'disconnect failed', 'block skipped', 'stop done']);
+    const { methods } = await runEscalation({ fence: answers, dismiss: 'breaks', kill: done('killed') });
+    expect(methods).to.deep.equal(['refuse failed', 'disconnect failed', 'block skipped', 'kill done']);
   });
 
   it('reports the last position of the fenced server', async () => {
@@ -161,10 +205,10 @@ describe('the escalation', () => {
     const { result, reports } = await runEscalation({ fence: answers, block: 'never' });
     expect(result.isDone).to.equal(false);
     expect('reason' in result ? result.reason : '').to.match(
-      /^says BUSY; disconnect: clients were disconnected; block: timed out after \d+ ms; stop: not here$/,
+      /^says BUSY; disconnect: clients were disconnected; block: timed out after \d+ ms; kill: not here; suspend: not here$/,
     );
     const block = reports.find(({ method }) => method === 'block');
     expect(block?.server).to.equal(SERVER);
-    expect(block?.durationMs).to.equal(75);
+    expect(block?.durationMs).to.equal(85);
   });
 });

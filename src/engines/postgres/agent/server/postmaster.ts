@@ -168,6 +168,16 @@ export class Postmaster {
     return killAll(dataDir, SERVER_PROGRAMS, timers);
   }
 
+  /** The postmaster comes first, so that it starts no further process. */
+  suspend(): void {
+    signal(this.running()?.pid ?? 0, 'SIGSTOP');
+    for (const pid of processesIn(this.#options.site.dataDir, SERVER_PROGRAMS)) signal(pid, 'SIGSTOP');
+  }
+
+  wake(): void {
+    for (const pid of processesIn(this.#options.site.dataDir, SERVER_PROGRAMS)) signal(pid, 'SIGCONT');
+  }
+
   /** Before it exits, a primary sends its remaining WAL to the connected standbys. */
   async #shutDown(isUrgent: boolean): Promise<void> {
     const { site, log } = this.#options;

@@ -1,0 +1,58 @@
+// Tells a busy server from a dead one. Only its local monitor can, by looking at the process, and it tells the others.
+
+import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js';
+import type { ServerId } from '../model/ids.js';
+import type { Activity, ProcessReport } from '../model/report.js';
+import { missingMs, type ServerHealth } from '../state/detector.js';
+import { healthOf, localActivity } from '../state/server-health.js';
+import { emit, type State } from '../state/state.js';
+
+/** Why the server does not respond, according to its local monitor; null if that monitor is absent or sees no delay. */
+export function activityOf(state: State, server: ServerId): Activity | null {
+  const localMonitor = localMonitorOf(state, server);
+  if (localMonitor === state.config.self) return localActivity(state, healthOf(state, server));
+  if (localMonitor === null || !isPresent(state, localMonitor)) return null;
+  return state.peers.get(localMonitor)?.heartbeat?.views.find((view) => view.server === server)?.activity ?? null;
+}
+
+/** Whether the server is writing its data to disk, which must not be interrupted. */
+export function isSaving(activity: Activity | null): boolean {
+  return activity === 'saving' || activity === 'shutting-down';
+}
+
+/** Whether the server is known to be at work, and will respond when it has finished. */
+export function isAtWork(activity: Activity | null): activity is 'saving' | 'shutting-down' | 'slow-command' {
+  return isSaving(activity) || activity === 'slow-command';
+}
+
+const INSPECTION_INTERVAL_MS = 500;
+
+/**
+ * Inspects the local server while a response is overdue. The result outlasts the silence by one probe interval, in which
+ * the other monitors still consider the server down.
+ */
+export function maybeInspect(state: State, health: ServerHealth): void {
+  const { config, guard, now, periods } = state;
+  if (health.refusals > 0 || missingMs(health, now) <= config.downAfterMs / 4) {
+    const isOver = health.refusals > 0 ? guard.process !== 'killed' : isRecovered(health, now, periods.probeMs);
+    if (health.process !== null && isOver) noteProcess(state, health, null);
+  } else if (now - health.inspectedAtMs >= INSPECTION_INTERVAL_MS && config.lease !== null) {
+    if (!isLocalServer(state, health.server)) return;
+    health.inspectedAtMs = now;
+    emit(state, { kind: 'inspect', server: health.server });
+  }
+}
+
+export function onInspected(state: State, server: ServerId, process: ProcessReport): void {
+  const health = state.serverHealth.get(server);
+  if (health !== undefined) noteProcess(state, health, process);
+}
+
+function isRecovered({ answeredAtMs, inspectedAtMs }: ServerHealth, now: number, probeMs: number): boolean {
+  return (answeredAtMs ?? 0) >= inspectedAtMs && now - inspectedAtMs > INSPECTION_INTERVAL_MS + probeMs;
+}
+
+function noteProcess(state: State, health: ServerHealth, process: ProcessReport | null): void {
+  state.isHeartbeatDue ||= process?.activity !== health.process?.activity;
+  health.process = process;
+}

@@ -1,0 +1,84 @@
+// Decides what a local monitor does about a server that runs but does not respond. Its memory may hold the only copy of
+// some writes, so it is left alone unless a successor takes over, and killed only if nothing else can stop it.
+
+import { serversOf } from '../members/members.js';
+import type { LastResort } from '../model/action.js';
+import type { ServerId } from '../model/ids.js';
+import { lagBehind } from '../model/position.js';
+import type { Change } from '../model/request.js';
+import { currentPause } from '../state/pause.js';
+import { healthOf, localActivity } from '../state/server-health.js';
+import type { State } from '../state/state.js';
+import { isSaving } from './activity.js';
+import { isFailoverAllowed } from './confirmation.js';
+import { whyNotForcible } from './force.js';
+import { isAnswering, isReachable, successors } from './successor.js';
+import { isReachableByMajority } from './verdict.js';
+
+/** Whether the master is local and silent, and keeps its lease and its clients, because no server replaces it now. */
+export function isSpared(state: State, master: ServerId): boolean {
+  const { groupState } = state.record;
+  const { process, evidence } = healthOf(state, master);
+  if (process === null || evidence !== 'silent' || groupState?.phase !== 'stable') return false;
+  if (groupState.master !== master || groupState.restore !== undefined) return false;
+  if (requestedSuccessor(state, master) !== null) return false;
+  // A master that was suspended for lack of a lease gets a chance to respond first.
+  if (state.guard.process === 'suspended' || !state.isOdown || !isFailoverAllowed(state)) return true;
+  if (!process.isBlockable) return !mayKill(state, master);
+  return successors(state).length === 0 && !hasUnseenSuccessor(state, master);
+}
+
+/** How far the next fence of the local server may go. */
+export function lastResortFor(state: State, server: ServerId): LastResort {
+  if (mayKill(state, server)) return 'kill';
+  const health = healthOf(state, server);
+  const activity = localActivity(state, health);
+  // Only a master that goes on after its save has writes to acknowledge.
+  const mayAcknowledge = activity === 'saving' && health.report?.role === 'master';
+  return isSaving(activity) && !mayAcknowledge ? 'none' : 'suspend';
+}
+
+/** Whether another server takes over, or has done so, and no write that a monitor has seen would die with this one. */
+function mayKill(state: State, server: ServerId): boolean {
+  const { process, report } = healthOf(state, server);
+  if (state.config.isKillForbidden === true || process === null || isSaving(process.activity)) return false;
+  const successor = successorOf(state, server);
+  if (successor === null || !isReachable(state, successor)) return false;
+  const [own, theirs] = [report?.position ?? null, healthOf(state, successor).report?.position ?? null];
+  return process.isDurable || own === null || (theirs !== null && lagBehind(own, theirs) === 0);
+}
+
+/** The server that has replaced this one, or is about to; null if there is none. */
+function successorOf(state: State, server: ServerId): ServerId | null {
+  const { groupState } = state.record;
+  if (groupState === null) return null;
+  const requested = requestedSuccessor(state, server);
+  if (requested !== null) return requested;
+  if (groupState.phase === 'promoting') return groupState.target === server ? null : groupState.target;
+  if (groupState.master !== server) return currentPause(state) === null ? groupState.master : null;
+  return state.isOdown && isFailoverAllowed(state) ? (successors(state)[0] ?? null) : null;
+}
+
+/** The server that a pending request of an operator would promote; null if there is none. */
+function requestedSuccessor(state: State, master: ServerId): ServerId | null {
+  if (!state.isOdown || state.record.groupState?.master !== master) return null;
+  return [...state.requests.values()].flatMap(({ change }) => promotedBy(state, change) ?? [])[0] ?? null;
+}
+
+function promotedBy(state: State, change: Change): ServerId | undefined {
+  if (change.kind === 'force') return whyNotForcible(state, change.server) === null ? change.server : undefined;
+  if (change.kind === 'pause') return change.pause === null ? successors(state)[0] : undefined;
+  const isFailover = change.kind === 'failover' && change.isPlanned !== true;
+  return isFailover ? successors(state, { ...change, takesFailed: true })[0] : undefined;
+}
+
+/** Whether the other monitors reach a server that this one does not, and so may be able to promote it. */
+function hasUnseenSuccessor(state: State, master: ServerId): boolean {
+  return serversOf(state).some(
+    (server) =>
+      server !== master &&
+      healthOf(state, server).isDown &&
+      !isAnswering(state, server) &&
+      isReachableByMajority(state, server),
+  );
+}

@@ -1,0 +1,60 @@
+// Models what src/host/fence/ does to a local server that does not respond: inspect, block, suspend or kill it.
+
+import type { ActionResult, Input, LastResort, ServerId } from '../../../sentinel/index.js';
+import type { Cluster } from '../model/cluster.js';
+import type { Host } from '../model/host.js';
+import type { ModelServer } from '../model/model-server.js';
+
+/** What these effects need from the monitor's process. */
+export interface ProcessContext {
+  readonly cluster: Cluster;
+  readonly feed: (host: Host, input: Input) => void;
+  /** Schedules `run`, which is dropped if the monitor's process exits first. */
+  readonly later: (host: Host, ms: number, run: () => void) => void;
+  readonly killServer: (server: ModelServer) => void;
+}
+
+export function inspect(host: Host, id: ServerId, { cluster, feed, later }: ProcessContext): void {
+  const server = cluster.servers.get(id);
+  const activity = server?.isHung === true && !server.isSuspended ? 'slow-command' : 'unknown';
+  const process = { activity, isBlockable: cluster.hasWatchdog, isDurable: false } as const;
+  later(host, 1, () => feed(host, { kind: 'inspected', server: id, process }));
+}
+
+export function wake(host: Host, id: ServerId, { cluster, feed, later }: ProcessContext): void {
+  const server = cluster.servers.get(id);
+  if (server?.isSuspended === true) {
+    server.isSuspended = false;
+    server.wake();
+  }
+  later(host, 1, () => feed(host, { kind: 'performed', action: 'wake', server: id, result: DONE }));
+}
+
+/** Stops the writes of a server that has not responded to a fence. */
+export function escalate(
+  server: ModelServer,
+  lastResort: LastResort,
+  context: ProcessContext & { host: Host },
+): ActionResult {
+  const { cluster, host, killServer } = context;
+  if (!server.isUp) return DONE;
+  if (cluster.hasWatchdog) {
+    cluster.note(host, () => `blocks server ${server.n}`);
+    server.isBlocked = true;
+    return DONE;
+  }
+  if (lastResort === 'none') return { isDone: false, reason: 'no answer' };
+  cluster.note(host, () => `${lastResort}s server ${server.n}`);
+  if (lastResort === 'kill') killServer(server);
+  else Object.assign(server, { isHung: true, isSuspended: true });
+  return { ...DONE, process: lastResort === 'kill' ? 'killed' : 'suspended' };
+}
+
+/** A blocked server that responds again is fenced, and then unblocked. */
+export function maybeReadmit(server: ModelServer): void {
+  if (!server.isBlocked || !server.isUp || server.fault !== null) return;
+  if (server.role === 'master') server.fence(true);
+  server.isBlocked = false;
+}
+
+const DONE = { isDone: true, position: null } as const;
