@@ -33,7 +33,7 @@ const INSPECTION_INTERVAL_MS = 500;
  */
 export function maybeInspect(state: State, health: ServerHealth): void {
   const { config, guard, now, periods } = state;
-  if (health.refusals > 0 || missingMs(health, now) <= config.downAfterMs / 4) {
+  if (health.refusals > 0 || missingMs(health, now) <= config.downAfterMs / 2 + state.liveness.load.backlogMs) {
     const isOver = health.refusals > 0 ? guard.process !== 'killed' : isRecovered(health, now, periods.probeMs);
     if (health.process !== null && isOver) noteProcess(state, health, null);
   } else if (now - health.inspectedAtMs >= INSPECTION_INTERVAL_MS && config.lease !== null) {

@@ -22,8 +22,9 @@ export function isSpared(state: State, master: ServerId): boolean {
   if (process === null || evidence !== 'silent' || groupState?.phase !== 'stable') return false;
   if (groupState.master !== master || groupState.restore !== undefined) return false;
   if (requestedSuccessor(state, master) !== null) return false;
-  // A master that was suspended for lack of a lease gets a chance to respond first.
-  if (state.guard.process === 'suspended' || !state.isOdown || !isFailoverAllowed(state)) return true;
+  // A fenced master has no clients to keep. One that was suspended needs a lease before it can respond at all.
+  if (state.guard.state === 'fenced') return state.guard.process === 'suspended';
+  if (!state.isOdown || !isFailoverAllowed(state)) return true;
   if (!process.isBlockable) return !mayKill(state, master);
   return successors(state).length === 0 && !hasUnseenSuccessor(state, master);
 }

@@ -71,8 +71,10 @@ export function reconcileGuard(state: State): void {
   if (state.guard.state === 'fenced' && isRelinquished(state, server)) maybeRelease(state);
   noteTampering(state, server);
   if (isGone(state, server)) return;
-  if (holdsLease(state) && isSpared(state, server)) maybeWake(state, server);
-  else if (shouldUnfence(state, server) && !lacksToken(state, server)) maybeUnfence(state, server);
+  const isKept = holdsLease(state) && isSpared(state, server);
+  if (isKept || healthOf(state, server).process?.activity === 'shutting-down') maybeWake(state, server);
+  if (isKept) return;
+  if (shouldUnfence(state, server) && !lacksToken(state, server)) maybeUnfence(state, server);
   else maybeFence(state, server);
 }
 
@@ -167,7 +169,7 @@ function noteLastResort(state: State, server: ServerId, process: Guard['process'
   if (process !== null) emitEvent(state, { kind: process === 'killed' ? 'serverKilled' : 'serverSuspended', server });
 }
 
-/** A suspended master may run again under a lease. Its silence so far says nothing about it. */
+/** A suspended server may run again under a lease, or to finish its shutdown. Its silence so far says nothing about it. */
 function maybeWake(state: State, server: ServerId): void {
   const { guard } = state;
   if (guard.process !== 'suspended' || guard.state === 'fencing' || state.now - guard.sinceMs < GUARD_RETRY_MS) return;
@@ -215,7 +217,7 @@ function isSuperseded(state: State, server: ServerId): boolean {
 }
 
 function isRelinquished(state: State, server: ServerId): boolean {
-  return isUnusable(healthOf(state, server)) || (localMaster(state) === server && shouldAbandon(state, server));
+  return localMaster(state) === server ? shouldAbandon(state, server) : isUnusable(healthOf(state, server));
 }
 
 function maybeUnfence(state: State, server: ServerId): void {

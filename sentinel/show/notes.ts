@@ -207,7 +207,9 @@ function memberNotes(state: State): readonly Note[] {
 
 function pauseNotes(state: State): readonly Note[] {
   const pause = pauseNotice(state);
-  return pause === null ? [] : [{ kind: 'paused', ...pause, isMasterDown: state.isOdown }];
+  const master = state.record.groupState?.master;
+  if (pause === null || master === undefined) return [];
+  return [{ kind: 'paused', ...pause, isMasterDown: state.isOdown && !isAtWork(activityOf(state, master)) }];
 }
 
 /** Notes about drained hosts, manual rejoin, a fixed master, backoff and the confirmation delay. */

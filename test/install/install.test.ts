@@ -163,11 +163,27 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     expect(await (await site.master()).run('nft list set inet quorate_watchdog armed')).to.include('6379');
   });
 
-  it('kill a hung master', async () => {
+  it('block a hung master, and let it rejoin with its process', async () => {
     const master = await site.master();
+    const pid = await master.run('pidof redis-server');
     expect(await gapAfter('kill -STOP $(pidof redis-server)')).to.be.within(TIMED_OUT_MS, 7000);
     const log = await master.run('journalctl -u quorated -o cat');
-    expect(log).to.match(/"method":"stop","result":"done","detail":"process \d+ was killed"/);
+    expect(log).to.include('"method":"block","result":"done"');
+    await master.run('kill -CONT $(pidof redis-server)');
+    await site.settle();
+    expect(await master.run('pidof redis-server')).to.equal(pid);
+  });
+
+  it('show that a master is shutting down, and let it finish its final save', async () => {
+    const master = await site.master();
+    await master.run(`redis-cli ${PASSWORD} SET unsaved yes`);
+    const keys = Number(await master.run(`redis-cli ${PASSWORD} DBSIZE`));
+    await master.run(`redis-cli ${PASSWORD} CONFIG SET rdb-key-save-delay ${Math.ceil(9_000_000 / keys)}`);
+    await master.run('systemctl restart --no-block redis-server');
+    await master.until('ts show server | grep -F "busy (shutting down)"');
+    await master.until('systemctl is-active redis-server');
+    await site.settle();
+    expect(await master.run('journalctl -u redis-server -o cat --since -30s')).not.to.include('KILL');
   });
 
   it('let the user of the monitor block the local server, and no other port', async () => {

@@ -40,11 +40,12 @@ describe("three stock Debian hosts with Debian's Valkey", function () {
     await replicate(await master(), 'second');
   });
 
-  it('kill a master that hangs', async () => {
+  it('replace a master that hangs, and keep its process', async () => {
     const hung = await master();
     const pid = (await hung.run('systemctl show --value --property=MainPID valkey-server')).trim();
     await hung.run(`kill -STOP ${pid}`);
-    await hung.until(`test ! -e /proc/${pid}`);
+    await hung.until(`ts show server | grep -E '^[0-9.]+ +master ' | grep -v '^${hung.address} '`);
+    await hung.run(`kill -CONT ${pid}`);
     await replicate(await master(), 'third');
   });
 

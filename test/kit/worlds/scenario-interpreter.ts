@@ -50,6 +50,7 @@ interface Setup {
   servers: number;
   members?: number;
   seed: number;
+  hasWatchdog?: boolean;
   settings: Partial<CoreConfig>;
   prepare: ((world: World) => void)[];
 }
@@ -69,6 +70,8 @@ function prepareLine(setup: Setup, line: string): boolean {
   else if (word === 'stateless') setup.settings = { ...setup.settings, picksFirstMaster: true };
   else if (word === 'takeover') setup.settings = { ...setup.settings, isTakingOver: true };
   else if (word === 'own') setup.settings = { ...setup.settings, actsFrom: 'own-host' };
+  else if (word === 'packet') setup.hasWatchdog = true;
+  else if (word === 'forbid') setup.settings = { ...setup.settings, isKillForbidden: true };
   else if (word === 'leases')
     setup.settings = { ...setup.settings, lease: { ...LEASE, lengthMs: Number(first) || LEASE.lengthMs } };
   else if (word === 'first' && first === 'masters') setup.prepare.push((world) => beMasters(world, numbers));

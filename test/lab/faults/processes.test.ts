@@ -23,19 +23,7 @@ describe('processes that hang or exit', () => {
     return lab.waitFor('writes at another master', () => (lab.writes('following').some(isByOther) ? null : 'none'));
   };
 
-  it('do not leave two masters when a hung master resumes', async () => {
-    const hungMs = lab.signalServer(master.number, 'SIGSTOP');
-    await lab.waitForAcknowledged('following', { sinceMs: hungMs + 500 });
-    const wokenMs = sharedNowMs();
-    lab.server(master.number).kill('SIGCONT');
-    await lab.waitForAcknowledged('following', { sinceMs: wokenMs + 500 });
-    expect((await lab.master()).number).not.to.equal(master.number);
-    await lab.repair();
-    await lab.settle();
-    await expectSound(lab);
-  });
-
-  it('do not leave two masters when a hung master that could not be killed in time resumes', async () => {
+  it('do not leave two masters when a hung master whose process could not be inspected resumes', async () => {
     const killer = execFileSync('pgrep', ['-P', String(master.monitor.pid()), '-f', 'quorate-process']);
     process.kill(Number(killer), 'SIGSTOP');
     const hungMs = lab.signalServer(master.number, 'SIGSTOP');

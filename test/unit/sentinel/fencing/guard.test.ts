@@ -45,7 +45,14 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('fence')).to.have.length(0);
     passWithoutVoters(lab, 300);
     const [fence] = lab.wanted('fence');
-    expect(fence).to.deep.equal({ kind: 'fence', server: S(5), askMs: 90, timeoutMs: 200, keepsClients: false });
+    expect(fence).to.deep.equal({
+      kind: 'fence',
+      server: S(5),
+      askMs: 90,
+      timeoutMs: 200,
+      keepsClients: false,
+      lastResort: 'suspend',
+    });
     expect(lab.now).to.be.below(lab.state.lease.heldUntilMs);
     done(lab, 'fence');
     lab.take();
@@ -166,6 +173,7 @@ describe('the guard of the local server', () => {
       askMs: 1000,
       timeoutMs: 2000,
       keepsClients: true,
+      lastResort: 'suspend',
     });
   });
 

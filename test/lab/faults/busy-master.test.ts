@@ -1,0 +1,85 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
+import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import type { Lab } from '../../kit/lab/lab.js';
+import { documentOf } from '../../kit/lab/settling.js';
+import { expectSound, useLab, useLabWithClients } from '../../kit/lab/use-lab.js';
+
+function awaitStatus(lab: Lab, { address }: LabHost, wanted: string): Promise<void> {
+  return lab.waitFor(`the status ${wanted}`, async () => {
+    const { servers } = await documentOf(lab.host(1));
+    const status = servers.find(({ host }) => host === address)?.status;
+    return status?.kind === 'down' && status.text === wanted ? null : `it is ${status?.text}`;
+  });
+}
+
+/** Occupies the server without a client that a fence could disconnect: the reply is not awaited. */
+function occupy(host: LabHost, ...command: [string, ...string[]]): void {
+  void host.ask('redis', ...command).catch(String);
+}
+
+const fullSyncsOf = async (host: LabHost) =>
+  /sync_full:(\d+)/.exec(String(await host.ask('redis', 'INFO', 'stats')))?.[1];
+
+describe('a master that is stopped under writers', () => {
+  let lab: Lab;
+  let master: LabHost;
+  useLabWithClients({ program: quoratedProgram() }, (opened, first) => ([lab, master] = [opened, first]));
+
+  it('keeps its process, and acknowledges no queued write after it was replaced', async () => {
+    const pid = master.server?.pid();
+    const hungMs = lab.signalServer(master.number, 'SIGSTOP');
+    await lab.waitForAcknowledged('following', { sinceMs: hungMs + 500 });
+    expect((await lab.master()).number).not.to.equal(master.number);
+    await lab.repair();
+    await lab.settle();
+    await lab.waitForAcknowledged('following', { sinceMs: sharedNowMs() + 500 });
+    await expectSound(lab);
+    expect(master.server?.pid()).to.equal(pid);
+  });
+});
+
+describe('a busy master', () => {
+  let lab: Lab;
+  const program = quoratedProgram({ reboot_after: '60s' });
+  useLab(
+    { program: { ...program, redisLines: [...program.redisLines, 'enable-debug-command yes'] } },
+    (opened) => (lab = opened),
+  );
+
+  it('is named as busy, is replaced once, and rejoins with its data', async () => {
+    const first = await lab.master();
+    const pids = lab.hosts.map(({ server }) => server?.pid());
+    await first.ask('redis', 'SET', 'key', 'x');
+    occupy(first, 'DEBUG', 'SLEEP', '5');
+    await awaitStatus(lab, first, 'busy (slow command)');
+    await lab.settle();
+    const second = await lab.master();
+    expect(second.number).not.to.equal(first.number);
+    expect(await fullSyncsOf(second)).to.equal('0');
+    occupy(second, 'DEBUG', 'SLEEP', '5');
+    await awaitStatus(lab, second, 'busy (slow command)');
+    await lab.settle();
+    expect((await lab.master()).number).to.equal(second.number);
+    expect(lab.hosts.map(({ server }) => server?.pid())).to.deep.equal(pids);
+  });
+
+  it('finishes its final save while all servers shut down', async () => {
+    const master = await lab.master();
+    await master.ask('redis', 'SET', 'unsaved', 'x');
+    await master.ask('redis', 'WAIT', '2', '1500');
+    for (const host of lab.hosts) {
+      await host.ask('redis', 'CONFIG', 'SET', 'rdb-key-save-delay', '2500000');
+    }
+    for (const host of lab.hosts) occupy(host, 'SHUTDOWN', 'SAVE', 'NOW');
+    await awaitStatus(lab, master, 'busy (saving)');
+    for (const { number } of lab.hosts) await lab.server(number).ended();
+    for (const { dir } of lab.hosts) expect(readFileSync(join(dir, 'dump.rdb'), 'latin1')).to.include('unsaved');
+    await lab.repair();
+    await lab.settle();
+    expect(await (await lab.master()).ask('redis', 'GET', 'unsaved')).to.equal('x');
+  });
+});
