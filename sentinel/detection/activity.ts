@@ -15,32 +15,33 @@ export function activityOf(state: State, server: ServerId): Activity | null {
   return state.peers.get(localMonitor)?.heartbeat?.views.find((view) => view.server === server)?.activity ?? null;
 }
 
-/** Whether the server is writing its data to disk, which must not be interrupted. */
-export function isSaving(activity: Activity | null): boolean {
-  return activity === 'saving' || activity === 'shutting-down';
+/** Whether the server is saving or loading its data, which must not be interrupted. */
+export function usesFiles(activity: Activity | null): boolean {
+  return activity === 'saving' || activity === 'shutting-down' || activity === 'loading';
 }
 
 /** Whether the server is known to be at work, and will respond when it has finished. */
-export function isAtWork(activity: Activity | null): activity is 'saving' | 'shutting-down' | 'slow-command' {
-  return isSaving(activity) || activity === 'slow-command';
+export function isAtWork(activity: Activity | null): boolean {
+  return usesFiles(activity) || activity === 'slow-command';
 }
 
 const INSPECTION_INTERVAL_MS = 500;
 
 /**
- * Inspects the local server while a response is overdue. The result outlasts the silence by one probe interval, in which
+ * Inspects the local server while a report is overdue. The result outlasts the silence by one probe interval, in which
  * the other monitors still consider the server down.
  */
 export function maybeInspect(state: State, health: ServerHealth): void {
-  const { config, guard, now, periods } = state;
-  if (health.refusals > 0 || missingMs(health, now) <= config.downAfterMs / 2 + state.liveness.load.backlogMs) {
-    const isOver = health.refusals > 0 ? guard.process !== 'killed' : isRecovered(health, now, periods.probeMs);
-    if (health.process !== null && isOver) noteProcess(state, health, null);
-  } else if (now - health.inspectedAtMs >= INSPECTION_INTERVAL_MS && config.lease !== null) {
-    if (!isLocalServer(state, health.server)) return;
-    health.inspectedAtMs = now;
-    emit(state, { kind: 'inspect', server: health.server });
+  const { config, now, liveness } = state;
+  const overdueMs = Math.max(missingMs(health, now), now - (health.loadingSinceMs ?? now));
+  if (health.refusals > 0 || overdueMs <= config.downAfterMs / 2 + liveness.load.backlogMs) {
+    if (health.process !== null && isOutdated(state, health)) noteProcess(state, health, null);
+    return;
   }
+  const isDue = now - health.inspectedAtMs >= INSPECTION_INTERVAL_MS;
+  if (!isDue || config.lease === null || !isLocalServer(state, health.server)) return;
+  health.inspectedAtMs = now;
+  emit(state, { kind: 'inspect', server: health.server });
 }
 
 export function onInspected(state: State, server: ServerId, process: ProcessReport): void {
@@ -48,8 +49,10 @@ export function onInspected(state: State, server: ServerId, process: ProcessRepo
   if (health !== undefined) noteProcess(state, health, process);
 }
 
-function isRecovered({ answeredAtMs, inspectedAtMs }: ServerHealth, now: number, probeMs: number): boolean {
-  return (answeredAtMs ?? 0) >= inspectedAtMs && now - inspectedAtMs > INSPECTION_INTERVAL_MS + probeMs;
+/** The table goes on showing a kill until the server is back. */
+function isOutdated({ guard, now, periods }: State, { refusals, answeredAtMs, inspectedAtMs }: ServerHealth): boolean {
+  if (refusals > 0) return guard.process !== 'killed';
+  return (answeredAtMs ?? 0) >= inspectedAtMs && now - inspectedAtMs > INSPECTION_INTERVAL_MS + periods.probeMs;
 }
 
 function noteProcess(state: State, health: ServerHealth, process: ProcessReport | null): void {

@@ -9,7 +9,7 @@ import type { Change } from '../model/request.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf, localActivity } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { isSaving } from './activity.js';
+import { usesFiles } from './activity.js';
 import { isFailoverAllowed } from './confirmation.js';
 import { whyNotForcible } from './force.js';
 import { isAnswering, isReachable, successors } from './successor.js';
@@ -34,15 +34,15 @@ export function lastResortFor(state: State, server: ServerId): LastResort {
   if (mayKill(state, server)) return 'kill';
   const health = healthOf(state, server);
   const activity = localActivity(state, health);
-  // Only a master that goes on after its save has writes to acknowledge.
-  const mayAcknowledge = activity === 'saving' && health.report?.role === 'master';
-  return isSaving(activity) && !mayAcknowledge ? 'none' : 'suspend';
+  // Of the servers that are busy with their files, only a master that goes on afterwards has writes to acknowledge.
+  const mayAcknowledge = activity !== 'shutting-down' && health.report?.role === 'master';
+  return usesFiles(activity) && !mayAcknowledge ? 'none' : 'suspend';
 }
 
 /** Whether another server takes over, or has done so, and no write that a monitor has seen would die with this one. */
 function mayKill(state: State, server: ServerId): boolean {
   const { process, report } = healthOf(state, server);
-  if (state.config.isKillForbidden === true || process === null || isSaving(process.activity)) return false;
+  if (state.config.isKillForbidden === true || process === null || usesFiles(process.activity)) return false;
   const successor = successorOf(state, server);
   if (successor === null || !isReachable(state, successor)) return false;
   const [own, theirs] = [report?.position ?? null, healthOf(state, successor).report?.position ?? null];

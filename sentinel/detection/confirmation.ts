@@ -8,7 +8,7 @@ import { currentRestore } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { missingMs } from '../state/detector.js';
-import { activityOf, isAtWork } from './activity.js';
+import { activityOf } from './activity.js';
 import { hasLostData, isFixedMasterAhead } from './lost-data.js';
 import { successors } from './successor.js';
 import { localVerdict, pastFailureOf } from './past-failures.js';
@@ -33,7 +33,7 @@ export function isBusyAgain(state: State): boolean {
   if (record.groupState === null || !tenure.followsBusyMaster) return false;
   const { master } = record.groupState;
   const [activity, silentMs] = [activityOf(state, master), missingMs(healthOf(state, master), now)];
-  if (!isAtWork(activity) || activity === 'shutting-down') return false;
+  if (activity !== 'slow-command' && activity !== 'saving') return false;
   return silentMs < state.config.rebootAfterMs && now - silentMs - state.tenureSinceMs < BUSY_AGAIN_MS;
 }
 

@@ -75,7 +75,7 @@ export interface ProcessReport {
 }
 
 /** Why a server on a running host does not respond. `suspended` and `killed` are the work of its local monitor. */
-export type Activity = 'saving' | 'shutting-down' | 'slow-command' | 'unknown' | 'suspended' | 'killed';
+export type Activity = 'saving' | 'shutting-down' | 'loading' | 'slow-command' | 'unknown' | 'suspended' | 'killed';
 
 /** A problem with a responsive server or its cluster, described by the engine. */
 export interface Concern {

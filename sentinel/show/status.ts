@@ -87,7 +87,7 @@ export function statusOf(state: State, server: ServerId): Status {
 
 function causeOf(state: State, server: ServerId, views: readonly { readonly view: View }[]) {
   const [evidence, activity] = [mostFrequent(views.map(({ view }) => view.evidence)), activityOf(state, server)];
-  const isCause = evidence === 'silent' || (evidence === 'refused' && activity === 'killed');
+  const isCause = evidence === 'silent' || activity === 'killed' || activity === 'shutting-down';
   return isCause && activity !== null && activity !== 'unknown' ? { evidence, activity } : { evidence };
 }
 

@@ -14,6 +14,7 @@ export function busyText(note: Extract<Note, { readonly kind: 'masterBusy' | 'se
 const ACTIVITIES: Readonly<Partial<Record<Activity, string>>> = {
   saving: 'is saving its data, and responds when it has finished',
   'shutting-down': 'is saving its data before it exits',
+  loading: 'is loading its data, and responds when it has finished',
   'slow-command': 'is running a slow command, and responds when it has finished',
 };
 

@@ -62,7 +62,11 @@ export class LocalServer implements EngineServer {
   readonly process: ServerProcess = {
     inspect: () => {
       const hasAgent = this.#fault?.kind !== 'faulty' || this.#fault.fault !== 'no-agent';
-      return Promise.resolve({ activity: 'unknown', hasUnixSocket: hasAgent, isDurable: true });
+      return Promise.resolve({
+        activity: this.#isStopping ? 'shutting-down' : 'unknown',
+        hasUnixSocket: hasAgent,
+        isDurable: true,
+      });
     },
     signal: (kind, timeoutMs) => this.#act({ kind }, timeoutMs),
   };
@@ -70,6 +74,7 @@ export class LocalServer implements EngineServer {
   /** The fault in the agent's latest status, if any. */
   #fault: ProbeResult | null = null;
   #concerns: readonly Concern[] = [];
+  #isStopping = false;
   /** Persistent, because connecting costs more than the request. */
   readonly #statusLink: AgentLink;
   #isPolling = false;
@@ -98,6 +103,7 @@ export class LocalServer implements EngineServer {
         this.#isPolling = false;
         this.#fault = faultIn(response);
         this.#concerns = response.kind === 'status' ? response.concerns : [];
+        this.#isStopping = response.kind === 'status' && response.isStopping === true;
         if (this.#isUpdatePending) this.pollAgent();
       });
   }

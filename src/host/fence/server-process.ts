@@ -48,6 +48,7 @@ export class SingleProcess implements ServerProcess {
     const [state, socket, unit] = result === 'done' ? detail.split(' ') : [];
     if (socket !== undefined) this.#hasUnixSocket = socket === 'unix';
     const known = { hasUnixSocket: this.#hasUnixSocket, isDurable: false };
+    if (state === 'loading') return { ...known, activity: state };
     if (state !== 'saving') return { ...known, activity: state === 'working' ? 'slow-command' : 'unknown' };
     const isStopping = unit !== undefined && (await this.#options.isStopping(unit, timeoutMs));
     return { ...known, activity: isStopping ? 'shutting-down' : 'saving' };

@@ -112,7 +112,9 @@ const view: z.ZodMiniType<View> = z.object({
   answeredAgoMs: z.nullable(timeMs),
   divergence: z.nullable(divergence),
   isRestored: z.optional(z.literal(true)),
-  activity: z.optional(z.enum(['saving', 'shutting-down', 'slow-command', 'unknown', 'suspended', 'killed'])),
+  activity: z.optional(
+    z.enum(['saving', 'shutting-down', 'loading', 'slow-command', 'unknown', 'suspended', 'killed']),
+  ),
   concerns: z.optional(
     z
       .array(

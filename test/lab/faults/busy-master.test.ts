@@ -42,13 +42,13 @@ describe('a master that is stopped under writers', () => {
   });
 });
 
+/** A PING that the master adds to its stream after its sleep would make it diverge. */
+const LINES = ['enable-debug-command yes', 'repl-ping-replica-period 3600', 'repl-timeout 7200'];
+
 describe('a busy master', () => {
   let lab: Lab;
   const program = quoratedProgram({ reboot_after: '60s' });
-  useLab(
-    { program: { ...program, redisLines: [...program.redisLines, 'enable-debug-command yes'] } },
-    (opened) => (lab = opened),
-  );
+  useLab({ program: { ...program, redisLines: [...program.redisLines, ...LINES] } }, (opened) => (lab = opened));
 
   it('is named as busy, is replaced once, and rejoins with its data', async () => {
     const first = await lab.master();

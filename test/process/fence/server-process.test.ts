@@ -63,6 +63,14 @@ describe('the process of a server', () => {
     expect(server.isAlive()).to.equal(true);
   });
 
+  it('shows that the next process is loading its data', async () => {
+    const { server, activity } = await startKnown('key-load-delay 30000000');
+    await server.cli('SET', 'key', 'x');
+    await server.cli('SAVE');
+    void server.restart().catch(String);
+    await waitFor('the load', async () => (await activity()) === 'loading');
+  });
+
   it('shows whether it listens on a Unix socket', async () => {
     const [plain, local] = [await startKnown(), await startKnown('unixsocket local.sock')];
     expect(await plain.its.inspect(5000)).to.include({ hasUnixSocket: false });

@@ -102,6 +102,7 @@ export const responseSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('status'),
     process: z.enum(['runs', 'restarts', 'none']),
+    isStopping: z.optional(z.literal(true)),
     problem: z.nullable(problem),
     concerns: z.readonly(z.array(concern)),
   }),

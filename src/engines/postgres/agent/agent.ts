@@ -306,7 +306,8 @@ export class Agent {
       ...(unlisted === null ? [] : [unlisted]),
       ...this.#parameters.concerns,
     ];
-    return { kind: 'status', process, problem: this.#problem(), concerns };
+    const isStopping = this.#context.postmaster.running()?.status === 'stopping';
+    return { kind: 'status', process, ...(isStopping && { isStopping }), problem: this.#problem(), concerns };
   }
 
   #problem(): Problem | null {
