@@ -71,9 +71,8 @@ export function reconcileGuard(state: State): void {
   if (state.guard.state === 'fenced' && isRelinquished(state, server)) maybeRelease(state);
   noteTampering(state, server);
   if (isGone(state, server)) return;
-  const isKept = holdsLease(state) && isSpared(state, server);
-  if (isKept || healthOf(state, server).process?.activity === 'shutting-down') maybeWake(state, server);
-  if (isKept) return;
+  if (shouldWake(state, server)) return maybeWake(state, server);
+  if (holdsLease(state) && isSpared(state, server)) return;
   if (shouldUnfence(state, server) && !lacksToken(state, server)) maybeUnfence(state, server);
   else maybeFence(state, server);
 }
@@ -169,10 +168,17 @@ function noteLastResort(state: State, server: ServerId, process: Guard['process'
   if (process !== null) emitEvent(state, { kind: process === 'killed' ? 'serverKilled' : 'serverSuspended', server });
 }
 
-/** A suspended server may run again under a lease, or to finish its shutdown. Its silence so far says nothing about it. */
+/** A suspended server may run again under a lease, or to finish its shutdown. */
+function shouldWake(state: State, server: ServerId): boolean {
+  if (state.guard.process !== 'suspended' || state.guard.state === 'fencing') return false;
+  if (healthOf(state, server).process?.activity === 'shutting-down') return true;
+  return holdsLease(state) && (isSpared(state, server) || shouldUnfence(state, server));
+}
+
+/** The silence of a suspended server says nothing about it. */
 function maybeWake(state: State, server: ServerId): void {
   const { guard } = state;
-  if (guard.process !== 'suspended' || guard.state === 'fencing' || state.now - guard.sinceMs < GUARD_RETRY_MS) return;
+  if (state.now - guard.sinceMs < GUARD_RETRY_MS) return;
   state.guard = { ...guard, process: null };
   become(state, 'unknown');
   forgetSilence(healthOf(state, server), state.now);

@@ -8,7 +8,7 @@ export function statusText(status: Status): string {
     case 'down':
     case 'suspect':
       if (status.activity === undefined) return `${status.kind} (${status.evidence})`;
-      return `${isAtWork(status.activity) ? 'busy' : status.kind} (${status.activity.replace('-', ' ')})`;
+      return `${isAtWork(status.activity) ? 'busy' : 'down'} (${status.activity.replace('-', ' ')})`;
     case 'faulty':
       return status.fault.replace('-', ' ');
     case 'writesRefused':

@@ -1,6 +1,6 @@
 // Every status that a server can have. The compiler rejects each list if a name is missing.
 
-import type { Evidence, Fault, PlainStatus, Status, WriteStop } from '../../../sentinel/index.js';
+import type { Activity, Evidence, Fault, PlainStatus, Status, WriteStop } from '../../../sentinel/index.js';
 
 const PLAIN = namesOf<PlainStatus>({
   ok: 1,
@@ -46,6 +46,14 @@ const DOUBTS = namesOf<Exclude<Evidence, 'fenced' | 'unfence-failed'>>({
   restore: 1,
   'crash-loop': 1,
 });
+const ACTIVITIES = namesOf<Exclude<Activity, 'unknown'>>({
+  saving: 1,
+  'shutting-down': 1,
+  loading: 1,
+  'slow-command': 1,
+  suspended: 1,
+  killed: 1,
+});
 const STOPS: Readonly<Record<WriteStop['cause'], WriteStop>> = {
   'no-lease': { cause: 'no-lease' },
   unfencing: { cause: 'unfencing' },
@@ -66,6 +74,7 @@ export const EVERY_STATUS: readonly Status[] = [
   ...PLAIN.map((kind) => ({ kind })),
   ...FAULTS.map((fault) => ({ kind: 'faulty', fault }) as const),
   ...DOUBTS.flatMap((evidence) => [{ kind: 'down', evidence } as const, { kind: 'suspect', evidence } as const]),
+  ...ACTIVITIES.map((activity) => ({ kind: 'down', evidence: 'silent', activity }) as const),
   ...Object.values(STOPS).map((stop) => ({ kind: 'writesRefused', stop }) as const),
   { kind: 'savingDivergedWrites', percent: null },
   { kind: 'copying', method: 'cloning', percent: 40 },
