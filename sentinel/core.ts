@@ -55,7 +55,7 @@ import { evaluateMaster } from './detection/verdict.js';
 import { expireRequests, onForwardedResponse, onRequest, evaluateRequests } from './failover/request-checks.js';
 import { EMPTY_RECORD, type DurableRecord } from './model/record.js';
 import { maybeAdoptLostChange, maybeCatchUp, onGroupState, onWrite, onWritten } from './consensus/group-state-write.js';
-import { onDivergedWritesDiscarded, onSaveProgress, onSaveResult } from './repair/diverged-writes.js';
+import { onDivergedWritesDiscarded, onReinitializing, onSaveProgress, onSaveResult } from './repair/diverged-writes.js';
 import { maybeSavePause } from './state/pause.js';
 import { healthOf } from './state/server-health.js';
 import { emitEvent, type State } from './state/state.js';
@@ -285,6 +285,8 @@ function onInput(state: State, input: Input): void {
       return onPerformedFor(state, input);
     case 'saveProgress':
       return onSaveProgress(state, input.server, input.percent);
+    case 'reinitializing':
+      return onReinitializing(state, input.server);
     case 'divergedWritesDiscarded':
       return onDivergedWritesDiscarded(state, input.server);
     case 'virtualAddressMoved':

@@ -4,7 +4,7 @@ export type { Action, ActionResult, DelegatedAction, LastResort, Requester, Serv
 export type { GroupEvent, FailoverSummary, EventData, Removal } from './model/event.js';
 export type { CoreConfig, LeaseLength } from './model/config.js';
 export type { Backoff } from './detection/confirmation.js';
-export type { Effect } from './model/effect.js';
+export type { Effect, FullSyncRule } from './model/effect.js';
 export type { Exclusion } from './detection/selection.js';
 export { detachmentHere, isFenceConfirmed } from './detection/witnesses.js';
 export type { Detachment } from './detection/witnesses.js';

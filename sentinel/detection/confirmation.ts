@@ -9,7 +9,7 @@ import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { missingMs } from '../state/detector.js';
 import { activityOf } from './activity.js';
-import { hasLostData, isFixedMasterAhead } from './lost-data.js';
+import { hasLostData, isFixedMasterAhead, isMasterStillBest } from './lost-data.js';
 import { successors } from './successor.js';
 import { localVerdict, pastFailureOf } from './past-failures.js';
 import { isMasterFixed } from '../members/fixed-master.js';
@@ -17,7 +17,7 @@ import { isMasterFixed } from '../members/fixed-master.js';
 /** Applies to automatic failovers only. */
 export function isFailoverAllowed(state: State): boolean {
   if (currentRestore(state) !== null) return false;
-  if (currentPause(state) !== null || awaitsOperator(state)) return false;
+  if (currentPause(state) !== null || awaitsOperator(state) || isMasterStillBest(state)) return false;
   return !isLossUnconfirmed(state) && currentBackoff(state) === null && !isBusyAgain(state);
 }
 

@@ -1,11 +1,12 @@
 // Tracks the master's highest known position. Neither a successor nor the master itself may fall far below it.
 
-import { isEnough } from '../members/members.js';
+import { isEnough, localMonitorOf } from '../members/members.js';
 import { highWaterMarkPeriodMs } from '../members/pace.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { confirmedPosition, furthest, hasDiverged, lagBehind, reachIn } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { missingMs, type ServerHealth } from '../state/detector.js';
+import { currentPause } from '../state/pause.js';
 import { isDataReplaced } from '../state/restore.js';
 import { emitEvent, save, type State } from '../state/state.js';
 import {
@@ -13,11 +14,11 @@ import {
   hasRestarted,
   isAlone,
   isFixedMasterAhead,
-  isFixedMasterEmpty,
   isKnownBehind,
+  isKnownStale,
   othersOf,
 } from './lost-data.js';
-import { lacksData } from './successor.js';
+import { canBeHeldBack, lacksData, successors } from './successor.js';
 import { viewsOf } from './verdict.js';
 
 interface Reports {
@@ -41,7 +42,7 @@ export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { be
     ? report.position
     : confirmedPosition(known, report.position, state.config.maxLagBytes);
   if (position !== report.position) health.isReportWanted = true;
-  if (isKnownBehind(state.record.highWaterMark, position)) maybeReportLoss(state, health.server, [position]);
+  if (isKnownBehind(state.record.highWaterMark, position)) reportLoss(state, health.server, position);
   remember(state, isAlone(state) ? position : nextHighWaterMark(state.record.highWaterMark, position));
 }
 
@@ -108,41 +109,71 @@ function nextHighWaterMark(highWaterMark: Position | null, position: Position): 
 }
 
 /**
- * Accepts the master's remaining data as authoritative when no server can replace it. This is immediate if no server
- * has better data, as after a power cut in which each started a new lineage. Otherwise a server with better data is
- * given time to return, unless the failover could not win an election anyway.
+ * Accepts the master's remaining data as authoritative once no other server can have better data, as after a power cut
+ * in which each started a new lineage, or if a failover could not win an election anyway.
  */
 export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   const position = health.report?.position ?? null;
   if (!health.isDown || missingMs(health, state.now) > 0 || position === null || !hasLostData(state, health)) return;
   if (isDataReplaced(state)) return;
-  const others = othersOf(state, health);
-  const isBest = others.every((other) => isNoBetter(state, other, health));
+  if (othersOf(state, health).some((other) => isExpected(state, other))) health.expectedAtMs = state.now;
   const waitedMs = state.now - (health.downSinceMs ?? state.now);
   const isOutvoted = waitedMs > state.config.downAfterMs && isAcceptedByOthers(state, health.server, position);
-  if (!isBest && !isOutvoted && !isWaitOver(state, health, others)) return;
+  if (!isOutvoted && awaitedServers(state, health).length > 0) return;
   health.isRestarted = false;
-  if (!isBest || health.report?.hasData === false || isKnownBehind(state.record.highWaterMark, position)) {
-    maybeReportLoss(state, health.server, [position]);
-  }
+  // A replica that has already copied the master says nothing about what was lost.
+  const isRestartedToo = (other: ServerHealth): boolean =>
+    isNoBetter(state, other, health) && other.report?.position?.lineage !== position.lineage;
+  if (isKnownStale(state, health) || !othersOf(state, health).every(isRestartedToo))
+    reportLoss(state, health.server, position);
   save(state, { highWaterMark: position });
 }
 
-/** Whether no server with better data is to be expected any more. */
-function isWaitOver(state: State, master: ServerHealth, others: readonly ServerHealth[]): boolean {
-  if (isFixedMasterEmpty(state, master)) return false;
-  if (state.now - (master.downSinceMs ?? state.now) > state.config.rebootAfterMs) return true;
-  return isFixedMasterAhead(state, master) && others.every((other) => other.isDown || isFinal(state, other, master));
+/**
+ * The servers that may have better data than a master that has lost some. No timeout ends the wait of a master that is
+ * known to be stale, unless nothing can hold it back anyway.
+ */
+export function awaitedServers(state: State, master: ServerHealth): readonly ServerId[] {
+  const better = othersOf(state, master).filter((other) => !isNoBetter(state, other, master));
+  const awaited = better.map(({ server }) => server);
+  const hasWaited = (sinceMs: number): boolean => state.now - sinceMs > state.config.rebootAfterMs;
+  const downSinceMs = master.downSinceMs ?? state.now;
+  if (!canBeHeldBack(state, master.server)) return hasWaited(downSinceMs) ? [] : awaited;
+  if (isFixedMasterAhead(state, master) && better.every((other) => other.isDown || isFinal(state, other, master)))
+    return [];
+  const [{ highWaterMark }, position] = [state.record, master.report?.position ?? null];
+  const isComparable = highWaterMark !== null && position !== null && reachIn(highWaterMark, position) !== null;
+  if (isComparable || isKnownStale(state, master)) return awaited;
+  return hasWaited(Math.max(downSinceMs, master.expectedAtMs)) ? [] : awaited;
 }
 
 /**
- * Reports how far the new master's best position falls short of the old high-water mark. Call before moving the mark.
+ * Whether the server is loading, is silent on a running host as during its final save, or would replace the master but
+ * for a pause.
  */
+function isExpected(state: State, { server, loadingSinceMs, unansweredSinceMs }: ServerHealth): boolean {
+  if (unansweredSinceMs === null)
+    return loadingSinceMs !== null || (currentPause(state) !== null && successors(state).includes(server));
+  const localMonitor = localMonitorOf(state, server);
+  const evidence = viewsOf(state, server).find(({ monitor }) => monitor === localMonitor)?.view.evidence;
+  return evidence === 'silent' || evidence === 'loading';
+}
+
+/** Reports how far a successor's best position falls short of the voters' high-water mark. Call before moving it. */
 export function maybeReportLoss(state: State, server: ServerId, positions: readonly (Position | null)[]): void {
   const highWaterMark = state.votedHighWaterMark?.highWaterMark ?? state.record.highWaterMark;
   const known = positions.filter((position) => position !== null);
-  if (highWaterMark === null || highWaterMark.offset === 0 || known.length === 0) return;
-  const lags = known.flatMap((position) => lagBehind(highWaterMark, position) ?? []);
+  if (known.length > 0) reportShortfall(state, server, highWaterMark, known);
+}
+
+/** For a master that keeps its role. The marks of the last election may be older than its snapshot. */
+function reportLoss(state: State, server: ServerId, position: Position): void {
+  reportShortfall(state, server, state.record.highWaterMark, [position]);
+}
+
+function reportShortfall(state: State, server: ServerId, mark: Position | null, positions: readonly Position[]): void {
+  if (mark === null || mark.offset === 0) return;
+  const lags = positions.flatMap((position) => lagBehind(mark, position) ?? []);
   const bytes = lags.length === 0 ? null : Math.min(...lags);
   if (bytes !== 0) emitEvent(state, { kind: 'writesLost', server, bytes });
 }
@@ -160,17 +191,19 @@ function isAcceptedByOthers(state: State, master: ServerId, { lineage }: Positio
 }
 
 /**
- * Whether the server responds and has no more of the old lineage than the master. If it has none of it and the master
- * is empty, it must be empty too.
+ * Whether the server responds and has no more of the old lineage than the master. Data that cannot be compared, as from
+ * an append-only file, may be better than data that is known to be stale.
  */
 function isNoBetter(state: State, other: ServerHealth, master: ServerHealth): boolean {
   const { highWaterMark } = state.record;
   const { report, unansweredSinceMs, loadingSinceMs } = other;
   if (report === null || unansweredSinceMs !== null || loadingSinceMs !== null) return false;
   if (highWaterMark === null || report.position === null) return false;
-  const reach = reachIn(highWaterMark, report.position);
-  if (reach === null) return master.report?.hasData === true || report.hasData === false;
-  const own = master.report?.position ?? null;
+  const [reach, own] = [reachIn(highWaterMark, report.position), master.report?.position ?? null];
+  if (reach === null) {
+    const isCopy = report.position.lineage === own?.lineage;
+    return isCopy || report.hasData === false || (master.report?.hasData === true && !isKnownStale(state, master));
+  }
   return isFinal(state, other, master) && own !== null && reach <= (reachIn(highWaterMark, own) ?? -1);
 }
 

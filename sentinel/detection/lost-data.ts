@@ -8,14 +8,36 @@ import type { ServerHealth } from '../state/detector.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { lacksData, successors } from './successor.js';
+import { canBeHeldBack, isAnswering, lacksData, successors } from './successor.js';
 
 /** If so, a replica that still has the data must be promoted before it resynchronizes from the master. */
 export function hasLostData(state: State, health: ServerHealth): boolean {
   const { report, server } = health;
   if (state.record.groupState?.master !== server || report?.role !== 'master' || isAlone(state)) return false;
   if (lacksData(state, report)) return true;
-  return report.position !== null && hasRestarted(state, health) && isAnotherAhead(state, report.position);
+  return hasRestarted(state, health) && (isAnotherAhead(state, health) || hasGoneBack(state, health));
+}
+
+/** Whether the master has lost so little, and its successor so much, that a failover would save nothing. */
+export function isMasterStillBest(state: State): boolean {
+  const master = state.record.groupState?.master;
+  const health = master === undefined ? null : healthOf(state, master);
+  if (health === null || health.report === null || !isAnswering(state, health.server)) return false;
+  return hasLostData(state, health) && !lacksData(state, health.report) && !isAnotherAhead(state, health);
+}
+
+/** Whether a master that is held back was seen to restart below the high-water mark, by however little. */
+function hasGoneBack(state: State, master: ServerHealth): boolean {
+  if (state.config.resyncsByItself !== true || !master.isRestarted || !canBeHeldBack(state, master.server))
+    return false;
+  return ownOffset(state, master) < (state.record.highWaterMark?.offset ?? 0);
+}
+
+/** How far a restarted master's data reaches: what it has kept, and what it may have accepted since. */
+function ownOffset({ record: { highWaterMark } }: State, { report, servedOffset }: ServerHealth): number {
+  const position = report?.position ?? null;
+  if (position === null) return 0;
+  return Math.max(servedOffset, (highWaterMark && reachIn(highWaterMark, position)) ?? position.offset);
 }
 
 /** Whether the master has restarted into a new lineage while the high-water mark is still in the old one. */
@@ -45,9 +67,11 @@ export function isFixedMasterAhead(state: State, master: ServerHealth): boolean 
   });
 }
 
-/** Such a master would overwrite the only other copy, however late that returns. */
-export function isFixedMasterEmpty(state: State, master: ServerHealth): boolean {
-  return soleVoterOf(state) !== undefined && master.report?.hasData === false && hasLostData(state, master);
+/** Whether the server is empty, or its position shows that it is missing writes that the master had. */
+export function isKnownStale({ record: { highWaterMark } }: State, { report }: ServerHealth): boolean {
+  const position = report?.position ?? null;
+  if (highWaterMark === null || position === null) return false;
+  return (lagBehind(highWaterMark, position) ?? (report?.hasData === false ? highWaterMark.offset : 0)) > 0;
 }
 
 /** False if the lineages cannot be compared, as after a restart from an append-only file, which may have lost nothing. */
@@ -60,13 +84,14 @@ export function othersOf(state: State, master: ServerHealth): readonly ServerHea
 }
 
 /** Whether another server has writes that the master has lost, and more than the master has taken since its restart. */
-function isAnotherAhead(state: State, master: Position): boolean {
-  const { highWaterMark } = state.record;
+function isAnotherAhead(state: State, master: ServerHealth): boolean {
+  const [{ highWaterMark }, own] = [state.record, master.report?.position ?? null];
+  if (highWaterMark === null || own === null) return false;
   return rivalsOf(state).some((server) => {
     const { isDown, report } = healthOf(state, server);
     const position = isDown ? null : (report?.position ?? null);
-    if (highWaterMark === null || position === null || position.lineage === master.lineage) return false;
-    return (reachIn(highWaterMark, position) ?? 0) > master.offset;
+    if (position === null || position.lineage === own.lineage) return false;
+    return (reachIn(highWaterMark, position) ?? 0) > ownOffset(state, master);
   });
 }
 

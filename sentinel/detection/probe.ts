@@ -38,6 +38,7 @@ import { healthOf } from '../state/server-health.js';
 import { sendHeartbeatSoon, emit, emitEvent, sendAll, type State } from '../state/state.js';
 import type { View } from '../model/message.js';
 import { completed } from '../model/position.js';
+import { fullSyncRuleOf, withholdsFullSyncs } from './full-sync.js';
 
 export function onProbeResult(state: State, server: ServerId, reported: ProbeResult): void {
   const health = state.serverHealth.get(server);
@@ -211,8 +212,10 @@ function probe(state: State, health: ServerHealth): void {
   const depth = isPingEnough(state, health) ? 'ping' : 'report';
   health.askedAtMs = state.now;
   health.isReportWanted = false;
-  if (state.config.isCluster === true) onProbeResult(state, health.server, healthyReport(health.server, null));
-  else emit(state, { kind: 'probe', server: health.server, depth, timeoutMs: timeoutMs(state, health.server) });
+  const { server } = health;
+  if (state.config.isCluster === true) return onProbeResult(state, server, healthyReport(server, null));
+  const fullSync = depth === 'report' ? fullSyncRuleOf(state, server) : null;
+  emit(state, { kind: 'probe', server, depth, timeoutMs: timeoutMs(state, server), ...(fullSync && { fullSync }) });
 }
 
 /** The probe timeout. On a slow network, a new connection needs several round trips before the first response. */
@@ -288,10 +291,20 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
       role: report.role,
     });
   }
+  if (withholdsFullSyncs(state)) renewFullSyncRule(state, health, before);
   health.isKeepingUp = isKeepingUp(state, report);
   maybeRaiseHighWaterMark(state, health, { before, report });
   noteTimeline(state, health.server, report);
   noteEnforcement(state, health.server, report);
+}
+
+/** The rule travels with a request for a report. It is due in a new lineage, and while a replica waits for its source. */
+function renewFullSyncRule(state: State, health: ServerHealth, before: ServerReport | null): void {
+  const { position = null, upstream = null } = health.report ?? {};
+  if (position?.lineage !== before?.position?.lineage) wantReport(state, health);
+  if (upstream === null || (upstream.isLinked && before?.upstream?.isLinked === true)) return;
+  const source = state.serverHealth.get(upstream.master);
+  if (source !== undefined) source.isReportWanted = true;
 }
 
 /**

@@ -164,17 +164,24 @@ export function hasLostWrites(state: State, server: ServerId, position: Position
 }
 
 /**
- * A server that has the old data may be temporarily ineligible. It is awaited for `rebootAfterMs` after the master was
- * lost.
+ * A server that has the old data may be unreachable or ineligible. An empty successor waits for it indefinitely. One
+ * whose data merely cannot be compared waits for `rebootAfterMs` after the master was lost.
  */
 function isWorthWaiting(state: State, highWaterMark: Position, emptied: ServerId): boolean {
   const lostAtMs = healthOf(state, state.record.groupState?.master ?? emptied).downSinceMs;
-  if (lostAtMs === null || state.now - lostAtMs > state.config.rebootAfterMs) return false;
+  const isEmpty = healthOf(state, emptied).report?.hasData === false && canBeHeldBack(state, emptied);
+  if (lostAtMs === null || (!isEmpty && state.now - lostAtMs > state.config.rebootAfterMs)) return false;
+  if (isEmpty && serversOf(state).some((server) => server !== emptied && !isAnswering(state, server))) return true;
   return serversOf(state).some((server) => {
     const { isDown, report } = healthOf(state, server);
     const position = server === emptied || isDown ? null : (report?.position ?? null);
     return position !== null && sharedLineage(highWaterMark, position) !== null;
   });
+}
+
+/** Whether the server can be kept from accepting writes and serving full syncs while better data is awaited. */
+export function canBeHeldBack(state: State, server: ServerId): boolean {
+  return state.config.lease !== null && localMonitorOf(state, server) !== null;
 }
 
 /**

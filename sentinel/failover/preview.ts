@@ -7,6 +7,7 @@ import { isAnswering } from '../detection/successor.js';
 import { neededWitnesses } from '../detection/witnesses.js';
 import { isNeverPromoted } from '../model/config.js';
 import { areDivergedWritesSaved } from '../repair/diverged-writes.js';
+import { withholdsFullSyncs } from '../detection/full-sync.js';
 import { serversOf } from '../members/members.js';
 import { catchUpMs } from '../members/pace.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
@@ -59,7 +60,7 @@ export interface Loss {
   readonly others: readonly { readonly server: ServerId; readonly fate: Fate }[];
 }
 
-/** `overwritten`: it already replicates from the new master, or its host cannot save diverged writes. */
+/** `overwritten`: it already follows the new master, which cannot withhold its data, or its host cannot save diverged writes. */
 export type Fate = 'saved' | 'saved-on-return' | 'overwritten';
 
 export type PreviewedChange = Extract<Change, { readonly kind: 'order' | 'failover' | 'force' | 'reset' }>;
@@ -114,7 +115,7 @@ function lossBy(state: State, master: ServerId, servers: readonly ServerId[]): L
 }
 
 function fateOf(state: State, server: ServerId, master: ServerId): Fate {
-  if (!areDivergedWritesSaved(state, server) || healthOf(state, server).report?.upstream?.master === master)
-    return 'overwritten';
+  const isUnchecked = healthOf(state, server).report?.upstream?.master === master && !withholdsFullSyncs(state);
+  if (!areDivergedWritesSaved(state, server) || isUnchecked) return 'overwritten';
   return isAnswering(state, server) ? 'saved' : 'saved-on-return';
 }

@@ -54,6 +54,8 @@ export interface CoreConfig {
   readonly neverPromoted?: readonly ServerId[];
   /** The servers hold no data, so the first one that responds may become the first master. */
   readonly picksFirstMaster?: boolean;
+  /** A replica that cannot continue its master's stream replaces its data by a full sync, without being told to. */
+  readonly resyncsByItself?: boolean;
   /**
    * Another supervisor runs in place of each absent voter. Until the first group state, which then needs all voters,
    * the servers are left to it.

@@ -20,6 +20,7 @@ export type Effect =
       readonly server: ServerId;
       readonly depth: 'ping' | 'report';
       readonly timeoutMs: number;
+      readonly fullSync?: FullSyncRule | undefined;
     }
   /** Look at the process of the local server, which does not respond; report with `inspected`. */
   | { readonly kind: 'inspect'; readonly server: ServerId }
@@ -51,3 +52,13 @@ export type Effect =
   | { readonly kind: 'releaseVirtualAddress'; readonly timeoutMs: number }
   | { readonly kind: 'event'; readonly event: GroupEvent }
   | { readonly kind: 'answer'; readonly id: string; readonly outcome: Outcome };
+
+/**
+ * The members that must get no full sync from a server, because it might overwrite writes that only they have. Without
+ * a rule, a server that is in service serves everybody.
+ */
+export interface FullSyncRule {
+  /** The server's lineage in its last report. For any other the rule says nothing, and nothing may change. */
+  readonly lineage: string | null;
+  readonly withheldFrom: readonly ServerId[];
+}

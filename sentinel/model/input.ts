@@ -38,6 +38,8 @@ export type Input =
     }
   /** Progress in saving diverged writes; null if unknown. */
   | { readonly kind: 'saveProgress'; readonly server: ServerId; readonly percent: number | null }
+  /** An operator has this monitor's server copy all data again. */
+  | { readonly kind: 'reinitializing'; readonly server: ServerId }
   /** An operator discards diverged writes that could not be saved. */
   | { readonly kind: 'divergedWritesDiscarded'; readonly server: ServerId }
   /** How a `claimVirtualAddress` or a `releaseVirtualAddress` ended; exactly one per effect. */

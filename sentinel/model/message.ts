@@ -197,6 +197,8 @@ export interface View {
   /** From its last report; absent if there are none. */
   readonly concerns?: readonly Concern[] | undefined;
   readonly isRestored?: true | undefined;
+  /** This monitor has saved the server's diverged writes, or an operator has discarded them. */
+  readonly mayDiscard?: true | undefined;
   /** Only from its local monitor: why it does not respond, or did not a moment ago. */
   readonly activity?: Activity | undefined;
 }

@@ -24,6 +24,8 @@ export type Rule =
   | 'latest-leader-acts'
   | 'high-water-mark'
   | 'save-before-follow'
+  /** No server serves a full sync to a member that may have writes which it lacks, until they are saved. */
+  | 'withhold-full-sync'
   /** A witness stops acknowledging the writes of the lost master before its position is read. */
   | 'detach-witnesses'
   /** A server leaves a synchronous group only when enough others have all writes that it has acknowledged. */

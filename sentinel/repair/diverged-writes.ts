@@ -1,13 +1,14 @@
 // Saves a server's diverged writes before it is made to follow the master.
 
 import { forkOf } from '../model/position.js';
-import { hasFreshReport } from '../detection/successor.js';
+import { hasOwnWrites, withholdsFullSyncs } from '../detection/full-sync.js';
+import { canBeHeldBack, hasFreshReport } from '../detection/successor.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
-import { isLocalServer, localMonitorOf } from '../members/members.js';
+import { isLocalServer } from '../members/members.js';
 import type { ServerReport } from '../model/report.js';
 import { emit, emitEvent, type Divergence, type State } from '../state/state.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, isDiscardable } from '../state/server-health.js';
 
 export const SAVE_RETRY_MS = 10_000;
 
@@ -49,9 +50,7 @@ function isLocalMonitorAwaited(state: State, server: ServerId, { isFenced }: Ser
 
 /** Whether the server's diverged writes have been saved, or discarded by an operator. */
 export function mayDiscard(state: State, server: ServerId): boolean {
-  const { report } = healthOf(state, server);
-  const known = report === null ? null : divergenceOf(state, server, report);
-  return known?.state === 'saved' || known?.state === 'discarded';
+  return isDiscardable(state, healthOf(state, server));
 }
 
 export function onSaveResult(state: State, server: ServerId, result: ActionResult): void {
@@ -84,6 +83,15 @@ export function onDivergedWritesDiscarded(state: State, server: ServerId): void 
   emitEvent(state, { kind: 'divergedWritesDiscarded', server, text: known.reason });
 }
 
+/** An operator who rebuilds a replica gives up its data, as does a restore. */
+export function onReinitializing(state: State, server: ServerId): void {
+  const { report } = healthOf(state, server);
+  if (report === null || !withholdsFullSyncs(state) || state.divergences.get(server)?.state === 'underway') return;
+  const { instance } = report;
+  state.divergences.set(server, { instance, state: 'discarded', sinceMs: state.now, percent: null, reason: '' });
+  state.isHeartbeatDue = true;
+}
+
 /** Called once the server matches the group state. */
 export function forgetDivergence(state: State, server: ServerId): void {
   if (state.divergences.get(server)?.state === 'underway') return;
@@ -92,7 +100,7 @@ export function forgetDivergence(state: State, server: ServerId): void {
 
 /** Saving requires leases and a local monitor. Without them, an old master follows immediately. */
 export function areDivergedWritesSaved(state: State, server: ServerId): boolean {
-  return state.config.lease !== null && localMonitorOf(state, server) !== null;
+  return canBeHeldBack(state, server);
 }
 
 function divergenceOf(state: State, server: ServerId, { instance }: ServerReport): Divergence | null {
@@ -121,13 +129,6 @@ function isProvenPrefix(state: State, server: ServerId, report: ServerReport, ma
   if (report.position === null || reference === null) return false;
   if (!isLocalServer(state, server) && report.isFenced !== true) return false;
   return forkOf(reference, report.position)?.bytes === 0;
-}
-
-/** Whether a replica is known to be ahead. After a forced promotion, data that cannot be compared count as well. */
-function hasOwnWrites(state: State, { position, hasData }: ServerReport, master: ServerId): boolean {
-  const reference = healthOf(state, master).report?.position ?? null;
-  const fork = position === null || reference === null ? null : forkOf(reference, position);
-  return fork === null ? hasData === true && state.record.groupState?.forced === master : fork.bytes > 0;
 }
 
 function begin(state: State, server: ServerId, { instance }: ServerReport, master: ServerId): void {

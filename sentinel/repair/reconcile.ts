@@ -19,6 +19,7 @@ import { holdsLease } from '../lease/lease.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { currentRestore } from '../state/restore.js';
 import { forgetDivergence, mayDiscard, mayFollow, mayHoldMore } from './diverged-writes.js';
+import { awaitsSave, withholdsFullSyncs } from '../detection/full-sync.js';
 import { emit, emitEvent, type Correction, type State } from '../state/state.js';
 import { compareGroupStates, type GroupState } from '../model/group-state.js';
 import { hasLostData } from '../detection/lost-data.js';
@@ -106,13 +107,16 @@ function knowsItsGroupState(state: State, voter: MonitorId): boolean {
 
 function isAsInGroupState(state: State, server: ServerId, groupState: GroupState): boolean {
   const { report } = healthOf(state, server);
-  return report?.upstream?.master === groupState.master && report.upstream.isDetached !== true;
+  if (report?.upstream?.master !== groupState.master || report.upstream.isDetached === true) return false;
+  return !awaitsSave(state, server, groupState.master);
 }
 
 function noteAgreement(state: State, server: ServerId): void {
-  forgetDivergence(state, server);
+  const isLinked = healthOf(state, server).report?.upstream?.isLinked === true;
+  // The record of the copy is what permits the full sync.
+  if (isLinked || !withholdsFullSyncs(state) || !mayDiscard(state, server)) forgetDivergence(state, server);
   const correction = state.corrections.get(server);
-  if (correction === undefined || healthOf(state, server).report?.upstream?.isLinked !== true) return;
+  if (correction === undefined || !isLinked) return;
   if (correction.followSentAtMs !== null) emitEvent(state, { kind: 'replicaConnected', server });
   state.corrections.delete(server);
 }

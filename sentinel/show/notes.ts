@@ -13,7 +13,7 @@ import {
   type Backoff,
   awaitsOperator,
 } from '../detection/confirmation.js';
-import { currentFailure, isDrained, pauseNotice } from '../state/pause.js';
+import { currentFailure, currentPause, isDrained, pauseNotice } from '../state/pause.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { maxLengthMs } from '../lease/lease-length.js';
 import {
@@ -37,6 +37,7 @@ import { currentRestore } from '../state/restore.js';
 import type { State } from '../state/state.js';
 import { bestForcible } from '../detection/force.js';
 import {
+  hasLostWrites,
   healthierSuccessor,
   firstCandidates,
   isAnswering,
@@ -50,7 +51,8 @@ import type { View, VirtualAddressNote } from '../model/message.js';
 import type { Activity, Concern } from '../model/report.js';
 import type { Removal } from '../model/event.js';
 import type { ReplicaEligibility, MuteCause } from '../model/outcome.js';
-import { isFixedMasterEmpty } from '../detection/lost-data.js';
+import { awaitedServers } from '../detection/high-water-mark.js';
+import { hasLostData, isMasterStillBest } from '../detection/lost-data.js';
 
 export type Note =
   | VirtualAddressNote
@@ -105,8 +107,14 @@ export type Note =
   | { readonly kind: 'lossUnconfirmed'; readonly master: ServerId; readonly delayMs: number }
   /** The fixed master is down, and an operator could replace it. */
   | { readonly kind: 'fixedMasterDown'; readonly master: ServerId }
-  /** The fixed master has restarted empty, and stays fenced until it is replaced or forced. */
-  | { readonly kind: 'fixedMasterEmpty'; readonly master: ServerId }
+  /** The master has restarted without some of its data, and stays fenced while `awaited` may have more. */
+  | {
+      readonly kind: 'masterStale';
+      readonly master: ServerId;
+      readonly awaited: readonly ServerId[];
+      /** The best server for a forced promotion; null if only the pause prevents a failover. */
+      readonly forceCandidate: ServerId | null;
+    }
   /** Recent failovers were ineffective, so the next one is delayed. */
   | ({ readonly kind: 'backoff' } & Backoff)
   /** The preferred master was replaced, and waits for an operator. */
@@ -219,14 +227,23 @@ function waitingNotes(state: State): readonly Note[] {
   const [master, failure] = [state.record.groupState?.master, currentFailure(state)];
   if (master === undefined) return notes;
   if (failure !== null) notes.push({ kind: 'serverFailed', ...failure, master });
-  if (state.isOdown && isFixedMasterEmpty(state, healthOf(state, master)))
-    notes.push({ kind: 'fixedMasterEmpty', master });
+  notes.push(...staleMasterNotes(state, master));
   if (awaitsOperator(state))
     return state.isOdown && successors(state).length > 0 ? [...notes, { kind: 'fixedMasterDown', master }] : notes;
   const backoff = currentBackoff(state);
   if (backoff !== null) notes.push({ kind: 'backoff', ...backoff });
   const delayMs = state.config.confirmDelayMs ?? 0;
   return !isLossUnconfirmed(state) ? notes : [...notes, { kind: 'lossUnconfirmed', master, delayMs }];
+}
+
+/** Empty while a failover is about to replace the master. */
+function staleMasterNotes(state: State, master: ServerId): readonly Note[] {
+  const health = healthOf(state, master);
+  if (!state.isOdown || !isAnswering(state, master) || !hasLostData(state, health)) return [];
+  const isReplaceable = successors(state).length > 0 && !isMasterStillBest(state);
+  const awaited = awaitedServers(state, health);
+  if (awaited.length === 0 || (isReplaceable && currentPause(state) === null)) return [];
+  return [{ kind: 'masterStale', master, awaited, forceCandidate: isReplaceable ? null : bestForcible(state) }];
 }
 
 function quorumNotes(state: State): readonly Note[] {
@@ -342,7 +359,8 @@ function failoverNotes(state: State): readonly Note[] {
     const isUnfenced =
       state.config.hasPowerFence === true && forcedTarget(groupState) === null && masterFence(state) === null;
     if (isUnfenced && target !== null) return [{ kind: 'powerFenceAwaited', target, master }];
-    return [{ kind: 'promotionUnderway', target, master }];
+    const isEmptied = target !== null && hasLostWrites(state, target, healthOf(state, target).report?.position ?? null);
+    if (!isEmptied || successors(state).length > 0) return [{ kind: 'promotionUnderway', target, master }];
   }
   if (groupState === null || !state.isOdown || !hasQuorum(state) || successors(state).length > 0) return [];
   const { master, order } = groupState;

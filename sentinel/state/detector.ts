@@ -23,6 +23,10 @@ export interface ServerHealth {
   isMadeReplica: boolean;
   /** Whether it was restarted as the master, and its data is not authoritative yet. */
   isRestarted: boolean;
+  /** The offset up to which this process may have accepted writes as a master; 0 if it was never seen unfenced. */
+  servedOffset: number;
+  /** While it is a master that has lost data: when another server was last seen on its way to replace it. */
+  expectedAtMs: number;
   /** Its latest restarts, each within `STABLE_MS` of the one before; null if none was seen. */
   restarts: Streak | null;
   /** How long its latest responses took. */
@@ -74,6 +78,8 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     answeredAtMs: null,
     isMadeReplica: false,
     isRestarted: false,
+    servedOffset: 0,
+    expectedAtMs: Number.NEGATIVE_INFINITY,
     restarts: null,
     took: [],
     refusingSinceMs: null,
@@ -149,6 +155,7 @@ export function onProbed(health: ServerHealth, result: ProbeResult, now: number)
   health.fault = result.kind === 'faulty' ? { kind: result.fault, detail: result.detail } : null;
   if (result.kind !== 'answered') return;
   health.earlierPosition = health.report?.position ?? null;
+  health.servedOffset = servedOffsetOf(health, result);
   health.report = result;
   health.isMadeReplica = false;
   health.reportedAtMs = now;
@@ -156,6 +163,14 @@ export function onProbed(health: ServerHealth, result: ProbeResult, now: number)
   const isRefusing = result.role === 'master' && result.refusal !== null;
   health.refusingSinceMs = isRefusing ? (health.refusingSinceMs ?? now) : null;
   if (isRefusing && result.refusal === 'memory-full') health.fullAtMs = now;
+}
+
+/** The offset of a fenced master grows too, by pings and expired keys. */
+function servedOffsetOf({ report: before, servedOffset }: ServerHealth, report: ServerReport): number {
+  const isSame = before?.instance === report.instance;
+  const isOpen = ({ role, isFenced }: ServerReport): boolean => role === 'master' && isFenced !== true;
+  if (isOpen(report) || (isSame && isOpen(before))) return report.position?.offset ?? 0;
+  return isSame ? servedOffset : 0;
 }
 
 /** Updates `evidence` and `isDown`, and returns whether either changed. */

@@ -37,8 +37,15 @@ export function viewOf(state: Pick<State, 'now' | 'divergences' | 'guard'>, heal
     divergence: saveProgressOf(state, health.server),
     ...(report?.concerns === undefined ? {} : { concerns: report.concerns }),
     ...(report?.isRestored && { isRestored: true }),
+    ...(isDiscardable(state, health) && { mayDiscard: true }),
     ...(activity !== null && { activity }),
   };
+}
+
+/** Whether the diverged writes of the server's current process have been saved, or discarded by an operator. */
+export function isDiscardable(state: Pick<State, 'divergences'>, { server, report }: ServerHealth): boolean {
+  const known = state.divergences.get(server);
+  return (known?.state === 'saved' || known?.state === 'discarded') && known.instance === report?.instance;
 }
 
 /** Null for a remote server, and for one that responds. */

@@ -150,6 +150,7 @@ function optionalSettings(group: GroupTree, engineKeys: GroupConfig['engineKeys'
         }
       : kind.picksFirstMaster && { picksFirstMaster: true }),
     ...(kind.elects === 'monitors' && kind.hasTokens === true ? { hasTokens: true } : {}),
+    ...(kind.elects === 'monitors' && kind.resyncsByItself && { resyncsByItself: true }),
     ...(confirm_delay === 0 ? {} : { confirmDelayMs: confirm_delay }),
     ...(rejoin === 'manual' ? { rejoin } : {}),
     ...(!group.allow_kill && { isKillForbidden: true }),

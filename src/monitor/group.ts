@@ -163,6 +163,7 @@ export class LedGroup implements Group {
   }
 
   runJob(server: ServerId, job: Job, control: JobControl): Promise<JobResult> | undefined {
+    if (job.kind === 'reinit') this.feed({ kind: 'reinitializing', server });
     return this.#reach(server).runJob?.(job, control);
   }
 
@@ -220,10 +221,11 @@ export class LedGroup implements Group {
     }
   }
 
-  async #probe({ server, depth, timeoutMs }: Extract<Effect, { kind: 'probe' }>): Promise<void> {
+  async #probe({ server, depth, timeoutMs, fullSync }: Extract<Effect, { kind: 'probe' }>): Promise<void> {
     const { lostAndFound, timers } = this.#options;
     const startedAtMs = timers.nowMs();
     const reached = this.#reach(server);
+    if (depth === 'report') reached.limitFullSyncs?.(fullSync ?? null);
     const result = await (depth === 'ping' ? reached.ping(timeoutMs) : reached.probe(timeoutMs));
     if (result.kind === 'answered') this.#probeMs.set(server, timers.nowMs() - startedAtMs);
     if (result.kind === 'answered' && result.position !== null) lostAndFound?.note(server, result.position);

@@ -147,7 +147,7 @@ type ServerNote = NoteOf<
   | 'onlyServerDown'
   | 'lossUnconfirmed'
   | 'fixedMasterDown'
-  | 'fixedMasterEmpty'
+  | 'masterStale'
   | 'serverFailed'
   | 'serverFaulty'
   | 'syncLost'
@@ -176,8 +176,8 @@ function serverText(note: ServerNote): string {
       return `The master ${note.master} is down. It will be replaced if it stays down for ${durationText(note.delayMs)} (confirm_delay), or keeps crashing for that long. To replace it now: ts failover.`;
     case 'fixedMasterDown':
       return `The master ${note.master} is down, and is not replaced automatically (fixed_master). Restart it, or to replace it: ts failover.`;
-    case 'fixedMasterEmpty':
-      return `The master ${note.master} has restarted empty, and stays fenced: forcing it would erase the replica. Make sure that the replica and its monitor are running.`;
+    case 'masterStale':
+      return staleMasterText(note);
     case 'serverFailed':
       return `${note.server} has failed, and ${note.master} has taken over (decided by ${note.by} at ${zonedTime(note.atUnixMs)}). Repair and start it, then run: ts rejoin.`;
     case 'onlyServerDown':
@@ -195,6 +195,13 @@ function serverText(note: ServerNote): string {
         `It cannot rejoin until you fix this or discard the writes: ts lost discard ${note.server} --yes.`
       );
   }
+}
+
+function staleMasterText({ master, awaited, forceCandidate }: NoteOf<'masterStale'>): string {
+  const problem = `The master ${master} has restarted, and stays fenced because ${awaited.join(' and ')} may have newer data.`;
+  return forceCandidate === null
+    ? `${problem} To fail over: ts resume.`
+    : `${problem} Make sure that all servers are running, or ${forceText(forceCandidate)}.`;
 }
 
 function electedText(masters: readonly ServerId[]): string {

@@ -76,6 +76,8 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   neverSynchronous?(values: ValuesOf<Keys>): readonly string[];
   /** Any responding server may become the first master. Otherwise the operator chooses among several. */
   readonly picksFirstMaster?: true;
+  /** Replicas request a full sync on their own. The engine must then apply the `FullSyncRule` of each probe. */
+  readonly resyncsByItself?: true;
   /** Each unfence carries a fencing token. */
   readonly hasTokens?: true;
   /** The default `action_timeout`, for engines whose actions can take longer than a second. */

@@ -4,6 +4,7 @@
 import type {
   ActionResult,
   Detachment,
+  FullSyncRule,
   MonitorId,
   Position,
   ProbeResult,
@@ -147,6 +148,8 @@ export interface ReplicationPolicy {
 /** One server of a led group, with its own connections. */
 export interface EngineServer extends WatchedServer {
   readonly server: ServerId;
+  /** Takes effect with the next report. Null lifts all restrictions. Only for engines with `resyncsByItself`. */
+  limitFullSyncs?(rule: FullSyncRule | null): void;
   /**
    * A cheap liveness check. Returns `alive` if the process from the last report still responds; otherwise falls back to
    * a full probe.

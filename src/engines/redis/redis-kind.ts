@@ -33,6 +33,7 @@ export const redisKind: LedKind<'redis', typeof keys> = {
   elects: 'monitors',
   actsFrom: 'anywhere',
   hasData: true,
+  resyncsByItself: true,
   heldWrites: 'wait',
   keys,
   sharedKeys: ['replica_timeout'],

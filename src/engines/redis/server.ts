@@ -59,6 +59,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     server,
     probe: (timeoutMs) => query(timeoutMs, report),
     ping: (timeoutMs) => query(timeoutMs, pingOrReport),
+    limitFullSyncs: (rule) => session.limitFullSyncs(rule),
     promote: ({ timeoutMs, ...request }) => {
       const target = {
         ...request,
@@ -109,11 +110,13 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     release: (request) => releaseServer(session, options, request),
     onConnectionLost: (listener) => session.onLost(listener),
     onProcess: (listener) => session.onIdentified(({ processId }) => void (processId !== null && listener(processId))),
-    close: () => {
-      options.profiles.delete(server);
-      return session.close();
-    },
+    close: () => closeServer(session, options),
   };
+}
+
+function closeServer(session: Session, { server, profiles }: RedisServerOptions): Promise<void> {
+  profiles.delete(server);
+  return session.close();
 }
 
 /** Also offers the server to the other monitors' identity checks. */

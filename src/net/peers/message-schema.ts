@@ -112,6 +112,7 @@ const view: z.ZodMiniType<View> = z.object({
   answeredAgoMs: z.nullable(timeMs),
   divergence: z.nullable(divergence),
   isRestored: z.optional(z.literal(true)),
+  mayDiscard: z.optional(z.literal(true)),
   activity: z.optional(
     z.enum(['saving', 'shutting-down', 'loading', 'slow-command', 'unknown', 'suspended', 'killed']),
   ),

@@ -22,7 +22,7 @@ const NOTES: { readonly [K in Note['kind']]: Omit<NoteOf<K>, 'kind'> } = {
   paused: { untilUnixMs: 1_800_000_000_000, reason: 'new disks', isMasterDown: false },
   lossUnconfirmed: { master: server, delayMs: 60_000 },
   fixedMasterDown: { master: server },
-  fixedMasterEmpty: { master: server },
+  masterStale: { master: server, awaited: [server], forceCandidate: server },
   serverFailed: { server, by: monitor, atUnixMs: 1_800_000_000_000, master: serverId('10.0.0.6:6379') },
   backoff: { successor: server, failovers: 3, delayMs: 10_000 },
   hostDrained: { monitor },

@@ -61,6 +61,7 @@ describe('loadConfig', () => {
           engineKeys: { replica_timeout: 10_000, renamed_commands: [], scratch_server: [] },
           servers: ['10.0.0.5:6379', '10.0.0.6:6380'],
           actsFrom: 'anywhere',
+          resyncsByItself: true,
           voters: ['10.0.0.5:26379'],
           quorum: null,
           downAfterMs: 5000,

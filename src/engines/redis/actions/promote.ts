@@ -43,7 +43,8 @@ async function settle(peer: RedisPeer, report: ServerReport, request: PromoteReq
 
 /**
  * redis.conf is always rewritten in the fenced state, so that the server restarts fenced and withholds full syncs.
- * Without `limits` the server will not be the group's master, and keeps withholding them.
+ * Without `limits` the server will not be the group's master, and keeps withholding them. So does one under a rule, until
+ * a monitor has compared the other members with its new lineage.
  */
 function changeOf(
   { fullSync }: RedisPeer,
@@ -52,8 +53,8 @@ function changeOf(
 ): Transaction {
   const becomeMaster: Command = ['REPLICAOF', 'NO', 'ONE'];
   const rewrite: Command = ['CONFIG', 'REWRITE'];
-  const keepRole =
-    fullSync === null ? [rewrite] : [WITHHOLD_FULL_SYNC, rewrite, ...(limits === null ? [] : [ALLOW_FULL_SYNC])];
+  const allowing = limits === null || fullSync?.hasRule === true ? [] : [ALLOW_FULL_SYNC];
+  const keepRole = fullSync === null ? [rewrite] : [WITHHOLD_FULL_SYNC, rewrite, ...allowing];
   const fencing = commandsToSet(fenceOver(former));
   if (!unfences || limits === null) return { essential: [...fencing, becomeMaster], optional: keepRole };
   return { essential: [becomeMaster], optional: [...fencing, ...keepRole, ...commandsToSet(limits)] };

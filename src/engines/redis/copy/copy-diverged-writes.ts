@@ -14,7 +14,8 @@ import {
 import { WriteCounter } from './write-counter.js';
 import { promote } from '../actions/promote.js';
 import { settingOf, textOf } from '../connection/reply.js';
-import { ALLOW_FULL_SYNC, isWithholding, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
+import { ALLOW_FULL_SYNC, isWithholding, waitingClientsOf, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
+import { readReport } from '../session/probe.js';
 import type { RedisPeer, Session, SessionOptions } from '../session/session.js';
 import { copyAppendOnly } from './append-only.js';
 import { listenerOf } from '../../../platform/endpoint/resolver.js';
@@ -72,6 +73,8 @@ async function copy(context: CopyContext, connect: Connect): Promise<CopyResult>
   const writes = isEnough ? await copyStream(context, first, { ...fork, lineage: position.lineage }) : null;
   if (writes === 0) return { kind: 'nothing', why: 'nothing was written after the fork', position };
   if (writes !== null) return { kind: 'copied', found: { position, fork, writes, remarks: [] } };
+  // While it waits for a full sync, the master can serve no other replica, and the copy may take long or fail.
+  if (info.get('master_link_status') === 'down') await detach(context);
   if (!request.mayCopyAll) return { kind: 'large', isUnderway: isBeingCopied(info) };
   const refusal = await request.admit(dataBytes(info));
   if (refusal !== null) return { kind: 'failed', reason: refusal };
@@ -116,13 +119,17 @@ async function requestSync(context: SyncContext, socket: ReplicationSocket, fork
     fork === null ? context.allowingCopy(() => socket.send(...args)) : socket.send(...args);
   let reply = await send();
   if (reply.startsWith('-NOMASTERLINK')) {
-    const detached = await context.detach();
-    if (!detached.isDone) throw new CopyFailure(detached.reason);
+    await detach(context);
     reply = await send();
   }
   if (!reply.startsWith(fork === null ? '+FULLRESYNC' : '+CONTINUE')) {
     throw new CopyFailure(`answered PSYNC with "${reply.slice(0, 200)}"`);
   }
+}
+
+async function detach(context: SyncContext): Promise<void> {
+  const detached = await context.detach();
+  if (!detached.isDone) throw new CopyFailure(detached.reason);
 }
 
 /** Copies the commands after the fork. Returns the number of writes, or null if the stream is malformed. */
@@ -212,10 +219,21 @@ function query<T>(session: Session, task: (peer: RedisPeer) => Promise<T | null>
   return session.run({ kind: 'query', timeoutMs: QUERY_TIMEOUT_MS, task, otherwise: () => null });
 }
 
-/** Waiting replicas would receive the same snapshot, so they are disconnected first. */
-async function makeException({ link }: RedisPeer): Promise<boolean> {
-  if (!(await isWithholding(link))) return false;
-  await Promise.all([link.call('CLIENT', 'KILL', 'TYPE', 'replica'), link.call(...ALLOW_FULL_SYNC)]);
+/**
+ * Waiting replicas would receive the same snapshot, so they are disconnected first. That would interrupt the replicas
+ * of a server in service, for which the monitors allow the full sync as soon as that is safe.
+ */
+async function makeException(peer: RedisPeer): Promise<boolean> {
+  const { link } = peer;
+  const [isWithheld, report] = await Promise.all([isWithholding(link), readReport(peer)]);
+  if (!isWithheld || report.kind === 'failure') return false;
+  const isInService = report.isFenced === false || report.upstream?.isLinked === true;
+  if (isInService && waitingClientsOf(parseInfo(textOf(await link.call('INFO', 'replication')))).length > 0)
+    return false;
+  await Promise.all([
+    isInService ? null : link.call('CLIENT', 'KILL', 'TYPE', 'replica'),
+    link.call(...ALLOW_FULL_SYNC),
+  ]);
   return true;
 }
 

@@ -1,11 +1,13 @@
 // Prevents a server that may have restarted with stale data from overwriting its replicas by a full sync
-// (docs/internals/adr/0056-no-copy-before-acceptance.md). A promotion or unfence allows full syncs again.
+// (docs/internals/adr/0056-no-copy-before-acceptance.md). A server in service withholds them only from members that
+// may have writes which it lacks.
 
-import type { ServerReport } from '../../../../sentinel/index.js';
-import { parseWhole, type InfoFields } from '../connection/info.js';
+import type { FullSyncRule, ServerId, ServerReport } from '../../../../sentinel/index.js';
+import { parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf } from '../connection/reply.js';
 import type { Command } from '../connection/transaction.js';
+import { serverOf } from './report.js';
 import { isFence, limitsIn, READ_LIMITS } from '../limits/write-limits.js';
 
 export const DELAY = 'repl-diskless-sync-delay';
@@ -20,18 +22,50 @@ export const ALLOW_FULL_SYNC: Command = ['CONFIG', 'SET', DELAY, '0'];
 export class FullSyncGuard {
   #process = { instance: '', isFirstUnfenceDue: false };
   #reconciled = '';
+  #rule: FullSyncRule | null = null;
+  #lineage: string | undefined;
+  #waiting: readonly (ServerId | null)[] = [];
+
+  get hasRule(): boolean {
+    return this.#rule !== null;
+  }
+
+  limit(rule: FullSyncRule | null): void {
+    this.#rule = rule;
+  }
+
+  /** Call whenever INFO replication is read. */
+  note(lineage: string | undefined, waiting: readonly (ServerId | null)[]): void {
+    this.#lineage = lineage;
+    this.#waiting = waiting;
+    if (waiting.length > 0) this.invalidate();
+  }
 
   /** Call with every probe report. Sends commands only when the server's state has changed. */
   async reconcile(link: RedisLink, { instance, role, isFenced, upstream }: ServerReport): Promise<void> {
     const isFencedMaster = role === 'master' && isFenced === true;
     if (this.#process.instance !== instance) this.#process = { instance, isFirstUnfenceDue: isFencedMaster };
-    const state = [instance, isFenced, upstream?.master, upstream?.isLinked].join();
+    const mayServe = this.mayServe();
+    const state = [instance, isFenced, upstream?.master, upstream?.isLinked, mayServe].join();
     if (state === this.#reconciled) return;
+    const isInService = isFenced === false || upstream?.isLinked === true;
     if (isFencedMaster) await withhold(link);
-    else if ((isFenced === false || upstream?.isLinked === true) && (await isWithholding(link))) {
-      await link.call(...ALLOW_FULL_SYNC);
+    else if (isInService && mayServe !== null && (await isWithholding(link)) === mayServe) {
+      await link.call(...(mayServe ? ALLOW_FULL_SYNC : WITHHOLD_FULL_SYNC));
     }
     this.#reconciled = state;
+  }
+
+  /**
+   * Whether the rule lets the server start a full sync; null if it was made for another lineage. Redis cannot withhold
+   * one from a single client. So while a member may be ahead, it is allowed only as long as others wait for it.
+   */
+  mayServe(): boolean | null {
+    if (this.#rule === null) return true;
+    const { lineage, withheldFrom } = this.#rule;
+    if (lineage !== this.#lineage) return null;
+    if (this.#waiting.length === 0) return withheldFrom.length === 0;
+    return !this.#waiting.some((client) => client !== null && withheldFrom.includes(client));
   }
 
   /** Makes the next probe read the delay. A server can leave a state and return to it between two probes. */
@@ -47,10 +81,16 @@ export class FullSyncGuard {
   }
 }
 
-/** Whether INFO replication lists a replica or a backup that waits for a snapshot. */
-export function isFullSyncAwaited(fields: InfoFields): boolean {
-  for (let n = 0; fields.has(`slave${n}`); n++) if (fields.get(`slave${n}`)?.includes('state=wait_bgsave')) return true;
-  return false;
+/** The clients that wait for a snapshot, according to INFO replication. A backup has no address. */
+export function waitingClientsOf(fields: InfoFields): readonly (ServerId | null)[] {
+  const waiting: (ServerId | null)[] = [];
+  for (let n = 0; fields.has(`slave${n}`); n++) {
+    const text = fields.get(`slave${n}`) ?? '';
+    if (!text.includes('state=wait_bgsave')) continue;
+    const pairs = parsePairs(text);
+    waiting.push(serverOf(pairs.get('ip'), pairs.get('port')));
+  }
+  return waiting;
 }
 
 export async function isWithholding(link: RedisLink): Promise<boolean> {

@@ -5,7 +5,7 @@ import { failureOfReply, type Failure } from '../connection/failure.js';
 import { parseInfo, parseWhole, type InfoFields } from '../connection/info.js';
 import { ignoreLoss } from '../connection/link.js';
 import { textOf, type RedisReply } from '../connection/reply.js';
-import { isFullSyncAwaited } from './full-sync.js';
+import { waitingClientsOf } from './full-sync.js';
 import { countedReplicasOf, reportOf } from './report.js';
 import type { RedisPeer } from './session.js';
 import type { Vitals } from './vitals.js';
@@ -45,7 +45,8 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
   const fields = parseInfo(textOf(info));
   const report = reportOf(fields, { instance: peer.identity.runId, priority });
   if (report.kind === 'failure') return report;
-  if (isFullSyncAwaited(fields)) peer.fullSync?.invalidate();
+  const waiting = waitingClientsOf(fields).map((client) => client && peer.memberAt(client));
+  peer.fullSync?.note(report.position?.lineage, waiting);
   const { role, instance, position } = report;
   peer.latestProbe.replicaPriority = role === 'replica' ? report.priority : null;
   const limits = await peer.limitsReader.settle(role, prefetched);

@@ -137,7 +137,7 @@ function replicasOf(fields: InfoFields, isWanted: (pairs: InfoFields) => boolean
 const NO_ADDRESS = serverId('not-an-address.invalid:6379');
 
 /** Null if the address is invalid. */
-function serverOf(host = '', port = ''): ServerId | null {
+export function serverOf(host = '', port = ''): ServerId | null {
   const id = joinAddress(readHost(host) ?? host, port);
   return readAddress(id) === null ? null : serverId(id);
 }

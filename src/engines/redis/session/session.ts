@@ -14,7 +14,7 @@ import { LimitsReader } from '../limits/write-limits.js';
 import { createPriorityReader } from './priority.js';
 import { createVitalsReader, type Vitals } from './vitals.js';
 import type { PreparedTls } from '../connection/socket.js';
-import type { ServerId } from '../../../../sentinel/index.js';
+import type { FullSyncRule, ServerId } from '../../../../sentinel/index.js';
 import { REFUSED, UNIDENTIFIED, type Sighting } from '../../contract/identity-check.js';
 
 /** A server with an open connection. */
@@ -62,6 +62,7 @@ export interface Session {
   watchActions(): () => boolean;
   /** Fires when the server closes the connection while no probe is in progress. */
   onLost(listener: () => void): void;
+  limitFullSyncs(rule: FullSyncRule | null): void;
   /** Fires after each successful handshake. */
   onIdentified(listener: (identity: RedisIdentity) => void): void;
   close(): Promise<void>;
@@ -126,6 +127,7 @@ export function createSession(options: SessionOptions): Session {
       const [wasIdle, before] = [state.inFlight.action === 0, state.actionsBegun];
       return () => wasIdle && state.actionsBegun === before + 1;
     },
+    limitFullSyncs: (rule) => state.fullSync?.limit(rule),
     onLost: (listener) => void state.listeners.add(listener),
     onIdentified: (listener) => void state.identityListeners.add(listener),
     async close() {

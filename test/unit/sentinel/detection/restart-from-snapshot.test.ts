@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Effect } from '../../../../sentinel/index.js';
+import { inspect, type Effect } from '../../../../sentinel/index.js';
 import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
 import type { ModelServer } from '../../../../src/simulator/model/model-server.js';
 import { World } from '../../../../src/simulator/world/world.js';
@@ -84,7 +84,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
     ['failovers are paused', pauseFailovers],
     ['all replicas have long been disconnected', (world: World) => world.run(12_000)],
   ] as const) {
-    it(`is unfenced only after reboot_after, and the loss is reported, if ${what}`, () => {
+    it(`stays fenced until an operator forces it, which reports the loss, if ${what}`, () => {
       const world = started({ lease });
       const master = world.server(5);
       world.write(master, UNSAVED);
@@ -93,8 +93,10 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
       hinder(world);
       world.run(2000);
       restart(world, master);
-      world.run(9000);
+      world.run(12_000);
       expect(writableServers(world)).to.deep.equal([]);
+      expect(inspect(world.state(7)).notes.map(({ kind }) => kind)).to.include('masterStale');
+      world.request(5, 'force', { kind: 'force', server: master.id });
       world.runUntil('writes', () => master.isWritable, 5000);
       expect(new Set(losses)).to.deep.equal(new Set([UNSAVED]));
     });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
 import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
-import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { isHealthy, summaryOf, writableServers } from '../../../../src/simulator/model/group-health.js';
 import { injectFault } from '../../../../src/simulator/scenario/faults.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
@@ -134,16 +134,19 @@ describe('a successor that comes back empty', () => {
 });
 
 describe('an empty successor alongside a replica that cannot be promoted', () => {
-  it("leaves that replica's data alone for reboot_after, and then becomes the master", () => {
+  it("leaves that replica's data alone until an operator promotes it", () => {
     const world = healthyWorld();
     world.server(7).priority = 0;
     world.killServer(5);
     world.runUntil('the plan', () => world.state(6).leadership.state === 'recording');
     world.killServer(6);
     world.server(6).restart('empty');
-    world.run(9000);
+    world.run(12_000);
+    expect(writableServers(world)).to.deep.equal([]);
+    expect(summaryOf(world)).to.include('ts failover 10.0.0.7:6379 --force');
+    world.request(7, 'force', { kind: 'force', server: S(7) });
+    world.runUntil('a master', () => world.server(7).isWritable);
     expect(world.server(7).position.offset).to.equal(100);
-    world.runUntil('a master', () => world.server(6).isWritable);
   });
 });
 

@@ -1,0 +1,62 @@
+// Keeps a replica that resynchronizes by itself from overwriting writes that only it has (ADR 0056).
+
+import { serversOf } from '../members/members.js';
+import type { FullSyncRule } from '../model/effect.js';
+import type { ServerId } from '../model/ids.js';
+import { forkOf } from '../model/position.js';
+import type { ServerReport } from '../model/report.js';
+import { isRuleOn } from '../model/switchable-rules.js';
+import { healthOf } from '../state/server-health.js';
+import type { State } from '../state/state.js';
+import { canBeHeldBack } from './successor.js';
+import { viewsOf } from './verdict.js';
+
+/** Applies to replicas too, because a member that returns asks its former master. Null if nothing is withheld. */
+export function fullSyncRuleOf(state: State, source: ServerId): FullSyncRule | null {
+  if (!withholdsFullSyncs(state)) return null;
+  const lineage = healthOf(state, source).report?.position?.lineage ?? null;
+  const withheldFrom = serversOf(state).filter((server) => server !== source && mayBeAhead(state, server, source));
+  return { lineage, withheldFrom };
+}
+
+/** Whether a replica of the master is waiting for a full sync that would overwrite writes that only it has. */
+export function awaitsSave(state: State, server: ServerId, master: ServerId): boolean {
+  const { report } = healthOf(state, server);
+  if (report?.upstream?.isLinked !== false || report.upstream.isSyncing || !withholdsFullSyncs(state)) return false;
+  return isUnsaved(state, server) && healthOf(state, master).report !== null && hasOwnWrites(state, report, master);
+}
+
+export function withholdsFullSyncs({ config, record: { groupState } }: State): boolean {
+  if (config.resyncsByItself !== true || config.lease === null || groupState === null) return false;
+  return isRuleOn(config, 'withhold-full-sync');
+}
+
+/** A Redis replica that has started from an append-only file, or empty, reports no more than this offset. */
+const UNSTREAMED_OFFSET = 1;
+
+/**
+ * Whether a replica is known to be ahead of `source`. Data that cannot be compared count as well after a forced
+ * promotion, or if the replica has received a stream that `source` cannot show to have.
+ */
+export function hasOwnWrites(state: State, { position, hasData }: ServerReport, source: ServerId): boolean {
+  const reference = healthOf(state, source).report?.position ?? null;
+  const fork = position === null || reference === null ? null : forkOf(reference, position);
+  if (fork !== null) return fork.bytes > 0;
+  const { config, record } = state;
+  const isStreamed = config.resyncsByItself === true && (position?.offset ?? 0) > UNSTREAMED_OFFSET;
+  return hasData === true && (isStreamed || record.groupState?.forced !== undefined);
+}
+
+/** A server that was last seen in another lineage may have received more of it since. */
+function mayBeAhead(state: State, server: ServerId, source: ServerId): boolean {
+  const { report, reportedAtMs, unansweredSinceMs, loadingSinceMs } = healthOf(state, server);
+  const lineage = healthOf(state, source).report?.position?.lineage;
+  if (report !== null && report.position?.lineage === lineage) return false;
+  const isCurrent = unansweredSinceMs === null && loadingSinceMs === null && (reportedAtMs ?? 0) >= state.tenureSinceMs;
+  if (report === null || !isCurrent) return canBeHeldBack(state, server);
+  return hasOwnWrites(state, report, source) && isUnsaved(state, server);
+}
+
+function isUnsaved(state: State, server: ServerId): boolean {
+  return canBeHeldBack(state, server) && !viewsOf(state, server).some(({ view }) => view.mayDiscard === true);
+}
