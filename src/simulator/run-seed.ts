@@ -7,6 +7,7 @@ import { watchFeatureLevel } from './checkers/feature-level.js';
 import { watchFixedMaster } from './checkers/fixed-master.js';
 import { watchDurability } from './checkers/durability.js';
 import { baseTimeoutMs, recoveryTimeoutMs, recoveredMaster } from './checkers/recovery.js';
+import { watchLastCopies } from './checkers/last-copy.js';
 import { watchLateActions } from './checkers/late-actions.js';
 import { watchLeases } from './checkers/leases.js';
 import { watchDivergedWrites } from './checkers/diverged-writes.js';
@@ -21,7 +22,14 @@ import { watchPromotions } from './checkers/promotions.js';
 import { watchSuccessors } from './checkers/successor.js';
 import { startAgents } from './world/synchronous-replication.js';
 import { startClients } from './world/clients.js';
-import { injectFault, repair, restartServers, rejoinFailed, replaceFixedMaster } from './scenario/faults.js';
+import {
+  forceAfterStaleRestart,
+  injectFault,
+  repair,
+  restartServers,
+  rejoinFailed,
+  replaceFixedMaster,
+} from './scenario/faults.js';
 import { runPersistentFault, type PersistentFault } from './scenario/persistent-faults.js';
 import { summaryOf } from './model/group-health.js';
 import { addExcused, type Excused } from './model/excuses.js';
@@ -158,6 +166,7 @@ function newRun(scenario: Scenario, options: SeedOptions & { readonly beside?: W
     watchNeedlessFailovers,
     watchMembers,
     watchLateActions,
+    watchLastCopies,
     watchCommits,
     watchTokens,
     watchPauses,
@@ -230,6 +239,7 @@ function awaitRecovery(first: World, runs: readonly Run[], lateAnswerMs = 0): vo
       restartServers(run.world);
       rejoinFailed(run.world);
       replaceFixedMaster(run.world);
+      forceAfterStaleRestart(run.world);
     }
   }
 }

@@ -20,6 +20,7 @@ export const RULES: Readonly<Record<BreakableRule, string>> = {
   'group-state-on-majority': 'a majority has the plan on disk before a server is promoted',
   'latest-leader-acts': 'a monitor does not act for a leader whose epoch is below its promised one',
   'high-water-mark': 'a server that is too far behind the high-water mark is not promoted',
+  'withhold-full-sync': 'a replica that is ahead of its master gets a full sync only after its writes are saved',
   'save-before-follow': 'an old master follows its successor only after its diverged writes are saved',
   'detach-witnesses': 'a witness stops acknowledging commits before its position is read',
   'agreed-acknowledgements': 'masters and failovers take the number of synchronous replicas from the group state',

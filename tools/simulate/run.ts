@@ -56,6 +56,7 @@ function parseFlags(args: readonly string[], io: Io) {
     .option('--sync', 'use synchronous commits')
     .option('--policies', 'use confirm_delay, manual rejoin, pauses, drains and clock jumps')
     .option('--tokens', 'issue fencing tokens')
+    .option('--large-data', 'let servers save, load and block for long, and restart from old snapshots')
     .option('--fixed-master', 'use two hosts with a fixed master')
     .option('--groups <count>', 'groups per monitor, on shared links (default: 1)')
     .option('--upgrades', 'install other builds and raise the feature level, without servers')
@@ -91,6 +92,7 @@ function toSimulation(flags: Flags): Simulation {
     actions,
     fence,
     'fixed-master': fixedMaster,
+    'large-data': flags.largeData,
   });
   const kind = [...others, ...toArgs({ upgrades: flags.upgrades })];
   if (flags.upgrades === true && others.length > 0)
@@ -108,6 +110,7 @@ function toSimulation(flags: Flags): Simulation {
       isSynchronous: sync === true,
       hasPolicies: policies === true,
       hasTokens: tokens === true,
+      hasLargeData: flags.largeData === true,
       hasFixedMaster: fixedMaster === true,
       groups: parseInteger('--groups', groups, [1, 10]) ?? 1,
       hasUpgrades: flags.upgrades === true,
@@ -135,6 +138,7 @@ function findConflict(flags: Flags): string | null {
     sync,
     tokens,
     'fixed-master': flags.fixedMaster,
+    'large-data': flags.largeData,
     fence: fence === 'none' ? undefined : fence,
   });
   if (leased !== undefined && flags.leases === 'no') return `${leased} needs leases`;

@@ -303,7 +303,7 @@ function isEligible(server: ModelServer, master: ServerId): boolean {
   // A replica in a full sync is about to discard its data.
   const report = server.report([]);
   if (report.kind === 'answered' && report.upstream?.isSyncing === true) return false;
-  const isAnswering = server.isUp && !server.isHung && server.role === 'replica' && server.refusal === null;
+  const isAnswering = server.isRunning && server.role === 'replica' && server.refusal === null;
   return isAnswering && server.id !== master && server.master === master && server.priority > 0 && server.hasSynced;
 }
 
@@ -359,7 +359,7 @@ function trackStability(cluster: Cluster): Stability {
 function observe(server: ModelServer, host: Host, isReachable: boolean, now: number): Observation {
   const { instance, position, master } = server;
   const { lineage, offset } = position;
-  const isAnswering = server.isUp && !server.isHung;
+  const isAnswering = server.isRunning;
   return { instance, isAnswering, lineage, offset, master, isReachable, awakeSinceMs: host.awakeSinceMs, sinceMs: now };
 }
 
@@ -369,7 +369,7 @@ function isSame(before: Observation, server: ModelServer, host: Host, isReachabl
   return (
     before.offset === position.offset &&
     before.lineage === position.lineage &&
-    before.isAnswering === (server.isUp && !server.isHung) &&
+    before.isAnswering === server.isRunning &&
     before.isReachable === isReachable &&
     before.awakeSinceMs === host.awakeSinceMs &&
     before.instance === server.instance &&

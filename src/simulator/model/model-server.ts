@@ -4,6 +4,7 @@ import {
   serverId,
   type ActionResult,
   type Effect,
+  type FullSyncRule,
   type Position,
   type ProbeResult,
   type ServerId,
@@ -53,6 +54,14 @@ export class ModelServer {
   reportsAncestor = true;
   /** It is configured to refuse writes after starting, until it is unfenced. */
   startsFenced = false;
+  /** Whether it serves full syncs; null if it cannot withhold them. It withholds them whenever its role or process changes. */
+  servesFullSync: boolean | null = null;
+  /** It is a replica whose master withholds the full sync that it needs. */
+  isAwaitingFullSync = false;
+  /** While it saves before its exit: the offset of its previous snapshot, to which a kill would take it back. */
+  snapshotOffset: number | null = null;
+  /** Called just before a full sync replaces its data, or a monitor kills it. */
+  onDestroy: ((by: 'a full sync' | 'a kill') => void) | null = null;
   /** How long each command takes. */
   slowMs = 0;
   failsToPromote = false;
@@ -160,6 +169,9 @@ export class ModelServer {
     this.#busyUntilMs = 0;
     this.#heldUntilMs = 0;
     this.isFenced = this.startsFenced;
+    this.servesFullSync &&= false;
+    if (this.snapshotOffset !== null) this.revertTo(this.snapshotOffset);
+    this.snapshotOffset = null;
     this.#starts += 1;
     this.#instance = `${this.id}#${this.#starts}`;
     this.#hasLinked = false;
@@ -195,6 +207,7 @@ export class ModelServer {
     if (this.failsToPromote) return { isDone: false, reason: 'ERR cannot be promoted' };
     if (this.role === 'replica') {
       this.isFenced = !unfences;
+      this.servesFullSync &&= false;
       this.#promotions += 1;
       this.#beginLineage(`${this.id}/${this.#promotions}`);
       this.#becomeMaster();
@@ -212,6 +225,21 @@ export class ModelServer {
     this.#upstreamInstance = null;
     this.#reconnectAtMs = 0;
     return this.#done();
+  }
+
+  /** Applies the rule of a probe as the Redis engine does. `waiting`: the replicas that wait for a full sync. */
+  limitFullSyncs(rule: FullSyncRule | undefined, waiting: readonly ServerId[]): void {
+    if (this.servesFullSync === null || this.role !== 'master' || this.isFenced) return;
+    const { lineage = this.#position.lineage, withheldFrom = [] } = rule ?? {};
+    if (lineage !== this.#position.lineage) return;
+    this.servesFullSync =
+      withheldFrom.length === 0 || (waiting.length > 0 && !waiting.some((id) => withheldFrom.includes(id)));
+  }
+
+  /** A Redis replica without a link serves no copy, so it is made a fenced master first. */
+  prepareCopy(): ActionResult {
+    const isDetached = this.servesFullSync !== null && this.role === 'replica' && !this.isLinked;
+    return isDetached ? this.promote({ unfences: false, isReturn: false }) : this.fence(true);
   }
 
   /** Copies a stream that extends its own. */
@@ -265,21 +293,29 @@ export class ModelServer {
    * rule: PostgreSQL's agent ignores other standbys, and for Redis the monitor raises the minimum by their number.
    */
   replicate(upstream: ModelServer | null, isMember = true): void {
-    if (this.role === 'master' || !this.isUp || this.isHung) return;
-    if (upstream === null || this.isDetached || !upstream.isUp || upstream.isHung || upstream.role !== 'master') {
+    this.isAwaitingFullSync = false;
+    if (this.role === 'master' || !this.isRunning) return;
+    if (upstream === null || this.isDetached || !upstream.isRunning || upstream.role !== 'master') {
       this.#linkLostAtMs ??= this.now;
       this.#copyDoneAtMs = null;
       return;
     }
     if (!this.#isConnected(upstream)) return void (this.#linkLostAtMs ??= this.now);
+    const isContinued = this.hasSynced && continues(upstream.position, this.#position);
+    this.isAwaitingFullSync = !isContinued && this.#copyDoneAtMs === null && upstream.servesFullSync === false;
+    if (this.isAwaitingFullSync) return void (this.#linkLostAtMs ??= this.now);
     this.#linkLostAtMs = null;
     this.#hasLinked = true;
-    const isContinued = this.hasSynced && continues(upstream.position, this.#position);
     if (!isContinued && !this.#isCopied()) return;
+    if (!isContinued) this.onDestroy?.('a full sync');
     this.#copyDoneAtMs = null;
     this.hasSynced = true;
     if (isMember) upstream.#heardAtMs.set(this.id, this.now);
     this.#applyStream(upstream, isContinued);
+  }
+
+  get isRunning(): boolean {
+    return this.isUp && !this.isHung && this.fault?.kind !== 'loading';
   }
 
   /** A replica takes a while to reconnect after its master restarts. */
@@ -353,7 +389,7 @@ export function perform(server: ModelServer, action: ModelAction): ActionResult 
     case 'follow':
       return server.follow(action.master);
     case 'saveDivergedWrites':
-      return server.fence(true);
+      return server.prepareCopy();
     case 'hold':
       return server.hold(action.timeoutMs);
     case 'resume':

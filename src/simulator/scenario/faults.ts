@@ -2,6 +2,7 @@
 
 import {
   epoch as epochOf,
+  inspect,
   levelsIn,
   supportsLevel,
   type Change,
@@ -46,6 +47,10 @@ export type Fault =
   | { readonly kind: 'backUpDisk' | 'restoreDisk'; readonly n: number }
   /** The server refuses new connections, but keeps those of its replicas and clients. */
   | { readonly kind: 'refuseConnections'; readonly n: number }
+  /** The server crashes, and restarts from a snapshot that lacks its last `bytes`. */
+  | { readonly kind: 'restartStale'; readonly n: number; readonly bytes: number; readonly loadMs: number }
+  /** A clean restart with much data: the server is silent while it saves, exits, and loads everything again. */
+  | { readonly kind: 'restartSlowly'; readonly n: number; readonly saveMs: number; readonly loadMs: number }
   | OperatorAction
   /** A change of the cluster configuration reaches this host. */
   | { readonly kind: 'reconfigure'; readonly n: number; readonly settings: Partial<CoreConfig> }
@@ -129,6 +134,9 @@ export function injectFault(world: World, fault: Fault, index: number): void {
       return;
     case 'slowServer':
       return eachServer(world, fault.n, (server) => Object.assign(server, { slowMs: fault.ms }));
+    case 'restartStale':
+    case 'restartSlowly':
+      return eachServer(world, fault.n, (server) => restartLarge(world, server, fault));
     case 'order':
       return requestOrder(world, fault, index);
     case 'add':
@@ -243,6 +251,21 @@ export function replaceFixedMaster(world: World): void {
   world.request(host.n, `takeover ${Math.round(world.now)}`, { kind: 'failover', acceptLossBytes: 0 });
 }
 
+/** The operator follows the note on a restarted master that waits for a replica which cannot be promoted. */
+export function forceAfterStaleRestart(world: World): void {
+  for (const { n, state } of world.hosts.values()) {
+    if (state?.isOdown !== true || state.requests.size > 0) continue;
+    const { notes } = inspect(state);
+    const isAnswering = [...world.servers.values()].every(
+      ({ isUp, isHung, fault }) => isUp && !isHung && fault === null,
+    );
+    const [server] = notes.flatMap((note) => (note.kind === 'masterStale' ? (note.forceCandidate ?? []) : []));
+    if (server === undefined || !isAnswering || state.now - state.odownReportedAtMs < state.config.rebootAfterMs)
+      continue;
+    return world.request(n, `force ${Math.round(world.now)}`, { kind: 'force', server });
+  }
+}
+
 function injectHostFault(world: World, kind: HostFault, { n, index }: { n: number; index: number }): void {
   switch (kind) {
     case 'killMonitor':
@@ -303,6 +326,33 @@ function injectServerFault(world: World, kind: ServerFault, n: number): void {
         return server.isUp ? undefined : server.restart(kind === 'restartAsMaster' ? 'master' : 'before');
     }
   });
+}
+
+/** How long a server's port stays closed between two processes. */
+const RESPAWN_MS = 100;
+
+/** The writes that a server would lose if it were killed during its final save. */
+const UNSAVED_BYTES = 1500;
+
+function restartLarge(world: World, server: ModelServer, fault: Extract<Fault, { loadMs: number }>): void {
+  const { instance, position } = server;
+  const snapshotOffset = Math.max(0, position.offset - ('bytes' in fault ? fault.bytes : UNSAVED_BYTES));
+  const load = (): void => {
+    if (server.isUp) return;
+    server.restart();
+    server.fault = { kind: 'loading' };
+    world.scheduler.later(fault.loadMs, () => (server.fault = null));
+  };
+  const exit = (): void => {
+    if (server.instance !== instance) return;
+    if (server.isUp && fault.kind === 'restartSlowly') server.snapshotOffset = null;
+    world.killServer(server.n);
+    world.scheduler.later(RESPAWN_MS, load);
+  };
+  if (!server.isUp) return;
+  Object.assign(server, { snapshotOffset, isHung: true });
+  if (fault.kind === 'restartSlowly') world.scheduler.later(fault.saveMs, exit);
+  else exit();
 }
 
 function qualityOf({ delayMs, jitterMs, lossPerMille, duplicatePerMille }: Extract<Fault, { kind: 'network' }>) {

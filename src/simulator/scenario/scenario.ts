@@ -15,6 +15,7 @@ import {
   withTokens,
   type Fence,
 } from './variants.js';
+import { withLargeData } from './large-data.js';
 import { withGroups } from './groups.js';
 import { withSettingsChanges } from './settings-changes.js';
 import { drawTargetedFaults } from './targeted-faults.js';
@@ -43,6 +44,8 @@ export interface ScenarioOptions {
   readonly hasFixedMaster?: boolean;
   /** Each unfence carries a fencing token. Implies `hasLocalActions`. */
   readonly hasTokens?: boolean;
+  /** The servers save, load and block for long, restart from old snapshots, and can withhold full syncs. */
+  readonly hasLargeData?: boolean;
   /** The hosts run different builds, and the feature level rises. There are no servers, so no other kind applies. */
   readonly hasUpgrades?: boolean;
   /** How many groups each monitor runs. Default: one. More exclude `fence`. */
@@ -122,6 +125,7 @@ const UPGRADE_TURN = 3;
 const OTHER_TURNS: Readonly<Record<number, Partial<ScenarioOptions>>> = {
   15: { groups: 3 },
   18: { hasFixedMaster: true },
+  30: { hasLargeData: true, fence: 'watchdog' },
   33: { groups: 2, hasMemberChanges: true },
   48: { groups: 2, hasSettingsChanges: true },
 };
@@ -149,6 +153,7 @@ function drawGroup(seed: number, options: ScenarioOptions): Scenario {
   if (isSynchronous) scenario = withSynchronousCommits(scenario);
   if (hasTokens) scenario = withTokens(scenario);
   scenario = withFence(hasPolicies ? withPolicies(scenario) : scenario, options.fence ?? 'none');
+  if (options.hasLargeData === true) scenario = withLargeData(scenario);
   return options.hasSettingsChanges === true ? withSettingsChanges(scenario) : scenario;
 }
 

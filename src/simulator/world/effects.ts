@@ -25,7 +25,8 @@ export interface EffectContext extends ProcessContext {
 type ProbeEffect = Extract<Effect, { kind: 'probe' }>;
 
 /** The server builds its report when the probe arrives, and the response takes as long again to get back. */
-export function probe(host: Host, { server: id, depth, timeoutMs }: ProbeEffect, context: EffectContext): void {
+export function probe(host: Host, effect: ProbeEffect, context: EffectContext): void {
+  const { server: id, depth, timeoutMs, fullSync } = effect;
   const { cluster } = context;
   const server = serverOf(cluster, id);
   let isOver = false;
@@ -42,6 +43,7 @@ export function probe(host: Host, { server: id, depth, timeoutMs }: ProbeEffect,
     if (host.n === server.n) maybeReadmit(server);
     const result = answerOf(host, server, { depth, report: server.report(replicasOf(cluster, server)) });
     if (!cluster.network.reaches(host.n, server.n)) return timeOut();
+    if (depth === 'report' && result.kind === 'answered') server.limitFullSyncs(fullSync, waitingFor(cluster, server));
     context.later(host, delayMs / 2, () => finish(result));
   };
   if (!cluster.network.reaches(host.n, server.n)) return timeOut();
@@ -234,6 +236,10 @@ function latencyMs(cluster: Cluster, host: Host, server: ModelServer): number {
 function replicasOf(cluster: Cluster, master: ModelServer): readonly ServerId[] {
   if (master.role !== 'master') return [];
   return [...cluster.servers.values()].filter((each) => each.master === master.id && each.isUp).map((each) => each.id);
+}
+
+function waitingFor({ servers }: Cluster, master: ModelServer): readonly ServerId[] {
+  return [...servers.values()].flatMap((each) => (each.isAwaitingFullSync && each.master === master.id ? each.id : []));
 }
 
 function serverOf(cluster: Cluster, id: ServerId): ModelServer {

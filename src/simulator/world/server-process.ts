@@ -16,7 +16,8 @@ export interface ProcessContext {
 
 export function inspect(host: Host, id: ServerId, { cluster, feed, later }: ProcessContext): void {
   const server = cluster.servers.get(id);
-  const activity = server?.isHung === true && !server.isSuspended ? 'slow-command' : 'unknown';
+  const work = (server?.snapshotOffset ?? null) === null ? 'slow-command' : 'shutting-down';
+  const activity = server?.isHung === true && !server.isSuspended ? work : 'unknown';
   const process = { activity, isBlockable: cluster.hasWatchdog, isDurable: false } as const;
   later(host, 1, () => feed(host, { kind: 'inspected', server: id, process }));
 }
@@ -45,8 +46,10 @@ export function escalate(
   }
   if (lastResort === 'none') return { isDone: false, reason: 'no answer' };
   cluster.note(host, () => `${lastResort}s server ${server.n}`);
-  if (lastResort === 'kill') killServer(server);
-  else Object.assign(server, { isHung: true, isSuspended: true });
+  if (lastResort === 'kill') {
+    server.onDestroy?.('a kill');
+    killServer(server);
+  } else Object.assign(server, { isHung: true, isSuspended: true });
   return { ...DONE, process: lastResort === 'kill' ? 'killed' : 'suspended' };
 }
 

@@ -109,6 +109,8 @@ export class World implements Cluster {
     if (master !== undefined) for (const server of replicas) server.follow(master.id);
     master?.restart('master');
     this.#replicate();
+    if (options.settings?.resyncsByItself === true)
+      for (const server of this.servers.values()) server.servesFullSync = true;
     options.prepare?.(this);
     for (const host of this.hosts.values()) this.processes.start(host);
   }

@@ -15,6 +15,7 @@ describe('a simulated world', () => {
     ['synchronous commits and changing settings', { monitors: 3, isSynchronous: true, hasSettingsChanges: true }, 2],
     ['pauses, drains and other policies', { monitors: 3, hasPolicies: true }, 2],
     ['fencing tokens', { monitors: 3, hasTokens: true }, 2],
+    ['large data', { monitors: 3, hasLargeData: true }, 2],
     ['a fixed master', { hasFixedMaster: true }, 2],
     ['the watchdog', { monitors: 3, fence: 'watchdog' }, 3],
     ['power fencing', { monitors: 3, fence: 'power' }, 3],

@@ -49,6 +49,7 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   },
   'high-water-mark': { shows: 'high-water-mark', within: 150, from: 131 },
   'save-before-follow': { shows: 'diverged-writes', within: 60, from: 4 },
+  'withhold-full-sync': { shows: 'last-copy', within: 60, from: 32, worlds: { hasLargeData: true } },
   'detach-witnesses': { shows: 'lost-commit', within: 60, worlds: { isSynchronous: true } },
   'data-quorum': { shows: 'lost-commit', within: 30, worlds: { isSynchronous: true, hasMemberChanges: true } },
   'agreed-acknowledgements': {

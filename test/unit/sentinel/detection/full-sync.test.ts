@@ -1,0 +1,82 @@
+import { expect } from 'chai';
+import type { Effect } from '../../../../sentinel/index.js';
+import { watchLastCopies } from '../../../../src/simulator/checkers/last-copy.js';
+import { isHealthy, summaryOf, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { injectFault } from '../../../../src/simulator/scenario/faults.js';
+import { World } from '../../../../src/simulator/world/world.js';
+
+const settings = {
+  lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 },
+  rebootAfterMs: 2000,
+  resyncsByItself: true,
+};
+const WRITTEN = 5000;
+/** Less than `maxLagBytes`. */
+const UNSAVED = 100;
+
+describe('a group whose replicas ask for full syncs by themselves', () => {
+  let effects: Effect[] = [];
+  const saved = () => effects.flatMap((effect) => (effect.kind === 'saveDivergedWrites' ? effect.server : []));
+  const hasReportedLoss = () => effects.some((effect) => effect.kind === 'event' && effect.event.kind === 'writesLost');
+  const crash = (world: World) => injectFault(world, { kind: 'restartStale', n: 5, bytes: UNSAVED, loadMs: 0 }, 0);
+
+  function started(prepare: (world: World) => void = () => undefined): World {
+    effects = [];
+    const onEffect = (_host: unknown, effect: Effect): void => void effects.push(effect);
+    const world = new World({ settings, watch: [watchLastCopies, () => ({ onEffect })] });
+    for (const server of world.servers.values()) server.startsFenced = true;
+    world.runUntil('first group state', () => isHealthy(world));
+    prepare(world);
+    world.write(world.server(5), WRITTEN);
+    world.run(2500);
+    return world;
+  }
+
+  for (const [what, reportsAncestor] of [
+    ['is slightly behind', true],
+    ['cannot prove its lineage', false],
+  ] as const) {
+    it(`keeps a restarted master that ${what} fenced while its replicas save and load`, () => {
+      const world = started();
+      world.server(5).reportsAncestor = reportsAncestor;
+      for (const n of [6, 7]) injectFault(world, { kind: 'restartSlowly', n, saveMs: 4000, loadMs: 3000 }, 0);
+      crash(world);
+      world.run(3500);
+      expect(summaryOf(world)).to.include('10.0.0.6:6379 and 10.0.0.7:6379 may have newer data');
+      world.runUntil('writes', () => writableServers(world).length === 1);
+      expect(world.server(6).isWritable).to.equal(true);
+      expect(world.server(6).position.offset).to.equal(WRITTEN);
+      expect(hasReportedLoss()).to.equal(false);
+    });
+  }
+
+  it('accepts a master that cannot prove its lineage once its replicas have been gone for reboot_after', () => {
+    const world = started();
+    world.server(5).reportsAncestor = false;
+    for (const n of [6, 7]) world.killServer(n);
+    crash(world);
+    world.runUntil('writes', () => world.server(5).isWritable, 4000);
+    expect(hasReportedLoss()).to.equal(true);
+  });
+
+  it('saves the replicas before a stale master that was forced overwrites them', () => {
+    const world = started(({ servers }) => servers.forEach((server) => (server.priority = 0)));
+    crash(world);
+    world.run(4000);
+    expect(writableServers(world)).to.deep.equal([]);
+    world.request(5, 'force', { kind: 'force', server: world.server(5).id });
+    world.runUntil('all are well', () => isHealthy(world));
+    expect(saved()).to.have.members([6, 7].map((n) => world.server(n).id));
+    expect(hasReportedLoss()).to.equal(true);
+  });
+
+  it('serves a full sync to an empty replica while a member that may be ahead is away', () => {
+    const world = started();
+    world.killServer(5);
+    world.runUntil('a successor', () => world.server(6).isWritable && world.server(7).isLinked);
+    world.killServer(7);
+    world.server(7).restart('empty');
+    world.runUntil('a copy', () => world.server(7).position.offset === WRITTEN, 3000);
+    world.runUntil('no more full syncs', () => world.server(6).servesFullSync === false, 3000);
+  });
+});
