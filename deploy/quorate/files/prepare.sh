@@ -50,7 +50,9 @@ fi
   echo "replica-announce-ip $POD_IP"
   # A new server is a replica of nothing, so that no other can copy its emptiness. A replica stays one, but forgets its
   # master's address, which another pod may have by now.
-  if [ ! -e /data/server.conf ] || grep -q '^replicaof ' /data/server.conf; then echo 'replicaof 127.0.0.1 1'; fi
+  if [ ! -e /data/server.conf ] || grep '^replicaof ' /data/server.conf | tail -n 1 | grep -q '[0-9]$'; then
+    echo 'replicaof 127.0.0.1 1'
+  fi
 } > /data/server.conf.new
 sync /data/server.conf.new
 mv /data/server.conf.new /data/server.conf

@@ -7,6 +7,7 @@ import type { AuditPace } from '../contract/audit-pace.js';
 import type { Engine } from '../contract/engine.js';
 import type { EngineSettings } from '../contract/engine-kind.js';
 import type { Profiles } from './audit/fit.js';
+import { openFileInspector } from './audit/next-start.js';
 import type { RedisAuth } from './connection/greeting.js';
 import type { RenamedCommands } from './connection/renamed.js';
 import { createRedisServer } from './server.js';
@@ -37,6 +38,13 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
   const profiles: Profiles = new Map();
   const limits = new MasterLimits(options);
   const identities = options.identities ?? new IdentityCheck({ timers: options.timers });
+  let hasGroupState = false;
+  const { shared, log } = options.home ?? {};
+  const upkeep = shared && {
+    inspector: () => shared('redis-files', () => openFileInspector(options.timers)),
+    isLed: () => hasGroupState && options.hasLeases === true,
+    log,
+  };
   return {
     attach: (server) =>
       createRedisServer({
@@ -54,12 +62,16 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
         isAudited: options.isAudited === true,
         auditPace: options.auditPace,
         inspectInTurn: options.home?.shared?.('redis-inspections', createMutex),
+        upkeep,
         hasLeases: options.hasLeases === true,
       }),
     requireReplicas: (minReplicas) => void (limits.minReplicas = minReplicas),
     reconfigure: ({ engineKeys }) => void (limits.replicaTimeoutSeconds = Number(engineKeys['replica_timeout']) / 1000),
     noteGroup: (group) => identities.noteGroup(group),
-    noteLease: (lease) => identities.noteLease(lease),
+    noteLease: (lease) => {
+      ({ hasGroupState } = lease);
+      identities.noteLease(lease);
+    },
     start: () => limits.load(),
     close: () => limits.close(),
   };

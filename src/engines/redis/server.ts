@@ -12,6 +12,7 @@ import { adviceFor, adviseOn, isPersistent } from './advice.js';
 import { dismiss, killScript, fence, unfence } from './actions/fence.js';
 import { audit, createAuditor, type AuditOptions } from './audit/audit.js';
 import type { Profiles } from './audit/fit.js';
+import { NextStart, openFileInspector, type NextStartOptions } from './audit/next-start.js';
 import { createRestoreDetector } from './backup/restored-by-hand.js';
 import { copyDivergedWrites, copyContextOf } from './copy/copy-diverged-writes.js';
 import { follow } from './actions/follow.js';
@@ -39,6 +40,8 @@ export interface RedisServerOptions extends Omit<SessionOptions, 'address'>, Res
   readonly identities: IdentityCheck;
   /** Absent unless a monitor leads the group. */
   readonly inspectInTurn?: Mutex | undefined;
+  /** Absent unless the caller is a monitor. */
+  readonly upkeep?: Pick<NextStartOptions, 'inspector' | 'isLed' | 'log'> | undefined;
 }
 
 /** The share of its timeout that a promotion or unfence may spend waiting for the disk. */
@@ -51,7 +54,8 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
   const session = createSession(access);
   const login = { auth: options.auth, usedPasswords: passwordsUsedBy(session) };
   const upstream = (master: ServerId) => ({ master, address: identities.addressOf(master), ...login });
-  const report = reporter(options, access);
+  const nextStart = nextStartOf(options);
+  const report = reporter(options, access, nextStart);
   const query = querier(options, session);
   const pingOrReport = (peer: RedisPeer) => ping(peer, report);
   const act = actor(server, session);
@@ -110,13 +114,11 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     release: (request) => releaseServer(session, options, request),
     onConnectionLost: (listener) => session.onLost(listener),
     onProcess: (listener) => session.onIdentified(({ processId }) => void (processId !== null && listener(processId))),
-    close: () => closeServer(session, options),
+    close: async () => {
+      options.profiles.delete(server);
+      await Promise.all([nextStart?.close(), session.close()]);
+    },
   };
-}
-
-function closeServer(session: Session, { server, profiles }: RedisServerOptions): Promise<void> {
-  profiles.delete(server);
-  return session.close();
 }
 
 /** Also offers the server to the other monitors' identity checks. */
@@ -142,11 +144,25 @@ function accessTo(options: RedisServerOptions): AuditOptions {
   };
 }
 
+/** Null for the server of another monitor. */
+function nextStartOf({ server, resolver, timers, upkeep }: RedisServerOptions): NextStart | null {
+  if (upkeep === undefined || splitAddress(server).host !== resolver?.self.address) return null;
+  return new NextStart({ ...upkeep, server: listenerOf(server, resolver.self), timers });
+}
+
 /** A probe that adds the audit's findings, and records the server's original settings in the same round trip. */
-function reporter({ server, limits, timers, isAudited, auditPace }: RedisServerOptions, access: AuditOptions) {
-  const withFindings = createAuditor({ server, timers, auditPace, audit: (request) => audit(access, request) });
+function reporter(options: RedisServerOptions, access: AuditOptions, nextStart: NextStart | null) {
+  const { server, limits, timers, isAudited, auditPace } = options;
+  const withFindings = createAuditor({
+    server,
+    timers,
+    auditPace,
+    audit: (request) => audit(access, request),
+    otherFindings: () => nextStart?.findings ?? [],
+  });
   return async (peer: RedisPeer): Promise<ProbeResult> => {
     const [result] = await Promise.all([probe(peer), limits.found?.note(server, peer.link)]);
+    if (result.kind === 'answered') nextStart?.note(peer.link, result);
     return isAudited ? withFindings(result) : result;
   };
 }
@@ -212,15 +228,26 @@ function passwordsUsedBy(session: Session): ReadonlySet<string> {
 }
 
 async function advise(session: Session, access: AuditOptions, timeoutMs: number): Promise<readonly Advice[]> {
-  const [advice, { setup }] = await Promise.all([
+  const [advice, { setup }, ofFile] = await Promise.all([
     session.run({ kind: 'query', timeoutMs, task: adviseOn, otherwise: adviceFor }),
     audit(access, { triesWrite: false }),
+    checkNextStart(session, access, timeoutMs),
   ]);
-  const found = (setup ?? []).map(({ problem, hint, cause }) => ({
+  const found = [...(setup ?? []), ...ofFile].map(({ problem, hint, cause }) => ({
     problem: cause === undefined ? problem : `${problem}: ${cause}`,
     hint,
   }));
   return [...found, ...advice];
+}
+
+/** Changes nothing, and leaves the fence to the monitor, which adds it to the file. */
+async function checkNextStart(session: Session, { server, address, timers }: AuditOptions, timeoutMs: number) {
+  if (!isThisHost(address.host, address.resolver)) return [];
+  const inspector = openFileInspector(timers);
+  const listener = listenerOf(server, address.resolver?.self);
+  const nextStart = new NextStart({ server: listener, inspector: () => inspector, isLed: () => false, timers });
+  const task = ({ link, identity }: RedisPeer) => nextStart.check(link, identity.runId);
+  return session.run({ kind: 'query', timeoutMs, task, otherwise: () => [] }).finally(() => inspector.program.close());
 }
 
 function notDone(reason: string): ActionResult {

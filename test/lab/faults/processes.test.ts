@@ -24,8 +24,8 @@ describe('processes that hang or exit', () => {
   };
 
   it('do not leave two masters when a hung master whose process could not be inspected resumes', async () => {
-    const killer = execFileSync('pgrep', ['-P', String(master.monitor.pid()), '-f', 'quorate-process']);
-    process.kill(Number(killer), 'SIGSTOP');
+    const helpers = execFileSync('pgrep', ['-P', String(master.monitor.pid()), '-f', 'quorate-process']);
+    for (const pid of String(helpers).trim().split('\n')) process.kill(Number(pid), 'SIGSTOP');
     const hungMs = lab.signalServer(master.number, 'SIGSTOP');
     await lab.waitForAcknowledged('following', { sinceMs: hungMs + 500 });
     await lab.repair();

@@ -1,5 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -61,6 +61,48 @@ describe('quorate-process', () => {
     const order = { launcher: launcherFor('quorate-process'), server: serverId(`${host}:${port}`), timers };
     return { problem: await copyAppendOnlyFile(order, async () => sink), text };
   }
+
+  describe('with a configuration file', () => {
+    const hex = (text: string): string => Buffer.from(text).toString('hex');
+    let file: string;
+    const askAbout = (verb: string, ...words: string[]) =>
+      ask([verb, `127.0.0.1:${port}`, hex(file), ...words].join(' '));
+    const versionNow = async () => /version=(\S+)/.exec(await askAbout('startup'))?.[1] ?? '';
+
+    beforeEach(async () => {
+      file = join(directory, 'redis.conf');
+      await listen('127.0.0.1');
+    });
+
+    it('reveals the last value of each replication setting, through includes, and nothing else', async () => {
+      writeFileSync(
+        join(directory, 'a.inc'),
+        'MIN-SLAVES-TO-WRITE 2\nrepl-diskless-sync-delay 1\nrequirepass secret\n',
+      );
+      const lines = [
+        'min-replicas-to-write 1',
+        `include "${directory}/*.inc"`,
+        'repl-diskless-sync-delay "3"\r',
+        '# repl-diskless-sync no',
+        'slaveof Db5 6379',
+        'min-replicas-max-lag secret',
+        `include ${directory}/secret.conf`,
+      ];
+      writeFileSync(file, lines.join('\n'));
+      expect((await askAbout('startup')).replace(/ version=\S+/, '')).to.equal(
+        'done missing min-replicas-max-lag=invalid min-replicas-to-write=2 repl-diskless-sync-delay=3 replicaof=Db5,6379',
+      );
+    });
+
+    it('appends only replication settings, and only to the version that was read', async () => {
+      writeFileSync(file, 'port 1');
+      const version = await versionNow();
+      expect(await askAbout('append', version, hex('replicaof no one\nloadmodule /tmp/x\n'))).to.match(/^failed only/);
+      expect(await askAbout('append', version, hex('replicaof no one\n'))).to.equal('done');
+      expect(await askAbout('append', version, hex('replicaof db5 6379\n'))).to.match(/^skipped .* has changed/);
+      expect(readFileSync(file, 'utf8')).to.equal('port 1\nreplicaof no one\n');
+    });
+  });
 
   for (const [host, asked] of [
     ['127.0.0.1', '127.0.0.1'],

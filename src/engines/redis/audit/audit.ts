@@ -100,6 +100,8 @@ export interface AuditorOptions {
   readonly timers: Timers;
   readonly auditPace: AuditPace | undefined;
   readonly audit: (request: { triesWrite: boolean }) => Promise<Audit>;
+  /** The confirmed findings of other checks. */
+  readonly otherFindings?: () => readonly Finding[];
 }
 
 /** The minimum interval between audits, and the delay before a new finding is rechecked. */
@@ -132,7 +134,7 @@ export function createAuditor(options: AuditorOptions): (result: ProbeResult) =>
       known.turnAtMs ??= auditPace?.reserve(nowMs, known.isUrgent) ?? nowMs;
       if (nowMs >= known.turnAtMs) void run(known, result);
     }
-    const { confirmed } = known;
+    const confirmed = [...known.confirmed, ...(options.otherFindings?.() ?? [])];
     if (confirmed.length === 0) return result;
     const concerns = confirmed.map((finding) => concernOf(server, finding, result));
     const isUnpromotable = confirmed.some((finding) => finding.isUnpromotable === true);

@@ -1,4 +1,4 @@
-// Checks that a Redis server would restart in its current role.
+// Checks that a Redis server can save its role in its redis.conf.
 
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -15,7 +15,7 @@ export async function checkConfigFile(
   { link, identity }: RedisPeer,
   isOnThisHost: boolean,
 ): Promise<readonly Finding[]> {
-  const replies = await Promise.all(['server', 'commandstats', 'replication'].map((part) => link.call('INFO', part)));
+  const replies = await Promise.all(['server', 'commandstats'].map((part) => link.call('INFO', part)));
   const info = replies.map(textOf).join('\n');
   const file = findField(info, 'config_file') ?? '';
   const rewrites = parsePairs(findField(info, 'cmdstat_config|rewrite') ?? '');
@@ -23,9 +23,7 @@ export async function checkConfigFile(
   if (file === '') return hasFailed ? [NO_FILE] : [];
   const process = isOnThisHost ? await readProcess(identity.processId) : null;
   const cause = process === null ? null : await whyUnwritable(file, process);
-  if (hasFailed || cause !== null) return [{ ...unwritable(file), ...(cause === null ? {} : { cause }) }];
-  const text = process === null ? null : await readFile(file, 'utf8').catch(unknown);
-  return text === null ? [] : checkRole(file, text, info);
+  return hasFailed || cause !== null ? [{ ...unwritable(file), ...(cause === null ? {} : { cause }) }] : [];
 }
 
 const NO_FILE: Finding = {
@@ -79,19 +77,4 @@ export function whyMountForbids(file: string, mountinfo: string): string | null 
   const [point, options = ''] = above.toSorted(([a = ''], [b = '']) => a.length - b.length).at(-1) ?? [];
   if (point === file) return 'the file is a mount point';
   return options.split(',').includes('ro') ? `${point} is mounted read-only for it` : null;
-}
-
-/** A tool such as Ansible may have written its template over the role that Redis had saved. */
-function checkRole(file: string, text: string, info: string): readonly Finding[] {
-  const [, host, port] = [...text.matchAll(/^\s*(?:replicaof|slaveof)\s+"?([^\s"]+)"?\s+(\d+)/gim)].at(-1) ?? [];
-  const master =
-    findField(info, 'role') === 'slave' ? `${findField(info, 'master_host')} ${findField(info, 'master_port')}` : null;
-  if (host === undefined || `${host} ${port}` === master) return [];
-  const change = master === null ? 'remove that line' : `change that line to "replicaof ${master}"`;
-  return [
-    {
-      problem: `would restart in an old role: ${file} contains "replicaof ${host} ${port}"`,
-      hint: `${change}, and keep other tools from overwriting the file`,
-    },
-  ];
 }

@@ -12,7 +12,7 @@ import type { RedisLink } from '../connection/link.js';
 export type WriteLimits = Readonly<Record<'min_replicas_to_write' | 'min_replicas_max_lag', number>>;
 
 /** More replicas than any server can have, so a master that requires them refuses all writes. */
-const FENCE_REPLICAS = 1_000_000;
+export const FENCE_REPLICAS = 1_000_000;
 
 /** Uses a pattern, because CONFIG GET in Redis 6.2 accepts only one argument. */
 export const READ_LIMITS: Command = ['CONFIG', 'GET', 'min-replicas-*'];
@@ -38,7 +38,7 @@ export function isFence({ min_replicas_to_write, min_replicas_max_lag }: WriteLi
 }
 
 /** Redis' own default for the lag. */
-const LAG_SECONDS = 10;
+export const LAG_SECONDS = 10;
 
 /** Returns fencing limits that preserve the operator's lag. */
 export function fenceOver(limits: WriteLimits | null): WriteLimits {

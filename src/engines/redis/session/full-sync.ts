@@ -12,7 +12,7 @@ import { isFence, limitsIn, READ_LIMITS } from '../limits/write-limits.js';
 
 export const DELAY = 'repl-diskless-sync-delay';
 /** The maximum that Redis accepts, in seconds. */
-const FOR_EVER = 2_147_483_647;
+export const FOR_EVER = 2_147_483_647;
 
 /** Replicas that request a full sync wait and retain their data. Partial resynchronisation is unaffected. */
 export const WITHHOLD_FULL_SYNC: Command = ['CONFIG', 'SET', DELAY, String(FOR_EVER)];

@@ -1,0 +1,181 @@
+// Checks what a Redis server on this host would start with, and repairs its redis.conf. Other programs rewrite that
+// file (docs/internals/adr/0056-no-copy-before-acceptance.md).
+
+import type { ServerId, ServerReport } from '../../../../sentinel/index.js';
+import type { Log } from '../../../platform/log.js';
+import { openLineCoprocess, type LineCoprocess } from '../../../platform/processes/coprocess.js';
+import { launcherFor } from '../../../platform/processes/launcher.js';
+import { pause, type Timers } from '../../../platform/timers.js';
+import { AuditPace } from '../../contract/audit-pace.js';
+import { copyOf, findField } from '../connection/info.js';
+import { ignoreLoss, type RedisLink } from '../connection/link.js';
+import { textOf } from '../connection/reply.js';
+import type { Settings } from '../limits/found-settings.js';
+import { FENCE_REPLICAS, LAG_SECONDS } from '../limits/write-limits.js';
+import { DELAY, FOR_EVER } from '../session/full-sync.js';
+import type { Finding } from './finding.js';
+
+/** The monitor may not read redis.conf, so `quorate-process` does. The groups of a monitor share one. */
+export interface FileInspector {
+  readonly program: LineCoprocess;
+  readonly pace: AuditPace;
+}
+
+/** Between any two checks of a monitor, and between two of the same server. */
+const INTERVAL_MS = { monitor: 100, server: 1000, unreadable: 10_000 };
+const TIMEOUT_MS = 5000;
+/** A file is repaired only if it stays unchanged for this long. Otherwise a program may still be writing it. */
+const SETTLE_MS = 100;
+
+export function openFileInspector(timers: Timers): FileInspector {
+  const program = openLineCoprocess({ launcher: launcherFor('quorate-process'), timers });
+  return { program, pace: new AuditPace(INTERVAL_MS.monitor) };
+}
+
+export interface NextStartOptions {
+  /** As `quorate-process` knows it. */
+  readonly server: ServerId;
+  readonly inspector: () => FileInspector;
+  /** Whether the server must start fenced. Until then its file is not Quorate's to change. */
+  readonly isLed: () => boolean;
+  readonly timers: Timers;
+  readonly log?: Pick<Log, 'info'> | undefined;
+}
+
+export class NextStart {
+  /** The problems that two consecutive checks have found, and could not repair. */
+  findings: readonly Finding[] = [];
+  readonly #options: NextStartOptions;
+  #latest: readonly Finding[] = [];
+  #process = { instance: '', file: '' };
+  #dueAtMs = Number.NEGATIVE_INFINITY;
+  #turnAtMs: number | null = null;
+  #running: Promise<void> | null = null;
+  #isClosed = false;
+
+  constructor(options: NextStartOptions) {
+    this.#options = options;
+  }
+
+  /** Call with every report. Starts a check in the background if one is due. */
+  note(link: RedisLink, { instance }: ServerReport): void {
+    const nowMs = this.#options.timers.nowMs();
+    if (this.#isClosed || this.#running !== null || nowMs < this.#dueAtMs) return;
+    this.#turnAtMs ??= this.#options.inspector().pace.reserve(nowMs, false);
+    if (nowMs < this.#turnAtMs) return;
+    this.#turnAtMs = null;
+    this.#dueAtMs = nowMs + INTERVAL_MS.server;
+    const keep = (found: readonly Finding[]): void => {
+      this.findings = found.filter(({ problem }) => this.#latest.some((each) => each.problem === problem));
+      this.#latest = found;
+    };
+    this.#running = this.check(link, instance)
+      .then(keep, ignoreLoss)
+      .then(() => void (this.#running = null));
+  }
+
+  /** A file that `quorate-process` cannot read produces no finding. */
+  async check(link: RedisLink, instance: string): Promise<readonly Finding[]> {
+    const { server, timers, isLed, log } = this.#options;
+    const file = await this.#fileOf(link, instance);
+    const reply = file === '' ? '' : await this.#ask('startup', file);
+    if (!reply.startsWith('done')) {
+      this.#dueAtMs = timers.nowMs() + INTERVAL_MS.unreadable;
+      return [];
+    }
+    const values: Settings = Object.fromEntries([...reply.matchAll(/(\S+)=(\S+)/g)].map((pair) => pair.slice(1)));
+    const others = reply.split(' ').includes('missing') ? [missingInclude(file)] : [];
+    // The role is read after the file. A later change of role rewrites the file, which cancels the repair.
+    const role = values['replicaof'] === undefined ? null : await readRole(link);
+    const flaws = flawsOf(values, { role, isLed: isLed() });
+    if (flaws.length === 0) return others;
+    if (!isLed()) return [unrepaired(file, flaws), ...others];
+    await pause(timers, SETTLE_MS);
+    if (this.#isClosed) return others;
+    const lines = flaws.flatMap((flaw) => flaw.lines);
+    const result = await this.#ask('append', file, `${values['version']}`, hexOf(`${lines.join('\n')}\n`));
+    if (result.startsWith('failed')) return [unrepaired(file, flaws), ...others];
+    if (result === 'done') log?.info({ server, file, added: lines }, 'repaired the configuration file');
+    return others;
+  }
+
+  /** No repair follows, so none can undo a release. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#running;
+  }
+
+  async #fileOf(link: RedisLink, instance: string): Promise<string> {
+    if (this.#process.instance === instance) return this.#process.file;
+    const file = findField(textOf(await link.call('INFO', 'server')), 'config_file');
+    if (file !== undefined) this.#process = { instance, file: copyOf(file) };
+    return file ?? '';
+  }
+
+  async #ask(verb: string, file: string, ...words: readonly string[]): Promise<string> {
+    const { server, inspector } = this.#options;
+    const answer = await inspector().program.ask([verb, server, hexOf(file), ...words].join(' '), TIMEOUT_MS);
+    return answer.isAnswered ? answer.line : `failed ${answer.reason}`;
+  }
+}
+
+const NO_MASTER = 'no one';
+
+/** As the arguments of `replicaof`; null if the server does not tell. */
+async function readRole(link: RedisLink): Promise<string | null> {
+  const info = textOf(await link.call('INFO', 'replication'));
+  const role = findField(info, 'role');
+  if (role === 'slave') return `${findField(info, 'master_host')} ${findField(info, 'master_port')}`;
+  return role === 'master' ? NO_MASTER : null;
+}
+
+interface Flaw {
+  /** Completes "It would". */
+  readonly effect: string;
+  /** What corrects it at the end of the file, where it overrides every earlier line and include. */
+  readonly lines: readonly string[];
+}
+
+/** A server that starts as a replica serves no full sync until it has its master's data, so it need not withhold any. */
+function flawsOf(values: Settings, { role, isLed }: { role: string | null; isLed: boolean }): readonly Flaw[] {
+  const named = values['replicaof']?.replace(',', ' ') ?? NO_MASTER;
+  const isOld = named !== NO_MASTER && role !== null && named !== role;
+  const startsAsMaster = (isOld ? role : named) === NO_MASTER;
+  const unless = (name: string, value: string | number, byDefault = '') =>
+    (values[name] ?? byDefault) === String(value) ? [] : [`${name} ${value}`];
+  const fence = [
+    ...unless('min-replicas-to-write', FENCE_REPLICAS),
+    ...(values['min-replicas-max-lag'] === '0' ? [`min-replicas-max-lag ${LAG_SECONDS}`] : []),
+  ];
+  const withholding = [
+    ...unless('repl-diskless-sync', 'yes'),
+    ...unless(DELAY, FOR_EVER),
+    ...unless('repl-diskless-sync-max-replicas', 0, '0'),
+  ];
+  return [
+    { effect: `restart in an old role, as a replica of ${named}`, lines: isOld ? [`replicaof ${role}`] : [] },
+    { effect: 'restart unfenced', lines: isLed ? fence : [] },
+    { effect: 'overwrite its replicas after a restart', lines: isLed && startsAsMaster ? withholding : [] },
+  ].filter(({ lines }) => lines.length > 0);
+}
+
+function unrepaired(file: string, flaws: readonly Flaw[]): Finding {
+  const lines = flaws.flatMap((flaw) => flaw.lines).map((line) => `"${line}"`);
+  return {
+    word: 'misconfigured',
+    problem: flaws.map(({ effect }) => `would ${effect}`).join(', and '),
+    hint: `add ${lines.join(', ')} at the end of ${file}, and let the Redis user write to that file`,
+  };
+}
+
+function missingInclude(file: string): Finding {
+  return {
+    word: 'misconfigured',
+    problem: `would not start again: ${file} includes a file that does not exist`,
+    hint: 'restore that file, or remove the include',
+  };
+}
+
+function hexOf(text: string): string {
+  return Buffer.from(text).toString('hex');
+}

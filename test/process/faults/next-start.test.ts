@@ -1,0 +1,68 @@
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { Bed } from '../../kit/process/bed.js';
+import { successorOf } from '../../kit/process/successor.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+describe('a redis.conf that another program changes', function () {
+  this.timeout(60_000);
+  let bed: Bed;
+
+  const fileOf = (n: number): string => join(bed.server(n).dir, 'redis.conf');
+  const textOf = (n: number): string => readFileSync(fileOf(n), 'utf8');
+  const awaitEnd = (n: number, line: string) =>
+    waitFor(`"${line}" at the end of the file of server ${n}`, async () => textOf(n).endsWith(`\n${line}\n`), 15_000);
+  const WITHHOLDING = 'repl-diskless-sync-delay 2147483647';
+
+  /** What the server has started with, before any monitor can change it. */
+  async function restarted(n: number): Promise<string> {
+    for (const each of [1, 2, 3]) bed.monitor(each).kill('SIGSTOP');
+    await bed.server(n).restart();
+    const asked = [['ROLE'], ['SET', 'key', 'x'], ['CONFIG', 'GET', 'repl-diskless-sync-delay']];
+    const replies = await Promise.all(asked.map((words) => bed.server(n).cli(...words)));
+    for (const each of [1, 2, 3]) bed.monitor(each).kill('SIGCONT');
+    return replies.join('\n');
+  }
+
+  beforeEach(async () => {
+    bed = new Bed(171);
+    await bed.start({ group: { down_after: '3s' } });
+  });
+  afterEach(() => bed.close());
+
+  it('starts fenced after a manual CONFIG REWRITE, and keeps the edits that the server has not loaded', async () => {
+    await bed.redis(1, 'CONFIG', 'REWRITE');
+    appendFileSync(fileOf(1), 'slowlog-max-len 200\nmin-replicas-max-lag 0\nrepl-diskless-sync-delay 0');
+    await awaitEnd(1, WITHHOLDING);
+    await waitFor('a log line', async () => bed.log(1).includes('repaired the configuration file'));
+    expect(await restarted(1)).to.match(/^master.*NOREPLICAS.*2147483647$/s);
+    expect(await bed.server(1).cli('CONFIG', 'GET', 'slowlog-max-len')).to.include('200');
+  });
+
+  it('gets its role and its fence back after a template has replaced it', async () => {
+    const template = textOf(2).replace(/^(?:include|replicaof|min-replicas|repl-diskless).*\n/gm, '');
+    await bed.server(1).kill('SIGKILL');
+    const master = await successorOf(bed, 1, [2]);
+    const replica = 5 - master;
+    await waitFor('the other replica', async () => textOf(replica).includes(`replicaof ${bed.address(master)} `));
+    for (const n of [master, replica]) {
+      const own = template.replaceAll(bed.server(2).dir, bed.server(n).dir).replaceAll(bed.address(2), bed.address(n));
+      writeFileSync(fileOf(n), `${own}replicaof ${bed.address(1)} 6379\n`);
+    }
+    await awaitEnd(master, WITHHOLDING);
+    await awaitEnd(replica, 'min-replicas-to-write 1000000');
+    expect(textOf(replica)).to.include(`replicaof ${bed.address(master)} 6379`);
+    expect(await restarted(master)).to.match(/^master.*NOREPLICAS.*2147483647$/s);
+  });
+
+  it('is reported while it includes a file that is missing', async () => {
+    const included = join(bed.dir, 'more.conf');
+    appendFileSync(fileOf(2), `include ${included}\n`);
+    await bed.waitForStatus(2, /^misconfigured$/, 1);
+    expect((await bed.document(1)).notes.map(({ text }) => text).join()).to.include('would not start again');
+    writeFileSync(included, 'min-slaves-to-write 1\n');
+    await bed.waitForStatus(2, /^ok$/, 1);
+    await awaitEnd(2, 'min-replicas-to-write 1000000');
+  });
+});
