@@ -105,25 +105,22 @@ export function healthierSuccessor(state: State): ServerId | null {
   const isMasterRefusing = master !== undefined && isRefusing(healthOf(state, master));
   const isHealthier = (server: ServerId): boolean =>
     !isRefusing(healthOf(state, server)) &&
-    !isSoonFull(state, server) &&
+    !wouldBeFull(state, server) &&
     (isMasterRefusing || pastFailureOf(state, server) === null) &&
     isReachableByMajority(state, server) &&
     !isTooLate(state, localMonitorDelayMs(state, server));
   return successors(state).find(isHealthier) ?? null;
 }
 
-/** How long a server that was full as a master does not replace another full master. */
-const FULL_AGAIN_MS = 3_600_000;
-
 /**
- * Whether the server would soon run out of memory too. A replica needs slightly less memory than a master with the same
- * data, so without this check the role would flap.
+ * Whether the server has no room for what a full master holds. Its own use says little: a replica needs less memory than
+ * a master with the same data.
  */
-function isSoonFull(state: State, server: ServerId): boolean {
+function wouldBeFull(state: State, server: ServerId): boolean {
   const master = state.record.groupState?.master;
-  const isFull = master !== undefined && healthOf(state, master).report?.refusal === 'memory-full';
-  const { fullAtMs } = healthOf(state, server);
-  return isFull && fullAtMs !== null && state.now - fullAtMs < FULL_AGAIN_MS;
+  const report = master === undefined ? null : healthOf(state, master).report;
+  const limitBytes = healthOf(state, server).report?.memory?.limitBytes ?? Number.POSITIVE_INFINITY;
+  return report?.refusal === 'memory-full' && limitBytes <= (report.memory?.usedBytes ?? 0);
 }
 
 /** Whether the master has needed automatic switchover for at least `downAfterMs`. */

@@ -106,6 +106,8 @@ export interface ServerReport {
   readonly refusal: WriteRefusal | null;
   /** The count of a master that has too few replicas; null if it has enough, or the engine cannot report it. */
   readonly shortage: Shortage | null;
+  /** Present if, as a master, it would refuse writes once it uses more than `limitBytes`. */
+  readonly memory?: { readonly usedBytes: number; readonly limitBytes: number };
   /** Whether it holds any data; null if the engine cannot report it. */
   readonly hasData: boolean | null;
   /** 0 = never to be promoted; otherwise the lower is preferred. */

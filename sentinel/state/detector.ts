@@ -33,8 +33,6 @@ export interface ServerHealth {
   took: Recent;
   /** When the server, as an unfenced master, began to refuse writes; null if it does not. */
   refusingSinceMs: number | null;
-  /** When the server last refused writes as a master because its memory was full; null if that was never seen. */
-  fullAtMs: number | null;
   /** When the last report came. */
   reportedAtMs: number | null;
   /** When the probe in progress was sent; null if there is none. At most one is in progress. */
@@ -83,7 +81,6 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     restarts: null,
     took: [],
     refusingSinceMs: null,
-    fullAtMs: null,
     reportedAtMs: null,
     askedAtMs: null,
     nextProbeAtMs: now,
@@ -162,7 +159,6 @@ export function onProbed(health: ServerHealth, result: ProbeResult, now: number)
   if (result.role === 'replica') health.isRestarted = false;
   const isRefusing = result.role === 'master' && result.refusal !== null;
   health.refusingSinceMs = isRefusing ? (health.refusingSinceMs ?? now) : null;
-  if (isRefusing && result.refusal === 'memory-full') health.fullAtMs = now;
 }
 
 /** The offset of a fenced master grows too, by pings and expired keys. */

@@ -8,6 +8,7 @@ import {
   type Position,
   type ProbeResult,
   type ServerId,
+  type ServerReport,
   type WriteRefusal,
 } from '../../../sentinel/index.js';
 import { continues, positionOf, type Segments, type Stream } from './lineage.js';
@@ -44,6 +45,7 @@ export class ModelServer {
   fault: ProbeResult | null = null;
   /** Why it refuses writes on its own, such as a full disk or full memory. */
   refusal: WriteRefusal | null = null;
+  memory: ServerReport['memory'];
   /** How many bytes this replica stays behind its master. */
   lagBytes = 0;
   /** The delay of its replication stream. */
@@ -277,6 +279,7 @@ export class ModelServer {
       isFenced: isMaster ? this.isFenced : null,
       refusal: this.refusal ?? (isMaster && !this.isFenced && this.hasTooFewReplicas ? 'few-replicas' : null),
       shortage: null,
+      ...(this.memory && { memory: this.memory }),
       hasData: this.#position.offset > 0,
       priority,
       upstream: isMaster ? null : this.#upstream(),

@@ -63,6 +63,7 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
     refusal: ownRefusal(report, vitals) ?? (shortage === null ? null : 'few-replicas'),
     shortage,
     hasData: vitals.hasData,
+    ...(vitals.memory && { memory: vitals.memory }),
   };
   const counted = limits === null ? [] : countedReplicasOf(fields, limits.min_replicas_max_lag);
   return peer.lineages(counted.length === 0 ? whole : { ...whole, countedReplicas: counted.map(peer.memberAt) });
@@ -71,10 +72,10 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
 /** PING shows whether a master can save its data at present. In Redis 6.2 it does not show this for a replica. */
 function ownRefusal(
   { role }: Pick<ServerReport, 'role'>,
-  { isUnableToSave, isMemoryFull }: Vitals,
+  { isUnableToSave, memory }: Vitals,
 ): ServerReport['refusal'] {
   if (role === 'replica' && isUnableToSave) return 'cannot-save';
-  return isMemoryFull ? 'memory-full' : null;
+  return memory !== undefined && memory.usedBytes > memory.limitBytes ? 'memory-full' : null;
 }
 
 /** Detects writes refused because of a regular replica requirement, as opposed to a fence. */

@@ -1,13 +1,14 @@
 // Checks whether a Redis server is out of memory, unable to save, or empty.
 
+import type { ServerReport } from '../../../../sentinel/index.js';
 import type { Timers } from '../../../platform/timers.js';
 import { findField, parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf, textOf } from '../connection/reply.js';
 
 export interface Vitals {
-  /** It refuses writes that need memory. */
-  readonly isMemoryFull: boolean;
+  /** Above the limit it refuses writes that need memory. Undefined if it has none, or can evict keys. */
+  readonly memory: ServerReport['memory'];
   /** As a master it would refuse writes, because it cannot save its data. */
   readonly isUnableToSave: boolean;
   /** Null if unknown. */
@@ -21,7 +22,7 @@ const SECTIONS = ['memory', 'persistence', 'keyspace'];
 
 /** Its commands are batched with the rest of the probe. Unreadable values count as healthy. */
 export function createVitalsReader(link: RedisLink, timers: Timers, joinsInfo: boolean): () => Promise<Vitals> {
-  let vitals: Vitals = { isMemoryFull: false, isUnableToSave: false, hasData: null };
+  let vitals: Vitals = { memory: undefined, isUnableToSave: false, hasData: null };
   let nextReadMs = Number.NEGATIVE_INFINITY;
   return async () => {
     const nowMs = timers.nowMs();
@@ -33,7 +34,7 @@ export function createVitalsReader(link: RedisLink, timers: Timers, joinsInfo: b
     const info = replies.map(textOf).join('\n');
     const databases = replies.at(-1)?.kind === 'value' ? databasesOf(info) : null;
     vitals = {
-      isMemoryFull: isFull(info, databases),
+      memory: memoryOf(info, databases),
       isUnableToSave: hasAofFailed(info) || (hasSnapshotFailed(info) && (await stopsWrites(link))),
       hasData: databases === null ? null : databases.length > 0,
     };
@@ -46,15 +47,13 @@ function databasesOf(info: string): readonly string[] {
   return (info.match(/^db\d+:.*/gm) ?? []).map((line) => line.slice(line.indexOf(':') + 1));
 }
 
-/**
- * Whether the limit is exceeded and no key may be evicted. Like Redis, this does not count the memory for replicas and
- * the append-only file.
- */
-function isFull(info: string, databases: readonly string[] | null): boolean {
+/** Like Redis, this does not count the memory for replicas and the append-only file. */
+function memoryOf(info: string, databases: readonly string[] | null): Vitals['memory'] {
   const bytes = (name: string): number => parseWhole(findField(info, name)) ?? 0;
-  const limit = bytes('maxmemory');
-  if (limit <= 0 || bytes('used_memory') - bytes('mem_not_counted_for_evict') <= limit) return false;
-  return !canEvict(findField(info, 'maxmemory_policy') ?? '', databases?.map(parsePairs) ?? null);
+  const limitBytes = bytes('maxmemory');
+  if (limitBytes <= 0 || canEvict(findField(info, 'maxmemory_policy') ?? '', databases?.map(parsePairs) ?? null))
+    return undefined;
+  return { usedBytes: bytes('used_memory') - bytes('mem_not_counted_for_evict'), limitBytes };
 }
 
 /**

@@ -84,7 +84,8 @@ describe('the memory of a Redis master', () => {
       await server.cli('SET', 'key', 'value');
       await server.cli('CONFIG', 'SET', 'maxmemory', '1');
       expect(await server.cli('SET', 'key', 'value')).to.match(/^OOM/);
-      expect(answered(await attach(server.id).probe(TIMEOUT_MS)).refusal).to.equal('memory-full');
+      const { refusal, memory } = answered(await attach(server.id).probe(TIMEOUT_MS));
+      expect([refusal, memory?.limitBytes]).to.deep.equal(['memory-full', 1]);
     });
   }
 
