@@ -15,7 +15,9 @@ import type { Profiles } from './audit/fit.js';
 import { NextStart, openFileInspector, type NextStartOptions } from './audit/next-start.js';
 import { createRestoreDetector } from './backup/restored-by-hand.js';
 import { copyDivergedWrites, copyContextOf } from './copy/copy-diverged-writes.js';
+import { TallyLog } from './copy/housekeeping.js';
 import { follow } from './actions/follow.js';
+import { ignoreLoss } from './connection/link.js';
 import type { Failure } from './connection/failure.js';
 import { hold, resume } from './actions/switchover.js';
 import type { MasterLimits } from './limits/master-limits.js';
@@ -55,7 +57,8 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
   const login = { auth: options.auth, usedPasswords: passwordsUsedBy(session) };
   const upstream = (master: ServerId) => ({ master, address: identities.addressOf(master), ...login });
   const nextStart = nextStartOf(options);
-  const report = reporter(options, access, nextStart);
+  const tallyLog = new TallyLog(options.timers);
+  const report = reporter(options, access, { nextStart, tallyLog });
   const query = querier(options, session);
   const pingOrReport = (peer: RedisPeer) => ping(peer, report);
   const act = actor(server, session);
@@ -98,7 +101,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     },
     follow: (master, { keepsClients, timeoutMs }) =>
       act(timeoutMs, (peer) => follow(peer, { ...upstream(master), keepsClients })),
-    copyDivergedWrites: (request) => copyDivergedWrites(copyContextOf({ session, request, options: access, server })),
+    copyDivergedWrites: (request) => copyDivergedWrites(copyContextOf({ session, request, tallies: tallyLog.tallies, options: access, server })),
     advise: (timeoutMs) => advise(session, access, timeoutMs),
     isPersistent: (timeoutMs) => session.run({ kind: 'query', timeoutMs, task: isPersistent, otherwise: () => null }),
     hold: (forMs, timeoutMs) => act(timeoutMs, (peer) => hold(peer, forMs)),
@@ -150,8 +153,13 @@ function nextStartOf({ server, resolver, timers, upkeep }: RedisServerOptions): 
   return new NextStart({ ...upkeep, server: listenerOf(server, resolver.self), timers });
 }
 
+interface Observers {
+  readonly nextStart: NextStart | null;
+  readonly tallyLog: TallyLog;
+}
+
 /** A probe that adds the audit's findings, and records the server's original settings in the same round trip. */
-function reporter(options: RedisServerOptions, access: AuditOptions, nextStart: NextStart | null) {
+function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart, tallyLog }: Observers) {
   const { server, limits, timers, isAudited, auditPace } = options;
   const withFindings = createAuditor({
     server,
@@ -162,7 +170,9 @@ function reporter(options: RedisServerOptions, access: AuditOptions, nextStart: 
   });
   return async (peer: RedisPeer): Promise<ProbeResult> => {
     const [result] = await Promise.all([probe(peer), limits.found?.note(server, peer.link)]);
-    if (result.kind === 'answered') nextStart?.note(peer.link, result);
+    if (result.kind !== 'answered') return result;
+    nextStart?.note(peer.link, result);
+    if (options.hasLeases === true) void tallyLog.note(peer, result).catch(ignoreLoss);
     return isAudited ? withFindings(result) : result;
   };
 }

@@ -11,6 +11,7 @@ import {
   type ReplicationSocket,
   type ReplicationSocketOptions,
 } from './replication-socket.js';
+import { Deletions, isUnchangedSince, talliesUpTo, type Span, type Tally } from './housekeeping.js';
 import { WriteCounter } from './write-counter.js';
 import { promote } from '../actions/promote.js';
 import { settingOf, textOf } from '../connection/reply.js';
@@ -31,6 +32,8 @@ export interface SyncContext extends ReplicationSocketOptions {
 
 export interface CopyContext extends SyncContext {
   readonly request: CopyRequest;
+  /** What the probes have read. */
+  readonly tallies: readonly Tally[];
   /** Copies the end of the append-only file; resolves with a remark when that fails. */
   readonly copyAppendOnly: () => Promise<string | null>;
 }
@@ -63,16 +66,25 @@ type Connect = () => Promise<ReplicationSocket>;
 async function copy(context: CopyContext, connect: Connect): Promise<CopyResult> {
   const { request } = context;
   const first = await connect();
-  const info = parseInfo(await first.sendForText('INFO'));
+  const info = parseInfo(await first.sendForText('INFO', 'all'));
   const position = positionIn(info);
   const fork = position === null ? null : request.forkOf(position);
   if (fork?.bytes === 0) return { kind: 'nothing', why: 'the master has all its data', position };
   if (isEmpty(info)) return { kind: 'nothing', why: 'it holds no keys', position };
-  const isEnough = position !== null && fork !== null && hasStream(info, fork);
-  // The ID of the server's current lineage also covers older writes. The server knows only one older ID.
-  const writes = isEnough ? await copyStream(context, first, { ...fork, lineage: position.lineage }) : null;
-  if (writes === 0) return { kind: 'nothing', why: 'nothing was written after the fork', position };
-  if (writes !== null) return { kind: 'copied', found: { position, fork, writes, remarks: [] } };
+  const tallies = talliesUpTo(info, context.tallies);
+  const nothing = { kind: 'nothing', why: 'nothing was written after the fork', position } as const;
+  if (fork !== null && isUnchangedSince(fork.offset, tallies)) return nothing;
+  if (position !== null && fork !== null && hasStream(info, fork)) {
+    // The ID of the server's current lineage also covers older writes. The server knows only one older ID.
+    const stream = { ...fork, lineage: position.lineage };
+    const reachable = tallies.filter((tally) => hasStream(info, tally));
+    const found = await scanStream(context, first, stream, reachable);
+    if (found?.writes === 0) return nothing;
+    if (found !== null) {
+      const bytes = await copyStream(context, await connect(), stream, found.skipped);
+      return { kind: 'copied', found: { position, fork: { ...fork, bytes }, writes: found.writes, remarks: found.remarks } };
+    }
+  }
   // While it waits for a full sync, the master can serve no other replica, and the copy may take long or fail.
   if (info.get('master_link_status') === 'down') await detach(context);
   if (!request.mayCopyAll) return { kind: 'large', isUnderway: isBeingCopied(info) };
@@ -80,7 +92,7 @@ async function copy(context: CopyContext, connect: Connect): Promise<CopyResult>
   if (refusal !== null) return { kind: 'failed', reason: refusal };
   await copyData(context, await connect(), request);
   const remark = await context.copyAppendOnly();
-  return { kind: 'copied', found: { position, fork, writes, remarks: remark === null ? [] : [remark] } };
+  return { kind: 'copied', found: { position, fork, writes: null, remarks: remark === null ? [] : [remark] } };
 }
 
 function positionIn(info: InfoFields): Position | null {
@@ -98,8 +110,8 @@ function dataBytes(info: InfoFields): number {
   return parseWhole(info.get('used_memory_dataset')) ?? parseWhole(info.get('used_memory')) ?? 0;
 }
 
-/** Whether the backlog still reaches the fork. If not, PSYNC would start a full sync. */
-function hasStream(info: InfoFields, { offset }: Fork): boolean {
+/** Whether the backlog still reaches that offset. If not, PSYNC would start a full sync. */
+function hasStream(info: InfoFields, { offset }: Pick<Fork, 'offset'>): boolean {
   const first = parseWhole(info.get('repl_backlog_first_byte_offset'));
   return info.get('repl_backlog_active') === '1' && first !== null && first <= offset + 1;
 }
@@ -111,7 +123,7 @@ function isBeingCopied(info: InfoFields): boolean {
 }
 
 /** Requests the stream after the fork, or a full sync if `fork` is null. */
-async function requestSync(context: SyncContext, socket: ReplicationSocket, fork: Fork | null): Promise<void> {
+async function requestSync(context: SyncContext, socket: ReplicationSocket, fork: Omit<Fork, 'bytes'> | null): Promise<void> {
   // A server without these capabilities sends a length-prefixed snapshot, which also works.
   await socket.send('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
   const args = fork === null ? ['PSYNC', '?', '-1'] : ['PSYNC', fork.lineage, String(fork.offset + 1)];
@@ -132,19 +144,67 @@ async function detach(context: SyncContext): Promise<void> {
   if (!detached.isDone) throw new CopyFailure(detached.reason);
 }
 
-/** Copies the commands after the fork. Returns the number of writes, or null if the stream is malformed. */
-async function copyStream(context: CopyContext, socket: ReplicationSocket, fork: Fork): Promise<number | null> {
+interface Scan {
+  /** Those of clients, after the fork. */
+  readonly writes: number;
+  /** The server's own deletions. */
+  readonly skipped: readonly Span[];
+  readonly remarks: readonly string[];
+}
+
+const MIXED = 'some DEL or UNLINK commands may be expirations or evictions: clients deleted keys at the same time';
+
+/** Reads the stream from the last tally before the fork. Null if it is malformed. */
+async function scanStream(
+  context: CopyContext,
+  socket: ReplicationSocket,
+  fork: Fork,
+  tallies: readonly Tally[],
+): Promise<Scan | null> {
+  const start = tallies.findLast(({ offset }) => offset <= fork.offset)?.offset ?? fork.offset;
+  const deletions = new Deletions(tallies.filter(({ offset }) => offset >= start), fork.offset);
+  const counter = new WriteCounter(start, (span) => deletions.add(span));
+  await requestSync(context, socket, { lineage: fork.lineage, offset: start });
+  await readBytes(socket, fork.offset - start, (bytes) => counter.feed(bytes));
+  const before = counter.count();
+  await readBytes(socket, fork.bytes, (bytes) => counter.feed(bytes));
+  socket.close();
+  const [all, own] = [counter.count(), deletions.own()];
+  if (before === null || all === null) return null;
+  return { writes: all - before - own.count, skipped: own.spans, remarks: own.hasMore ? [MIXED] : [] };
+}
+
+/** Copies the commands after the fork, and returns the size of the copy. */
+async function copyStream(
+  context: CopyContext,
+  socket: ReplicationSocket,
+  fork: Fork,
+  skipped: readonly Span[],
+): Promise<number> {
   await requestSync(context, socket, fork);
-  const counter = new WriteCounter();
   const sink = await context.request.open('stream.resp');
-  for (let left = fork.bytes; left > 0; ) {
-    const bytes = await socket.read(left);
-    counter.feed(bytes);
-    await sink.write(bytes);
-    left -= bytes.length;
+  const last = fork.offset + fork.bytes;
+  let [at, size] = [fork.offset, 0];
+  for (const { start, end } of [...skipped, { start: last, end: last }]) {
+    await readBytes(socket, start - at, (bytes) => sink.write(bytes));
+    await readBytes(socket, end - start, () => undefined);
+    size += start - at;
+    at = end;
   }
   await sink.close();
-  return counter.count();
+  return size;
+}
+
+async function readBytes(
+  socket: ReplicationSocket,
+  count: number,
+  take: (bytes: Buffer) => Promise<void> | void,
+): Promise<void> {
+  for (let left = count; left > 0; ) {
+    const bytes = await socket.read(left);
+    await take(bytes);
+    left -= bytes.length;
+  }
 }
 
 /** Receives a snapshot of all data as `dump.rdb`. */
@@ -167,6 +227,7 @@ export async function copyData(
 interface CopyOptions {
   readonly session: Session;
   readonly request: CopyRequest;
+  readonly tallies: readonly Tally[];
   readonly server: ServerId;
   readonly options: SessionOptions;
 }
@@ -174,10 +235,11 @@ interface CopyOptions {
 const QUERY_TIMEOUT_MS = 2000;
 const DETACH_TIMEOUT_MS = 5000;
 
-export function copyContextOf({ session, request, server, options }: CopyOptions): CopyContext {
+export function copyContextOf({ session, request, tallies, server, options }: CopyOptions): CopyContext {
   return {
     ...syncContextOf(session, options),
     request,
+    tallies,
     copyAppendOnly: async () =>
       copyAppendOnly({
         server: listenerOf(server, options.address.resolver?.self),

@@ -1,7 +1,11 @@
 // Counts the write commands in a replication stream.
 
+import type { Span } from './housekeeping.js';
+
 /** Commands in the stream that are not client writes. */
 const NO_WRITES: ReadonlySet<string> = new Set(['PING', 'REPLCONF', 'SELECT', 'MULTI', 'EXEC']);
+/** As the server spells them when it expires or evicts a key. */
+const DELETIONS: ReadonlySet<string> = new Set(['DEL\r\n', 'UNLINK\r\n']);
 const MAX_HEADER_CHARS = 32;
 
 /** Accepts chunks of any size. Inspects only command names, and buffers no arguments. */
@@ -14,15 +18,37 @@ export class WriteCounter {
   #bytesLeft = 0;
   #line = '';
   #name = '';
+  #offset: number;
+  /** Where the current command begins. */
+  #start: number;
+  #isDeletion = false;
+  readonly #onDeletion: ((span: Span) => void) | undefined;
+
+  /** `onDeletion` gets each command that the server itself may have issued. The stream begins at `offset`. */
+  constructor(offset = 0, onDeletion?: (span: Span) => void) {
+    this.#offset = offset;
+    this.#start = offset;
+    this.#onDeletion = onDeletion;
+  }
 
   feed(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length && !this.#isBroken; )
-      at = this.#bytesLeft > 0 ? this.#takeArgument(bytes, at) : this.#takeLine(bytes, at);
+    for (let at = 0; at < bytes.length && !this.#isBroken; ) {
+      const next = this.#bytesLeft > 0 ? this.#takeArgument(bytes, at) : this.#takeLine(bytes, at);
+      this.#offset += next - at;
+      at = next;
+      if (this.#argumentsLeft === 0 && this.#line === '') this.#endCommand();
+    }
   }
 
   /** Null if the stream is malformed. */
   count(): number | null {
     return this.#isBroken ? null : this.#writes;
+  }
+
+  #endCommand(): void {
+    if (this.#isDeletion) this.#onDeletion?.({ start: this.#start, end: this.#offset });
+    this.#isDeletion = false;
+    this.#start = this.#offset;
   }
 
   #endLine(): void {
@@ -42,6 +68,7 @@ export class WriteCounter {
   #endArgument(): void {
     this.#argumentsLeft -= 1;
     if (this.#isFirst && !NO_WRITES.has(this.#name.trim().toUpperCase())) this.#writes += 1;
+    if (this.#isFirst) this.#isDeletion = this.#argumentsLeft === 1 && DELETIONS.has(this.#name);
     this.#isFirst = false;
   }
 

@@ -109,6 +109,6 @@ async function withhold(link: RedisLink): Promise<void> {
   if (limits !== null && !isFence(limits)) await link.call(...ALLOW_FULL_SYNC);
 }
 
-async function readDelay(link: RedisLink): Promise<number | null> {
+export async function readDelay(link: RedisLink): Promise<number | null> {
   return parseWhole(settingOf(await link.call('CONFIG', 'GET', DELAY)) ?? undefined);
 }

@@ -1,11 +1,12 @@
 // Probes a Redis server in one round trip.
 
-import type { ProbeResult, ServerReport, Shortage } from '../../../../sentinel/index.js';
+import type { Position, ProbeResult, ServerReport, Shortage } from '../../../../sentinel/index.js';
 import { failureOfReply, type Failure } from '../connection/failure.js';
 import { parseInfo, parseWhole, type InfoFields } from '../connection/info.js';
 import { ignoreLoss } from '../connection/link.js';
 import { textOf, type RedisReply } from '../connection/reply.js';
-import { waitingClientsOf } from './full-sync.js';
+import { isUnchangedSince, talliesUpTo } from '../copy/housekeeping.js';
+import { readDelay, waitingClientsOf } from './full-sync.js';
 import { countedReplicasOf, reportOf } from './report.js';
 import type { RedisPeer } from './session.js';
 import type { Vitals } from './vitals.js';
@@ -47,10 +48,13 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
   if (report.kind === 'failure') return report;
   const waiting = waitingClientsOf(fields).map((client) => client && peer.memberAt(client));
   peer.fullSync?.note(report.position?.lineage, waiting);
-  const { role, instance, position } = report;
+  const { role, instance } = report;
   peer.latestProbe.replicaPriority = role === 'replica' ? report.priority : null;
   const limits = await peer.limitsReader.settle(role, prefetched);
   const shortage = shortageOf(fields, limits);
+  const isFenced = limits === null ? null : isFence(limits);
+  peer.latestProbe.mayBeUntouched &&= isFenced === true && report.position?.ancestors.length === 1;
+  const position = (peer.latestProbe.mayBeUntouched ? await untouchedPosition(peer, report.position) : null) ?? report.position;
   const whole: ServerReport = {
     kind: 'answered',
     role,
@@ -59,7 +63,7 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
     priority: report.priority,
     upstream: report.upstream && { ...report.upstream, master: peer.memberAt(report.upstream.master) },
     replicas: report.replicas.map(peer.memberAt),
-    isFenced: limits === null ? null : isFence(limits),
+    isFenced,
     refusal: ownRefusal(report, vitals) ?? (shortage === null ? null : 'few-replicas'),
     shortage,
     hasData: vitals.hasData,
@@ -67,6 +71,18 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
   };
   const counted = limits === null ? [] : countedReplicasOf(fields, limits.min_replicas_max_lag);
   return peer.lineages(counted.length === 0 ? whole : { ...whole, countedReplicas: counted.map(peer.memberAt) });
+}
+
+/**
+ * A master that has restarted fenced still expires keys, which advances its offset. It would look newer than replicas
+ * that have more writes, so it stays at the position of its snapshot until it is first unfenced.
+ */
+async function untouchedPosition({ link, latestProbe }: RedisPeer, position: Position | null): Promise<Position | null> {
+  const offset = position?.ancestors[0]?.forkOffset ?? -1;
+  const [info, delay] = await Promise.all([link.call('INFO', 'all'), readDelay(link)]);
+  // A delay of 0 shows that the server was unfenced between two probes.
+  latestProbe.mayBeUntouched = delay !== 0 && isUnchangedSince(offset, talliesUpTo(parseInfo(textOf(info)), []));
+  return latestProbe.mayBeUntouched && position !== null ? { ...position, offset } : null;
 }
 
 /** PING shows whether a master can save its data at present. In Redis 6.2 it does not show this for a replica. */

@@ -32,6 +32,8 @@ export interface RedisPeer {
     hasReported: boolean;
     /** Null unless the server was last a replica, whose priority is part of INFO and need not be asked for. */
     replicaPriority: number | null;
+    /** False once this process is known to have been anything but a master that restarted fenced. */
+    mayBeUntouched: boolean;
   };
   /** Must be given every report. */
   readonly lineages: Lineage;
@@ -288,7 +290,7 @@ function connect(state: State, options: SessionOptions): Connection {
         readPriority: createPriorityReader(link, options.timers),
         readVitals: createVitalsReader(link, options.timers, identity.joinsInfo),
         limitsReader: new LimitsReader(link),
-        latestProbe: { hasReported: false, replicaPriority: null },
+        latestProbe: { hasReported: false, replicaPriority: null, mayBeUntouched: state.fullSync !== null },
         lineages: state.lineages,
         memberAt: options.memberAt ?? ((id) => id),
         fullSync: state.fullSync,

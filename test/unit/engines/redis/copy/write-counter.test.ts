@@ -30,6 +30,17 @@ describe('counting the writes of a stream', () => {
     });
   }
 
+  it('locates the deletions that a server may have issued itself, wherever the bytes are split', () => {
+    const [del, unlink] = [encodeCommand(['DEL', 'a']), encodeCommand(['UNLINK', 'b'])];
+    const stream = Buffer.concat([del, SET, encodeCommand(['del', 'c']), encodeCommand(['DEL', 'd', 'e']), unlink]);
+    for (let at = 0; at <= stream.length; at++) {
+      const found: Buffer[] = [];
+      const counter = new WriteCounter(100, ({ start, end }) => found.push(stream.subarray(start - 100, end - 100)));
+      for (const piece of [stream.subarray(0, at), stream.subarray(at)]) counter.feed(piece);
+      expect(found, `split at ${at}`).to.deep.equal([del, unlink]);
+    }
+  });
+
   it('counts the same if the bytes arrive one by one, or split at any point', () => {
     const stream = Buffer.concat([SET, PING, ...NOISE, SET]);
     expect(count([...stream].map((byte) => Buffer.from([byte])))).to.equal(2);
