@@ -11,6 +11,7 @@ import { openFileInspector } from './audit/next-start.js';
 import type { RedisAuth } from './connection/greeting.js';
 import type { RenamedCommands } from './connection/renamed.js';
 import { createRedisServer } from './server.js';
+import type { Routes } from './session/routes.js';
 import { MasterLimits, type MasterLimitsOptions } from './limits/master-limits.js';
 import { prepareTls, type RedisTls } from './connection/socket.js';
 import { IdentityCheck } from '../contract/identity-check.js';
@@ -36,6 +37,7 @@ export interface RedisEngineOptions extends MasterLimitsOptions, Resolving {
 export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSettings> {
   const tls = options.tls === null ? null : readTls(options.tls);
   const profiles: Profiles = new Map();
+  const routes: Routes = new Map();
   const limits = new MasterLimits(options);
   const identities = options.identities ?? new IdentityCheck({ timers: options.timers });
   let hasGroupState = false;
@@ -50,6 +52,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
       createRedisServer({
         server,
         profiles,
+        routes,
         limits,
         identities,
         auth: options.auth,

@@ -23,6 +23,7 @@ import { hold, resume } from './actions/switchover.js';
 import type { MasterLimits } from './limits/master-limits.js';
 import { isFence, limitsIn, READ_LIMITS } from './limits/write-limits.js';
 import { probe, ping } from './session/probe.js';
+import { Route, type Routes } from './session/routes.js';
 import { changePassword } from './actions/password.js';
 import { promote } from './actions/promote.js';
 import { release, type ReleaseRequest } from './actions/release.js';
@@ -38,6 +39,7 @@ export interface RedisServerOptions extends Omit<SessionOptions, 'address'>, Res
   readonly isAudited: boolean;
   readonly auditPace: AuditPace | undefined;
   readonly profiles: Profiles;
+  readonly routes: Routes;
   readonly limits: MasterLimits;
   readonly identities: IdentityCheck;
   /** Absent unless a monitor leads the group. */
@@ -101,7 +103,8 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     },
     follow: (master, { keepsClients, timeoutMs }) =>
       act(timeoutMs, (peer) => follow(peer, { ...upstream(master), keepsClients })),
-    copyDivergedWrites: (request) => copyDivergedWrites(copyContextOf({ session, request, tallies: tallyLog.tallies, options: access, server })),
+    copyDivergedWrites: (request) =>
+      copyDivergedWrites(copyContextOf({ session, request, tallies: tallyLog.tallies, options: access, server })),
     advise: (timeoutMs) => advise(session, access, timeoutMs),
     isPersistent: (timeoutMs) => session.run({ kind: 'query', timeoutMs, task: isPersistent, otherwise: () => null }),
     hold: (forMs, timeoutMs) => act(timeoutMs, (peer) => hold(peer, forMs)),
@@ -119,6 +122,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     onProcess: (listener) => session.onIdentified(({ processId }) => void (processId !== null && listener(processId))),
     close: async () => {
       options.profiles.delete(server);
+      if (options.routes.get(server) === access.route) options.routes.delete(server);
       await Promise.all([nextStart?.close(), session.close()]);
     },
   };
@@ -126,7 +130,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
 
 /** Also offers the server to the other monitors' identity checks. */
 function accessTo(options: RedisServerOptions): AuditOptions {
-  const { server, profiles, identities, auth, tls, renamed, clientName, timers, hasLeases = false } = options;
+  const { server, profiles, routes, identities, auth, tls, renamed, clientName, timers, hasLeases = false } = options;
   const { host, port } = splitAddress(server);
   const address = { host, port, localAddress: options.localAddress, resolver: options.resolver };
   identities.offer(server, (timeoutMs) => observe({ address, auth, tls, renamed, clientName, timers }, timeoutMs));
@@ -143,7 +147,7 @@ function accessTo(options: RedisServerOptions): AuditOptions {
     hasLeases,
     confirm: (sighting, address) => identities.confirm(server, sighting, address),
     onClosed: () => identities.noteClosed(server),
-    memberAt: (id) => identities.memberAt(id),
+    route: new Route({ server, routes, memberAt: (id) => identities.memberAt(id), isTls: tls !== null, timers }),
   };
 }
 
@@ -169,7 +173,11 @@ function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart
     otherFindings: () => nextStart?.findings ?? [],
   });
   return async (peer: RedisPeer): Promise<ProbeResult> => {
-    const [result] = await Promise.all([probe(peer), limits.found?.note(server, peer.link)]);
+    const [, result] = await Promise.all([
+      options.hasLeases === true ? peer.route?.readOtherPort(peer.link, peer.identity.runId) : null,
+      probe(peer),
+      limits.found?.note(server, peer.link),
+    ]);
     if (result.kind !== 'answered') return result;
     nextStart?.note(peer.link, result);
     if (options.hasLeases === true) void tallyLog.note(peer, result).catch(ignoreLoss);

@@ -31,10 +31,12 @@ export async function follow(peer: RedisPeer, request: FollowRequest): Promise<A
   if (!isFull && isFollowing(before, master)) return { isDone: true, position: before.position };
   if (address === null) return { isDone: false, reason: `cannot follow ${master}, whose address is not confirmed` };
   if (peer.identity.password !== null) await lendPassword(peer, request);
-  const { port } = splitAddress(master);
+  const former = isFull ? null : (peer.route?.undo(master) ?? null);
+  const port = (await peer.route?.portOf(master, peer.link)) ?? splitAddress(master).port;
+  const target = former === null ? { host: address, port } : splitAddress(former);
   // Replicas may be waiting for its stale data. Full syncs resume once it has the master's data.
   const withholding = peer.fullSync === null ? [] : [WITHHOLD_FULL_SYNC];
-  const replicate: Command = ['REPLICAOF', address, String(port)];
+  const replicate: Command = ['REPLICAOF', target.host, String(target.port)];
   const change: Transaction = {
     // A promotion gives it a replication ID that the master does not know.
     essential: isFull ? [replicate, ['REPLICAOF', 'NO', 'ONE'], replicate] : [replicate],
@@ -42,6 +44,8 @@ export async function follow(peer: RedisPeer, request: FollowRequest): Promise<A
   };
   const [refusal, after] = await changeRole(peer, change, (report) => isFollowing(report, master));
   peer.fullSync?.invalidate();
+  if (former !== null && refusal === null)
+    return { isDone: false, reason: `cannot connect to ${master}, so it replicates through ${former} again` };
   if (isFollowing(after, master) && !(isFull && refusal !== null)) return { isDone: true, position: after.position };
   return { isDone: false, reason: whyNotFollowing(master, refusal?.text) };
 }

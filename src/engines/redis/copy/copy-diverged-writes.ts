@@ -82,7 +82,10 @@ async function copy(context: CopyContext, connect: Connect): Promise<CopyResult>
     if (found?.writes === 0) return nothing;
     if (found !== null) {
       const bytes = await copyStream(context, await connect(), stream, found.skipped);
-      return { kind: 'copied', found: { position, fork: { ...fork, bytes }, writes: found.writes, remarks: found.remarks } };
+      return {
+        kind: 'copied',
+        found: { position, fork: { ...fork, bytes }, writes: found.writes, remarks: found.remarks },
+      };
     }
   }
   // While it waits for a full sync, the master can serve no other replica, and the copy may take long or fail.
@@ -123,7 +126,11 @@ function isBeingCopied(info: InfoFields): boolean {
 }
 
 /** Requests the stream after the fork, or a full sync if `fork` is null. */
-async function requestSync(context: SyncContext, socket: ReplicationSocket, fork: Omit<Fork, 'bytes'> | null): Promise<void> {
+async function requestSync(
+  context: SyncContext,
+  socket: ReplicationSocket,
+  fork: Omit<Fork, 'bytes'> | null,
+): Promise<void> {
   // A server without these capabilities sends a length-prefixed snapshot, which also works.
   await socket.send('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
   const args = fork === null ? ['PSYNC', '?', '-1'] : ['PSYNC', fork.lineage, String(fork.offset + 1)];
@@ -162,7 +169,10 @@ async function scanStream(
   tallies: readonly Tally[],
 ): Promise<Scan | null> {
   const start = tallies.findLast(({ offset }) => offset <= fork.offset)?.offset ?? fork.offset;
-  const deletions = new Deletions(tallies.filter(({ offset }) => offset >= start), fork.offset);
+  const deletions = new Deletions(
+    tallies.filter(({ offset }) => offset >= start),
+    fork.offset,
+  );
   const counter = new WriteCounter(start, (span) => deletions.add(span));
   await requestSync(context, socket, { lineage: fork.lineage, offset: start });
   await readBytes(socket, fork.offset - start, (bytes) => counter.feed(bytes));

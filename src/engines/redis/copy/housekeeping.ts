@@ -151,7 +151,9 @@ export class Deletions {
     return {
       count: own.reduce((sum, { diverged }) => sum + diverged, 0),
       spans: own.flatMap(({ spans }) => spans),
-      hasMore: this.#intervals.some(({ seen, removals, diverged }) => diverged > 0 && removals > 0 && seen !== removals),
+      hasMore: this.#intervals.some(
+        ({ seen, removals, diverged }) => diverged > 0 && removals > 0 && seen !== removals,
+      ),
     };
   }
 }

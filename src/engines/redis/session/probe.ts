@@ -1,6 +1,6 @@
 // Probes a Redis server in one round trip.
 
-import type { Position, ProbeResult, ServerReport, Shortage } from '../../../../sentinel/index.js';
+import type { Position, ProbeResult, ServerId, ServerReport, Shortage } from '../../../../sentinel/index.js';
 import { failureOfReply, type Failure } from '../connection/failure.js';
 import { parseInfo, parseWhole, type InfoFields } from '../connection/info.js';
 import { ignoreLoss } from '../connection/link.js';
@@ -54,15 +54,18 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
   const shortage = shortageOf(fields, limits);
   const isFenced = limits === null ? null : isFence(limits);
   peer.latestProbe.mayBeUntouched &&= isFenced === true && report.position?.ancestors.length === 1;
-  const position = (peer.latestProbe.mayBeUntouched ? await untouchedPosition(peer, report.position) : null) ?? report.position;
+  const position =
+    (peer.latestProbe.mayBeUntouched ? await untouchedPosition(peer, report.position) : null) ?? report.position;
+  peer.route?.note(report);
+  const memberAt = (id: ServerId) => peer.route?.memberAt(id) ?? id;
   const whole: ServerReport = {
     kind: 'answered',
     role,
     instance,
     position,
     priority: report.priority,
-    upstream: report.upstream && { ...report.upstream, master: peer.memberAt(report.upstream.master) },
-    replicas: report.replicas.map(peer.memberAt),
+    upstream: report.upstream && { ...report.upstream, master: memberAt(report.upstream.master) },
+    replicas: report.replicas.map(memberAt),
     isFenced,
     refusal: ownRefusal(report, vitals) ?? (shortage === null ? null : 'few-replicas'),
     shortage,
@@ -70,14 +73,17 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
     ...(vitals.memory && { memory: vitals.memory }),
   };
   const counted = limits === null ? [] : countedReplicasOf(fields, limits.min_replicas_max_lag);
-  return peer.lineages(counted.length === 0 ? whole : { ...whole, countedReplicas: counted.map(peer.memberAt) });
+  return peer.lineages(counted.length === 0 ? whole : { ...whole, countedReplicas: counted.map(memberAt) });
 }
 
 /**
  * A master that has restarted fenced still expires keys, which advances its offset. It would look newer than replicas
  * that have more writes, so it stays at the position of its snapshot until it is first unfenced.
  */
-async function untouchedPosition({ link, latestProbe }: RedisPeer, position: Position | null): Promise<Position | null> {
+async function untouchedPosition(
+  { link, latestProbe }: RedisPeer,
+  position: Position | null,
+): Promise<Position | null> {
   const offset = position?.ancestors[0]?.forkOffset ?? -1;
   const [info, delay] = await Promise.all([link.call('INFO', 'all'), readDelay(link)]);
   // A delay of 0 shows that the server was unfenced between two probes.
@@ -86,10 +92,7 @@ async function untouchedPosition({ link, latestProbe }: RedisPeer, position: Pos
 }
 
 /** PING shows whether a master can save its data at present. In Redis 6.2 it does not show this for a replica. */
-function ownRefusal(
-  { role }: Pick<ServerReport, 'role'>,
-  { isUnableToSave, memory }: Vitals,
-): ServerReport['refusal'] {
+function ownRefusal({ role }: Pick<ServerReport, 'role'>, { isUnableToSave, memory }: Vitals): ServerReport['refusal'] {
   if (role === 'replica' && isUnableToSave) return 'cannot-save';
   return memory !== undefined && memory.usedBytes > memory.limitBytes ? 'memory-full' : null;
 }

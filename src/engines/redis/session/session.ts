@@ -12,9 +12,10 @@ import { LinkLost, openRedisLink, type RedisLink } from '../connection/link.js';
 import type { RedisReply } from '../connection/reply.js';
 import { LimitsReader } from '../limits/write-limits.js';
 import { createPriorityReader } from './priority.js';
+import type { Route } from './routes.js';
 import { createVitalsReader, type Vitals } from './vitals.js';
 import type { PreparedTls } from '../connection/socket.js';
-import type { FullSyncRule, ServerId } from '../../../../sentinel/index.js';
+import type { FullSyncRule } from '../../../../sentinel/index.js';
 import { REFUSED, UNIDENTIFIED, type Sighting } from '../../contract/identity-check.js';
 
 /** A server with an open connection. */
@@ -37,8 +38,8 @@ export interface RedisPeer {
   };
   /** Must be given every report. */
   readonly lineages: Lineage;
-  /** The member that the server means by `address:port`. */
-  readonly memberAt: (id: ServerId) => ServerId;
+  /** Must be given every report. Null where the server is not attached as a member of a group. */
+  readonly route: Route | null;
   /** Null in a watched group, where nothing would allow full syncs again. */
   readonly fullSync: FullSyncGuard | null;
 }
@@ -83,7 +84,7 @@ export interface SessionOptions {
   readonly confirm?: (sighting: Sighting, address: string | null) => Promise<boolean>;
   /** Called when the server closes an established connection in an orderly way, as at its exit. */
   readonly onClosed?: () => void;
-  readonly memberAt?: (id: ServerId) => ServerId;
+  readonly route?: Route;
 }
 
 /** At this many pending jobs, the server counts as silent. */
@@ -292,7 +293,7 @@ function connect(state: State, options: SessionOptions): Connection {
         limitsReader: new LimitsReader(link),
         latestProbe: { hasReported: false, replicaPriority: null, mayBeUntouched: state.fullSync !== null },
         lineages: state.lineages,
-        memberAt: options.memberAt ?? ((id) => id),
+        route: options.route ?? null,
         fullSync: state.fullSync,
       };
     }

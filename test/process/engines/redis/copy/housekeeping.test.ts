@@ -52,7 +52,11 @@ describe('the keys that a former master removes itself', () => {
     const result = await copyInto(files, toMaster, { reference });
     const stream = String(files.get('stream.resp'));
     expect(stream).to.include('deleted').and.include('late').and.not.include('session');
-    expect(result).to.deep.nested.include({ 'found.writes': 2, 'found.fork.bytes': stream.length, 'found.remarks': [] });
+    expect(result).to.deep.nested.include({
+      'found.writes': 2,
+      'found.fork.bytes': stream.length,
+      'found.remarks': [],
+    });
   });
 
   it('are left out before its fence, as when it wakes from a hang with writes in its queue', async () => {
@@ -60,7 +64,9 @@ describe('the keys that a former master removes itself', () => {
     await expire(master);
     await master.cli('SET', 'queued', 'x');
     expect(await copyInto(files, toMaster, { reference })).to.have.nested.property('found.writes', 1);
-    expect(String(files.get('stream.resp'))).to.include('queued').and.not.include('session');
+    expect(String(files.get('stream.resp')))
+      .to.include('queued')
+      .and.not.include('session');
   });
 
   it('are saved with a remark if the deletion of a client is among them', async () => {
