@@ -58,9 +58,8 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
   const session = createSession(access);
   const login = { auth: options.auth, usedPasswords: passwordsUsedBy(session) };
   const upstream = (master: ServerId) => ({ master, address: identities.addressOf(master), ...login });
-  const nextStart = nextStartOf(options);
-  const tallyLog = new TallyLog(options.timers);
-  const report = reporter(options, access, { nextStart, tallyLog });
+  const observers = { nextStart: nextStartOf(options), tallyLog: new TallyLog(options.timers) };
+  const report = reporter(options, access, observers);
   const query = querier(options, session);
   const pingOrReport = (peer: RedisPeer) => ping(peer, report);
   const act = actor(server, session);
@@ -104,7 +103,9 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     follow: (master, { keepsClients, timeoutMs }) =>
       act(timeoutMs, (peer) => follow(peer, { ...upstream(master), keepsClients })),
     copyDivergedWrites: (request) =>
-      copyDivergedWrites(copyContextOf({ session, request, tallies: tallyLog.tallies, options: access, server })),
+      copyDivergedWrites(
+        copyContextOf({ session, request, tallies: observers.tallyLog.tallies, options: access, server }),
+      ),
     advise: (timeoutMs) => advise(session, access, timeoutMs),
     isPersistent: (timeoutMs) => session.run({ kind: 'query', timeoutMs, task: isPersistent, otherwise: () => null }),
     hold: (forMs, timeoutMs) => act(timeoutMs, (peer) => hold(peer, forMs)),
@@ -120,11 +121,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     release: (request) => releaseServer(session, options, request),
     onConnectionLost: (listener) => session.onLost(listener),
     onProcess: (listener) => session.onIdentified(({ processId }) => void (processId !== null && listener(processId))),
-    close: async () => {
-      options.profiles.delete(server);
-      if (options.routes.get(server) === access.route) options.routes.delete(server);
-      await Promise.all([nextStart?.close(), session.close()]);
-    },
+    close: () => close(options, session, observers),
   };
 }
 
@@ -183,6 +180,12 @@ function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart
     if (options.hasLeases === true) void tallyLog.note(peer, result).catch(ignoreLoss);
     return isAudited ? withFindings(result) : result;
   };
+}
+
+async function close({ server, profiles, routes }: RedisServerOptions, session: Session, { nextStart }: Observers) {
+  profiles.delete(server);
+  routes.delete(server);
+  await Promise.all([nextStart?.close(), session.close()]);
 }
 
 function actor(server: ServerId, session: Session) {
@@ -265,7 +268,9 @@ async function checkNextStart(session: Session, { server, address, timers }: Aud
   const listener = listenerOf(server, address.resolver?.self);
   const nextStart = new NextStart({ server: listener, inspector: () => inspector, isLed: () => false, timers });
   const task = ({ link, identity }: RedisPeer) => nextStart.check(link, identity.runId);
-  return session.run({ kind: 'query', timeoutMs, task, otherwise: () => [] }).finally(() => inspector.program.close());
+  return session
+    .run({ kind: 'query', timeoutMs, task, otherwise: () => [] })
+    .finally(() => void inspector.program.close());
 }
 
 function notDone(reason: string): ActionResult {

@@ -5,7 +5,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { STAYS_FENCED, type ReleaseResult } from '../../contract/engine.js';
 import { parseInfo } from '../connection/info.js';
 import { refusalText, textOf } from '../connection/reply.js';
-import { MANAGED_SETTINGS, readSettings, type ManagedSetting, type Settings } from '../limits/found-settings.js';
+import {
+  MANAGED_SETTINGS,
+  readSettings,
+  settingsIn,
+  type ManagedSetting,
+  type Settings,
+} from '../limits/found-settings.js';
 import { isFence, limitsIn, READ_LIMITS, type WriteLimits } from '../limits/write-limits.js';
 import type { RedisPeer } from '../session/session.js';
 
@@ -109,7 +115,7 @@ function parseConfigFile(reply: string): ConfigFile {
     isIncluding: words.includes('including'),
     isFenced: words.includes('fenced'),
     isCopy: words.includes('copy'),
-    values: Object.fromEntries([...reply.matchAll(/(\S+)=(\S+)/g)].map(([, name = '', value]) => [name, value])),
+    values: settingsIn(reply),
   };
 }
 

@@ -10,7 +10,7 @@ import { AuditPace } from '../../contract/audit-pace.js';
 import { copyOf, findField } from '../connection/info.js';
 import { ignoreLoss, type RedisLink } from '../connection/link.js';
 import { textOf } from '../connection/reply.js';
-import type { Settings } from '../limits/found-settings.js';
+import { settingsIn, type Settings } from '../limits/found-settings.js';
 import { FENCE_REPLICAS, LAG_SECONDS } from '../limits/write-limits.js';
 import { DELAY, FOR_EVER } from '../session/full-sync.js';
 import type { Finding } from './finding.js';
@@ -83,7 +83,7 @@ export class NextStart {
       this.#dueAtMs = timers.nowMs() + INTERVAL_MS.unreadable;
       return [];
     }
-    const values: Settings = Object.fromEntries([...reply.matchAll(/(\S+)=(\S+)/g)].map((pair) => pair.slice(1)));
+    const values = settingsIn(reply);
     const others = reply.split(' ').includes('missing') ? [missingInclude(file)] : [];
     // The role is read after the file. A later change of role rewrites the file, which cancels the repair.
     const role = values['replicaof'] === undefined ? null : await readRole(link);

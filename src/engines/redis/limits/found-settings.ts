@@ -68,3 +68,8 @@ export async function readSettings(link: RedisLink): Promise<Settings | null> {
     replies.map((reply, index) => [MANAGED_SETTINGS[index] ?? '', settingOf(reply) ?? undefined]),
   );
 }
+
+/** The words `NAME=VALUE` in a reply of `quorate-process`. */
+export function settingsIn(reply: string): Settings {
+  return Object.fromEntries([...reply.matchAll(/(\S+)=(\S+)/g)].map(([, name = '', value]) => [name, value]));
+}
