@@ -7,6 +7,7 @@ import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { isThisHost, listenerOf, type Resolving } from '../../platform/endpoint/resolver.js';
 import { openLineCoprocess } from '../../platform/processes/coprocess.js';
 import { launcherFor } from '../../platform/processes/launcher.js';
+import type { CopyRequest } from '../contract/diverged-writes.js';
 import { reinitBy } from '../contract/jobs.js';
 import { adviceFor, adviseOn, isPersistent } from './advice.js';
 import { dismiss, killScript, fence, unfence } from './actions/fence.js';
@@ -15,7 +16,7 @@ import type { Profiles } from './audit/fit.js';
 import { NextStart, openFileInspector, type NextStartOptions } from './audit/next-start.js';
 import { createRestoreDetector } from './backup/restored-by-hand.js';
 import { copyDivergedWrites, copyContextOf } from './copy/copy-diverged-writes.js';
-import { TallyLog } from './copy/housekeeping.js';
+import { TallyLog } from './session/tallies.js';
 import { follow } from './actions/follow.js';
 import { ignoreLoss } from './connection/link.js';
 import type { Failure } from './connection/failure.js';
@@ -51,13 +52,13 @@ export interface RedisServerOptions extends Omit<SessionOptions, 'address'>, Res
 /** The share of its timeout that a promotion or unfence may spend waiting for the disk. */
 const SAVE_FRACTION = 0.1;
 const REINIT_MS = 10_000;
+const ANEW = { keepsClients: false, isFull: true };
 
 export function createRedisServer(options: RedisServerOptions): EngineServer {
-  const { server, limits, identities } = options;
+  const { server, limits } = options;
   const access = accessTo(options);
   const session = createSession(access);
-  const login = { auth: options.auth, usedPasswords: passwordsUsedBy(session) };
-  const upstream = (master: ServerId) => ({ master, address: identities.addressOf(master), ...login });
+  const upstream = upstreamFinder(options, session);
   const observers = { nextStart: nextStartOf(options), tallyLog: new TallyLog(options.timers) };
   const report = reporter(options, access, observers);
   const query = querier(options, session);
@@ -102,10 +103,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     },
     follow: (master, { keepsClients, timeoutMs }) =>
       act(timeoutMs, (peer) => follow(peer, { ...upstream(master), keepsClients })),
-    copyDivergedWrites: (request) =>
-      copyDivergedWrites(
-        copyContextOf({ session, request, tallies: observers.tallyLog.tallies, options: access, server }),
-      ),
+    copyDivergedWrites: copier(session, access, observers),
     advise: (timeoutMs) => advise(session, access, timeoutMs),
     isPersistent: (timeoutMs) => session.run({ kind: 'query', timeoutMs, task: isPersistent, otherwise: () => null }),
     hold: (forMs, timeoutMs) => act(timeoutMs, (peer) => hold(peer, forMs)),
@@ -115,9 +113,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
       return act(change.timeoutMs, (peer) => changePassword(peer, request));
     },
     runJob: (job) =>
-      reinitBy(job, (master) =>
-        act(REINIT_MS, (peer) => follow(peer, { ...upstream(master), keepsClients: false, isFull: true })),
-      ),
+      reinitBy(job, (master) => act(REINIT_MS, (peer) => follow(peer, { ...upstream(master), ...ANEW }))),
     release: (request) => releaseServer(session, options, request),
     onConnectionLost: (listener) => session.onLost(listener),
     onProcess: (listener) => session.onIdentified(({ processId }) => void (processId !== null && listener(processId))),
@@ -238,6 +234,16 @@ async function observe(access: SessionOptions, timeoutMs: number): Promise<Sight
   const session = createSession(access);
   const task = ({ identity }: RedisPeer) => Promise.resolve(sightingOf(identity));
   return session.run({ kind: 'query', timeoutMs, task, otherwise: sightingOf }).finally(() => void session.close());
+}
+
+function copier(session: Session, options: AuditOptions, { tallyLog }: Observers) {
+  return (request: CopyRequest) =>
+    copyDivergedWrites(copyContextOf({ session, request, tallies: tallyLog.tallies, options, server: options.server }));
+}
+
+function upstreamFinder({ auth, identities }: RedisServerOptions, session: Session) {
+  const usedPasswords = passwordsUsedBy(session);
+  return (master: ServerId) => ({ master, address: identities.addressOf(master), auth, usedPasswords });
 }
 
 function passwordsUsedBy(session: Session): ReadonlySet<string> {

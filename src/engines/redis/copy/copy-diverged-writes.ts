@@ -11,7 +11,8 @@ import {
   type ReplicationSocket,
   type ReplicationSocketOptions,
 } from './replication-socket.js';
-import { Deletions, isUnchangedSince, talliesUpTo, type Span, type Tally } from './housekeeping.js';
+import { isUnchangedSince, talliesUpTo, type Tally } from '../session/tallies.js';
+import { Deletions, type Span } from './housekeeping.js';
 import { WriteCounter } from './write-counter.js';
 import { promote } from '../actions/promote.js';
 import { settingOf, textOf } from '../connection/reply.js';

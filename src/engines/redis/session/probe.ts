@@ -5,7 +5,7 @@ import { failureOfReply, type Failure } from '../connection/failure.js';
 import { parseInfo, parseWhole, type InfoFields } from '../connection/info.js';
 import { ignoreLoss } from '../connection/link.js';
 import { textOf, type RedisReply } from '../connection/reply.js';
-import { isUnchangedSince, talliesUpTo } from '../copy/housekeeping.js';
+import { isUnchangedSince, talliesUpTo } from './tallies.js';
 import { readDelay, waitingClientsOf } from './full-sync.js';
 import { countedReplicasOf, reportOf } from './report.js';
 import type { RedisPeer } from './session.js';
@@ -46,7 +46,8 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
   const fields = parseInfo(textOf(info));
   const report = reportOf(fields, { instance: peer.identity.runId, priority });
   if (report.kind === 'failure') return report;
-  const waiting = waitingClientsOf(fields).map((client) => client && peer.memberAt(client));
+  const memberAt = (id: ServerId) => peer.route?.memberAt(id) ?? id;
+  const waiting = waitingClientsOf(fields).map((client) => client && memberAt(client));
   peer.fullSync?.note(report.position?.lineage, waiting);
   const { role, instance } = report;
   peer.latestProbe.replicaPriority = role === 'replica' ? report.priority : null;
@@ -57,7 +58,6 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
   const position =
     (peer.latestProbe.mayBeUntouched ? await untouchedPosition(peer, report.position) : null) ?? report.position;
   peer.route?.note(report);
-  const memberAt = (id: ServerId) => peer.route?.memberAt(id) ?? id;
   const whole: ServerReport = {
     kind: 'answered',
     role,
