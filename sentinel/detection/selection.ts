@@ -80,15 +80,41 @@ export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
 }
 
 /**
- * The eligible servers, best first. Preference goes to servers that are reachable by clients, would accept writes, have
- * not recently failed as master, have a local monitor and are not drained. Ties are broken by priority, position, order
- * and ID. A replay backlog ranks after position in a failover, and before it in a switchover.
+ * The eligible servers, best first. Those that could serve come first: clients reach them, they would accept writes, and
+ * they have a local monitor. Among these a failover takes the one with the most writes, and preferences only break ties.
+ * In a switchover every successor receives all writes, so preferences come before position.
  */
 export function rank(candidates: readonly Candidate[], given: Rules): readonly Candidate[] {
   const rules = rulesAmong(candidates, given);
   const fit = candidates.filter((candidate) => unfitness(candidate, rules) === null);
   const latest = latestPosition(fit, rules.highWaterMark);
   return fit.toSorted((a, b) => compare(a, b, { latest, isPlanned: rules.isPlanned === true }));
+}
+
+/**
+ * The server from which the successor must fetch writes before its promotion, or null: the most advanced one that is
+ * ahead of it, eligible or not. A fenced master counts, because an earlier attempt may have made a replica one.
+ */
+export function sourceAmong(
+  candidates: readonly Candidate[],
+  successor: Candidate,
+  highWaterMark: Position | null,
+): Candidate | null {
+  const holders = candidates.filter(
+    ({ isReachable, report }) =>
+      isReachable &&
+      (report?.role === 'replica' ? report.upstream?.isSyncing !== true : report?.isFenced === true) &&
+      extendsData(report, successor.report),
+  );
+  const latest = latestPosition([successor, ...holders], highWaterMark);
+  const [best] = holders.toSorted((a, b) => reachOf(b, latest) - reachOf(a, latest) || a.place - b.place);
+  return best !== undefined && reachOf(best, latest) > reachOf(successor, latest) ? best : null;
+}
+
+/** Whether the first server has every write of the other, and more. */
+function extendsData(report: ServerReport | null, other: ServerReport | null): boolean {
+  const [own, theirs] = [report?.position ?? null, other?.position ?? null];
+  return own !== null && theirs !== null && (lagBehind(own, theirs) ?? 0) > 0 && isAhead(report, other);
 }
 
 /**
@@ -123,17 +149,18 @@ function compare(
   b: Candidate,
   { latest, isPlanned }: { latest: Position | null; isPlanned: boolean },
 ): number {
-  const byBacklog = Number(a.report?.hasBacklog === true) - Number(b.report?.hasBacklog === true);
+  const byData = reachOf(b, latest) - reachOf(a, latest);
+  const byFailure = Number(a.hasFailedRecently === true) - Number(b.hasFailedRecently === true);
   return (
     Number(b.isReachableByMajority) - Number(a.isReachableByMajority) ||
     Number(isRefusing(a)) - Number(isRefusing(b)) ||
-    Number(a.hasFailedRecently === true) - Number(b.hasFailedRecently === true) ||
+    (isPlanned ? byFailure : 0) ||
     Number(b.isGuarded) - Number(a.isGuarded) ||
+    (isPlanned ? 0 : byData || byFailure) ||
     Number(a.isDrained === true) - Number(b.isDrained === true) ||
     priorityOf(a) - priorityOf(b) ||
-    (isPlanned ? byBacklog : 0) ||
-    reachOf(b, latest) - reachOf(a, latest) ||
-    byBacklog ||
+    Number(a.report?.hasBacklog === true) - Number(b.report?.hasBacklog === true) ||
+    byData ||
     a.place - b.place ||
     (a.server < b.server ? -1 : Number(a.server > b.server))
   );

@@ -27,6 +27,7 @@ import {
   missingBytes,
   rank,
   rulesAmong,
+  sourceAmong,
   type Candidate,
   type Exclusion,
   type Rules,
@@ -140,6 +141,17 @@ function localMonitorDelayMs(state: State, server: ServerId): number {
 /** The best server that has not been tried, or null. */
 export function chooseSuccessor(state: State, tried: readonly ServerId[], allowance?: Allowance): ServerId | null {
   return successors(state, allowance).find((server) => !tried.includes(server)) ?? null;
+}
+
+/**
+ * A server that has writes which the successor of a lost master is missing, or null. With synchronous replication the
+ * witnesses supply every acknowledged write.
+ */
+export function sourceFor(state: State, server: ServerId): ServerId | null {
+  const candidates = candidatesOf(state);
+  const successor = candidates.find((candidate) => candidate.server === server);
+  if (successor === undefined || neededWitnesses(state) > 0) return null;
+  return sourceAmong(candidates, successor, rulesOf(state, { acceptLossBytes: 0 }).highWaterMark)?.server ?? null;
 }
 
 /** Whether the successor reports that it is a master, and not just because it was restarted without its data. */

@@ -6,8 +6,9 @@ import { needsPowerFence } from './power-fence.js';
 import { begin } from './after-election.js';
 import { noteSuccess, backOffAfterFailure } from '../members/pace.js';
 import { nextGroupState } from '../consensus/group-state-write.js';
+import type { ServerId } from '../model/ids.js';
 import type { AbortCause } from '../model/outcome.js';
-import { sharedLineage } from '../model/position.js';
+import { furthest, sharedLineage } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { endRequests, finishRequests } from './request-replies.js';
 import { emit, emitEvent, type State } from '../state/state.js';
@@ -52,7 +53,10 @@ export function onPromoted(state: State, leadership: Underway, event: { position
   // PostgreSQL drops a partial record when it is promoted, so the earlier position counts too.
   const before = healthOf(state, target).report?.position ?? null;
   const isSame = before !== null && event.position !== null && sharedLineage(before, event.position) !== null;
-  if (task.kind === 'failover') maybeReportLoss(state, target, [event.position, isSame ? before : null]);
+  if (task.kind === 'failover') {
+    includeSource(state, task.source);
+    maybeReportLoss(state, target, [event.position, isSame ? before : null]);
+  }
   emitEvent(state, { kind: 'reconfigurationStarted', server: target });
   const order = 'order' in task && task.order !== null ? { order: task.order } : {};
   const groupState = nextGroupState(state, leadership.epoch, {
@@ -65,6 +69,13 @@ export function onPromoted(state: State, leadership: Underway, event: { position
   state.record = { ...state.record, highWaterMark: event.position };
   state.votedHighWaterMark = null;
   return settling;
+}
+
+/** A replica may have writes beyond the high-water mark. Those that the successor could not fetch are a loss too. */
+function includeSource(state: State, source: ServerId | undefined): void {
+  if (source === undefined) return;
+  const known = state.votedHighWaterMark?.highWaterMark ?? state.record.highWaterMark;
+  state.votedHighWaterMark = { highWaterMark: furthest(known, healthOf(state, source).report?.position ?? null) };
 }
 
 /**

@@ -2,11 +2,12 @@
 
 import type { Task, Underway, Write } from '../state/leadership.js';
 import type { ServerId } from '../model/ids.js';
-import type { Action } from '../model/action.js';
+import type { Action, ServerAction } from '../model/action.js';
 import { startWrite } from '../consensus/group-state-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { emit, emitEvent, type State } from '../state/state.js';
 import type { GroupState } from '../model/group-state.js';
+import { sourceFor } from '../detection/successor.js';
 import { isLossAccepted, neededWitnesses } from '../detection/witnesses.js';
 
 interface Change {
@@ -33,20 +34,31 @@ export function proceedWriting(
 /** Promotes `server` and waits for confirmation. */
 export function proceedPromoting(state: State, leadership: Underway, server: ServerId): Underway {
   emitEvent(state, { kind: 'promotionStarted', server });
-  const isLost = leadership.task.kind === 'failover' && leadership.task.isForced !== true && !isLossAccepted(state);
-  emitPromote(state, server, isLost ? neededWitnesses(state) : 0);
+  const { task } = leadership;
+  const catchUp = task.kind === 'failover' && task.isForced !== true ? catchUpOf(state, server) : {};
+  emitPromote(state, server, catchUp);
   emitEvent(state, { kind: 'promotionPending', server });
-  return proceed(state, leadership, 'promoting');
+  const { source } = catchUp;
+  const isFetching = task.kind === 'failover' && source !== undefined;
+  return proceed(state, leadership, 'promoting', isFetching ? { task: { ...task, source } } : {});
+}
+
+type CatchUp = Pick<Extract<ServerAction, { kind: 'promote' }>, 'witnesses' | 'source'>;
+
+/** Where the successor of a lost master gets the writes that it may be missing. */
+function catchUpOf(state: State, server: ServerId): CatchUp {
+  const [witnesses, source] = [isLossAccepted(state) ? 0 : neededWitnesses(state), sourceFor(state, server)];
+  return { ...(witnesses > 0 && { witnesses }), ...(source !== null && { source }) };
 }
 
 /**
  * Requests a promotion. With leases the promoted server stays fenced, because the command may arrive after another
  * server has become master.
  */
-export function emitPromote(state: State, server: ServerId, witnesses = 0): void {
+export function emitPromote(state: State, server: ServerId, catchUp: CatchUp = {}): void {
   const unfences = state.config.lease === null || !isRuleOn(state.config, 'fence-before-promote');
   const isReturn = server === state.record.groupState?.master;
-  emit(state, { kind: 'promote', server, unfences, isReturn, ...(witnesses > 0 ? { witnesses } : {}) });
+  emit(state, { kind: 'promote', server, unfences, isReturn, ...catchUp });
 }
 
 /** The action that the leader is waiting for. It ignores the results of all others. */

@@ -8,6 +8,7 @@ export type ServerAction =
    * Make the server a master, and confirm that it is one; idempotent. With `unfences` (where there are no leases) it
    * accepts writes immediately, otherwise only after `unfence`. `isReturn`: the server is already the recorded master,
    * and its fence is left unchanged. `witnesses`: it must first obtain all writes of this many detached servers.
+   * `source`: a server that is ahead. It first fetches that server's writes, and is promoted even if that fails.
    */
   | {
       readonly kind: 'promote';
@@ -15,6 +16,7 @@ export type ServerAction =
       readonly unfences: boolean;
       readonly isReturn: boolean;
       readonly witnesses?: number | undefined;
+      readonly source?: ServerId | undefined;
     }
   /**
    * Make the local server refuse writes, verify it, and disconnect its clients unless `keepsClients` (a replica's

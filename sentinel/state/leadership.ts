@@ -89,6 +89,8 @@ export type Task =
       readonly target: ServerId;
       /** Servers whose promotion failed under this leader. */
       readonly tried: readonly ServerId[];
+      /** A server that was ahead of the successor, which was told to fetch its writes. */
+      readonly source?: ServerId;
       /** The order to write with the promotion; null to leave it as it is. */
       readonly order: readonly ServerId[] | null;
       /** Null: the pause of automatic failovers ends with it. Undefined: it stays as it is. */

@@ -1,4 +1,5 @@
-// With synchronous replication, catches a successor up with enough witnesses before it is promoted.
+// Catches a successor up before it is promoted: with a replica that is ahead, or under synchronous replication with
+// enough witnesses.
 
 import { forkOf, type Position, type ServerId, type ServerReport } from '../../sentinel/index.js';
 import type { EngineServer } from '../engines/contract/engine.js';
@@ -47,6 +48,19 @@ export function gatherWrites(gathering: Gathering): Promise<string | null> {
   });
 }
 
+/**
+ * The successor briefly replicates from `source`, which cannot be the master itself. A failure does not stop the
+ * failover: the leader compares the positions afterwards, and reports what is missing.
+ */
+export async function fetchWrites(gathering: Omit<Gathering, 'witnesses'>, source: ServerId): Promise<void> {
+  const { others, timeoutMs, timers } = gathering;
+  const untilMs = timers.nowMs() + timeoutMs;
+  const other = others().find(({ server }) => server === source);
+  const prepared = await other?.prepareSource?.(timeoutMs);
+  if (other === undefined || prepared?.isDone !== true || prepared.position === null) return;
+  await cover(gathering, { other, position: prepared.position, untilMs });
+}
+
 const POLL_MS = 5;
 
 /** Waits until the server cannot acknowledge further writes. Null on timeout, or if it has no position. */
@@ -73,7 +87,7 @@ interface Witness {
 }
 
 /** Whether the successor has all writes of the witness, or gets them in time. */
-async function cover(gathering: Gathering, { other, position, untilMs }: Witness): Promise<boolean> {
+async function cover(gathering: Omit<Gathering, 'witnesses'>, { other, position, untilMs }: Witness): Promise<boolean> {
   const { server, master, highWaterMark, timers } = gathering;
   const leftMs = (): number => Math.ceil(untilMs - timers.nowMs());
   for (let isFollowing = false; leftMs() > 0; isFollowing = true) {

@@ -5,7 +5,7 @@ import type { EngineServer } from '../engines/contract/engine.js';
 import type { Fencer } from '../host/fence/fencer.js';
 import type { PowerFence } from '../host/fence/power-fence.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
-import { gatherWrites, type Gathering } from './gather-writes.js';
+import { fetchWrites, gatherWrites, type Gathering } from './gather-writes.js';
 
 export interface ActionDependencies extends Omit<Gathering, 'witnesses'> {
   readonly server: EngineServer;
@@ -54,10 +54,11 @@ export function actOnServer(
 }
 
 async function promote(
-  { unfences, isReturn, witnesses = 0 }: Extract<Effect, { kind: 'promote' }>,
+  { unfences, isReturn, witnesses = 0, source }: Extract<Effect, { kind: 'promote' }>,
   dependencies: ActionDependencies,
 ): Promise<ActionResult> {
   const { server, timeoutMs, fencer } = dependencies;
+  if (source !== undefined) await fetchWrites(dependencies, source);
   const shortfall =
     witnesses === 0 ? null : await gatherWrites({ ...dependencies, witnesses, timeoutMs: timeoutMs / 2 });
   if (shortfall !== null) return { isDone: false, reason: shortfall };

@@ -393,8 +393,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'the server with the most data is promoted',
     'detection/selection.ts',
-    'reachOf(b, latest) - reachOf(a, latest) ||',
-    '0 * (reachOf(b, latest) - reachOf(a, latest)) ||',
+    'byData = reachOf(b, latest) - reachOf(a, latest);',
+    'byData = 0 * (reachOf(b, latest) - reachOf(a, latest));',
   ),
   mutant(
     'a master that the others cannot reach gets no further promises',

@@ -167,6 +167,11 @@ export interface EngineServer extends WatchedServer {
   dismiss(timeoutMs: number): Promise<ActionResult>;
   /** Lets the server accept writes, and verifies the change. */
   unfence(options: UnfenceOptions): Promise<ActionResult>;
+  /**
+   * Lets a successor replicate from this replica, whose master is lost. It still accepts no writes. The result contains
+   * its position. Absent if a replica cannot have replicas.
+   */
+  prepareSource?(timeoutMs: number): Promise<ActionResult>;
   /** Makes the server a replica of `master`. Idempotent. */
   follow(master: ServerId, options: FollowOptions): Promise<ActionResult>;
   /**

@@ -122,6 +122,13 @@ function remoteServer(
     fence: () => Promise.resolve({ ...failure, server: 'answers' }),
     dismiss: refuse,
     unfence: refuse,
+    // A standby serves other standbys as it is.
+    prepareSource: async (timeoutMs) => {
+      const result = await probe('report', timeoutMs);
+      return result.kind === 'answered'
+        ? { isDone: true, position: result.position }
+        : { isDone: false, reason: `${server} does not respond` };
+    },
     follow: refuse,
     hold: refuse,
     resume: refuse,

@@ -64,19 +64,15 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
   const query = querier(options, session);
   const pingOrReport = (peer: RedisPeer) => ping(peer, report);
   const act = actor(server, session);
+  const makeMaster = promoter(options, act);
   return {
     server,
     probe: (timeoutMs) => query(timeoutMs, report),
     ping: (timeoutMs) => query(timeoutMs, pingOrReport),
     limitFullSyncs: (rule) => session.limitFullSyncs(rule),
-    promote: ({ timeoutMs, ...request }) => {
-      const target = {
-        ...request,
-        limits: limits.of(server),
-        saveLimits: limits.saver(server, SAVE_FRACTION * timeoutMs),
-      };
-      return act(timeoutMs, (peer) => promote(peer, target));
-    },
+    promote: makeMaster,
+    // A replica without a link refuses PSYNC, so it must become a fenced master.
+    prepareSource: (timeoutMs) => makeMaster({ timeoutMs, unfences: false, isReturn: true }),
     fence: async ({ timeoutMs, saveTimeoutMs }) => {
       const saveLimits = saveTimeoutMs === undefined ? undefined : limits.saver(server, saveTimeoutMs);
       const task = (peer: RedisPeer): Promise<FenceResult> => fence(peer, saveLimits);
@@ -188,6 +184,14 @@ function actor(server: ServerId, session: Session) {
   return async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ActionResult>): Promise<ActionResult> => {
     const result = await session.run({ kind: 'action', timeoutMs, task, otherwise: ({ why }) => notDone(why) });
     return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
+  };
+}
+
+function promoter({ server, limits }: RedisServerOptions, act: ReturnType<typeof actor>): EngineServer['promote'] {
+  return ({ timeoutMs, ...request }) => {
+    const saveLimits = limits.saver(server, SAVE_FRACTION * timeoutMs);
+    const target = { ...request, limits: limits.of(server), saveLimits };
+    return act(timeoutMs, (peer) => promote(peer, target));
   };
 }
 

@@ -146,6 +146,7 @@ const action: z.ZodMiniType<DelegatedAction> = z.discriminatedUnion('kind', [
     unfences: z.boolean(),
     isReturn: z.boolean(),
     witnesses: z.optional(z.int().check(z.gte(0), z.lte(MAX_MEMBERS))),
+    source: z.optional(server),
   }),
   z.object({ kind: z.literal('follow'), server, master: server, keepsClients: z.boolean() }),
   z.object({ kind: z.literal('hold'), server, timeoutMs: timeMs }),

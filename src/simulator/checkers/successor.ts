@@ -1,5 +1,5 @@
-// Checks the choice of a new master (`best-successor`, `high-water-mark` and `drain`). It must have every write of any
-// replica that the leader could reach, and be within `max_lag` of the high-water mark that the leader knew.
+// Checks the choice of a new master (`best-successor`, `high-water-mark` and `drain`). It must have or fetch every write
+// of any replica that the leader could reach, and be within `max_lag` of the high-water mark that the leader knew.
 
 import {
   isLinkMessage,
@@ -20,7 +20,7 @@ import { watchDecisions } from './decisions.js';
 /** A leader must know the position of a replica that has been reachable and unchanged for this long. */
 const STABLE_MS = 1500;
 
-/** After this many failed attempts to unfence a server, it may be passed over. */
+/** After this many failed attempts to unfence a server, an equally good one is preferred. */
 const MAX_UNFENCE_ATTEMPTS = 3;
 
 const SAMPLE_MS = 50;
@@ -55,6 +55,12 @@ export function watchSuccessors(cluster: Cluster): Observer {
     afterEvent: () => stability.sample(),
     onEffect: (host, effect) => {
       decisions.onEffect?.(host, effect);
+      const action = effect.kind === 'send' && effect.message.kind === 'actionRequest' ? effect.message.action : effect;
+      const groupState = host.state?.record.groupState ?? null;
+      if (action.kind === 'promote' && groupState?.phase === 'promoting' && groupState.target === action.server) {
+        stability.update();
+        checkSource({ cluster, host, groupState, stableSinceMs: stability.sinceMs }, action);
+      }
       // An unfenced master gets the same action when its minimum number of replicas changes.
       if (effect.kind === 'unfence' && cluster.servers.get(effect.server)?.isFenced === true)
         unfenceAttempts.set(effect.server, (unfenceAttempts.get(effect.server) ?? 0) + 1);
@@ -226,23 +232,49 @@ function check(choice: Choice): void {
   }
 }
 
+/**
+ * A successor must be told to fetch the writes of a replica that is ahead, whether or not that replica could be the
+ * master. `lost-commit` covers synchronous replication.
+ */
+function checkSource(
+  { cluster, host, groupState, stableSinceMs }: Pick<Choice, 'cluster' | 'host' | 'groupState' | 'stableSinceMs'>,
+  { server, source }: { readonly server: ServerId; readonly source?: ServerId | undefined },
+): void {
+  const target = cluster.servers.get(server);
+  const isExempt = groupState.forced !== undefined || (groupState.acknowledgements?.guaranteed ?? 0) > 0;
+  if (source !== undefined || isExempt || target?.role !== 'replica') return;
+  const isKnown = ({ id, n }: ModelServer): boolean =>
+    cluster.network.reaches(host.n, n) && cluster.scheduler.now - stableSinceMs(host.monitor, id) >= STABLE_MS;
+  const { lineage, offset } = target.position;
+  for (const other of cluster.servers.values()) {
+    const isAhead = other.position.lineage === lineage && other.position.offset > offset;
+    if (!isAhead || !belongs(groupState, other.id) || !hasCopy(other, groupState.master)) continue;
+    if (isKnown(other) && isKnown(target))
+      throw new Violation('best-successor', `${host.monitor} promotes ${server} without the writes of ${other.id}`);
+  }
+}
+
 /** A server on a drained host must not be preferred to an equally good one. */
 function checkDrain(choice: Choice, target: ModelServer, other: ModelServer): void {
   const { cluster, host } = choice;
   const localMonitor = localMonitorOf(cluster, target);
   if (localMonitor === null || localMonitor.drainedSinceMs === null || !isGuarded(choice, target)) return;
   const isKnown = cluster.scheduler.now - Math.max(localMonitor.drainedSinceMs, localMonitor.awakeSinceMs) >= STABLE_MS;
-  if (!isKnown || whyPassedOver(choice, other) !== null) return;
+  if (!isKnown || isAvoided(choice, other) || whyPassedOver(choice, other) !== null) return;
   throw new Violation('drain', `${host.monitor} chose ${target.id} on a drained host, but ${other.id} is equally good`);
+}
+
+/** Whether the server ranks behind others with the same writes, because it is drained or has failed as master. */
+function isAvoided({ cluster, groupState, unfenceAttempts }: Choice, server: ModelServer): boolean {
+  const losses = (groupState.shortLived ?? []).filter((lost) => lost === server.id).length;
+  const hasFailed = losses > 1 || (unfenceAttempts.get(server.id) ?? 0) >= MAX_UNFENCE_ATTEMPTS;
+  return hasFailed || (localMonitorOf(cluster, server)?.drainedSinceMs ?? null) !== null;
 }
 
 /** Why the leader may pass over a replica with more writes than the chosen one; null if it may not. */
 function whyPassedOver(choice: Choice, other: ModelServer): Excuse | null {
   const { cluster, host, groupState, stableSinceMs } = choice;
-  if ((localMonitorOf(cluster, other)?.drainedSinceMs ?? null) !== null) return 'best-successor/drained';
-  const losses = (groupState.shortLived ?? []).filter((lost) => lost === other.id).length;
-  if (losses > 1 || groupState.failed?.server === other.id) return 'best-successor/failed-before';
-  if ((choice.unfenceAttempts.get(other.id) ?? 0) >= MAX_UNFENCE_ATTEMPTS) return 'best-successor/unfence-failed';
+  if (groupState.failed?.server === other.id) return 'best-successor/awaits-rejoin';
   if (!isGuarded(choice, other)) return 'best-successor/local-monitor-absent';
   if (cluster.scheduler.now - stableSinceMs(host.monitor, other.id) < STABLE_MS || !isKnownReachable(choice, other))
     return 'best-successor/not-known-yet';
@@ -300,11 +332,15 @@ function isHeldSomewhere(cluster: Cluster, highWaterMark: Position, allowed: num
 }
 
 function isEligible(server: ModelServer, master: ServerId): boolean {
-  // A replica in a full sync is about to discard its data.
+  return hasCopy(server, master) && server.refusal === null && server.priority > 0;
+}
+
+/** Whether the server responds as a replica of that master. One in a full sync is about to discard its data. */
+function hasCopy(server: ModelServer, master: ServerId): boolean {
   const report = server.report([]);
   if (report.kind === 'answered' && report.upstream?.isSyncing === true) return false;
-  const isAnswering = server.isRunning && server.role === 'replica' && server.refusal === null;
-  return isAnswering && server.id !== master && server.master === master && server.priority > 0 && server.hasSynced;
+  const isAnswering = server.isRunning && server.role === 'replica';
+  return isAnswering && server.id !== master && server.master === master && server.hasSynced;
 }
 
 interface Stability {

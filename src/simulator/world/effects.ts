@@ -12,6 +12,7 @@ import {
   type MonitorId,
 } from '../../../sentinel/index.js';
 import { worldTime, type Host } from '../model/host.js';
+import { commonOffset } from '../model/lineage.js';
 import { perform, type ModelAction, type ModelServer } from '../model/model-server.js';
 import type { Cluster } from '../model/cluster.js';
 import { escalate, maybeReadmit, type ProcessContext } from './server-process.js';
@@ -89,6 +90,10 @@ export function act(host: Host, action: ModelAction, context: EffectContext, req
       if (server.isHung) server.backlog.push(execute);
       else execute();
     });
+  if (action.kind === 'promote' && action.source !== undefined) {
+    fetchWrites(cluster, host, { successor: server, source: serverOf(cluster, action.source) });
+    return context.later(host, delayMs + WITNESS_POLL_MS, send);
+  }
   const witnesses = action.kind === 'promote' ? (action.witnesses ?? 0) : 0;
   const { groupState = null, promised: epoch } = host.state?.record ?? {};
   if (witnesses === 0 || groupState === null || epoch === undefined) return send();
@@ -99,6 +104,19 @@ export function act(host: Host, action: ModelAction, context: EffectContext, req
     untilMs: cluster.scheduler.now + timeoutMs / 2,
     onEnd: (isConfirmed) => (isConfirmed ? send() : end(UNCONFIRMED)),
   });
+}
+
+/** Models `fetchWrites` of src/monitor/gather-writes.ts. As in Redis, the source first becomes a fenced master. */
+function fetchWrites(cluster: Cluster, host: Host, servers: Record<'successor' | 'source', ModelServer>): void {
+  const { successor, source } = servers;
+  const responds = ({ isUp, isHung, n }: ModelServer): boolean => isUp && !isHung && cluster.network.reaches(host.n, n);
+  if (!responds(source)) return;
+  if (cluster.configOf(host.monitor).actsFrom !== 'own-host') source.promote({ unfences: false, isReturn: true });
+  const { offset } = successor.position;
+  const isBehind = offset < source.position.offset && commonOffset(successor.stream, source.stream) === offset;
+  if (!responds(successor) || !isBehind) return;
+  successor.follow(source.id);
+  if (cluster.network.reaches(successor.n, source.n)) successor.catchUp(source.stream);
 }
 
 interface WitnessGoal {

@@ -89,6 +89,30 @@ describe('three hosts with real servers', () => {
     expect(await bed.redis(2, 'ROLE')).to.deep.include('slave');
   });
 
+  for (const [priority, successor] of [
+    [200, 3],
+    [0, 2],
+  ] as const) {
+    it(`keeps the writes that only a replica of priority ${priority} has`, async () => {
+      await bed.redis(3, 'CONFIG', 'SET', 'replica-priority', String(priority));
+      await waitFor('the priority in the table', async () => (await bed.document(2)).servers[2]?.priority === priority);
+      // Server 2 cannot reconnect as a user that only server 3 knows.
+      await bed.redis(3, 'ACL', 'SETUSER', 'second', 'on', 'nopass', '+@all');
+      await bed.redis(2, 'CONFIG', 'SET', 'masteruser', 'second');
+      await bed.redis(2, 'CONFIG', 'SET', 'masterauth', 'any');
+      await bed.redis(2, 'CLIENT', 'KILL', 'TYPE', 'master');
+      await bed.redis(1, 'SET', 'k', 'v');
+      await waitFor('the key on server 3', async () => (await bed.redis(3, 'GET', 'k')) === 'v');
+      expect(await bed.redis(2, 'GET', 'k')).to.equal(null);
+      await bed.server(1).kill('SIGKILL');
+      await bed.waitForMaster(successor, 2);
+      expect(await bed.redis(successor, 'GET', 'k')).to.equal('v');
+      await bed.waitForStatus(5 - successor, /^ok$/, 2);
+      expect(await bed.redis(5 - successor, 'ROLE')).to.deep.include('slave');
+      expect((await bed.ts(2, 'history')).stdout).not.to.include('may have been lost');
+    });
+  }
+
   it('never promotes a replica without a copy of the data', async () => {
     await bed.redis(1, 'SET', 'k', 'v');
     await waitFor('the key on server 3', async () => (await bed.redis(3, 'GET', 'k')) === 'v');

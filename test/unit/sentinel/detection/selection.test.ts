@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { lagBehind } from '../../../../sentinel/model/position.js';
-import { rank, unfitness, type Candidate, type Rules } from '../../../../sentinel/detection/selection.js';
+import { rank, sourceAmong, unfitness, type Candidate, type Rules } from '../../../../sentinel/detection/selection.js';
 import { S, at, reportOf } from '../../../kit/worlds/lab.js';
 
 const rules: Rules = { highWaterMark: at(1000), maxLagBytes: 100, maxLinkDownMs: 5000 };
@@ -74,20 +74,33 @@ describe('selection', () => {
     it(`${what}: ${expected ?? 'eligible'}`, () => expect(unfitness(who, given)).to.equal(expected));
   }
 
-  it('prefers the lower priority, then more data, then the rank in the order, then the lower ID', () => {
+  it('prefers more data, then the lower priority, then the rank in the order, then the lower ID', () => {
     const free = { ...rules, maxLagBytes: 10_000 };
     const ranked = rank(
       [
         candidate(9, { place: 1, report: reportOf('replica', { position: at(1500) }) }),
         candidate(8, { place: 3, report: reportOf('replica', { priority: 10, position: at(10) }) }),
         candidate(7, { place: 2 }),
+        candidate(4, { place: 4, report: reportOf('replica', { priority: 10 }) }),
         candidate(6, { place: 1 }),
         candidate(5, { place: 1 }),
       ],
       free,
     );
-    expect(ranked.map(({ server }) => server)).to.deep.equal([S(8), S(9), S(5), S(6), S(7)]);
+    expect(ranked.map(({ server }) => server)).to.deep.equal([S(9), S(4), S(5), S(6), S(7), S(8)]);
   });
+
+  for (const [what, change] of [
+    ['has a worse priority', { report: reportOf('replica', { priority: 200 }) }],
+    ['is drained', { isDrained: true }],
+    ['has failed as master', { hasFailedRecently: true }],
+  ] as const) {
+    it(`takes a replica that ${what} only in a failover, and only if it has more writes`, () => {
+      const first = (offset: number, isPlanned: boolean) =>
+        rank([candidate(5, change), replicaWith({ position: at(offset) })], { ...rules, isPlanned })[0]?.server;
+      expect([first(999, false), first(1000, false), first(999, true)]).to.deep.equal([S(5), S(6), S(6)]);
+    });
+  }
 
   it('does not count the writes that a server has after a fork of its own', () => {
     const strayed = replicaWith({ position: at(5000, 'h1', { lineage: 'h0', forkOffset: 950 }) });
@@ -131,6 +144,38 @@ describe('selection', () => {
         }
       }),
     );
+  });
+});
+
+describe('the source of a successor', () => {
+  const successor = replicaWith({ position: at(950) });
+  const forked = (offset: number, forkOffset: number) => at(offset, 'h1', { lineage: 'h0', forkOffset });
+  const replica = (change: Parameters<typeof reportOf>[1]) => ({ report: reportOf('replica', change) });
+  const master = (isFenced: boolean) => ({ report: reportOf('master', { isFenced, position: forked(1000, 1000) }) });
+  const rows: readonly [string, Partial<Candidate>, boolean][] = [
+    ['a replica with priority 0', replica({ priority: 0 }), true],
+    ['a replica that refuses writes', replica({ refusal: 'cannot-save' }), true],
+    ['a replica that is never promoted', { isBarred: true }, true],
+    ['a replica without a monitor', { isGuarded: false, isControllable: false }, true],
+    ['a replica that no majority reaches', { isReachableByMajority: false }, true],
+    ['a replica that an earlier attempt made a fenced master', master(true), true],
+    ['a second master that accepts writes', master(false), false],
+    ['a replica with the same writes', replica({ position: at(950) }), false],
+    ['a replica that does not respond', { isReachable: false }, false],
+    ['a replica in a full sync', replica(upstream({ isSyncing: true })), false],
+    ['a replica with other data', replica({ position: at(5000, 'x') }), false],
+    ['a replica that is ahead only in a fork of its own', replica({ position: forked(5000, 950) }), false],
+  ];
+  for (const [what, change, isSource] of rows) {
+    it(`is ${isSource ? '' : 'not '}${what}`, () => {
+      const source = sourceAmong([successor, candidate(7, change)], successor, rules.highWaterMark);
+      expect(source?.server).to.equal(isSource ? S(7) : undefined);
+    });
+  }
+
+  it('is the most advanced of several', () => {
+    const candidates = [successor, candidate(7), candidate(8, replica({ position: at(1001) }))];
+    expect(sourceAmong(candidates, successor, rules.highWaterMark)?.server).to.equal(S(8));
   });
 });
 
@@ -196,8 +241,8 @@ function isBetter(one: Candidate, other: Candidate): boolean {
   const keys = (each: Candidate): readonly number[] => [
     Number(each.isReachableByMajority),
     Number(each.isGuarded),
-    -(each.report?.priority ?? 0),
     each.report?.position?.offset ?? 0,
+    -(each.report?.priority ?? 0),
     -each.place,
   ];
   const [a, b] = [keys(one), keys(other)];

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { successors, whyUnfit } from '../../../../sentinel/detection/successor.js';
 import { detachmentHere, isFenceConfirmed, neededWitnesses } from '../../../../sentinel/detection/witnesses.js';
 import type { ProbeResult, ServerReport } from '../../../../sentinel/model/report.js';
-import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 import { failed, inSwitchover, vote } from '../../../kit/worlds/leadership-lab.js';
 
 const settings = { acknowledgements: 1 };
@@ -141,6 +141,24 @@ describe('replicas that are more than max_lag behind a failed master', () => {
 
   it('cannot replace it if it may have committed without them', () => {
     expect(whyNot({})).to.equal('too-far-behind');
+  });
+});
+
+describe('an asynchronous failover beside a replica of priority 0 that is ahead', () => {
+  function lossesAfterPromotionAt(offset: number) {
+    const lab = withoutMaster(reportOf('replica', { priority: 0, position: at(1200) }), 0);
+    expect(promotions(lab)[0]).to.include({ server: S(6), source: S(7) });
+    const result = { isDone: true, position: at(offset, 'h1', { lineage: 'h0', forkOffset: offset }) } as const;
+    lab.feed({ kind: 'performed', action: 'promote', server: S(6), result });
+    return lab.wanted('event').flatMap(({ event }) => (event.kind === 'writesLost' ? event.bytes : []));
+  }
+
+  it('reports no loss if the successor has fetched its writes', () => {
+    expect(lossesAfterPromotionAt(1200)).to.deep.equal([]);
+  });
+
+  it('reports the writes that the successor could not fetch, although they are beyond the high-water mark', () => {
+    expect(lossesAfterPromotionAt(1000)).to.deep.equal([200]);
   });
 });
 
