@@ -43,9 +43,9 @@ describe('the documents', () => {
     }
   });
 
-  it('include five profiles that load', () => {
+  it('include six profiles that load', () => {
     const profiles = listFiles('conf/profiles', '.yaml');
-    expect(profiles).to.have.length(5);
+    expect(profiles).to.have.length(6);
     for (const path of profiles) expect(loadConfig(readText(path), path, SURROUNDINGS).groups).to.have.length.above(0);
   });
 
