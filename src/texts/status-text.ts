@@ -84,7 +84,7 @@ export function writeStopText({ stop, successor }: { stop: WriteStop; successor:
     case 'few-replicas':
       if (stop.isSync === true)
         return `each commit waits for ${stop.needed} of its replicas, and ${stop.linked} are connected. Start the missing ones, or set when_alone: continue.`;
-      return `${stop.linked} of its replicas are connected, but it needs ${stop.needed} (min_healthy_replicas, or more in its own configuration). Start the missing ones.`;
+      return `${stop.linked} of its replicas are connected, but it needs ${stop.needed} (min_healthy_replicas, or more in its own configuration). Start any that are down; one that is syncing counts when it has finished.`;
     case 'locked':
     case 'stalled':
     case 'no-connections':
