@@ -161,8 +161,8 @@ groups:
     # How long a server may spend loading data before it is considered down.
     #reboot_after: 50s                 # default: 10 times down_after
 
-    # Maximum replication lag of a successor. KB is 1000 bytes, KiB 1024.
-    max_lag: 1MB
+    # Maximum replication lag of a successor: a duration, or a size such as 1MB. KB is 1000 bytes, KiB 1024.
+    max_lag: 10s
 
     # How long a switchover may pause writes before it is cancelled.
     switchover_timeout: 2s

@@ -6,6 +6,7 @@ import { noteEnforcement } from './acknowledgements.js';
 import { isDownForRestore } from './restored.js';
 import { noteTimeline } from './timeline.js';
 import { hasLostData } from './lost-data.js';
+import { noteProgress } from './allowed-lag.js';
 import { missingBytes } from './selection.js';
 import { localVerdict } from './past-failures.js';
 import { STABLE_MS, extended, noteCrash } from '../state/failures.js';
@@ -294,6 +295,7 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
   if (withholdsFullSyncs(state)) renewFullSyncRule(state, health, before);
   health.isKeepingUp = isKeepingUp(state, report);
   maybeRaiseHighWaterMark(state, health, { before, report });
+  noteProgress(state, health, report);
   noteTimeline(state, health.server, report);
   noteEnforcement(state, health.server, report);
 }

@@ -34,6 +34,7 @@ import {
 } from './selection.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
+import { allowedLagBytes } from './allowed-lag.js';
 import { pastFailureOf } from './past-failures.js';
 import { isLost, isReachableByMajority, mayBeReachableByMajority, viewsOf } from './verdict.js';
 import { isCoveredBySync, neededWitnesses } from './witnesses.js';
@@ -163,13 +164,15 @@ export function isSeenPromoted(state: State, server: ServerId): boolean {
 /** Whether the server has lost data since it was chosen, and another server still has that data. */
 export function hasLostWrites(state: State, server: ServerId, position: Position | null): boolean {
   if (forcedTarget(state.record.groupState) === server) return false;
-  const { highWaterMark, maxLagBytes } = rulesOf(state, { acceptLossBytes: 0 });
+  const { highWaterMark, maxLagBytes } = rulesOf(state, { acceptLossBytes: 0 }, state.config.maxLagBytes);
   if (highWaterMark === null || position === null || position.offset >= highWaterMark.offset) return false;
   const isEmptied = sharedLineage(highWaterMark, position) === null;
   if (isEmptied && isWorthWaiting(state, highWaterMark, server)) return true;
-  return (
-    (isEmptied || highWaterMark.offset - position.offset > maxLagBytes) && chooseSuccessor(state, [server]) !== null
-  );
+  if (!isEmptied && highWaterMark.offset - position.offset <= maxLagBytes) return false;
+  const next = chooseSuccessor(state, [server]);
+  if (next === null) return false;
+  // Under a maximum lag that is a duration, the next server may be missing as much.
+  return isEmptied || (healthOf(state, next).report?.position?.offset ?? Number.POSITIVE_INFINITY) > position.offset;
 }
 
 /**
@@ -356,10 +359,10 @@ export function hasFreshReport(state: State, server: ServerId): boolean {
   return isReachable(state, server) && missingMs(healthOf(state, server), state.now) < positionWaitMs(state);
 }
 
-function rulesOf(state: State, allowance: Allowance): Rules {
+function rulesOf(state: State, allowance: Allowance, lagBytes = allowedLagBytes(state)): Rules {
   const isChoosing = 'epoch' in state.leadership && state.leadership.state !== 'leading';
   const { groupState, highWaterMark } = isChoosing ? { ...state.record, ...state.votedHighWaterMark } : state.record;
-  const allowedBytes = Math.max(state.config.maxLagBytes, allowance.acceptLossBytes);
+  const allowedBytes = Math.max(lagBytes, allowance.acceptLossBytes);
   const lostAtMs = groupState === null ? null : state.serverHealth.get(groupState.master)?.downReportedAtMs;
   const linkDownMs = LINK_DOWN_FACTOR * state.config.downAfterMs + state.now - (lostAtMs ?? state.now);
   return {

@@ -21,6 +21,8 @@ export interface CoreConfig {
   readonly rebootAfterMs: number;
   /** How far behind the old master a successor may be, in bytes of the replication stream. */
   readonly maxLagBytes: number;
+  /** A successor may also be missing what the master wrote in this time. That does not apply to a restarted server. */
+  readonly maxLagMs?: number;
   /** How long a switchover may hold writes back before it is rolled back. */
   readonly switchoverTimeoutMs: number;
   /** How long one action (promote, follow) may take before it counts as failed. */

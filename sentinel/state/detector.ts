@@ -14,6 +14,8 @@ export interface ServerHealth {
   report: ServerReport | null;
   /** Its position in the report before that one; null if unknown. */
   earlierPosition: Position | null;
+  /** Its offsets as an unfenced master, oldest first, for `maxLagMs`. All are of one lineage. */
+  progress: readonly Progress[];
   /** Whether it kept up with the writes of the master when it last reported. */
   isKeepingUp: boolean;
   fault: { readonly kind: Fault; readonly detail: string } | null;
@@ -65,12 +67,20 @@ export interface ServerHealth {
   downReportedAtMs: number | null;
 }
 
+/** How far a master had written at some time. */
+export interface Progress {
+  readonly atMs: number;
+  readonly lineage: string;
+  readonly offset: number;
+}
+
 /** A server that was never probed; the first probe is due immediately. */
 export function newHealth(server: ServerId, now: number): ServerHealth {
   return {
     server,
     report: null,
     earlierPosition: null,
+    progress: [],
     isKeepingUp: false,
     fault: null,
     answeredAtMs: null,

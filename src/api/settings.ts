@@ -20,7 +20,8 @@ export function sharedSettings(group: GroupConfig): Settings {
     watchdog: group.hasWatchdog === true,
     min_healthy_replicas: group.minHealthyReplicas,
     reboot_after: toSeconds(group.rebootAfterMs),
-    max_lag: group.maxLagBytes,
+    // A bare number would not tell a duration from a size.
+    max_lag: group.maxLagMs === undefined ? group.maxLagBytes : `${toSeconds(group.maxLagMs)}s`,
     switchover_timeout: toSeconds(group.switchoverTimeoutMs),
     action_timeout: toSeconds(group.actionTimeoutMs),
     parallel_syncs: group.parallelSyncs,

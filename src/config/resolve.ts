@@ -103,7 +103,7 @@ function resolveGroup(
     quorum: group.quorum ?? null,
     downAfterMs: group.down_after,
     rebootAfterMs: group.reboot_after ?? 10 * group.down_after,
-    maxLagBytes: group.max_lag,
+    ...resolveMaxLag(group),
     switchoverTimeoutMs: group.switchover_timeout,
     actionTimeoutMs: group.action_timeout ?? led?.actionTimeoutMs ?? 1000,
     ...(led?.acknowledgements === undefined ? {} : { acknowledgements: led.acknowledgements(engineKeys) }),
@@ -125,6 +125,13 @@ function resolveGroup(
     auth: resolveAuth(group, context.texts),
     tls: resolveTls(group, context.texts),
   };
+}
+
+/** With a duration, this much may always be missing. A restarted master may be missing no more. */
+const TOLERATED_BYTES = 1_000_000;
+
+function resolveMaxLag({ max_lag }: GroupTree): Pick<GroupConfig, 'maxLagBytes' | 'maxLagMs'> {
+  return 'ms' in max_lag ? { maxLagBytes: TOLERATED_BYTES, maxLagMs: max_lag.ms } : { maxLagBytes: max_lag.bytes };
 }
 
 function addressesIn(listed: GroupTree['virtual_addresses']): GroupConfig['virtualAddresses'] {

@@ -15,7 +15,7 @@ import {
   prefixedAddress,
 } from '../../platform/values/address.js';
 import { optional, optionalList, required, requiredList, withDefault } from '../../platform/values/key.js';
-import { duration, size, wholeSeconds } from '../../platform/values/quantity.js';
+import { duration, lag, size, wholeSeconds } from '../../platform/values/quantity.js';
 import { absolutePath, flag, oneOf, plainName, text, wholeNumber } from '../../platform/values/word.js';
 import { advertInterval, mailAddress, vrrpPassword, keepalivedPath } from '../../platform/values/keepalived-words.js';
 import { eventNames } from '../../texts/events.js';
@@ -406,9 +406,9 @@ const group = z.strictObject({
     'How long a server may spend loading data before it is considered down; at least `down_after`.',
   ),
   max_lag: withDefault(
-    size('0B', '1000GB'),
-    '1MB',
-    'Maximum replication lag of a successor. If every replica exceeds it, a failover requires confirmation.',
+    lag('1h', '1000GB'),
+    '10s',
+    'Maximum replication lag of a successor. A duration allows what the master wrote in that time before it was lost, and at least 1 MB. If every replica exceeds it, a failover requires confirmation.',
   ),
   switchover_timeout: withDefault(
     duration('100ms', '60s'),

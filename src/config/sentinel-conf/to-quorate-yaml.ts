@@ -139,7 +139,7 @@ const HEAD = [
 const DIFFERENCES = [
   'New: a hung master with a Unix socket, or on a host without nftables, is killed when a replica takes over (allow_kill).',
   'New: a master that loses the majority of the monitors, or too many replicas, refuses writes (lease, min_healthy_replicas).',
-  'New: a replica more than 1 MB behind is not promoted unless you allow it (max_lag).',
+  'New: a replica more than 10 s behind is not promoted unless you allow it (max_lag).',
 ];
 
 interface GroupContext {

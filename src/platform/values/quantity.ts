@@ -22,6 +22,19 @@ export function size(min: string, max: string): Kind<number> {
   return quantity({ what: 'a size', units: SIZE_UNITS, examples: ['KB', 'MB'], min, max });
 }
 
+/** A lag, as a duration or as a size. */
+export function lag(maxDuration: string, maxSize: string): Kind<{ readonly ms: number } | { readonly bytes: number }> {
+  const [asDuration, asSize] = [duration('1s', maxDuration), size('0B', maxSize)];
+  const form = `${asDuration.form}, or ${asSize.form}`;
+  const read = (input: unknown) => {
+    const isDuration = typeof input === 'string' && DURATION_UNITS.has(input.replace(/^[\d.]+/, ''));
+    const reading = (isDuration ? asDuration : asSize).read(input);
+    if ('value' in reading) return { value: isDuration ? { ms: reading.value } : { bytes: reading.value } };
+    return isDuration ? reading : { ...reading, hint: `${reading.hint}, or a duration such as 10s` };
+  };
+  return { form, read };
+}
+
 const DURATION_UNITS: Units = new Map([
   ['ms', 1],
   ['s', 1000],

@@ -67,6 +67,7 @@ describe('loadConfig', () => {
           downAfterMs: 5000,
           rebootAfterMs: 50_000,
           maxLagBytes: 1_000_000,
+          maxLagMs: 10_000,
           switchoverTimeoutMs: 2000,
           hasWatchdog: true,
           hasVirtualAddress: false,

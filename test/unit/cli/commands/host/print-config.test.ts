@@ -98,7 +98,7 @@ groups:
 # Check: monitor.password protects changes only; unlike requirepass, it lets any client read
 # Check: scripts run as the user quorate, without sudo, and can write only to /var/lib/quorate
 # New: a master that loses the majority of the monitors, or too many replicas, refuses writes (lease, min_healthy_replicas).
-# New: a replica more than 1 MB behind is not promoted unless you allow it (max_lag).
+# New: a replica more than 10 s behind is not promoted unless you allow it (max_lag).
 `);
     expect(await check(stdout)).to.deep.equal({
       exitCode: 0,
