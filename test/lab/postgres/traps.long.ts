@@ -167,6 +167,21 @@ describe('PostgreSQL pitfalls', () => {
     await expectSound(lab);
   });
 
+  it('a standby that is ahead but has no agent passes its rows to the successor', async () => {
+    const [behind, ahead] = lab.others(master);
+    const count = "select count(*) from public.writes where client = 'fetched'";
+    await ahead.agent.stop(3000);
+    await lab.shows(behind, new RegExp(`${ahead.address} no agent`));
+    await behind.server.run(['pg_ctl', 'stop', '-D', behind.server.dataDir]);
+    await master.server.sql("insert into public.writes values ('fetched', 1)", APP);
+    await waitFor('the row', async () => (await valueOf(ahead, count)) === '1');
+    await master.agent.stop(3000);
+    master.server.signal('SIGKILL');
+    await behind.server.start(behind.inside);
+    await writable(behind);
+    expect(await valueOf(behind, count)).to.equal('1');
+  });
+
   it('a standby that is ahead of the new master is rewound, and its rows are saved', async () => {
     const [behind, ahead] = lab.others(master);
     await behind.server.run(['pg_ctl', 'stop', '-D', behind.server.dataDir]);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { nearest } from 'keepalived-conf/nearest';
 import { endpoint, hostAddress } from '../../../../src/platform/values/address.js';
 import { url } from '../../../../src/platform/values/word.js';
-import { duration, size, wholeSeconds } from '../../../../src/platform/values/quantity.js';
+import { duration, lag, size, wholeSeconds } from '../../../../src/platform/values/quantity.js';
 
 describe('configuration value parsing', () => {
   const durations: readonly [unknown, number | string][] = [
@@ -57,6 +57,21 @@ describe('configuration value parsing', () => {
     it(`reads the size ${JSON.stringify(text)}: ${expected}`, () => {
       const reading = size('0B', '1GB').read(text);
       expect('value' in reading ? reading.value : reading.problem).to.equal(expected);
+    });
+  }
+
+  const lags: readonly [unknown, object | string][] = [
+    ['10s', { ms: 10_000 }],
+    ['1m', { ms: 60_000 }],
+    ['1MB', { bytes: 1_000_000 }],
+    ['0B', { bytes: 0 }],
+    ['2h', 'is out of range'],
+    ['1mb', 'is not a size'],
+  ];
+  for (const [text, expected] of lags) {
+    it(`reads the lag ${JSON.stringify(text)}: ${JSON.stringify(expected)}`, () => {
+      const reading = lag('1h', '1GB').read(text);
+      expect('value' in reading ? reading.value : reading.problem).to.deep.equal(expected);
     });
   }
 
