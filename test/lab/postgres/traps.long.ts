@@ -170,6 +170,8 @@ describe('PostgreSQL pitfalls', () => {
   it('a standby that is ahead but has no agent passes its rows to the successor', async () => {
     const [behind, ahead] = lab.others(master);
     const count = "select count(*) from public.writes where client = 'fetched'";
+    const slot = `select count(*) from pg_replication_slots where slot_name like '%${behind.address.replaceAll('.', '_')}%'`;
+    await waitFor('the slot of the successor', async () => (await valueOf(ahead, slot)) === '1', 30_000);
     await ahead.agent.stop(3000);
     await lab.shows(behind, new RegExp(`${ahead.address} no agent`));
     await behind.server.run(['pg_ctl', 'stop', '-D', behind.server.dataDir]);
