@@ -78,11 +78,11 @@ export function isUndisturbed(state: State): boolean {
   return lease.request === null || isLeaseSteady(state);
 }
 
-/** Only the position may have advanced. Ancestors and details are not compared: nothing is decided by their changes. */
+/** Only the position may have advanced. Ancestors, details and memory in use are not compared: they decide nothing. */
 function isSameReport(before: ServerReport | null, report: ServerReport): boolean {
   if (before === null || (report.position?.offset ?? 0) < (before.position?.offset ?? 0)) return false;
   const textOf = (each: ServerReport): string =>
-    JSON.stringify({ ...each, position: each.position?.lineage, details: undefined });
+    JSON.stringify({ ...each, position: each.position?.lineage, details: undefined, memory: undefined });
   return textOf(before) === textOf(report);
 }
 

@@ -139,7 +139,12 @@ interface ServerFence {
 function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFence {
   const { log, onFenceAttempt, portBlock, hasPacketFilter, timers } = options;
   const escalation = {
-    ...{ engineServer, portBlock, hasPacketFilter, timers, log, onFenceAttempt },
+    engineServer,
+    portBlock,
+    hasPacketFilter,
+    timers,
+    log,
+    onFenceAttempt,
     serverProcess: engineServer.process ?? singleProcessOf(options, engineServer),
     mayAskAgain: () => mayWait(options),
   };

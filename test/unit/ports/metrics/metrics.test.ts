@@ -173,7 +173,7 @@ describe('the metrics', () => {
     expect(counters.map(({ name, samples }) => [name, samples.length])).to.deep.equal([
       ['quorate_events_total', eventNames().length],
       ['quorate_failovers_total', 20],
-      ['quorate_fence_attempts_total', 12],
+      ['quorate_fence_attempts_total', 18],
     ]);
     expect(counters.flatMap((family) => valuesOf(family) ?? []).filter((value) => value !== 0)).to.deep.equal([]);
   });
