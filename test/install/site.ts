@@ -18,6 +18,7 @@ import { guideSteps } from './guide-steps.js';
 /** The addresses in the guides. */
 const ADDRESSES = ['10.0.0.5', '10.0.0.6', '10.0.0.7'];
 const HOME = 'root';
+export const WRITE_EVERY_MS = 5;
 /** For `InstallSite.open`. */
 export const POSTGRES_PACKAGES = ['postgresql', 'pgbouncer', 'pgbackrest', 'nftables'];
 
@@ -44,6 +45,14 @@ export interface ProfileOptions {
   readonly files?: Readonly<Record<string, string>>;
 }
 
+/** A client that adds unique values to a set on the master. */
+export interface Writer {
+  /** The key of the set. */
+  readonly key: string;
+  readonly writes: () => readonly Write[];
+  stop(): Promise<void>;
+}
+
 /** Stock hosts that are installed by the guides, and a client that writes all the time. */
 export class InstallSite {
   readonly hosts: readonly DebianHost[];
@@ -51,7 +60,7 @@ export class InstallSite {
   readonly #network: Network;
   readonly #secret = randomBytes(32).toString('base64');
   #clients = 0;
-  #client: ProcessHandle | null = null;
+  #writer: Writer | null = null;
 
   private constructor(life: LabLife, network: Network, hosts: readonly DebianHost[]) {
     this.#life = life;
@@ -168,25 +177,36 @@ export class InstallSite {
    * @returns a function that reads the outcome of its writes
    */
   async write(): Promise<() => readonly Write[]> {
-    await this.#client?.stop(2000);
+    await this.#writer?.stop();
+    const password = await this.host('10.0.0.5').run('cat /etc/quorate/redis-password');
+    this.#writer = await this.startWriter(ADDRESSES, password.trim());
+    return this.#writer.writes;
+  }
+
+  /** Starts a client that finds the master through the monitors at these addresses, and waits for its first write. */
+  async startWriter(addresses: readonly string[], password: string): Promise<Writer> {
     const key = `client-${++this.#clients}`;
     const logFile = join(this.#life.dir, `${key}.writes`);
-    const password = await this.host('10.0.0.5').run('cat /etc/quorate/redis-password');
-    const monitors = ADDRESSES.map((address) => ({ address, port: 26_379 }));
+    const monitors = addresses.map((address) => ({ address, port: 26_379 }));
     const plan: ClientPlan = {
       key,
-      everyMs: 5,
+      everyMs: WRITE_EVERY_MS,
       logFile,
       group: 'telemetry',
       monitors,
       server: null,
-      password: password.trim(),
+      password,
     };
-    const place = { host: this.hosts.length + 1, dir: this.#life.dir, network: this.#network };
-    this.#client = await startScript({ script: 'clients/client.ts', name: key, argument: plan, ...place });
+    const client = await this.startClient('clients/client.ts', key, plan);
     const writes = () => readHistory(key, readFileSync(logFile, 'utf8'));
     await waitFor('a first write', () => writes().some(({ outcome }) => outcome === 'acknowledged'));
-    return writes;
+    return { key, writes, stop: () => client.stop(2000) };
+  }
+
+  /** Starts a script of test/kit/lab on the clients' host. */
+  startClient(script: string, name: string, argument: unknown): Promise<ProcessHandle> {
+    const place = { host: this.hosts.length + 1, dir: this.#life.dir, network: this.#network };
+    return startScript({ script, name, argument, ...place });
   }
 
   close(): void {
