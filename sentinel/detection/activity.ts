@@ -25,6 +25,16 @@ export function isAtWork(activity: Activity | null): boolean {
   return usesFiles(activity) || activity === 'slow-command';
 }
 
+export function noteUseOfFiles(state: State, health: ServerHealth): void {
+  const isSaving = missingMs(health, state.now) > 0 && usesFiles(activityOf(state, health.server));
+  if (isSaving || health.loadingSinceMs !== null) health.usedFilesAtMs = state.now;
+}
+
+/** Whether the server is saving or loading, or is between the two, and so will return with data that is not known yet. */
+export function isReturning({ now, config }: State, { usedFilesAtMs, reportedAtMs }: ServerHealth): boolean {
+  return now - usedFilesAtMs <= config.downAfterMs && (reportedAtMs ?? Number.NEGATIVE_INFINITY) < usedFilesAtMs;
+}
+
 const INSPECTION_INTERVAL_MS = 500;
 
 /**

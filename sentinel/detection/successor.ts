@@ -34,6 +34,7 @@ import {
 } from './selection.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
+import { isReturning } from './activity.js';
 import { allowedLagBytes } from './allowed-lag.js';
 import { pastFailureOf } from './past-failures.js';
 import { isLost, isReachableByMajority, mayBeReachableByMajority, viewsOf } from './verdict.js';
@@ -359,7 +360,13 @@ export function hasFreshReport(state: State, server: ServerId): boolean {
   return isReachable(state, server) && missingMs(healthOf(state, server), state.now) < positionWaitMs(state);
 }
 
-function rulesOf(state: State, allowance: Allowance, lagBytes = allowedLagBytes(state)): Rules {
+/** A failover gives up no writes while a server that may have them is about to return. */
+function toleratedLagBytes(state: State): number {
+  const isAwaited = (server: ServerId): boolean => isReturning(state, healthOf(state, server));
+  return serversOf(state).some(isAwaited) && presentMaster(state) === null ? 0 : allowedLagBytes(state);
+}
+
+function rulesOf(state: State, allowance: Allowance, lagBytes = toleratedLagBytes(state)): Rules {
   const isChoosing = 'epoch' in state.leadership && state.leadership.state !== 'leading';
   const { groupState, highWaterMark } = isChoosing ? { ...state.record, ...state.votedHighWaterMark } : state.record;
   const allowedBytes = Math.max(lagBytes, allowance.acceptLossBytes);

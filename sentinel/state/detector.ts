@@ -58,6 +58,8 @@ export interface ServerHealth {
   process: ProcessReport | null;
   /** When the host was last asked for that. */
   inspectedAtMs: number;
+  /** When it was last known to be saving or loading its data. */
+  usedFilesAtMs: number;
   evidence: Evidence | null;
   isDown: boolean;
   downSinceMs: number | null;
@@ -104,6 +106,7 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     hasAlertedPeers: false,
     process: null,
     inspectedAtMs: Number.NEGATIVE_INFINITY,
+    usedFilesAtMs: Number.NEGATIVE_INFINITY,
     evidence: null,
     isDown: false,
     downSinceMs: null,

@@ -10,10 +10,15 @@ export function exclusionText(exclusion: Exclusion): string {
     case 'link-down-too-long':
       return `its replication link has been down for ${durationText(exclusion.downMs)}; the maximum is ${durationText(exclusion.allowedMs)}`;
     case 'too-far-behind':
-      return `it is missing ${sizeText(exclusion.missingBytes)} of writes, and max_lag allows ${sizeText(exclusion.allowedBytes)}`;
+      return `it is missing ${sizeText(exclusion.missingBytes)} of writes, and ${lagLimitText(exclusion.allowedBytes)}`;
     default:
       return unfitText(exclusion.unfit);
   }
+}
+
+function lagLimitText(allowedBytes: number): string {
+  if (allowedBytes === 0) return 'no loss is allowed while another server saves or loads, or if max_lag is 0B';
+  return `max_lag allows ${sizeText(allowedBytes)}`;
 }
 
 /** Like `exclusionText`, but without the figures. */

@@ -19,6 +19,8 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
   const saved = () => effects.flatMap((effect) => (effect.kind === 'saveDivergedWrites' ? effect.server : []));
   const hasReportedLoss = () => effects.some((effect) => effect.kind === 'event' && effect.event.kind === 'writesLost');
   const crash = (world: World) => injectFault(world, { kind: 'restartStale', n: 5, bytes: UNSAVED, loadMs: 0 }, 0);
+  const restartSlowly = (world: World, n: number) =>
+    injectFault(world, { kind: 'restartSlowly', n, saveMs: 4000, loadMs: 3000 }, 0);
 
   function started(prepare: (world: World) => void = () => undefined): World {
     effects = [];
@@ -39,13 +41,30 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
     it(`keeps a restarted master that ${what} fenced while its replicas save and load`, () => {
       const world = started();
       world.server(5).reportsAncestor = reportsAncestor;
-      for (const n of [6, 7]) injectFault(world, { kind: 'restartSlowly', n, saveMs: 4000, loadMs: 3000 }, 0);
+      for (const n of [6, 7]) restartSlowly(world, n);
       crash(world);
       world.run(3500);
       expect(summaryOf(world)).to.include('10.0.0.6:6379 and 10.0.0.7:6379 may have newer data');
       world.runUntil('writes', () => writableServers(world).length === 1);
       expect(world.server(6).isWritable).to.equal(true);
       expect(world.server(6).position.offset).to.equal(WRITTEN);
+      expect(hasReportedLoss()).to.equal(false);
+    });
+  }
+
+  for (const [what, lose] of [
+    ['the master', (world: World) => restartSlowly(world, 5)],
+    ['another replica', (world: World) => world.killServer(5)],
+  ] as const) {
+    it(`does not promote a replica that is slightly behind while ${what} saves and loads`, () => {
+      const world = started();
+      restartSlowly(world, 7);
+      world.run(1000);
+      injectFault(world, { kind: 'restartStale', n: 6, bytes: UNSAVED, loadMs: 0 }, 0);
+      lose(world);
+      world.run(5500);
+      expect(world.server(6).role).to.equal('replica');
+      world.runUntil('writes', () => writableServers(world).length === 1);
       expect(hasReportedLoss()).to.equal(false);
     });
   }
