@@ -67,6 +67,7 @@ export { acknowledgementsOf } from './detection/acknowledgements.js';
 export type { Configuration, Pause, PauseNotice, Phase, GroupState, Restore } from './model/group-state.js';
 export { holdsLease, leaseEndMs, leaseInUse } from './lease/lease.js';
 export { mayHaveUnfenced } from './lease/token.js';
+export { waivedReplicas } from './fencing/waived-replicas.js';
 export { finalWatchdogCommand, watchdogCommand } from './fencing/guard.js';
 export type { WatchdogCommand } from './fencing/guard.js';
 export { actionTimeoutMs, isOverloaded } from './members/pace.js';

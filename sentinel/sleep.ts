@@ -18,7 +18,7 @@ import {
   votersOf,
   whyCannotPromise,
 } from './members/members.js';
-import { requiredReplicas } from './members/unmanaged-replicas.js';
+import { isAdjusted } from './fencing/guard.js';
 import { compareGroupStates, isAtRest as isSettled, type GroupState } from './model/group-state.js';
 import type { MonitorId } from './model/ids.js';
 import type { Input } from './model/input.js';
@@ -129,8 +129,7 @@ function isGuardSteady(state: State, { master }: GroupState): boolean {
   const { localMonitor = config.self, lengthMs = 0 } = lease.given ?? {};
   const reportedMs = state.peers.get(localMonitor)?.heartbeat?.longestLeaseMs ?? 0;
   if (record.longestLeaseMs >= 2 * Math.max(config.lease.lengthMs, lengthMs, reportedMs)) return false;
-  if (localMaster(state) !== null)
-    return guard.state === 'unfenced' && guard.minReplicas === requiredReplicas(state) && isLeaseSteady(state);
+  if (localMaster(state) !== null) return guard.state === 'unfenced' && isAdjusted(state) && isLeaseSteady(state);
   const isFenced = localServer(state) === null || guard.state === 'fenced';
   return isFenced && (localMonitorOf(state, master) === null || lease.given?.isRenewed === true);
 }

@@ -10,6 +10,7 @@ import type { ActionResult } from '../model/action.js';
 import { extended, isRepeated } from '../state/failures.js';
 import { newGuard, type Guard, type Obstacle } from '../state/guard-state.js';
 import { isAwaitingVoters, ownRemoval, localServer, serversOf } from '../members/members.js';
+import { waivedReplicas } from './waived-replicas.js';
 import { requiredReplicas, unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import { maxLateMs } from '../members/pace.js';
 import { isSpared, lastResortFor } from '../detection/busy-master.js';
@@ -234,7 +235,7 @@ function maybeUnfence(state: State, server: ServerId): void {
   if (isRepeated(state.tenure.unfenceFailures) && state.now - state.guard.sinceMs < GUARD_RETRY_MS) return;
   if (isDataInDoubt(state, server)) return;
   become(state, 'unfencing');
-  state.guard = { ...state.guard, minReplicas: requiredReplicas(state) };
+  state.guard = { ...state.guard, minReplicas: requiredReplicas(state), waivedReplicas: waivedReplicas(state) };
   emit(state, { kind: 'unfence', server, ...takeToken(state) });
 }
 
@@ -253,13 +254,18 @@ function isDataInDoubt(state: State, server: ServerId): boolean {
  */
 function maybeAdjust(state: State, server: ServerId): void {
   const { guard, now, record } = state;
+  if (isAdjusted(state) || now - guard.sinceMs < ADJUST_MS || record.groupState?.phase !== 'stable') return;
   const min = requiredReplicas(state);
-  if (guard.minReplicas === min || now - guard.sinceMs < ADJUST_MS || record.groupState?.phase !== 'stable') return;
-  const isMore = guard.minReplicas !== null && min > guard.minReplicas;
+  const isMore = guard.minReplicas !== null && min > guard.minReplicas && guard.waivedReplicas === 0;
   if (isMore && unmanagedReplicasOf(state).length === 0 && countLinked(state, server, Number.NEGATIVE_INFINITY) < min)
     return;
-  state.guard = { ...guard, minReplicas: min, sinceMs: now };
+  state.guard = { ...guard, minReplicas: min, waivedReplicas: waivedReplicas(state), sinceMs: now };
   emit(state, { kind: 'unfence', server });
+}
+
+/** Whether the local master was told the replica count that it should require now. */
+export function isAdjusted(state: State): boolean {
+  return state.guard.minReplicas === requiredReplicas(state) && state.guard.waivedReplicas === waivedReplicas(state);
 }
 
 function maybeFence(state: State, server: ServerId): void {

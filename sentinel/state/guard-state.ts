@@ -8,6 +8,8 @@ export interface Guard {
   readonly instance: string | null;
   /** The number of healthy replicas that the server was last told to require for writes; null if that is unknown. */
   readonly minReplicas: number | null;
+  /** How many of those were in a full sync then, and may not be required at present. */
+  readonly waivedReplicas: number;
   /** How many fences of this process have failed in a row. */
   readonly failures: number;
   /** Why the server could not be unfenced when that was last tried; null if it could. */
@@ -28,6 +30,7 @@ export function newGuard(now: number): Guard {
     sinceMs: now,
     instance: null,
     minReplicas: null,
+    waivedReplicas: 0,
     failures: 0,
     obstacle: null,
     process: null,

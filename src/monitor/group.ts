@@ -11,6 +11,7 @@ import {
   MAX_CONCERNS,
   previewOf,
   requiredReplicas,
+  waivedReplicas,
   watchdogCommand,
   type Action,
   type ActionResult,
@@ -274,7 +275,7 @@ export class LedGroup implements Group {
 
   #execute(effect: Extract<Effect, { kind: Action }>): Promise<ActionResult> {
     const { fencer, powerFence, lostAndFound, timers } = this.#options;
-    fencer?.require(requiredReplicas(this.#state));
+    fencer?.require(requiredReplicas(this.#state), waivedReplicas(this.#state));
     const epoch = this.#state.record.promised;
     const acting = actOnServer(effect, {
       server: this.#reach(effect.server),

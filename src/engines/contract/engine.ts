@@ -205,8 +205,8 @@ export interface EngineServer extends WatchedServer {
 
 /** The processes of a local server. They can be controlled while the server does not respond. */
 export interface ServerProcess {
-  /** What cannot be seen counts as `unknown`, and as no Unix socket. */
-  inspect(timeoutMs: number): Promise<Omit<ProcessReport, 'isBlockable'> & { readonly hasUnixSocket: boolean }>;
+  /** What cannot be seen is `unknown` or null. */
+  inspect(timeoutMs: number): Promise<Omit<ProcessReport, 'isBlockable'> & { readonly hasUnixSocket: boolean | null }>;
   /**
    * `suspend` and `wake` send SIGSTOP and SIGCONT. `kill` fails while the server saves its data. `isForbidden`: no signal
    * was sent.
@@ -294,4 +294,6 @@ export interface UnfenceOptions {
   readonly timeoutMs: number;
   /** Checked immediately before unfencing; false cancels it. */
   readonly isWanted?: () => boolean;
+  /** The master requires this many replicas fewer than `requireReplicas` has set. Default: 0. */
+  readonly waivedReplicas?: number;
 }

@@ -82,14 +82,14 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     interrupt: (timeoutMs) => killScript(access, timeoutMs),
     leave: (timeoutMs) => act(timeoutMs, (peer) => promote(peer, { unfences: false, limits: null })),
     dismiss: (timeoutMs) => act(timeoutMs, dismiss),
-    unfence: async ({ timeoutMs, isWanted }) => {
-      let given = limits.of(server);
+    unfence: async ({ timeoutMs, isWanted, waivedReplicas }) => {
+      let given = limits.of(server, waivedReplicas);
       // Limits found on a writable server are the operator's, also after a restart of the monitor.
       const task = async (peer: RedisPeer): Promise<ActionResult> => {
         const found = limitsIn(await peer.link.call(...READ_LIMITS));
         if (found !== null && !isFence(found)) {
           await limits.saver(server, SAVE_FRACTION * timeoutMs)(found);
-          given = limits.of(server);
+          given = limits.of(server, waivedReplicas);
         }
         return unfence(peer, given, isWanted);
       };

@@ -43,8 +43,11 @@ export interface FencerOptions extends Resolving {
 export interface Fencer {
   /** Call before connecting: the server reports its PID on connection, which identifies its process. */
   attach(engineServer: EngineServer): void;
-  /** Sets the number of healthy replicas that a master needs. Call before fencing or unfencing. */
-  require(minReplicas: number): void;
+  /**
+   * Sets the number of healthy replicas that a master needs, and how many of them it can do without if the watchdog
+   * covers all its clients. Call before fencing or unfencing.
+   */
+  require(minReplicas: number, waived?: number): void;
   /** Escalates until writes have stopped. Resolves within the timeout, unless a watchdog stops the server. */
   fence(server: ServerId, options: FenceOptions): Promise<ActionResult>;
   /** Continues a process that a fence has suspended. */
@@ -75,13 +78,13 @@ export interface FenceOptions {
 }
 
 export function createFencer(options: FencerOptions): Fencer {
-  let minReplicas = 0;
+  let required = { minReplicas: 0, waived: 0 };
   const fences = new Map<ServerId, ServerFence>();
   return {
     attach: (engineServer) => void fences.set(engineServer.server, fenceFor(options, engineServer)),
-    require: (count) => {
-      minReplicas = count;
-      options.engine.requireReplicas?.(count);
+    require: (minReplicas, waived = 0) => {
+      required = { minReplicas, waived };
+      options.engine.requireReplicas?.(minReplicas);
     },
     fence: async (server, request) => {
       const expired = options.watchdogs?.find((watchdog) => watchdog.hasExpired());
@@ -99,11 +102,11 @@ export function createFencer(options: FencerOptions): Fencer {
       const found = await fences.get(server)?.escalation.serverProcess?.inspect(INSPECT_MS);
       if (found === undefined) return null;
       const { hasUnixSocket, ...report } = found;
-      return { ...report, isBlockable: options.hasPacketFilter && !hasUnixSocket };
+      return { ...report, isBlockable: options.hasPacketFilter && hasUnixSocket !== true };
     },
     unfence: (server, timeoutMs, token) => {
       const found = fences.get(server);
-      return found === undefined ? unknown(server) : requestUnfence(options, found, { timeoutMs, token, minReplicas });
+      return found === undefined ? unknown(server) : requestUnfence(options, found, { timeoutMs, token, ...required });
     },
     completeProbe: (server, result) => {
       const isBlocked = options.portBlock.isBlocked(server);
@@ -211,11 +214,11 @@ function requestFence(options: FencerOptions, fence: ServerFence, request: Fence
   });
 }
 
-function requestUnfence(options: FencerOptions, { engineServer, queue }: ServerFence, request: UnfenceRequest) {
-  const start = (isWanted: () => boolean) => unfence(options, engineServer, request, isWanted);
+function requestUnfence(options: FencerOptions, fence: ServerFence, request: UnfenceRequest) {
+  const start = (isWanted: () => boolean) => unfence(options, fence, request, isWanted);
   // A running unfence does not satisfy a request for a different number of replicas.
-  const name = `unfence with ${request.minReplicas} replicas`;
-  return queue.submit({ name, isCancellable: true, start, deadline: null });
+  const name = `unfence with ${request.minReplicas} replicas, ${request.waived} waived`;
+  return fence.queue.submit({ name, isCancellable: true, start, deadline: null });
 }
 
 /** To the other monitors the server is merely unresponsive, so report the cause. */
@@ -287,13 +290,14 @@ interface UnfenceRequest {
   readonly timeoutMs: number;
   readonly token: number | undefined;
   readonly minReplicas: number;
+  readonly waived: number;
 }
 
 /** Changes the settings before it removes the port block: no client is served under the old settings. */
 async function unfence(
   options: FencerOptions,
-  engineServer: EngineServer,
-  { timeoutMs, token, minReplicas }: UnfenceRequest,
+  { engineServer, escalation }: ServerFence,
+  { timeoutMs, token, minReplicas, waived }: UnfenceRequest,
   isWanted: () => boolean,
 ): Promise<ActionResult> {
   const { log, portBlock, timers } = options;
@@ -301,12 +305,24 @@ async function unfence(
   const startedAtMs = timers.nowMs();
   // Arm the watchdog first: this monitor may die immediately after unfencing the server.
   for (const watchdog of options.watchdogs ?? []) await watchdog.settled();
-  const result = await engineServer.unfence({ timeoutMs, token, isWanted });
+  const waivedReplicas = waived > 0 && (await isCoveredByWatchdog(options, escalation)) ? waived : 0;
+  const result = await engineServer.unfence({ timeoutMs, token, isWanted, waivedReplicas });
   if (!result.isDone || !isWanted()) return result;
   const freed = await portBlock.unblock(server, Math.max(1, timeoutMs - (timers.nowMs() - startedAtMs)));
   log.info(
-    { server, minReplicas, port: freed.detail, durationMs: Math.round(timers.nowMs() - startedAtMs) },
+    {
+      server,
+      minReplicas: minReplicas - waivedReplicas,
+      port: freed.detail,
+      durationMs: Math.round(timers.nowMs() - startedAtMs),
+    },
     'unfence',
   );
   return freed.result === 'done' ? result : { isDone: false, reason: `${server} ${freed.detail}` };
+}
+
+/** Whether the kernel would stop every client of the server if this monitor died now. */
+async function isCoveredByWatchdog({ watchdogs = [] }: FencerOptions, { serverProcess }: EscalationOptions) {
+  if (!watchdogs.some((watchdog) => watchdog.isFiltering())) return false;
+  return (await serverProcess?.inspect(INSPECT_MS))?.hasUnixSocket === false;
 }

@@ -26,7 +26,7 @@ export class SingleProcess implements ServerProcess {
   /** 0 if the server has not reported it. */
   #processId = 0;
   /** From the last inspection that succeeded. A process opens its Unix socket only at its start. */
-  #hasUnixSocket = false;
+  #hasUnixSocket: boolean | null = null;
 
   /** Starts `quorate-process` ahead of time only for this host's own server. */
   constructor(server: ServerId, options: SingleProcessOptions) {

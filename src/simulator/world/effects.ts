@@ -3,6 +3,7 @@
 import {
   actionTimeoutMs,
   minReplicas,
+  waivedReplicas,
   type ActionResult,
   type Requester,
   type Effect,
@@ -231,8 +232,10 @@ function trackFenceRequest(host: Host, { kind }: ModelAction): () => boolean {
 function apply(host: Host, server: ModelServer, action: ModelAction, cluster: Cluster): ActionResult {
   if (host.n !== server.n && cluster.configOf(host.monitor).actsFrom === 'own-host') return NOT_LOCAL;
   const { replicaRule } = server;
-  if (action.kind === 'unfence' && replicaRule !== null && host.state !== null)
-    server.replicaRule = { ...replicaRule, minReplicas: minReplicas(host.state) };
+  if (action.kind === 'unfence' && replicaRule !== null && host.state !== null) {
+    const waived = cluster.hasWatchdog ? waivedReplicas(host.state) : 0;
+    server.replicaRule = { ...replicaRule, minReplicas: minReplicas(host.state) - waived };
+  }
   if (action.kind === 'promote' && host.state !== null) prepareSuccessor(server, host.state);
   if (action.kind === 'unfence' && host.n === server.n) server.isBlocked = false;
   const result = perform(server, action);

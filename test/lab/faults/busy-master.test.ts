@@ -67,6 +67,22 @@ describe('a busy master', () => {
     expect(lab.hosts.map(({ server }) => server?.pid())).to.deep.equal(pids);
   });
 
+  it('accepts writes while both replicas resynchronize, and requires one again afterwards', async () => {
+    const master = await lab.master();
+    const required = async () => String(await master.ask('redis', 'CONFIG', 'GET', 'min-replicas-to-write'));
+    await master.ask('redis', 'SET', 'key', 'x');
+    await master.ask('redis', 'CONFIG', 'SET', 'rdb-key-save-delay', '4000000');
+    await master.ask('redis', 'DEBUG', 'CHANGE-REPL-ID');
+    await master.ask('redis', 'CLIENT', 'KILL', 'TYPE', 'replica');
+    await lab.waitFor('no required replica', async () => ((await required()).endsWith(',0') ? null : 'one'));
+    expect(await master.ask('redis', 'SET', 'key', 'y')).to.equal('OK');
+    expect(await master.ask('redis', 'INFO', 'replication')).not.to.include('state=online');
+    await master.ask('redis', 'CONFIG', 'SET', 'rdb-key-save-delay', '0');
+    await lab.waitFor('a required replica', async () => ((await required()).endsWith(',1') ? null : 'none'));
+    await lab.settle();
+    expect((await lab.master()).number).to.equal(master.number);
+  });
+
   it('finishes its final save while all servers shut down', async () => {
     const master = await lab.master();
     await master.ask('redis', 'SET', 'unsaved', 'x');

@@ -106,6 +106,28 @@ describe('the fencer', () => {
     expect(await openWith(1)).to.equal('3/13');
   });
 
+  for (const [title, limits, { reply = 'done', lines = [] }] of [
+    ['waives a replica under the packet filter', '1/13', {}],
+    ['waives no replica if the packet filter could not be armed', '2/13', { reply: 'failed no nft' }],
+    ['waives no replica of a server with a Unix socket', '2/13', { lines: ['unixsocket local.sock'] }],
+  ] as [string, string, { reply?: string; lines?: string[] }][]) {
+    it(title, async () => {
+      const [server, timers] = [await startServer(...lines), systemTimers];
+      const ask = () => Promise.resolve({ isAnswered: true, line: reply } as const);
+      const program = new WatchdogProgram({ open: () => ({ ask }), timers });
+      const watchdog = new Watchdog({ program, timers, log: listLog([]) });
+      watchdog.follow({ kind: 'renew', server: server.id, untilMs: timers.nowMs() + 600_000 });
+      bed.options = { watchdogs: [watchdog] };
+      const { fencer } = await bed.start(server);
+      fencer.require(2, 1);
+      done(await fencer.unfence(server.id, TIMEOUT_MS));
+      expect(await limitsOf(server)).to.equal(limits);
+      fencer.require(2, 0);
+      done(await fencer.unfence(server.id, TIMEOUT_MS));
+      expect(await limitsOf(server)).to.equal('2/13');
+    });
+  }
+
   it('does not mistake the limits that it set before a restart for those of the operator', async () => {
     const server = await startServer();
     const before = await bed.start(server);

@@ -46,9 +46,9 @@ export class MasterLimits {
     return { own: this.#file?.own.of(server) ?? null, given: this.#file?.given.of(server) ?? null };
   }
 
-  of(server: ServerId): WriteLimits {
+  of(server: ServerId, waivedReplicas = 0): WriteLimits {
     return stricter(this.#file?.own.of(server) ?? null, {
-      min_replicas_to_write: this.minReplicas,
+      min_replicas_to_write: Math.max(0, this.minReplicas - waivedReplicas),
       min_replicas_max_lag: this.replicaTimeoutSeconds,
     });
   }
