@@ -84,7 +84,8 @@ describe('a group in which nothing changes', () => {
 
   for (const [what, withinMs, fail] of [
     ['exits', 50, (world: World) => world.killServer(5)],
-    ['hangs', 5000 + 1250 + 1250 + 500, (world: World) => void (world.server(5).isHung = true)],
+    // Its fence, which takes 300 ms, begins only once a quorum finds it down.
+    ['hangs', 5000 + 1250 + 1250 + 500 + 300, (world: World) => void (world.server(5).isHung = true)],
     ['is cut off with its host', 5000 + 1100 + 1250 + 100, (world: World) => world.network.cut(5)],
     ['is reachable only from its own host', 5000 + 5000 + 100, (world: World) => world.network.closePort(5)],
   ] as const) {

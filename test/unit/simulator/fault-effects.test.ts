@@ -15,7 +15,8 @@ const EFFECTS = [
   ['records that a crash removes from the disk', / loses \d+ of \d+ records/],
   ['monitors that were paused', / monitor-paused /],
   ['disks that fail', / monitor-muted /],
-  ['servers that are stopped because they hang', / stops server /],
+  ['servers that are killed because they hang', / kills server /],
+  ['servers that are suspended because they hang', / suspends server /],
   ['switchovers', / switchover-rolled-back | hold /],
   ['impossible epochs', / epoch-ignored /],
 ] as const;

@@ -97,6 +97,7 @@ groups:
 # Not converted: tls-protocols (line 11): Quorate uses Node's defaults, with TLS 1.2 and later
 # Check: monitor.password protects changes only; unlike requirepass, it lets any client read
 # Check: scripts run as the user quorate, without sudo, and can write only to /var/lib/quorate
+# New: a hung master with a Unix socket, or on a host without nftables, is killed when a replica takes over (allow_kill).
 # New: a master that loses the majority of the monitors, or too many replicas, refuses writes (lease, min_healthy_replicas).
 # New: a replica more than 10 s behind is not promoted unless you allow it (max_lag).
 `);
