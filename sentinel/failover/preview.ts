@@ -3,10 +3,9 @@
 import { taskFor } from './after-election.js';
 import { missingBytes } from '../detection/selection.js';
 import { knownLag } from '../detection/force.js';
-import { isAnswering } from '../detection/successor.js';
+import { canBeHeldBack, isAnswering } from '../detection/successor.js';
 import { neededWitnesses } from '../detection/witnesses.js';
 import { isNeverPromoted } from '../model/config.js';
-import { areDivergedWritesSaved } from '../repair/diverged-writes.js';
 import { withholdsFullSyncs } from '../detection/full-sync.js';
 import { serversOf } from '../members/members.js';
 import { catchUpMs } from '../members/pace.js';
@@ -116,6 +115,6 @@ function lossBy(state: State, master: ServerId, servers: readonly ServerId[]): L
 
 function fateOf(state: State, server: ServerId, master: ServerId): Fate {
   const isUnchecked = healthOf(state, server).report?.upstream?.master === master && !withholdsFullSyncs(state);
-  if (!areDivergedWritesSaved(state, server) || isUnchecked) return 'overwritten';
+  if (!canBeHeldBack(state, server) || isUnchecked) return 'overwritten';
   return isAnswering(state, server) ? 'saved' : 'saved-on-return';
 }

@@ -1,4 +1,4 @@
-// Saves a server's diverged writes before it is made to follow the master.
+// Saves a server's diverged writes before it is made to follow the master. That requires leases and a local monitor.
 
 import { forkOf } from '../model/position.js';
 import { hasOwnWrites, withholdsFullSyncs } from '../detection/full-sync.js';
@@ -20,7 +20,7 @@ const LOCAL_MONITOR_WAIT_MS = 3000;
  * `hasOwnWrites`.
  */
 export function mayHoldMore(state: State, server: ServerId, master: ServerId): boolean {
-  if (!areDivergedWritesSaved(state, server)) return false;
+  if (!canBeHeldBack(state, server)) return false;
   const { report } = healthOf(state, server);
   return report !== null && (report.role === 'master' || hasOwnWrites(state, report, master));
 }
@@ -28,7 +28,7 @@ export function mayHoldMore(state: State, server: ServerId, master: ServerId): b
 /** Whether the server has no diverged writes, or they have been saved or discarded. Otherwise starts saving them. */
 export function mayFollow(state: State, server: ServerId, master: ServerId): boolean {
   const { report } = healthOf(state, server);
-  if (report === null || !areDivergedWritesSaved(state, server)) return true;
+  if (report === null || !canBeHeldBack(state, server)) return true;
   if (mayDiscard(state, server)) return true;
   const known = divergenceOf(state, server, report);
   if (known?.state === 'underway') return false;
@@ -96,11 +96,6 @@ export function onReinitializing(state: State, server: ServerId): void {
 export function forgetDivergence(state: State, server: ServerId): void {
   if (state.divergences.get(server)?.state === 'underway') return;
   if (state.divergences.delete(server)) state.isHeartbeatDue = true;
-}
-
-/** Saving requires leases and a local monitor. Without them, an old master follows immediately. */
-export function areDivergedWritesSaved(state: State, server: ServerId): boolean {
-  return canBeHeldBack(state, server);
 }
 
 function divergenceOf(state: State, server: ServerId, { instance }: ServerReport): Divergence | null {

@@ -55,6 +55,7 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'agreed-acknowledgements': {
     shows: 'lost-commit',
     within: 150,
+    from: 58,
     worlds: { isSynchronous: true, hasSettingsChanges: true },
   },
   'replicate-before-guarantee': {
