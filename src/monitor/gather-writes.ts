@@ -51,14 +51,17 @@ export function gatherWrites(gathering: Gathering): Promise<string | null> {
 /**
  * The successor briefly replicates from `source`, which cannot be the master itself. A failure does not stop the
  * failover: the leader compares the positions afterwards, and reports what is missing.
+ *
+ * @returns the position of the source; null if it is unknown
  */
-export async function fetchWrites(gathering: Omit<Gathering, 'witnesses'>, source: ServerId): Promise<void> {
+export async function fetchWrites(gathering: Omit<Gathering, 'witnesses'>, source: ServerId): Promise<Position | null> {
   const { others, timeoutMs, timers } = gathering;
   const untilMs = timers.nowMs() + timeoutMs;
   const other = others().find(({ server }) => server === source);
   const prepared = await other?.prepareSource?.(timeoutMs);
-  if (other === undefined || prepared?.isDone !== true || prepared.position === null) return;
+  if (other === undefined || prepared?.isDone !== true || prepared.position === null) return null;
   await cover(gathering, { other, position: prepared.position, untilMs });
+  return prepared.position;
 }
 
 const POLL_MS = 5;

@@ -1,6 +1,6 @@
 // Executes the core's server actions through the engine, the fencer and lost and found.
 
-import type { Action, ActionResult, Effect } from '../../sentinel/index.js';
+import { completed, type Action, type ActionResult, type Effect } from '../../sentinel/index.js';
 import type { EngineServer } from '../engines/contract/engine.js';
 import type { Fencer } from '../host/fence/fencer.js';
 import type { PowerFence } from '../host/fence/power-fence.js';
@@ -58,12 +58,14 @@ async function promote(
   dependencies: ActionDependencies,
 ): Promise<ActionResult> {
   const { server, timeoutMs, fencer } = dependencies;
-  if (source !== undefined) await fetchWrites(dependencies, source);
+  const fetched = source === undefined ? null : await fetchWrites(dependencies, source);
   const shortfall =
     witnesses === 0 ? null : await gatherWrites({ ...dependencies, witnesses, timeoutMs: timeoutMs / 2 });
   if (shortfall !== null) return { isDone: false, reason: shortfall };
-  if (fencer === null) return server.promote({ timeoutMs, unfences: true, isReturn });
-  return server.promote({ timeoutMs, unfences, isReturn });
+  const result = await server.promote({ timeoutMs, unfences: unfences || fencer === null, isReturn });
+  if (!result.isDone || result.position === null || fetched === null) return result;
+  // The successor has changed its lineage twice, and only the source knows where the old master's lineage ends.
+  return { ...result, position: completed(result.position, fetched) };
 }
 
 function saveDivergedWrites(

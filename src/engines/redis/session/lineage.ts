@@ -11,18 +11,15 @@ export type Lineage = (report: ServerReport) => ServerReport;
  * Otherwise it would appear to have restarted empty.
  */
 export function createLineage(): Lineage {
-  let last: (Pick<ServerReport, 'instance' | 'role'> & { readonly position: Position }) | null = null;
+  let last: { readonly instance: string; readonly position: Position } | null = null;
   return (report) => {
-    const { instance, role } = report;
-    if (role !== 'master' || report.position === null) {
-      // A successor that has fetched writes from another server changes its lineage twice in a row.
-      last = report.position === null ? null : { instance, role, position: report.position };
+    if (report.role !== 'master' || report.position === null) {
+      last = null;
       return report;
     }
-    const same = last?.instance === instance && last.role === 'master' ? last : null;
-    const reported = same === null ? report.position : continued(same.position, report.position);
+    const reported = last?.instance === report.instance ? continued(last.position, report.position) : report.position;
     const position = last === null ? reported : completed(reported, last.position);
-    last = { instance, role, position };
+    last = { instance: report.instance, position };
     return { ...report, position };
   };
 }

@@ -63,16 +63,6 @@ describe('the lineages of a Redis server', () => {
     });
   }
 
-  it('remembers the ancestor that a server had as a replica when it is promoted', () => {
-    const lineages = createLineage();
-    const [near, far] = [
-      { lineage: 'b', forkOffset: 20 },
-      { lineage: 'a', forkOffset: 20 },
-    ];
-    lineages(report(at('b', 20, far), { role: 'replica' }));
-    expect(lineages(report(at('c', 20, near))).position).to.deep.equal(at('c', 20, near, far));
-  });
-
   it('forgets older lineages when the server was a replica in between', () => {
     const lineages = createLineage();
     lineages(report(at('a', 10)));
