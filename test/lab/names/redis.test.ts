@@ -125,9 +125,8 @@ describe('Redis hosts that are known by name', function () {
     expect((await ts(master, 'config', 'show')).stdout).to.match(/db1\.lab\.test:6380[^]*db3\.lab\.test:6380/);
   });
 
-  it('kill a hung master', async () => {
+  it('block a hung master', async () => {
     await awaitSuccessor(lab.signalServer(master.number, 'SIGSTOP'));
-    await lab.server(master.number).ended();
     await expectRecovery();
   });
 
