@@ -360,8 +360,12 @@ export function hasFreshReport(state: State, server: ServerId): boolean {
   return isReachable(state, server) && missingMs(healthOf(state, server), state.now) < positionWaitMs(state);
 }
 
-/** A failover gives up no writes while a server that may have them is about to return. */
+/**
+ * A failover gives up no writes while a server that may have them is about to return. This is for servers that keep
+ * their data in memory, since only their replicas can restart with less than they had.
+ */
 function toleratedLagBytes(state: State): number {
+  if (state.config.resyncsByItself !== true) return allowedLagBytes(state);
   const isAwaited = (server: ServerId): boolean => isReturning(state, healthOf(state, server));
   return serversOf(state).some(isAwaited) && presentMaster(state) === null ? 0 : allowedLagBytes(state);
 }
