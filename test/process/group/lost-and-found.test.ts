@@ -11,7 +11,7 @@ import { GROUP, Site } from '../../kit/process/site.js';
 
 /** It writes every command to its append-only file, and starts fenced. */
 const AOF = ['appendonly yes', 'appendfsync always', 'min-replicas-to-write 1000000'];
-/** Each of the many writes is flushed, and the monitors wait for the same disk. A short lease could expire meanwhile. */
+/** Each write is flushed, and the monitors wait for the same disk. A short lease could expire meanwhile. */
 const SETTINGS = { group: { min_healthy_replicas: 0, lease: '3s', replica_timeout: '2s' } };
 const LONELY_KEYS = 50;
 
@@ -44,7 +44,9 @@ describe('a returning master with writes that no other server has', function () 
     await waitFor('a master without replicas', async () =>
       (await master.cli('INFO', 'replication')).includes('connected_slaves:0'),
     );
-    for (let n = 1; n <= LONELY_KEYS; n++) expect(await master.cli('SET', `lonely:${n}`, String(n))).to.equal('OK');
+    // One flush: on a busy disk, a flush for each key keeps the links down for too long to promote a replica.
+    const pairs = Array.from({ length: LONELY_KEYS }, (_, n) => [`lonely:${n + 1}`, String(n + 1)]);
+    expect(await master.cli('MSET', ...pairs.flat())).to.equal('OK');
     await master.kill('SIGKILL');
     await site.waitFor(
       'another master',
