@@ -1,7 +1,7 @@
 // Decides what a local monitor does about a server that runs but does not respond. Its memory may hold the only copy of
 // some writes, so it is left alone unless a successor takes over, and killed only if nothing else can stop it.
 
-import { serversOf } from '../members/members.js';
+import { isHeardByOthers, isPresent, localMonitorOf, serversOf } from '../members/members.js';
 import type { LastResort } from '../model/action.js';
 import type { ServerId } from '../model/ids.js';
 import { lagBehind } from '../model/position.js';
@@ -13,7 +13,7 @@ import { usesFiles } from './activity.js';
 import { isFailoverAllowed } from './confirmation.js';
 import { whyNotForcible } from './force.js';
 import { isAnswering, isReachable, successors } from './successor.js';
-import { isReachableByMajority } from './verdict.js';
+import { reachingMonitors } from './verdict.js';
 
 /** Whether the master is local and silent, and keeps its lease and its clients, because no server replaces it now. */
 export function isSpared(state: State, master: ServerId): boolean {
@@ -25,8 +25,8 @@ export function isSpared(state: State, master: ServerId): boolean {
   // A fenced master has no clients to keep. One that was suspended needs a lease before it can respond at all.
   if (state.guard.state === 'fenced') return state.guard.process === 'suspended';
   if (!state.isOdown || !isFailoverAllowed(state)) return true;
-  if (!process.isBlockable) return !mayKill(state, master);
-  return successors(state).length === 0 && !hasUnseenSuccessor(state, master);
+  if (hasUnseenSuccessor(state, master)) return false;
+  return process.isBlockable ? successors(state).length === 0 : !mayKill(state, master);
 }
 
 /** How far the next fence of the local server may go. */
@@ -73,13 +73,15 @@ function promotedBy(state: State, change: Change): ServerId | undefined {
   return isFailover ? successors(state, { ...change, takesFailed: true })[0] : undefined;
 }
 
-/** Whether the other monitors reach a server that this one does not, and so may be able to promote it. */
+/**
+ * Whether a partition hides a server or its local monitor from this monitor, but not from another. The other monitors
+ * may then be able to promote that server.
+ */
 function hasUnseenSuccessor(state: State, master: ServerId): boolean {
-  return serversOf(state).some(
-    (server) =>
-      server !== master &&
-      healthOf(state, server).isDown &&
-      !isAnswering(state, server) &&
-      isReachableByMajority(state, server),
-  );
+  const isHidden = (server: ServerId): boolean => {
+    const localMonitor = localMonitorOf(state, server);
+    if (localMonitor !== null && !isPresent(state, localMonitor) && isHeardByOthers(state, localMonitor)) return true;
+    return healthOf(state, server).isDown && !isAnswering(state, server) && reachingMonitors(state, server).size > 0;
+  };
+  return serversOf(state).some((server) => server !== master && isHidden(server));
 }

@@ -88,7 +88,8 @@ export function isAboutToAnswer(state: State, server: ServerId): boolean {
   return healthOf(state, server).unansweredSinceMs !== null && reachingMonitors(state, server).has(localMonitor);
 }
 
-function reachingMonitors(state: State, server: ServerId): ReadonlySet<MonitorId> {
+/** The monitors that are present and get responses from the server. */
+export function reachingMonitors(state: State, server: ServerId): ReadonlySet<MonitorId> {
   const reaching = viewsOf(state, server).filter(({ view }) => isReached(view));
   return new Set(reaching.map(({ monitor }) => monitor));
 }
