@@ -86,8 +86,9 @@ describe('a busy master', () => {
   it('finishes its final save while all servers shut down', async () => {
     const master = await lab.master();
     await master.ask('redis', 'SET', 'unsaved', 'x');
-    await master.ask('redis', 'WAIT', '2', '1500');
     for (const host of lab.hosts) {
+      // After a full sync, a replica receives nothing until its first acknowledgement, up to a second later.
+      await lab.waitFor('the key', async () => ((await host.ask('redis', 'GET', 'unsaved')) === 'x' ? null : 'none'));
       await host.ask('redis', 'CONFIG', 'SET', 'rdb-key-save-delay', '2500000');
     }
     for (const host of lab.hosts) occupy(host, 'SHUTDOWN', 'SAVE', 'NOW');
