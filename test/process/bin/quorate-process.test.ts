@@ -1,5 +1,14 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  copyFileSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -36,6 +45,7 @@ describe('quorate-process', () => {
   async function listen(host: string, ...file: string[]): Promise<boolean> {
     const child = spawn(process.execPath, ['-e', SERVER, host, ...file], {
       stdio: ['ignore', 'pipe', 'ignore'],
+      cwd: directory,
     });
     children.push(child);
     return new Promise((resolve) => {
@@ -61,6 +71,24 @@ describe('quorate-process', () => {
     const order = { launcher: launcherFor('quorate-process'), server: serverId(`${host}:${port}`), timers };
     return { problem: await copyAppendOnlyFile(order, async () => sink), text };
   }
+
+  it('dates a snapshot from the end of its save, unless the file was created at another time', async () => {
+    await listen('127.0.0.1');
+    const file = join(directory, 'dump.rdb');
+    writeFileSync(file, '');
+    const createdSeconds = Math.floor(statSync(file).birthtimeMs / 1000);
+    const nowSeconds = Math.floor(Date.now() / 1000);
+    const ageAfterSave = async (beganSeconds: number): Promise<number> => {
+      const header = Buffer.from('REDIS0010\xfa\x05ctime\xc2....', 'latin1');
+      header.writeInt32LE(beganSeconds, header.length - 4);
+      writeFileSync(file, header);
+      utimesSync(file, nowSeconds + 600, nowSeconds + 600);
+      const answer = await ask(`snapshot 127.0.0.1:${port} ${Buffer.from('/dump.rdb').toString('hex')}`);
+      return Number(/^done (\S+)/.exec(answer)?.[1]);
+    };
+    expect(await ageAfterSave(createdSeconds)).to.be.closeTo(-600, 60);
+    expect(await ageAfterSave(nowSeconds - 3600)).to.be.closeTo(3600, 60);
+  });
 
   describe('with a configuration file', () => {
     const hex = (text: string): string => Buffer.from(text).toString('hex');

@@ -42,7 +42,7 @@ export function createRestoreDetector(
   };
 }
 
-/** No save is slower than this. */
+/** The allowance for a save, on a file system that does not record when a file was created. */
 const SLOWEST_SAVE = { seconds: 10, bytesPerSecond: 5_000_000 };
 /** An older change of the file is not why the server was started. */
 const RECENT_SECONDS = 3600;
