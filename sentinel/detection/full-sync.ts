@@ -8,15 +8,24 @@ import type { ServerReport } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { canBeHeldBack } from './successor.js';
+import { canBeHeldBack, isAnswering } from './successor.js';
 import { viewsOf } from './verdict.js';
 
 /** Applies to replicas too, because a member that returns asks its former master. Null if nothing is withheld. */
 export function fullSyncRuleOf(state: State, source: ServerId): FullSyncRule | null {
   if (!withholdsFullSyncs(state)) return null;
   const lineage = healthOf(state, source).report?.position?.lineage ?? null;
-  const withheldFrom = serversOf(state).filter((server) => server !== source && mayBeAhead(state, server, source));
-  return { lineage, withheldFrom };
+  const others = serversOf(state).filter((server) => server !== source);
+  const withheldFrom = others.filter((server) => mayBeAhead(state, server, source));
+  const servedTo = others.filter((server) => !withheldFrom.includes(server));
+  // A member that returns is noticed once the pending probe has timed out, and the next one is answered.
+  const noticedMs = 2 * state.config.downAfterMs;
+  const unknownWaitMs = withheldFrom.some((server) => isUnlinked(state, server)) ? Number.POSITIVE_INFINITY : noticedMs;
+  return { lineage, withheldFrom, servedTo, unknownWaitMs };
+}
+
+function isUnlinked(state: State, server: ServerId): boolean {
+  return isAnswering(state, server) && healthOf(state, server).report?.upstream?.isLinked === false;
 }
 
 /** Whether a replica of the master is waiting for a full sync that would overwrite writes that only it has. */

@@ -61,4 +61,11 @@ export interface FullSyncRule {
   /** The server's lineage in its last report. For any other the rule says nothing, and nothing may change. */
   readonly lineage: string | null;
   readonly withheldFrom: readonly ServerId[];
+  /** The other members. */
+  readonly servedTo: readonly ServerId[];
+  /**
+   * How long a replica with an unknown address must have waited, in milliseconds. It may be a member of `withheldFrom`
+   * that replicates through another network. Infinite while such a member is seen without a link.
+   */
+  readonly unknownWaitMs: number;
 }

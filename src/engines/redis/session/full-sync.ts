@@ -3,6 +3,7 @@
 // may have writes which it lacks.
 
 import type { FullSyncRule, ServerId, ServerReport } from '../../../../sentinel/index.js';
+import type { Timers } from '../../../platform/timers.js';
 import { parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf } from '../connection/reply.js';
@@ -24,7 +25,13 @@ export class FullSyncGuard {
   #reconciled = '';
   #rule: FullSyncRule | null = null;
   #lineage: string | undefined;
-  #waiting: readonly (ServerId | null)[] = [];
+  /** The waiting clients, and since when each has been seen. A backup has no address. */
+  #waiting = new Map<ServerId | null, number>();
+  readonly #timers: Timers;
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
 
   get hasRule(): boolean {
     return this.#rule !== null;
@@ -37,7 +44,7 @@ export class FullSyncGuard {
   /** Call whenever INFO replication is read. */
   note(lineage: string | undefined, waiting: readonly (ServerId | null)[]): void {
     this.#lineage = lineage;
-    this.#waiting = waiting;
+    this.#waiting = new Map(waiting.map((client) => [client, this.#waiting.get(client) ?? this.#timers.nowMs()]));
     if (waiting.length > 0) this.invalidate();
   }
 
@@ -62,10 +69,14 @@ export class FullSyncGuard {
    */
   mayServe(): boolean | null {
     if (this.#rule === null) return true;
-    const { lineage, withheldFrom } = this.#rule;
+    const { lineage, withheldFrom, servedTo, unknownWaitMs } = this.#rule;
     if (lineage !== this.#lineage) return null;
-    if (this.#waiting.length === 0) return withheldFrom.length === 0;
-    return !this.#waiting.some((client) => client !== null && withheldFrom.includes(client));
+    if (withheldFrom.length === 0) return true;
+    const isServed = ([client, sinceMs]: readonly [ServerId | null, number]): boolean =>
+      client === null ||
+      servedTo.includes(client) ||
+      (!withheldFrom.includes(client) && this.#timers.nowMs() - sinceMs >= unknownWaitMs);
+    return this.#waiting.size > 0 && [...this.#waiting].every(isServed);
   }
 
   /** Makes the next probe read the delay. A server can leave a state and return to it between two probes. */

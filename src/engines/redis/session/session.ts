@@ -122,7 +122,7 @@ export function createSession(options: SessionOptions): Session {
     listeners: new Set(),
     identityListeners: new Set(),
     lineages: createLineage(),
-    fullSync: options.hasLeases === true ? new FullSyncGuard() : null,
+    fullSync: options.hasLeases === true ? new FullSyncGuard(options.timers) : null,
   };
   return {
     run: (job) => runJob(state, options, job),

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { serverId } from '../../../../../sentinel/index.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
@@ -87,6 +88,23 @@ describe('full syncs of a Redis server in a group with leases', () => {
     expect(await delayAfterProbes()).to.equal(FOR_EVER);
     await toServer.follow((await start(delay)).id, { keepsClients: true, timeoutMs: TIMEOUT_MS });
     expect(await delayAfterProbes()).to.equal(FOR_EVER);
+  });
+
+  it('are withheld from an unknown address while it may be that of a member that is ahead', async () => {
+    const server = await start(`repl-diskless-sync-delay ${FOR_EVER}`);
+    const toServer = led(server);
+    await start(`replicaof ${server.id.replace(':', ' ')}`);
+    await waitFor('a waiting client', async () => (await server.cli('INFO')).includes('state=wait_bgsave'));
+    const lineage = /master_replid:(\w+)/.exec(await server.cli('INFO'))?.[1] ?? null;
+    const delayUnder = async (unknownWaitMs: number) => {
+      toServer.limitFullSyncs?.({ lineage, withheldFrom: [serverId('192.0.2.1:6379')], servedTo: [], unknownWaitMs });
+      for (const _ of [1, 2, 3]) await toServer.probe(TIMEOUT_MS);
+      return delayOf(server);
+    };
+    expect(await delayUnder(Number.POSITIVE_INFINITY)).to.equal(FOR_EVER);
+    expect(await delayUnder(60_000)).to.equal(FOR_EVER);
+    await delayUnder(0);
+    await waitFor('a full sync', async () => (await server.cli('INFO')).includes('state=online'));
   });
 
   it('are withheld again after the data was saved to lost and found', async () => {
