@@ -128,10 +128,12 @@ function awaitsFirstLease(state: State): boolean {
 
 /**
  * The command at shutdown. If failovers are paused, the operator intends the master to continue without its monitor.
+ * Only its replica minimum can stop it then, so the watchdog stays armed while that is lowered.
  */
 export function finalWatchdogCommand(state: State): WatchdogCommand | null {
   const order = watchdogCommand(state);
-  return order?.kind === 'renew' && currentPause(state) !== null ? { kind: 'disarm', server: order.server } : order;
+  const mayContinue = currentPause(state) !== null && state.guard.waivedReplicas === 0;
+  return order?.kind === 'renew' && mayContinue ? { kind: 'disarm', server: order.server } : order;
 }
 
 interface Guarded {

@@ -369,6 +369,8 @@ describe('the watchdog of the local server', () => {
       'renew',
       'disarm',
     ]);
+    const guard = { ...lab.state.guard, waivedReplicas: 1 };
+    expect(finalWatchdogCommand({ ...lab.state, guard })?.kind, 'during a full sync').to.equal('renew');
     passWithoutVoters(lab, 800);
     expect(finalWatchdogCommand(lab.state)?.kind).to.equal('expire');
   });
