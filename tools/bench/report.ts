@@ -5,7 +5,7 @@ import { renderTextTable } from '../../src/cli/tables/text-table.js';
 /** One measured value. Samples of the same metric are aggregated across runs. */
 export interface Sample {
   readonly metric: string;
-  readonly unit: 'ms' | '%' | 'MB' | 'writes' | 'responses';
+  readonly unit: 'ms' | '%' | 'MB' | 'writes' | 'responses' | 'servers';
   readonly value: number;
 }
 

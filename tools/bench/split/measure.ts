@@ -24,12 +24,16 @@ export async function measureSplit(lab: Lab, scenario: SplitScenario, maxHoldMs:
   const faultMs = await scenario.fault(lab, old);
   await holdOn(lab, { old, faultMs, maxHoldMs });
   const heldMs = sharedNowMs();
-  await scenario.aftermath(lab, old);
+  await scenario.aftermath(lab, old, faultMs);
+  const killed = lab.hosts.filter(({ server }) => server?.isAlive() === false).length;
   await lab.repair();
   await lab.settle(SETTLE_TIMEOUT_MS);
   await pause(timers, QUIET_MS);
   const writes = lab.writes();
-  return samplesOf({ report: await lab.report(), writes, old: lab.serverName(old), faultMs, heldMs });
+  return [
+    ...samplesOf({ report: await lab.report(), writes, old: lab.serverName(old), faultMs, heldMs }),
+    { metric: 'killed', unit: 'servers', value: killed },
+  ];
 }
 
 /** Waits until another master accepts writes, and the old one has stopped or `maxHoldMs` has passed. */

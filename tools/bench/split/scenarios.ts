@@ -16,19 +16,21 @@ export interface SplitScenario {
   /** @returns the reference time for all measurements, on the shared clock */
   fault(lab: Lab, master: number): Promise<number>;
   /** Runs after the measurement, before the faults are repaired. */
-  aftermath(lab: Lab, master: number): Promise<void>;
+  aftermath(lab: Lab, master: number, faultMs: number): Promise<void>;
 }
 
 /** From the monitor's death or hang until the partition; longer than a lease. */
 const KNOWN_MS = 2500;
+const HUNG_MS = 20_000;
 const WOKEN_MS = 2000;
 
 export const SPLIT_SCENARIOS: readonly SplitScenario[] = [
   scenario('cut', "master's host partitioned", { maxRuns: 100, fault: async (lab, master) => cutOff(lab, master) }),
-  scenario('hung', 'master hung, later resumed', {
+  scenario('hung', 'master hung, resumed after 20 s', {
     maxRuns: 100,
     fault: async (lab, master) => lab.signalServer(master, 'SIGSTOP'),
-    aftermath: async (lab, master) => {
+    aftermath: async (lab, master, faultMs) => {
+      await pause(timers, Math.max(0, faultMs + HUNG_MS - sharedNowMs()));
       lab.signalServer(master, 'SIGCONT');
       await pause(timers, WOKEN_MS);
     },
