@@ -155,7 +155,8 @@ function problemOf(group: GroupView, { hosts }: ClusterView) {
     .filter(({ host, status }) => !SYMPTOMS.has(status.kind) && hostOf(host)?.state !== 'unreachable')
     .map(({ host, status }) => ({
       host: hostOf(host)?.name ?? host,
-      status: status.kind === 'down' ? 'down' : status.text,
+      // The advice for a server that is down, to start it, would destroy the data of a busy one.
+      status: status.kind === 'down' && !status.text.startsWith('busy') ? 'down' : status.text,
     }));
   const own = ownNotes(group, hosts);
   const hasLoss = hasLostHost(group, hosts);

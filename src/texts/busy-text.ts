@@ -21,7 +21,7 @@ const ACTIVITIES: Readonly<Partial<Record<Activity, string>>> = {
 const REASONS = {
   'no-successor': 'No replica can take over. Wait: killing the master would lose the writes that it has not saved.',
   'busy-again':
-    'The previous master was busy too, so the next failover waits for reboot_after. Find the command with SLOWLOG GET. To replace the master now: ts failover.',
+    'The previous master was busy too, so the next failover waits for reboot_after. Once the master responds, SLOWLOG GET shows the command. To replace the master now: ts failover.',
   'needs-kill':
     'The packet filter cannot stop it, and it is not killed during a save, while it has writes that no replica has, or with allow_kill: false. To suspend and replace it: ts failover.',
 } as const;

@@ -95,6 +95,13 @@ describe('the status', () => {
     expect(status.findings[0]?.advice).to.include('Free disk space');
   });
 
+  it('does not advise starting a server that is busy', () => {
+    const servers = [sampleServer({ status: { kind: 'down', evidence: 'silent', activity: 'saving' } })];
+    const [finding] = statusOf(createFakeSupervisor([sampleSnapshot({ servers })])).findings;
+    expect(finding?.text).to.include('shows "busy (saving)"');
+    expect(finding?.advice).not.to.include('start');
+  });
+
   it('does not promise writes while the master is suspect', () => {
     const servers = [sampleServer({ status: { kind: 'suspect', evidence: 'silent' } })];
     expect(statusOf(createFakeSupervisor([sampleSnapshot({ servers })])).summary).to.equal(

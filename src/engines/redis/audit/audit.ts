@@ -130,7 +130,8 @@ export function createAuditor(options: AuditorOptions): (result: ProbeResult) =>
     if (result.kind !== 'answered') return result;
     if (known.instance !== result.instance) known = newAuditState(result.instance, known.instance !== '');
     const nowMs = timers.nowMs();
-    if (nowMs >= known.dueAtMs) {
+    // A replica that loads its master's data is too slow for an audit, and would seem to refuse connections.
+    if (nowMs >= known.dueAtMs && result.upstream?.isSyncing !== true) {
       known.turnAtMs ??= auditPace?.reserve(nowMs, known.isUrgent) ?? nowMs;
       if (nowMs >= known.turnAtMs) void run(known, result);
     }
