@@ -2,6 +2,7 @@
 
 import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
+import { sharedLineage } from '../model/position.js';
 import type { Activity, ProcessReport } from '../model/report.js';
 import { missingMs, type ServerHealth } from '../state/detector.js';
 import { healthOf, localActivity } from '../state/server-health.js';
@@ -25,14 +26,27 @@ export function isAtWork(activity: Activity | null): boolean {
   return usesFiles(activity) || activity === 'slow-command';
 }
 
-export function noteUseOfFiles(state: State, health: ServerHealth): void {
-  const isSaving = missingMs(health, state.now) > 0 && usesFiles(activityOf(state, health.server));
-  if (isSaving || health.loadingSinceMs !== null) health.usedFilesAtMs = state.now;
+/** The slow command of a master does not count: that is what a failover is for. */
+export function noteWork(state: State, health: ServerHealth): void {
+  const activity = missingMs(health, state.now) > 0 ? activityOf(state, health.server) : null;
+  const isBusy = health.server === state.record.groupState?.master ? usesFiles(activity) : isAtWork(activity);
+  if (isBusy || health.loadingSinceMs !== null) health.atWorkAtMs = state.now;
 }
 
-/** Whether the server is saving or loading, or is between the two, and so will return with data that is not known yet. */
-export function isReturning({ now, config }: State, { usedFilesAtMs, reportedAtMs }: ServerHealth): boolean {
-  return now - usedFilesAtMs <= config.downAfterMs && (reportedAtMs ?? Number.NEGATIVE_INFINITY) < usedFilesAtMs;
+/**
+ * Whether the server will probably return soon, with data that is not known yet: it is at work, is between a save and a
+ * load, or has only just exited, and its service manager may restart it.
+ */
+export function isReturning({ now, config }: State, health: ServerHealth): boolean {
+  const exitedAtMs = health.evidence === 'refused' ? health.downSinceMs : null;
+  const sinceMs = Math.max(health.atWorkAtMs, exitedAtMs ?? Number.NEGATIVE_INFINITY);
+  return now - sinceMs <= config.downAfterMs && (health.reportedAtMs ?? Number.NEGATIVE_INFINITY) < sinceMs;
+}
+
+/** Whether the server has restarted from its log. Its data cannot be compared then, but are probably complete. */
+export function isReplayed({ record: { highWaterMark } }: State, { report, unansweredSinceMs }: ServerHealth): boolean {
+  if (report?.hasLog !== true || report.hasData !== true || unansweredSinceMs !== null) return false;
+  return highWaterMark !== null && report.position !== null && sharedLineage(highWaterMark, report.position) === null;
 }
 
 const INSPECTION_INTERVAL_MS = 500;

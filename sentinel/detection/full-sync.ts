@@ -4,8 +4,8 @@ import { serversOf } from '../members/members.js';
 import type { FullSyncRule } from '../model/effect.js';
 import type { ServerId } from '../model/ids.js';
 import { forkOf } from '../model/position.js';
-import type { ServerReport } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
+import { hasStream } from '../state/detector.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { canBeHeldBack, isAnswering } from './successor.js';
@@ -32,7 +32,7 @@ function isUnlinked(state: State, server: ServerId): boolean {
 export function awaitsSave(state: State, server: ServerId, master: ServerId): boolean {
   const { report } = healthOf(state, server);
   if (report?.upstream?.isLinked !== false || report.upstream.isSyncing || !withholdsFullSyncs(state)) return false;
-  return isUnsaved(state, server) && healthOf(state, master).report !== null && hasOwnWrites(state, report, master);
+  return isUnsaved(state, server) && healthOf(state, master).report !== null && hasOwnWrites(state, server, master);
 }
 
 export function withholdsFullSyncs({ config, record: { groupState } }: State): boolean {
@@ -40,20 +40,24 @@ export function withholdsFullSyncs({ config, record: { groupState } }: State): b
   return isRuleOn(config, 'withhold-full-sync');
 }
 
-/** A Redis replica that has started from an append-only file, or empty, reports no more than this offset. */
-const UNSTREAMED_OFFSET = 1;
-
 /**
- * Whether a replica is known to be ahead of `source`. Data that cannot be compared count as well after a forced
- * promotion, or if the replica has received a stream that `source` cannot show to have.
+ * Whether a replica may have writes that `source` lacks. Data that cannot be compared count after a forced promotion,
+ * and wherever a restart can take a server back.
  */
-export function hasOwnWrites(state: State, { position, hasData }: ServerReport, source: ServerId): boolean {
-  const reference = healthOf(state, source).report?.position ?? null;
+export function hasOwnWrites(state: State, server: ServerId, source: ServerId): boolean {
+  const [{ report }, reference] = [healthOf(state, server), healthOf(state, source).report?.position ?? null];
+  const position = report?.position ?? null;
   const fork = position === null || reference === null ? null : forkOf(reference, position);
   if (fork !== null) return fork.bytes > 0;
-  const { config, record } = state;
-  const isStreamed = config.resyncsByItself === true && (position?.offset ?? 0) > UNSTREAMED_OFFSET;
-  return hasData === true && (isStreamed || record.groupState?.forced !== undefined);
+  if (report?.hasData !== true) return false;
+  if (state.record.groupState?.forced !== undefined) return true;
+  if (state.config.resyncsByItself !== true) return false;
+  return hasStream(report) || reference === null || !wasSeenIn(state, server, reference.lineage);
+}
+
+/** Any monitor's memory will do, because the local one has none after a reboot. */
+function wasSeenIn(state: State, server: ServerId, lineage: string): boolean {
+  return viewsOf(state, server).some(({ view }) => (view.formerLineage ?? view.position?.lineage) === lineage);
 }
 
 /** A server that was last seen in another lineage may have received more of it since. */
@@ -63,7 +67,7 @@ function mayBeAhead(state: State, server: ServerId, source: ServerId): boolean {
   if (report !== null && report.position?.lineage === lineage) return false;
   const isCurrent = unansweredSinceMs === null && loadingSinceMs === null && (reportedAtMs ?? 0) >= state.tenureSinceMs;
   if (report === null || !isCurrent) return canBeHeldBack(state, server);
-  return hasOwnWrites(state, report, source) && isUnsaved(state, server);
+  return hasOwnWrites(state, server, source) && isUnsaved(state, server);
 }
 
 function isUnsaved(state: State, server: ServerId): boolean {

@@ -9,6 +9,7 @@ import { missingMs, type ServerHealth } from '../state/detector.js';
 import { currentPause } from '../state/pause.js';
 import { isDataReplaced } from '../state/restore.js';
 import { emitEvent, save, type State } from '../state/state.js';
+import { isReplayed } from './activity.js';
 import {
   hasLostData,
   hasRestarted,
@@ -192,7 +193,7 @@ function isAcceptedByOthers(state: State, master: ServerId, { lineage }: Positio
 
 /**
  * Whether the server responds and has no more of the old lineage than the master. Data that cannot be compared, as from
- * an append-only file, may be better than data that is known to be stale.
+ * an append-only file, may be better than data that is known to be stale: the other server's, or the master's.
  */
 function isNoBetter(state: State, other: ServerHealth, master: ServerHealth): boolean {
   const { highWaterMark } = state.record;
@@ -204,7 +205,8 @@ function isNoBetter(state: State, other: ServerHealth, master: ServerHealth): bo
     const isCopy = report.position.lineage === own?.lineage;
     return isCopy || report.hasData === false || (master.report?.hasData === true && !isKnownStale(state, master));
   }
-  return isFinal(state, other, master) && own !== null && reach <= (reachIn(highWaterMark, own) ?? -1);
+  if (!isFinal(state, other, master) || own === null) return false;
+  return isReplayed(state, master) ? reach < highWaterMark.offset : reach <= (reachIn(highWaterMark, own) ?? -1);
 }
 
 /** An earlier report may omit writes that were in flight. */

@@ -1,7 +1,7 @@
 // Schedules probes, processes their results, and updates each server's health (sdown).
 
 import { maybeAcceptLoss, maybeRaiseHighWaterMark } from './high-water-mark.js';
-import { maybeInspect, noteUseOfFiles } from './activity.js';
+import { maybeInspect, noteWork } from './activity.js';
 import { noteEnforcement } from './acknowledgements.js';
 import { isDownForRestore } from './restored.js';
 import { noteTimeline } from './timeline.js';
@@ -277,7 +277,7 @@ export function evaluateServers(state: State): void {
     maybeReportHealth(state, health);
     maybeAlertPeers(state, health);
     maybeInspect(state, health);
-    noteUseOfFiles(state, health);
+    noteWork(state, health);
   }
 }
 

@@ -34,7 +34,7 @@ import {
 } from './selection.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
-import { isReturning } from './activity.js';
+import { isReplayed, isReturning } from './activity.js';
 import { allowedLagBytes } from './allowed-lag.js';
 import { pastFailureOf } from './past-failures.js';
 import { isLost, isReachableByMajority, mayBeReachableByMajority, viewsOf } from './verdict.js';
@@ -361,13 +361,17 @@ export function hasFreshReport(state: State, server: ServerId): boolean {
 }
 
 /**
- * A failover gives up no writes while a server that may have them is about to return. This is for servers that keep
- * their data in memory, since only their replicas can restart with less than they had.
+ * A failover gives up no writes while a server that may have them is about to return, or the master has returned with
+ * its log. This is for servers that keep their data in memory, since only their replicas can restart with less than they
+ * had.
  */
 function toleratedLagBytes(state: State): number {
   if (state.config.resyncsByItself !== true) return allowedLagBytes(state);
-  const isAwaited = (server: ServerId): boolean => isReturning(state, healthOf(state, server));
-  return serversOf(state).some(isAwaited) && presentMaster(state) === null ? 0 : allowedLagBytes(state);
+  const mayHaveAll = (server: ServerId): boolean => {
+    const health = healthOf(state, server);
+    return isReturning(state, health) || (server === state.record.groupState?.master && isReplayed(state, health));
+  };
+  return serversOf(state).some(mayHaveAll) && presentMaster(state) === null ? 0 : allowedLagBytes(state);
 }
 
 function rulesOf(state: State, allowance: Allowance, lagBytes = toleratedLagBytes(state)): Rules {

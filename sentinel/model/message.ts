@@ -196,6 +196,8 @@ export interface View {
   readonly divergence: SaveProgress | null;
   /** From its last report; absent if there are none. */
   readonly concerns?: readonly Concern[] | undefined;
+  /** The lineage in which this monitor saw it before a restart, after which its position no longer shows its data. */
+  readonly formerLineage?: string | undefined;
   readonly isRestored?: true | undefined;
   /** This monitor has saved the server's diverged writes, or an operator has discarded them. */
   readonly mayDiscard?: true | undefined;

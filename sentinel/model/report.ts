@@ -110,6 +110,8 @@ export interface ServerReport {
   readonly memory?: { readonly usedBytes: number; readonly limitBytes: number };
   /** Whether it holds any data; null if the engine cannot report it. */
   readonly hasData: boolean | null;
+  /** It starts from a log of all its writes, so a crash of its process loses none, whatever its position says. */
+  readonly hasLog?: true;
   /** 0 = never to be promoted; otherwise the lower is preferred. */
   readonly priority: number;
   /** A replica's view of its master; null on a master. */

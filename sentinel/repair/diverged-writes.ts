@@ -22,7 +22,7 @@ const LOCAL_MONITOR_WAIT_MS = 3000;
 export function mayHoldMore(state: State, server: ServerId, master: ServerId): boolean {
   if (!canBeHeldBack(state, server)) return false;
   const { report } = healthOf(state, server);
-  return report !== null && (report.role === 'master' || hasOwnWrites(state, report, master));
+  return report !== null && (report.role === 'master' || hasOwnWrites(state, server, master));
 }
 
 /** Whether the server has no diverged writes, or they have been saved or discarded. Otherwise starts saving them. */
@@ -119,7 +119,7 @@ function isComparable(state: State, server: ServerId, master: ServerId): boolean
  * report.
  */
 function isProvenPrefix(state: State, server: ServerId, report: ServerReport, master: ServerId): boolean {
-  if (report.role === 'replica') return !hasOwnWrites(state, report, master);
+  if (report.role === 'replica') return !hasOwnWrites(state, server, master);
   const reference = healthOf(state, master).report?.position ?? null;
   if (report.position === null || reference === null) return false;
   if (!isLocalServer(state, server) && report.isFenced !== true) return false;

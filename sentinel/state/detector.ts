@@ -14,6 +14,8 @@ export interface ServerHealth {
   report: ServerReport | null;
   /** Its position in the report before that one; null if unknown. */
   earlierPosition: Position | null;
+  /** The last lineage in which it was seen with a position that shows its data; null if there was none. */
+  provenLineage: string | null;
   /** Its offsets as an unfenced master, oldest first, for `maxLagMs`. All are of one lineage. */
   progress: readonly Progress[];
   /** Whether it kept up with the writes of the master when it last reported. */
@@ -58,8 +60,8 @@ export interface ServerHealth {
   process: ProcessReport | null;
   /** When the host was last asked for that. */
   inspectedAtMs: number;
-  /** When it was last known to be saving or loading its data. */
-  usedFilesAtMs: number;
+  /** When it was last known to be saving, loading or, as a replica, running a slow command. */
+  atWorkAtMs: number;
   evidence: Evidence | null;
   isDown: boolean;
   downSinceMs: number | null;
@@ -82,6 +84,7 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     server,
     report: null,
     earlierPosition: null,
+    provenLineage: null,
     progress: [],
     isKeepingUp: false,
     fault: null,
@@ -106,7 +109,7 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     hasAlertedPeers: false,
     process: null,
     inspectedAtMs: Number.NEGATIVE_INFINITY,
-    usedFilesAtMs: Number.NEGATIVE_INFINITY,
+    atWorkAtMs: Number.NEGATIVE_INFINITY,
     evidence: null,
     isDown: false,
     downSinceMs: null,
@@ -165,6 +168,7 @@ export function onProbed(health: ServerHealth, result: ProbeResult, now: number)
   health.fault = result.kind === 'faulty' ? { kind: result.fault, detail: result.detail } : null;
   if (result.kind !== 'answered') return;
   health.earlierPosition = health.report?.position ?? null;
+  if (result.position !== null && hasStream(result)) health.provenLineage = result.position.lineage;
   health.servedOffset = servedOffsetOf(health, result);
   health.report = result;
   health.isMadeReplica = false;
@@ -172,6 +176,14 @@ export function onProbed(health: ServerHealth, result: ProbeResult, now: number)
   if (result.role === 'replica') health.isRestarted = false;
   const isRefusing = result.role === 'master' && result.refusal !== null;
   health.refusingSinceMs = isRefusing ? (health.refusingSinceMs ?? now) : null;
+}
+
+/** A Redis server that has started from an append-only file, or empty, reports no more than this offset. */
+const UNSTREAMED_OFFSET = 1;
+
+/** Whether the server's position stems from a replication stream, and not merely from the start of its process. */
+export function hasStream({ position, upstream }: ServerReport): boolean {
+  return (position?.offset ?? 0) > UNSTREAMED_OFFSET || upstream?.isLinked === true;
 }
 
 /** The offset of a fenced master grows too, by pings and expired keys. */

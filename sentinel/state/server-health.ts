@@ -16,7 +16,7 @@ export function healthOf(state: State, server: ServerId): ServerHealth {
 }
 
 export function viewOf(state: Pick<State, 'now' | 'divergences' | 'guard'>, health: ServerHealth): View {
-  const { report } = health;
+  const { report, provenLineage } = health;
   const activity = localActivity(state, health);
   // The detector keeps the fault until the next report, but it does not describe a server that is lost.
   const fault = health.isDown && health.unansweredSinceMs !== null ? null : health.fault;
@@ -36,6 +36,7 @@ export function viewOf(state: Pick<State, 'now' | 'divergences' | 'guard'>, heal
     answeredAgoMs: health.answeredAtMs === null ? null : Math.max(0, Math.round(state.now - health.answeredAtMs)),
     divergence: saveProgressOf(state, health.server),
     ...(report?.concerns === undefined ? {} : { concerns: report.concerns }),
+    ...(provenLineage !== null && provenLineage !== report?.position?.lineage && { formerLineage: provenLineage }),
     ...(report?.isRestored && { isRestored: true }),
     ...(isDiscardable(state, health) && { mayDiscard: true }),
     ...(activity !== null && { activity }),

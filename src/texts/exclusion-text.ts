@@ -17,7 +17,7 @@ export function exclusionText(exclusion: Exclusion): string {
 }
 
 function lagLimitText(allowedBytes: number): string {
-  if (allowedBytes === 0) return 'no loss is allowed while another server saves or loads, or if max_lag is 0B';
+  if (allowedBytes === 0) return 'no loss is allowed while another server may return with them, or if max_lag is 0B';
   return `max_lag allows ${sizeText(allowedBytes)}`;
 }
 

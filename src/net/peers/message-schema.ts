@@ -111,6 +111,7 @@ const view: z.ZodMiniType<View> = z.object({
   faultDetail: z.nullable(text),
   answeredAgoMs: z.nullable(timeMs),
   divergence: z.nullable(divergence),
+  formerLineage: z.optional(name),
   isRestored: z.optional(z.literal(true)),
   mayDiscard: z.optional(z.literal(true)),
   activity: z.optional(

@@ -281,6 +281,7 @@ export class ModelServer {
       shortage: null,
       ...(this.memory && { memory: this.memory }),
       hasData: this.#position.offset > 0,
+      ...(!this.reportsAncestor && { hasLog: true }),
       priority,
       upstream: isMaster ? null : this.#upstream(),
       replicas: isMaster ? replicas : [],

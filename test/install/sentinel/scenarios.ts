@@ -20,6 +20,8 @@ const SLOW_MS = 15_000;
 /** Longer than `reboot_after`, so that the monitors' longest timeout expires. */
 const VERY_SLOW_MS = 70_000;
 
+const CRASH = 'systemctl kill --signal KILL redis-server';
+
 export const SCENARIOS: readonly Scenario[] = [
   { title: 'the master restarts', disturb: ({ hosts }) => restart(hosts[0]) },
   {
@@ -50,12 +52,14 @@ export const SCENARIOS: readonly Scenario[] = [
   {
     title: 'the replication buffers overflow',
     size: { saveMs: SLOW_MS },
-    prepare: (trial) => trial.runOnAll("redis-cli -e CONFIG SET client-output-buffer-limit 'replica 4mb 0 0'"),
-    disturb: (trial) =>
-      evaluate(
-        trial,
-        "for n = 1, 20 do redis.call('SET', 'burst', string.rep('x', 1e6)) end redis.call('DEL', 'burst')",
-      ),
+    prepare: limitBuffers,
+    disturb: overflowBuffers,
+  },
+  {
+    title: 'a master with an append-only file crashes during a full sync',
+    size: { saveMs: SLOW_MS },
+    prepare: (trial) => enableAppendOnly(trial).then(() => limitBuffers(trial)),
+    disturb: (trial) => overflowBuffers(trial).then(() => trial.hosts[0].run(`sleep 8; ${CRASH}`)),
   },
   {
     title: 'keys expire during a restart of the master',
@@ -67,7 +71,7 @@ export const SCENARIOS: readonly Scenario[] = [
     title: 'the master crashes after a manual CONFIG REWRITE',
     prepare: (trial) =>
       trial.run(trial.hosts[0], 'redis-cli -e CONFIG SET slowlog-max-len 200; redis-cli -e CONFIG REWRITE'),
-    disturb: ({ hosts }) => hosts[0].run('systemctl kill --signal KILL redis-server'),
+    disturb: ({ hosts }) => hosts[0].run(CRASH),
     pauseMs: VERY_SLOW_MS,
   },
   {
@@ -84,6 +88,21 @@ function restart(...hosts: readonly DebianHost[]): Promise<unknown> {
 
 function evaluate(trial: Trial, lua: string): Promise<unknown> {
   return trial.run(trial.hosts[0], `redis-cli -e EVAL "${lua}" 0`);
+}
+
+function limitBuffers(trial: Trial): Promise<void> {
+  return trial.runOnAll("redis-cli -e CONFIG SET client-output-buffer-limit 'replica 4mb 0 0'");
+}
+
+function overflowBuffers(trial: Trial): Promise<unknown> {
+  const burst = "for n = 1, 20 do redis.call('SET', 'burst', string.rep('x', 1e6)) end redis.call('DEL', 'burst')";
+  return evaluate(trial, burst);
+}
+
+function enableAppendOnly(trial: Trial): Promise<void> {
+  return trial.runOnAll(`sed -i 's/^appendonly no/appendonly yes/' /etc/redis/redis.conf
+    redis-cli -e CONFIG SET appendonly yes
+    while redis-cli INFO persistence | grep -qE 'aof_rewrite_(in_progress|scheduled):1'; do sleep 1; done`);
 }
 
 /** Each server is filled whenever it is the master, until the operator lifts the limit. */

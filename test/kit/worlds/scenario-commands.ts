@@ -204,6 +204,7 @@ function watchWriters({ world, print }: Session, ms: number): void {
 
 /** Like Redis with an append-only file: the server has data, but in a lineage that no other server knows. */
 function restartFromLog(server: ModelServer): void {
+  server.reportsAncestor = false;
   server.restart('empty');
   server.write(1);
 }

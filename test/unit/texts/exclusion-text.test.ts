@@ -26,7 +26,7 @@ const note: Note = {
 describe('why no replica can be promoted', () => {
   it('is reported with the sizes, and with the command that accepts the loss', () => {
     const reasons =
-      'no replica can be promoted: 10.0.0.6:6379 (it is missing 6.1 MB of writes, and no loss is allowed while another server saves or loads, or if max_lag is 0B), 10.0.0.7:6379 (its priority is 0)';
+      'no replica can be promoted: 10.0.0.6:6379 (it is missing 6.1 MB of writes, and no loss is allowed while another server may return with them, or if max_lag is 0B), 10.0.0.7:6379 (its priority is 0)';
     const accept = 'accept the loss of 6.1 MB with: ts failover --accept-loss 6100000';
     expect(noteText(note, outlooks)).to.equal(
       `The master 10.0.0.5:6379 is down and ${reasons}. Restart the master, or ${accept}.`,

@@ -70,6 +70,7 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
     refusal: ownRefusal(report, vitals) ?? (shortage === null ? null : 'few-replicas'),
     shortage,
     hasData: vitals.hasData,
+    ...(vitals.hasLog && { hasLog: true }),
     ...(vitals.memory && { memory: vitals.memory }),
   };
   const counted = limits === null ? [] : countedReplicasOf(fields, limits.min_replicas_max_lag);

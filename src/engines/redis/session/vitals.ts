@@ -13,6 +13,8 @@ export interface Vitals {
   readonly isUnableToSave: boolean;
   /** Null if unknown. */
   readonly hasData: boolean | null;
+  /** Whether it writes an append-only file. */
+  readonly hasLog: boolean;
 }
 
 /** How long a reading is cached. During a change of master, a server is probed hundreds of times a second. */
@@ -22,7 +24,7 @@ const SECTIONS = ['memory', 'persistence', 'keyspace'];
 
 /** Its commands are batched with the rest of the probe. Unreadable values count as healthy. */
 export function createVitalsReader(link: RedisLink, timers: Timers, joinsInfo: boolean): () => Promise<Vitals> {
-  let vitals: Vitals = { memory: undefined, isUnableToSave: false, hasData: null };
+  let vitals: Vitals = { memory: undefined, isUnableToSave: false, hasData: null, hasLog: false };
   let nextReadMs = Number.NEGATIVE_INFINITY;
   return async () => {
     const nowMs = timers.nowMs();
@@ -37,6 +39,7 @@ export function createVitalsReader(link: RedisLink, timers: Timers, joinsInfo: b
       memory: memoryOf(info, databases),
       isUnableToSave: hasAofFailed(info) || (hasSnapshotFailed(info) && (await stopsWrites(link))),
       hasData: databases === null ? null : databases.length > 0,
+      hasLog: findField(info, 'aof_enabled') === '1',
     };
     return vitals;
   };

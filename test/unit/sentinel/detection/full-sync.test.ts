@@ -89,6 +89,82 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
     expect(hasReportedLoss()).to.equal(true);
   });
 
+  function restartFromLog(world: World, n: number): void {
+    const server = world.server(n);
+    world.killServer(n);
+    server.reportsAncestor = false;
+    server.restart('empty');
+    server.write(1);
+  }
+
+  it('saves a replica that has restarted from its log if it has missed a failover', () => {
+    const world = started();
+    for (const n of [5, 7]) world.killServer(n);
+    world.runUntil('a successor', () => world.server(6).role === 'master');
+    restartFromLog(world, 7);
+    world.runUntil('a copy', () => world.server(7).position.offset === WRITTEN);
+    expect(saved()).to.deep.equal([world.server(7).id]);
+  });
+
+  it('does not save a replica that has rebooted under the same master', () => {
+    const world = started();
+    world.kill(7);
+    world.killServer(7);
+    world.run(3000);
+    restartFromLog(world, 7);
+    // Its one byte stands for data that the master has too.
+    world.server(7).onDestroy = null;
+    world.network.cut(7, [5]);
+    world.start(7);
+    world.run(3000);
+    world.heal();
+    world.runUntil('all are well', () => isHealthy(world));
+    expect(saved()).to.deep.equal([]);
+  });
+
+  /** Only the master has the last writes. */
+  function withReplicasBehind(...behind: readonly number[]): World {
+    const world = started();
+    for (const n of behind) world.server(n).lagBytes = UNSAVED;
+    world.write(world.server(5), UNSAVED);
+    world.run(2500);
+    return world;
+  }
+
+  for (const [from, reportsAncestor] of [
+    ['snapshot', true],
+    ['log', false],
+  ] as const) {
+    it(`keeps a master that restarts quickly from its ${from} if the replicas are behind`, () => {
+      const world = withReplicasBehind(6, 7);
+      world.killServer(5);
+      world.run(300);
+      world.server(5).reportsAncestor = reportsAncestor;
+      world.server(5).restart();
+      world.runUntil('writes', () => writableServers(world).length === 1, 1500);
+      expect(world.server(5).isWritable).to.equal(true);
+      expect(hasReportedLoss()).to.equal(false);
+    });
+  }
+
+  it('promotes a replica that is behind if the master has not returned after down_after', () => {
+    const world = withReplicasBehind(6, 7);
+    world.killServer(5);
+    world.runUntil('a successor', () => world.server(6).isWritable, 3000);
+    expect(hasReportedLoss()).to.equal(true);
+  });
+
+  it('does not promote a replica that is behind while the other runs a slow command', () => {
+    const world = withReplicasBehind(6);
+    world.server(7).isHung = true;
+    world.killServer(5);
+    world.run(5000);
+    world.server(7).wake();
+    world.runUntil('writes', () => writableServers(world).length === 1);
+    expect(world.server(7).isWritable).to.equal(true);
+    expect(hasReportedLoss()).to.equal(false);
+  });
+
   it('serves a full sync to an empty replica while a member that may be ahead is away', () => {
     const world = started();
     world.killServer(5);
