@@ -414,10 +414,10 @@ function allAddressNotes(state: State): readonly Note[] {
   );
 }
 
-/** The concerns of a server, if the monitor still gets responses from it. */
+/** The concerns of a server, if the monitor still gets reports from it. Those of a loading server are its last process's. */
 export function concernsIn({ concerns = [], isDown, evidence, fault }: View): readonly Concern[] {
   const isOnlyFenced = evidence === 'fenced' || evidence === 'unfence-failed';
-  return (isDown && !isOnlyFenced) || fault !== null ? [] : concerns;
+  return (isDown && !isOnlyFenced) || evidence === 'loading' || fault !== null ? [] : concerns;
 }
 
 /** One note for each problem, however many servers and monitors report it. */
