@@ -77,7 +77,10 @@ describe('Quorate keeps every write that Redis Sentinel keeps when', function ()
     it(scenario.title, async () => {
       const results = new Map<Contender, Result>();
       const run = async (contender: Contender) => {
-        results.set(contender, await runTrial(scenario, contender).catch((error: Error) => error));
+        const result = await runTrial(scenario, contender).catch((error: Error) => error);
+        results.set(contender, result);
+        // With real data the table is hours away.
+        if (DATA_BYTES > 0) process.stdout.write(`      ${contender.name}: ${cellsOf(result).join(', ')}\n`);
       };
       // Nine copies of real data would not fit into memory, and would compete for the disk.
       if (DATA_BYTES > 0) for (const contender of CONTENDERS) await run(contender);
