@@ -24,7 +24,9 @@ describe('a master that restarts from an old snapshot during a pause', function 
     expect((await site.ts(1, 'pause', '--for', '5m', '--reason', 'test')).code).to.equal(0);
     await master.kill('SIGKILL');
     await master.restart();
-    await site.waitFor('the way out', 2, ({ notes }) => notes.some(({ text }) => /newer data.*ts resume/.test(text)));
+    // Any monitor may be the one that decides, and it refuses a server that it has not seen since the restart.
+    for (const n of [1, 2, 3])
+      await site.waitFor('the way out', n, ({ notes }) => notes.some(({ text }) => /newer data.*ts resume/.test(text)));
     expect(await site.server(2).cli('GET', 'k')).to.equal('new');
 
     const { code, stderr } = await site.ts(1, 'failover', site.address(1), '--force', '--yes');
