@@ -5,7 +5,7 @@ import { failureOfReply, type Failure } from '../connection/failure.js';
 import { parseInfo, parseWhole, type InfoFields } from '../connection/info.js';
 import { ignoreLoss } from '../connection/link.js';
 import { textOf, type RedisReply } from '../connection/reply.js';
-import { isUnchangedSince, talliesUpTo } from './tallies.js';
+import { isAsLoaded, isUnchangedSince, talliesUpTo } from './tallies.js';
 import { readDelay, waitingClientsOf } from './full-sync.js';
 import { countedReplicasOf, reportOf } from './report.js';
 import type { RedisPeer } from './session.js';
@@ -54,7 +54,8 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
   const limits = await peer.limitsReader.settle(role, prefetched);
   const shortage = shortageOf(fields, limits);
   const isFenced = limits === null ? null : isFence(limits);
-  peer.latestProbe.mayBeUntouched &&= isFenced === true && report.position?.ancestors.length === 1;
+  const isNeverLinked = report.upstream?.isLinked === false && report.upstream.downMs === null;
+  peer.latestProbe.mayBeUntouched &&= (isFenced === true || isNeverLinked) && report.position?.ancestors.length === 1;
   const position =
     (peer.latestProbe.mayBeUntouched ? await untouchedPosition(peer, report.position) : null) ?? report.position;
   peer.route?.note(report);
@@ -79,7 +80,8 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
 
 /**
  * A master that has restarted fenced still expires keys, which advances its offset. It would look newer than replicas
- * that have more writes, so it stays at the position of its snapshot until it is first unfenced.
+ * that have more writes, so it stays at the position of its snapshot until it is first unfenced, or has
+ * synchronized as a replica.
  */
 async function untouchedPosition(
   { link, latestProbe }: RedisPeer,
@@ -87,8 +89,11 @@ async function untouchedPosition(
 ): Promise<Position | null> {
   const offset = position?.ancestors[0]?.forkOffset ?? -1;
   const [info, delay] = await Promise.all([link.call('INFO', 'all'), readDelay(link)]);
+  const fields = parseInfo(textOf(info));
+  const isUnchanged =
+    fields.get('role') === 'master' ? isUnchangedSince(offset, talliesUpTo(fields, [])) : isAsLoaded(fields);
   // A delay of 0 shows that the server was unfenced between two probes.
-  latestProbe.mayBeUntouched = delay !== 0 && isUnchangedSince(offset, talliesUpTo(parseInfo(textOf(info)), []));
+  latestProbe.mayBeUntouched = delay !== 0 && isUnchanged;
   return latestProbe.mayBeUntouched && position !== null ? { ...position, offset } : null;
 }
 

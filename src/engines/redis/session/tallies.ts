@@ -90,8 +90,14 @@ function startOf(info: InfoFields, now: Tally): Tally | null {
   const calls = (command: string) => Number(parsePairs(info.get(`cmdstat_${command}`) ?? '').get('calls'));
   const offset = count('second_repl_offset') - 1;
   if (!(offset >= 0) || ['replicaof', 'slaveof', 'failover'].some((command) => calls(command) > 0)) return null;
+  return { ...now, offset, removals: 0, changes: isAsLoaded(info) ? now.changes : null };
+}
+
+/** Whether no client and no master has changed any data since the process started. `info` is a reply to INFO ALL. */
+export function isAsLoaded(info: InfoFields): boolean {
+  const count = (name: string) => parseWhole(info.get(name)) ?? Number.NaN;
   const startSecond = Math.floor(count('server_time_usec') / 1e6) - count('uptime_in_seconds');
-  const lastSave = count('rdb_last_save_time');
   // A server that has never saved reports its start as the last save.
-  return { ...now, offset, removals: 0, changes: Math.abs(lastSave - startSecond) <= 1 ? `0,0,${lastSave}` : null };
+  const isUnsaved = count('rdb_saves') === 0 && Math.abs(count('rdb_last_save_time') - startSecond) <= 1;
+  return isUnsaved && count('rdb_changes_since_last_save') === 0;
 }

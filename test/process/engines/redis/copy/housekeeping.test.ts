@@ -98,6 +98,17 @@ describe('the keys that a former master removes itself', () => {
     expect(position?.offset).to.be.above(offset + KEYS);
   });
 
+  it('do not advance its position while it waits for its first full sync as a replica', async () => {
+    const { master } = await withExpiredKeys('repl-backlog-size 16kb', ...FENCED);
+    await master.restart();
+    const toMaster = attach(master.id, { hasLeases: true });
+    const restarted = await positionOf(toMaster);
+    const withholding = await startRedis({ host: freshHost(), port: 6379, args: FENCED });
+    done(await toMaster.follow(withholding.id, { keepsClients: true, timeoutMs: TIMEOUT_MS }));
+    expect(await positionOf(toMaster)).to.deep.equal(restarted);
+    expect(await positionOf(attach(master.id, { hasLeases: true })), 'for another monitor').to.deep.equal(restarted);
+  });
+
   it('do not hide what a client has written since a restart', async () => {
     const { master, reference } = await withExpiredKeys();
     await master.restart();
