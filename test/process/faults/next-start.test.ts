@@ -56,6 +56,15 @@ describe('a redis.conf that another program changes', function () {
     expect(await restarted(master)).to.match(/^master.*NOREPLICAS.*2147483647$/s);
   });
 
+  it('keeps all save points that CONFIG REWRITE has put after the include', async () => {
+    const points = '3600 1 300 100 60 10000';
+    await bed.redis(2, 'CONFIG', 'SET', 'save', points);
+    await bed.redis(2, 'CONFIG', 'REWRITE');
+    await waitFor('the save points', async () => textOf(2).includes(`\nsave ${points}\n`), 15_000);
+    await restarted(2);
+    expect(await bed.server(2).cli('CONFIG', 'GET', 'save')).to.equal(`save\n${points}`);
+  });
+
   it('is reported while it includes a file that is missing', async () => {
     const included = join(bed.dir, 'more.conf');
     appendFileSync(fileOf(2), `include ${included}\n`);

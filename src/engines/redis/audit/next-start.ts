@@ -152,10 +152,13 @@ function flawsOf(values: Settings, { role, isLed }: { role: string | null; isLed
     ...unless(DELAY, FOR_EVER),
     ...unless('repl-diskless-sync-max-replicas', 0, '0'),
   ];
+  // After an include, Redis 7.0 lets each save line replace the others, and CONFIG REWRITE writes one for each point.
+  const points = values['save']?.replaceAll(',', ' ');
   return [
     { effect: `restart in an old role, as a replica of ${named}`, lines: isOld ? [`replicaof ${role}`] : [] },
     { effect: 'restart unfenced', lines: isLed ? fence : [] },
     { effect: 'overwrite its replicas after a restart', lines: isLed && startsAsMaster ? withholding : [] },
+    { effect: 'forget save points', lines: isLed && points !== undefined ? ['save ""', `save ${points}`] : [] },
   ].filter(({ lines }) => lines.length > 0);
 }
 
