@@ -7,6 +7,8 @@ import type { Evidence, View } from '../model/message.js';
 import type { Activity, CopyProgress, Fault } from '../model/report.js';
 import { activityOf } from '../detection/activity.js';
 import { knownLag } from '../detection/force.js';
+import { hasLostData } from '../detection/lost-data.js';
+import { isAnswering } from '../detection/successor.js';
 import { isSuspected, isLost, viewsOf } from '../detection/verdict.js';
 import type { State } from '../state/state.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
@@ -20,7 +22,12 @@ import { concernsIn } from './notes.js';
  */
 export type Status =
   /** `down`: the quorum finds it down. `suspect`: only some monitors see a problem, or only for a short time. */
-  | { readonly kind: 'down' | 'suspect'; readonly evidence: Evidence; readonly activity?: Exclude<Activity, 'unknown'> }
+  | {
+      readonly kind: 'down' | 'suspect';
+      /** `stale-data`: the master is running, but has restarted with data that are not accepted. */
+      readonly evidence: Evidence | 'stale-data';
+      readonly activity?: Exclude<Activity, 'unknown'>;
+    }
   /** It responds, but cannot be supervised. */
   | { readonly kind: 'faulty'; readonly fault: Fault }
   /** Clients cannot write to the master. */
@@ -87,6 +94,8 @@ export function statusOf(state: State, server: ServerId): Status {
 
 function causeOf(state: State, server: ServerId, views: readonly { readonly view: View }[]) {
   const [evidence, activity] = [mostFrequent(views.map(({ view }) => view.evidence)), activityOf(state, server)];
+  if (evidence === 'refused' && isAnswering(state, server) && hasLostData(state, healthOf(state, server)))
+    return { evidence: 'stale-data' } as const;
   const isCause = evidence === 'silent' || activity === 'killed' || activity === 'shutting-down';
   return isCause && activity !== null && activity !== 'unknown' ? { evidence, activity } : { evidence };
 }

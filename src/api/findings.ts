@@ -2,12 +2,13 @@
 // kind, add a function to FINDERS; `ts status`, `ts watch` and the live page then show it.
 
 import * as z from 'zod/mini';
-import type { Note } from '../../sentinel/index.js';
+import { isAtWork, type Activity, type Note } from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { isoTime } from '../platform/values/times.js';
 import { groupsText, listText, outcomesText, serversText, type Outcome } from '../texts/outcome-text.js';
 import { podAdvice } from '../texts/pod-text.js';
 import type { ClusterView, GroupView, HostView } from './cluster-view.js';
+import type { FactDocument } from './fact.js';
 import { isServing } from './group-status.js';
 import { documentSchema, string, stringOrNull, type Infer } from './schema.js';
 import { bySeverity, SEVERITIES } from './severity.js';
@@ -146,6 +147,11 @@ function serverAdvice(
   return `For details: ts show server --group ${overview.group}`;
 }
 
+/** The advice for such a server, to start it, would be wrong for one that runs, and destroy the data of a busy one. */
+function isStopped({ kind, evidence, activity }: FactDocument): boolean {
+  return kind === 'down' && evidence !== 'stale-data' && !isAtWork((activity ?? null) as Activity | null);
+}
+
 /** Null if the group is healthy, or if other findings say all there is to say. */
 function problemOf(group: GroupView, { hosts }: ClusterView) {
   const { severity, notes } = group.overview;
@@ -155,8 +161,7 @@ function problemOf(group: GroupView, { hosts }: ClusterView) {
     .filter(({ host, status }) => !SYMPTOMS.has(status.kind) && hostOf(host)?.state !== 'unreachable')
     .map(({ host, status }) => ({
       host: hostOf(host)?.name ?? host,
-      // The advice for a server that is down, to start it, would destroy the data of a busy one.
-      status: status.kind === 'down' && !status.text.startsWith('busy') ? 'down' : status.text,
+      status: isStopped(status) ? 'down' : status.text,
     }));
   const own = ownNotes(group, hosts);
   const hasLoss = hasLostHost(group, hosts);
