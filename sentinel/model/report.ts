@@ -98,6 +98,8 @@ export interface ServerReport {
   readonly role: 'master' | 'replica';
   /** Identity of the process: changes when the server is restarted. */
   readonly instance: string;
+  /** Added by its local monitor while a watchdog of the server does not work. */
+  readonly hasWatchdogFailed?: true;
   /** Its position in the lineage of writes; null if the engine cannot report it. */
   readonly position: Position | null;
   /** Whether it refuses writes because it was fenced; null if that cannot be told from outside. */

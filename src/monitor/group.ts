@@ -245,9 +245,11 @@ export class LedGroup implements Group {
   #withConcerns(server: ServerId, result: ProbeResult): ProbeResult {
     if (result.kind !== 'answered') return result;
     const { watchdogs = [], powerFence } = this.#options;
-    const found = [...watchdogs, powerFence].flatMap((fence) => fence?.concerns(server) ?? []);
+    const ofWatchdogs = watchdogs.flatMap((watchdog) => watchdog.concerns(server));
+    const found = [...ofWatchdogs, ...(powerFence?.concerns(server) ?? [])];
     if (found.length === 0) return result;
-    return { ...result, concerns: [...(result.concerns ?? []), ...found].slice(0, MAX_CONCERNS) };
+    const concerns = [...(result.concerns ?? []), ...found].slice(0, MAX_CONCERNS);
+    return { ...result, concerns, ...(ofWatchdogs.length > 0 && { hasWatchdogFailed: true }) };
   }
 
   async #moveAddress(
