@@ -15,6 +15,8 @@ import { Trial, type Outcome } from './trial.js';
 
 const DATA_BYTES = Number(process.env['DATA_GB'] ?? 0) * 1e9;
 const PACKAGE = process.env['QUORATE_DEB'];
+/** Runs only the contender of this name. Without the control, it may lose no more than the tolerated writes. */
+const ONLY = process.env['ONLY'];
 
 interface Contender {
   readonly name: string;
@@ -27,7 +29,7 @@ const CONTENDERS: readonly Contender[] = [
   { name: 'Quorate', supervisor: QUORATE, isPaused: false },
   { name: 'Quorate, paused', supervisor: QUORATE, isPaused: true },
   CONTROL,
-];
+].filter(({ name }) => name === (ONLY ?? name));
 
 /**
  * The runs acknowledge different numbers of writes, so their losses are compared. Asynchronous replication may lose the
@@ -55,6 +57,7 @@ describe('Quorate keeps every write that Redis Sentinel keeps when', function ()
   before(async function () {
     requireLab(this);
     if (!(DATA_BYTES >= 0)) throw new Error('DATA_GB must be a number, such as 4');
+    if (CONTENDERS.length === 0) throw new Error('ONLY must be the name of a program in the table, such as Quorate');
     const file = PACKAGE ?? (await builtPackage());
     const installed = ['redis-server', 'redis-sentinel', 'nftables'];
     const masked = ['redis-sentinel.service'];
@@ -88,7 +91,7 @@ describe('Quorate keeps every write that Redis Sentinel keeps when', function ()
       const resultOf = (contender: Contender) => results.get(contender) ?? new Error('not run');
       rows.push(...CONTENDERS.map((each) => [scenario.title, each.name, ...cellsOf(resultOf(each))]));
       const faults = CONTENDERS.flatMap((contender) =>
-        faultsOf(resultOf(contender), contender === CONTROL ? null : resultOf(CONTROL)).map(
+        faultsOf(resultOf(contender), contender === CONTROL ? null : (results.get(CONTROL) ?? { lost: 0 })).map(
           (fault) => `${contender.name}: ${fault}`,
         ),
       );
@@ -142,7 +145,7 @@ async function measure(trial: Trial, scenario: Scenario, { isPaused }: Contender
  * Quorate must keep all confirmed keys, also where Sentinel does not: in every scenario a copy of them survives, and
  * what Sentinel keeps of them may depend on a race. `control` is null for the control itself.
  */
-function faultsOf(result: Result, control: Result | null): readonly string[] {
+function faultsOf(result: Result, control: Pick<Outcome, 'lost'> | Error | null): readonly string[] {
   if (result instanceof Error) return [result.message];
   if (control === null) return [];
   const faults = result.kept === result.confirmed ? [] : [`kept ${result.kept} of ${result.confirmed} confirmed keys`];

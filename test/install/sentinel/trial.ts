@@ -59,8 +59,11 @@ export class Trial {
   /** Leaves half of the confirmed keys in each server's snapshot, and the other half only in memory. */
   async preload(): Promise<void> {
     const batches = Math.ceil(this.#options.dataBytes / VALUE_BYTES / VALUES_IN_BATCH);
-    // Random, because a snapshot compresses each value.
-    const value = randomBytes(VALUE_BYTES).toString('base64url').slice(0, VALUE_BYTES);
+    // A snapshot compresses each value. These shrink to about a quarter, as text does.
+    const value = randomBytes(VALUE_BYTES)
+      .toString('base64url')
+      .slice(0, VALUE_BYTES / 4)
+      .repeat(4);
     for (let batch = 0; batch < batches; batch++) {
       const fill = `for n = 1, ${VALUES_IN_BATCH} do redis.call('SET', 'data:${batch}:' .. n, '${value}') end`;
       await this.#writeAndWait(fill, 2);
