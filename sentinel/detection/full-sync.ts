@@ -21,7 +21,14 @@ export function fullSyncRuleOf(state: State, source: ServerId): FullSyncRule | n
   // A member that returns is noticed once the pending probe has timed out, and the next one is answered.
   const noticedMs = 2 * state.config.downAfterMs;
   const unknownWaitMs = withheldFrom.some((server) => isUnlinked(state, server)) ? Number.POSITIVE_INFINITY : noticedMs;
-  return { lineage, withheldFrom, servedTo, unknownWaitMs };
+  const needsBarrier = withheldFrom.some((server) => mayBeFollowing(state, server, source));
+  return { lineage, withheldFrom, needsBarrier, servedTo, unknownWaitMs };
+}
+
+/** No monitor redirects a server before its writes are saved, so it can ask only the master that it had. */
+function mayBeFollowing(state: State, server: ServerId, source: ServerId): boolean {
+  const known = viewsOf(state, server).filter(({ view }) => view.role !== null);
+  return known.length === 0 || known.some(({ view }) => view.follows === source);
 }
 
 function isUnlinked(state: State, server: ServerId): boolean {

@@ -61,6 +61,11 @@ export interface FullSyncRule {
   /** The server's lineage in its last report. For any other the rule says nothing, and nothing may change. */
   readonly lineage: string | null;
   readonly withheldFrom: readonly ServerId[];
+  /**
+   * Whether one of them could ask this server for a full sync at any moment. The engine must then make sure that it
+   * cannot join the full sync of another client.
+   */
+  readonly needsBarrier: boolean;
   /** The other members. */
   readonly servedTo: readonly ServerId[];
   /**

@@ -10,16 +10,16 @@ export function watchLastCopies(cluster: Cluster): Observer {
   for (const server of cluster.servers.values()) {
     server.onDestroy = (by) => {
       if (server.servesFullSync === null) return;
-      const own = server.stream;
+      const own = server.data;
       const kept = by === 'a kill' ? (server.snapshotOffset ?? own.offset) : 0;
-      const others = [...cluster.servers.values()].filter((each) => each !== server).map(({ stream }) => stream);
+      const others = [...cluster.servers.values()].filter((each) => each !== server).map(({ data }) => data);
       const bytes = own.offset - Math.max(kept, ...[...others, ...saved].map((copy) => commonOffset(own, copy)));
       if (bytes > 0) throw new Violation('last-copy', `${by} destroys ${bytes} bytes that only ${server.id} has`);
     };
   }
   return {
     onAction: (server, action) => {
-      if (action.kind === 'saveDivergedWrites') saved.push(server.stream);
+      if (action.kind === 'saveDivergedWrites') saved.push(server.data);
     },
   };
 }

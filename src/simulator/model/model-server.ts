@@ -98,6 +98,9 @@ export class ModelServer {
   #instance: string;
   /** When each replica last responded. */
   readonly #heardAtMs = new Map<ServerId, number>();
+  /** The replicas that get one full sync, although it withholds them from all others. */
+  #pastBarrier = new Set<ServerId>();
+  #replayed: { readonly kept: Stream; readonly lineage: string } | null = null;
   #latest = new RecentWrites();
 
   constructor(n: number) {
@@ -172,6 +175,7 @@ export class ModelServer {
     this.#heldUntilMs = 0;
     this.isFenced = this.startsFenced;
     this.servesFullSync &&= false;
+    this.#pastBarrier.clear();
     if (this.snapshotOffset !== null) this.revertTo(this.snapshotOffset);
     this.snapshotOffset = null;
     this.#starts += 1;
@@ -182,6 +186,21 @@ export class ModelServer {
     if (as === 'empty') this.lose();
     else if (this.role === 'master') this.#beginLineage(`${this.id}/start${this.#starts}`);
     if (this.role === 'master' && !this.reportsAncestor) this.#position = { ...this.#position, ancestors: [] };
+  }
+
+  /** Restarts from an append-only file. It keeps its data, but its position no longer shows them. */
+  restartFromLog(): void {
+    const kept = this.data;
+    this.reportsAncestor = false;
+    this.restart('empty');
+    this.write(1);
+    this.#replayed = { kept, lineage: this.#position.lineage };
+  }
+
+  /** What it really holds. That differs from `stream` between a restart from its log and the next write or full sync. */
+  get data(): Stream {
+    const isReplayed = this.#replayed?.lineage === this.#position.lineage && this.#position.offset === 1;
+    return (isReplayed ? this.#replayed?.kept : null) ?? this.stream;
   }
 
   #beginLineage(lineage: string): void {
@@ -232,10 +251,14 @@ export class ModelServer {
   /** Applies the rule of a probe as the Redis engine does. `waiting`: the replicas that wait for a full sync. */
   limitFullSyncs(rule: FullSyncRule | undefined, waiting: readonly ServerId[]): void {
     if (this.servesFullSync === null || this.role !== 'master' || this.isFenced) return;
-    const { lineage = this.#position.lineage, withheldFrom = [] } = rule ?? {};
+    const { lineage = this.#position.lineage, withheldFrom = [], servedTo = [], needsBarrier = false } = rule ?? {};
     if (lineage !== this.#position.lineage) return;
-    this.servesFullSync =
-      withheldFrom.length === 0 || (waiting.length > 0 && !waiting.some((id) => withheldFrom.includes(id)));
+    const isMember = (id: ServerId): boolean => servedTo.includes(id) || withheldFrom.includes(id);
+    const isServed = (id: ServerId): boolean =>
+      isMember(id) ? servedTo.includes(id) : Number.isFinite(rule?.unknownWaitMs);
+    const mayServe = waiting.length > 0 && waiting.every(isServed);
+    this.servesFullSync = withheldFrom.length === 0 || (mayServe && !needsBarrier);
+    this.#pastBarrier = new Set(mayServe && needsBarrier ? waiting : []);
   }
 
   /** A Redis replica without a link serves no copy, so it is made a fenced master first. */
@@ -306,7 +329,8 @@ export class ModelServer {
     }
     if (!this.#isConnected(upstream)) return void (this.#linkLostAtMs ??= this.now);
     const isContinued = this.hasSynced && continues(upstream.position, this.#position);
-    this.isAwaitingFullSync = !isContinued && this.#copyDoneAtMs === null && upstream.servesFullSync === false;
+    const isWithheld = !upstream.#pastBarrier.delete(this.id) && upstream.servesFullSync === false;
+    this.isAwaitingFullSync = !isContinued && this.#copyDoneAtMs === null && isWithheld;
     if (this.isAwaitingFullSync) return void (this.#linkLostAtMs ??= this.now);
     this.#linkLostAtMs = null;
     this.#hasLinked = true;

@@ -11,7 +11,6 @@ import {
   writableServers,
 } from '../../../src/simulator/model/group-health.js';
 import { injectFault } from '../../../src/simulator/scenario/faults.js';
-import type { ModelServer } from '../../../src/simulator/model/model-server.js';
 import { previewText } from '../../../src/texts/forecast-text.js';
 import { answerOf, type Answer } from '../../../src/texts/refusals.js';
 import type { CrashPoint, Session } from './scenario-interpreter.js';
@@ -91,7 +90,7 @@ export const COMMANDS: readonly Command[] = [
   ],
   [/^force (\d+) at (\d+)$/, (session, [m, n]) => request(session, Number(n), force(session, Number(m)))],
   [/^preview force (\d+) at (\d+)$/, (session, [m, n]) => preview(session, Number(n), force(session, Number(m)))],
-  [/^server (\d+) restarts from its log$/, ({ world }, [n]) => restartFromLog(world.server(Number(n)))],
+  [/^server (\d+) restarts from its log$/, ({ world }, [n]) => world.server(Number(n)).restartFromLog()],
   [
     /^server (\d+) follows (\d+)$/,
     ({ world }, [n, m]) => void world.server(Number(n)).follow(world.server(Number(m)).id),
@@ -200,13 +199,6 @@ function watchWriters({ world, print }: Session, ms: number): void {
     for (const server of writableServers(world)) writers.add(server);
   }
   print(`writers: ${[...writers].join(', ') || 'none'}`);
-}
-
-/** Like Redis with an append-only file: the server has data, but in a lineage that no other server knows. */
-function restartFromLog(server: ModelServer): void {
-  server.reportsAncestor = false;
-  server.restart('empty');
-  server.write(1);
 }
 
 function pauseFailovers(session: Session, n: number, ms: number | null): void {

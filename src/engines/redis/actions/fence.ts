@@ -37,7 +37,7 @@ export async function unfence(peer: RedisPeer, limits: WriteLimits, isWanted?: (
   const [{ refusal, isForbidden, now }, report] = await Promise.all([
     changeLimits(peer, limits),
     readReport(peer),
-    peer.fullSync?.mayServe() === true ? peer.link.call(...ALLOW_FULL_SYNC) : null,
+    peer.fullSync?.mayAllow() === true ? peer.link.call(...ALLOW_FULL_SYNC) : null,
   ]);
   // A server that forbids CONFIG may never have been fenced. It is writable as it is; the audit reports the command.
   if (isForbidden && (await tryWrite(peer)).kind === 'value') return { isDone: true, position: null };

@@ -14,6 +14,7 @@ import type { BackupTool, BackupToolOptions, JobControl } from '../../contract/j
 import type { RenamedCommands } from '../connection/renamed.js';
 import { settingOf } from '../connection/reply.js';
 import { prepareTls } from '../connection/socket.js';
+import { FULL_SYNC } from '../copy/request-full-sync.js';
 import { copyData, syncContextOf, type SyncContext } from '../copy/copy-diverged-writes.js';
 import { openReplicationSocket } from '../copy/replication-socket.js';
 import { createSession, type RedisPeer, type SessionOptions } from '../session/session.js';
@@ -81,7 +82,7 @@ async function takeSnapshot(
   };
   const unchanged: Partial<SyncContext> = {
     detach: async () => ({ isDone: false, reason: 'has lost its master' }),
-    allowingCopy: (request) => request(),
+    requestFullSync: (socket) => socket.send(...FULL_SYNC),
   };
   try {
     // Otherwise the server buffers all later writes for this connection, and closes it when they reach a limit.

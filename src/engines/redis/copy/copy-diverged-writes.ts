@@ -16,8 +16,7 @@ import { Deletions, type Span } from './housekeeping.js';
 import { WriteCounter } from './write-counter.js';
 import { promote } from '../actions/promote.js';
 import { settingOf, textOf } from '../connection/reply.js';
-import { ALLOW_FULL_SYNC, isWithholding, waitingClientsOf, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
-import { readReport } from '../session/probe.js';
+import { query, requestFullSync } from './request-full-sync.js';
 import type { RedisPeer, Session, SessionOptions } from '../session/session.js';
 import { copyAppendOnly } from './append-only.js';
 import { listenerOf } from '../../../platform/endpoint/resolver.js';
@@ -25,8 +24,8 @@ import { listenerOf } from '../../../platform/endpoint/resolver.js';
 export interface SyncContext extends ReplicationSocketOptions {
   /** Turns a disconnected replica, which refuses PSYNC, into a fenced master. */
   readonly detach: () => Promise<ActionResult>;
-  /** Runs the request with full syncs temporarily allowed. */
-  readonly allowingCopy: (request: () => Promise<string>) => Promise<string>;
+  /** Sends PSYNC for a snapshot, and returns the reply. */
+  readonly requestFullSync: (socket: ReplicationSocket) => Promise<string>;
   /** The progress of the RDB snapshot; null if not reported. */
   readonly readPercent: () => Promise<number | null>;
 }
@@ -134,9 +133,8 @@ async function requestSync(
 ): Promise<void> {
   // A server without these capabilities sends a length-prefixed snapshot, which also works.
   await socket.send('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
-  const args = fork === null ? ['PSYNC', '?', '-1'] : ['PSYNC', fork.lineage, String(fork.offset + 1)];
   const send = (): Promise<string> =>
-    fork === null ? context.allowingCopy(() => socket.send(...args)) : socket.send(...args);
+    fork === null ? context.requestFullSync(socket) : socket.send('PSYNC', fork.lineage, String(fork.offset + 1));
   let reply = await send();
   if (reply.startsWith('-NOMASTERLINK')) {
     await detach(context);
@@ -243,7 +241,6 @@ interface CopyOptions {
   readonly options: SessionOptions;
 }
 
-const QUERY_TIMEOUT_MS = 2000;
 const DETACH_TIMEOUT_MS = 5000;
 
 export function copyContextOf({ session, request, tallies, server, options }: CopyOptions): CopyContext {
@@ -276,38 +273,9 @@ export function syncContextOf(session: Session, { address, auth, tls, renamed, t
         task: (peer) => promote(peer, { unfences: false, limits: null }),
         otherwise: ({ why }) => ({ isDone: false, reason: why }),
       }),
-    allowingCopy: async (start) => {
-      const isException = await query(session, makeException);
-      try {
-        return await start();
-      } finally {
-        if (isException === true) await query(session, ({ link }) => link.call(...WITHHOLD_FULL_SYNC));
-      }
-    },
+    requestFullSync: (socket) => requestFullSync(session, socket, timers),
     readPercent: () => query(session, readSavedPercent),
   };
-}
-
-function query<T>(session: Session, task: (peer: RedisPeer) => Promise<T | null>): Promise<T | null> {
-  return session.run({ kind: 'query', timeoutMs: QUERY_TIMEOUT_MS, task, otherwise: () => null });
-}
-
-/**
- * Waiting replicas would receive the same snapshot, so they are disconnected first. That would interrupt the replicas
- * of a server in service, for which the monitors allow the full sync as soon as that is safe.
- */
-async function makeException(peer: RedisPeer): Promise<boolean> {
-  const { link } = peer;
-  const [isWithheld, report] = await Promise.all([isWithholding(link), readReport(peer)]);
-  if (!isWithheld || report.kind === 'failure') return false;
-  const isInService = report.isFenced === false || report.upstream?.isLinked === true;
-  if (isInService && waitingClientsOf(parseInfo(textOf(await link.call('INFO', 'replication')))).length > 0)
-    return false;
-  await Promise.all([
-    isInService ? null : link.call('CLIENT', 'KILL', 'TYPE', 'replica'),
-    link.call(...ALLOW_FULL_SYNC),
-  ]);
-  return true;
 }
 
 async function readAppendOnly({ link }: RedisPeer): Promise<string | null> {

@@ -7,6 +7,7 @@ import { authArguments, type RedisAuth } from '../connection/greeting.js';
 import { failureOfConnect } from '../connection/failure.js';
 import { nameOnServer, type RenamedCommands } from '../connection/renamed.js';
 import { openSocket, type PreparedTls } from '../connection/socket.js';
+import type { Command } from '../connection/transaction.js';
 import type { CopySink } from '../../contract/diverged-writes.js';
 
 /** The message completes a sentence that starts with the server's address. */
@@ -23,6 +24,11 @@ export interface ReplicationSocket {
   send(...args: readonly string[]): Promise<string>;
   /** Sends a command that returns a bulk string, such as INFO. */
   sendForText(...args: readonly string[]): Promise<string>;
+  /**
+   * Sends a transaction and the `next` command in one packet, and leaves the reply to that command unread. Each command
+   * of the transaction must have a reply of one line.
+   */
+  transact(commands: readonly Command[], next: Command): Promise<void>;
   /** Skips empty lines, which a busy server sends as keepalives. */
   readLine(): Promise<string>;
   /** Returns at least one byte. */
@@ -56,8 +62,11 @@ export async function openReplicationSocket(options: ReplicationSocketOptions): 
     throw new CopyFailure(error === late ? late.message : failureOfConnect(error).why, { cause: error });
   }
   const chunks: AsyncIterator<Buffer> = socket[Symbol.asyncIterator]();
-  const write: Ends['write'] = ([command = '', ...args]) =>
-    socket.write(encodeCommand([nameOnServer(command, renamed), ...args]));
+  const write: Ends['write'] = (...commands) => {
+    socket.cork();
+    for (const [name = '', ...args] of commands) socket.write(encodeCommand([nameOnServer(name, renamed), ...args]));
+    socket.uncork();
+  };
   const opened = overChunks({ chunks, timers, write, end: () => socket.destroy() });
   await logIn(opened, options);
   return opened;
@@ -66,7 +75,7 @@ export async function openReplicationSocket(options: ReplicationSocketOptions): 
 interface Ends {
   readonly chunks: AsyncIterator<Buffer>;
   readonly timers: Timers;
-  readonly write: (args: readonly string[]) => void;
+  readonly write: (...commands: readonly (readonly string[])[]) => void;
   readonly end: () => void;
 }
 
@@ -121,7 +130,16 @@ function overChunks({ chunks, timers, write, end }: Ends): ReplicationSocket {
     for (let left = length + 2; left > 0; left -= parts.at(-1)?.length ?? 0) parts.push(await read(left));
     return Buffer.concat(parts).toString('utf8', 0, length);
   };
-  return { send, sendForText, readLine, read, close: end };
+  const transact = async (commands: readonly Command[], next: Command): Promise<void> => {
+    const all: readonly Command[] = [['MULTI'], ...commands, ['EXEC']];
+    write(...all, next);
+    for (const command of [...all, ...commands]) {
+      const reply = await readLine();
+      if (!reply.startsWith('-')) continue;
+      throw new CopyFailure(`answered ${command.slice(0, 2).join(' ')} with "${reply.slice(0, 200)}"`);
+    }
+  };
+  return { send, sendForText, transact, readLine, read, close: end };
 }
 
 async function logIn(socket: ReplicationSocket, { auth }: ReplicationSocketOptions): Promise<void> {

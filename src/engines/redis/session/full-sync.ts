@@ -4,9 +4,9 @@
 
 import type { FullSyncRule, ServerId, ServerReport } from '../../../../sentinel/index.js';
 import type { Timers } from '../../../platform/timers.js';
-import { parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
+import { parseInfo, parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
-import { settingOf } from '../connection/reply.js';
+import { settingOf, textOf } from '../connection/reply.js';
 import type { Command } from '../connection/transaction.js';
 import { serverOf } from './report.js';
 import { isFence, limitsIn, READ_LIMITS } from '../limits/write-limits.js';
@@ -19,18 +19,30 @@ export const FOR_EVER = 2_147_483_647;
 export const WITHHOLD_FULL_SYNC: Command = ['CONFIG', 'SET', DELAY, String(FOR_EVER)];
 export const ALLOW_FULL_SYNC: Command = ['CONFIG', 'SET', DELAY, '0'];
 
+/** A client without an address is a backup. */
+export type WaitingClients = readonly (ServerId | null)[];
+
+/** Starts a full sync for exactly the clients that `mayServe` accepts. Resolves with whether it paused the server. */
+export type Barrier = (mayServe: (waiting: WaitingClients) => boolean) => Promise<boolean>;
+
+/** The barrier holds up all clients, so it is not used again for this long, whether it has succeeded or not. */
+const BARRIER_INTERVAL_MS = 5000;
+
 /** Tracks one server across reconnects and restarts. */
 export class FullSyncGuard {
   #process = { instance: '', isFirstUnfenceDue: false };
   #reconciled = '';
   #rule: FullSyncRule | null = null;
   #lineage: string | undefined;
-  /** The waiting clients, and since when each has been seen. A backup has no address. */
+  /** The waiting clients, and since when each has been seen. */
   #waiting = new Map<ServerId | null, number>();
+  #barrierDueAtMs = Number.NEGATIVE_INFINITY;
   readonly #timers: Timers;
+  readonly #barrier: Barrier;
 
-  constructor(timers: Timers) {
+  constructor(timers: Timers, barrier: Barrier) {
     this.#timers = timers;
+    this.#barrier = barrier;
   }
 
   get hasRule(): boolean {
@@ -42,7 +54,7 @@ export class FullSyncGuard {
   }
 
   /** Call whenever INFO replication is read. */
-  note(lineage: string | undefined, waiting: readonly (ServerId | null)[]): void {
+  note(lineage: string | undefined, waiting: WaitingClients): void {
     this.#lineage = lineage;
     this.#waiting = new Map(waiting.map((client) => [client, this.#waiting.get(client) ?? this.#timers.nowMs()]));
     if (waiting.length > 0) this.invalidate();
@@ -52,31 +64,45 @@ export class FullSyncGuard {
   async reconcile(link: RedisLink, { instance, role, isFenced, upstream }: ServerReport): Promise<void> {
     const isFencedMaster = role === 'master' && isFenced === true;
     if (this.#process.instance !== instance) this.#process = { instance, isFirstUnfenceDue: isFencedMaster };
-    const mayServe = this.mayServe();
-    const state = [instance, isFenced, upstream?.master, upstream?.isLinked, mayServe].join();
+    const mayAllow = this.mayAllow();
+    const state = [instance, isFenced, upstream?.master, upstream?.isLinked, mayAllow].join();
     if (state === this.#reconciled) return;
     const isInService = isFenced === false || upstream?.isLinked === true;
     if (isFencedMaster) await withhold(link);
-    else if (isInService && mayServe !== null && (await isWithholding(link)) === mayServe) {
-      await link.call(...(mayServe ? ALLOW_FULL_SYNC : WITHHOLD_FULL_SYNC));
+    else if (isInService && mayAllow !== null && (await isWithholding(link)) === mayAllow) {
+      await link.call(...(mayAllow ? ALLOW_FULL_SYNC : WITHHOLD_FULL_SYNC));
     }
     this.#reconciled = state;
+    if (isInService && mayAllow === false && this.#mayServe([...this.#waiting.keys()])) await this.#maybeUseBarrier();
   }
 
   /**
-   * Whether the rule lets the server start a full sync; null if it was made for another lineage. Redis cannot withhold
-   * one from a single client. So while a member may be ahead, it is allowed only as long as others wait for it.
+   * Whether the server may run without a delay; null if the rule was made for another lineage. Redis cannot withhold a
+   * full sync from a single client. So while a member may be ahead, the delay is lifted only as long as others wait, and
+   * not at all if that member could join them.
    */
-  mayServe(): boolean | null {
+  mayAllow(): boolean | null {
     if (this.#rule === null) return true;
-    const { lineage, withheldFrom, servedTo, unknownWaitMs } = this.#rule;
+    const { lineage, withheldFrom, needsBarrier } = this.#rule;
     if (lineage !== this.#lineage) return null;
-    if (withheldFrom.length === 0) return true;
-    const isServed = ([client, sinceMs]: readonly [ServerId | null, number]): boolean =>
-      client === null ||
-      servedTo.includes(client) ||
-      (!withheldFrom.includes(client) && this.#timers.nowMs() - sinceMs >= unknownWaitMs);
-    return this.#waiting.size > 0 && [...this.#waiting].every(isServed);
+    return withheldFrom.length === 0 || (!needsBarrier && this.#mayServe([...this.#waiting.keys()]));
+  }
+
+  #mayServe(waiting: WaitingClients): boolean {
+    if (this.#rule === null || waiting.length === 0) return false;
+    const { withheldFrom, servedTo, unknownWaitMs } = this.#rule;
+    const nowMs = this.#timers.nowMs();
+    const hasWaited = (client: ServerId): boolean => nowMs - (this.#waiting.get(client) ?? nowMs) >= unknownWaitMs;
+    return waiting.every(
+      (client) => client === null || servedTo.includes(client) || (!withheldFrom.includes(client) && hasWaited(client)),
+    );
+  }
+
+  async #maybeUseBarrier(): Promise<void> {
+    if (this.#timers.nowMs() < this.#barrierDueAtMs) return;
+    this.#barrierDueAtMs = Number.POSITIVE_INFINITY;
+    const hasPaused = await this.#barrier((waiting) => this.#mayServe(waiting));
+    this.#barrierDueAtMs = this.#timers.nowMs() + (hasPaused ? BARRIER_INTERVAL_MS : 0);
   }
 
   /** Makes the next probe read the delay. A server can leave a state and return to it between two probes. */
@@ -92,8 +118,8 @@ export class FullSyncGuard {
   }
 }
 
-/** The clients that wait for a snapshot, according to INFO replication. A backup has no address. */
-export function waitingClientsOf(fields: InfoFields): readonly (ServerId | null)[] {
+/** The clients that wait for a snapshot, according to INFO replication. */
+export function waitingClientsOf(fields: InfoFields): WaitingClients {
   const waiting: (ServerId | null)[] = [];
   for (let n = 0; fields.has(`slave${n}`); n++) {
     const text = fields.get(`slave${n}`) ?? '';
@@ -102,6 +128,12 @@ export function waitingClientsOf(fields: InfoFields): readonly (ServerId | null)
     waiting.push(serverOf(pairs.get('ip'), pairs.get('port')));
   }
   return waiting;
+}
+
+/** Redis has one child process at a time, and starts no full sync until that has ended. */
+export async function isForking(link: RedisLink): Promise<boolean> {
+  const fields = parseInfo(textOf(await link.call('INFO', 'persistence')));
+  return ['rdb_bgsave', 'aof_rewrite', 'module_fork'].some((child) => fields.get(`${child}_in_progress`) === '1');
 }
 
 export async function isWithholding(link: RedisLink): Promise<boolean> {

@@ -5,7 +5,8 @@ import type { Cancel, Timers } from '../../../platform/timers.js';
 import { greet, type RedisAuth, type RedisIdentity } from '../connection/greeting.js';
 import { isTlsError } from '../../../net/tls/tls-error.js';
 import { failureOfConnect, faultyFailure, silence, type Failure } from '../connection/failure.js';
-import { FullSyncGuard } from './full-sync.js';
+import { serveWaiting } from './full-sync-barrier.js';
+import { FullSyncGuard, type Barrier } from './full-sync.js';
 import { createLineage, type Lineage } from './lineage.js';
 import type { RenamedCommands } from '../connection/renamed.js';
 import { LinkLost, openRedisLink, type RedisLink } from '../connection/link.js';
@@ -33,7 +34,7 @@ export interface RedisPeer {
     hasReported: boolean;
     /** Null unless the server was last a replica, whose priority is part of INFO and need not be asked for. */
     replicaPriority: number | null;
-    /** False once this process is known to have been anything but a master that restarted fenced. */
+    /** False once this process is known to have been anything but a master that restarted fenced, or was then demoted. */
     mayBeUntouched: boolean;
   };
   /** Must be given every report. */
@@ -114,6 +115,8 @@ interface Connection {
 }
 
 export function createSession(options: SessionOptions): Session {
+  const barrier: Barrier = (mayServe) =>
+    serveWaiting(options, (waiting) => mayServe(waiting.map((id) => id && (options.route?.memberAt(id) ?? id))));
   const state: State = {
     current: null,
     isClosed: false,
@@ -122,7 +125,7 @@ export function createSession(options: SessionOptions): Session {
     listeners: new Set(),
     identityListeners: new Set(),
     lineages: createLineage(),
-    fullSync: options.hasLeases === true ? new FullSyncGuard(options.timers) : null,
+    fullSync: options.hasLeases === true ? new FullSyncGuard(options.timers, barrier) : null,
   };
   return {
     run: (job) => runJob(state, options, job),

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import type { Effect } from '../../../../sentinel/index.js';
+import { waivedReplicas, type Effect, type ServerReport } from '../../../../sentinel/index.js';
+import { healthOf } from '../../../../sentinel/state/server-health.js';
 import { watchLastCopies } from '../../../../src/simulator/checkers/last-copy.js';
 import { isHealthy, summaryOf, writableServers } from '../../../../src/simulator/model/group-health.js';
 import { injectFault } from '../../../../src/simulator/scenario/faults.js';
@@ -89,19 +90,11 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
     expect(hasReportedLoss()).to.equal(true);
   });
 
-  function restartFromLog(world: World, n: number): void {
-    const server = world.server(n);
-    world.killServer(n);
-    server.reportsAncestor = false;
-    server.restart('empty');
-    server.write(1);
-  }
-
   it('saves a replica that has restarted from its log if it has missed a failover', () => {
     const world = started();
     for (const n of [5, 7]) world.killServer(n);
     world.runUntil('a successor', () => world.server(6).role === 'master');
-    restartFromLog(world, 7);
+    world.server(7).restartFromLog();
     world.runUntil('a copy', () => world.server(7).position.offset === WRITTEN);
     expect(saved()).to.deep.equal([world.server(7).id]);
   });
@@ -111,9 +104,7 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
     world.kill(7);
     world.killServer(7);
     world.run(3000);
-    restartFromLog(world, 7);
-    // Its one byte stands for data that the master has too.
-    world.server(7).onDestroy = null;
+    world.server(7).restartFromLog();
     world.network.cut(7, [5]);
     world.start(7);
     world.run(3000);
@@ -163,6 +154,43 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
     world.runUntil('writes', () => writableServers(world).length === 1);
     expect(world.server(7).isWritable).to.equal(true);
     expect(hasReportedLoss()).to.equal(false);
+  });
+
+  it('serves one replica alone while a former replica that is ahead could return at any moment', () => {
+    const world = started();
+    world.server(6).lagBytes = UNSAVED;
+    world.write(world.server(5), UNSAVED);
+    world.run(2500);
+    world.server(6).priority = 0;
+    world.killServer(7);
+    world.run(2500);
+    injectFault(world, { kind: 'restartStale', n: 5, bytes: 2 * UNSAVED, loadMs: 0 }, 0);
+    world.run(4000);
+    world.request(5, 'force', { kind: 'force', server: world.server(5).id });
+    world.runUntil('a copy', () => {
+      expect(world.server(5).servesFullSync, 'open to whoever asks').to.equal(false);
+      return world.server(6).position.lineage === world.server(5).position.lineage;
+    });
+    world.server(7).restart();
+    world.runUntil('all are well', () => isHealthy(world));
+    expect(saved()).to.include(world.server(7).id);
+  });
+
+  it('waives the replica minimum during a full sync, unless the watchdog has failed', () => {
+    const world = started();
+    const known = world.host(5).state!;
+    const state = { ...known, config: { ...known.config, minHealthyReplicas: null } };
+    const amend = (n: number, change: Partial<ServerReport>): void => {
+      const health = healthOf(state, world.server(n).id);
+      health.report &&= { ...health.report, ...change };
+    };
+    const upstream = { master: world.server(5).id, isLinked: false, isSyncing: true, downMs: 0 };
+    amend(6, { upstream });
+    expect(waivedReplicas(state), 'with one replica linked').to.equal(0);
+    amend(7, { upstream });
+    expect(waivedReplicas(state)).to.equal(1);
+    amend(5, { hasWatchdogFailed: true });
+    expect(waivedReplicas(state), 'without a watchdog').to.equal(0);
   });
 
   it('serves a full sync to an empty replica while a member that may be ahead is away', () => {

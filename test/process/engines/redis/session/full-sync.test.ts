@@ -1,5 +1,7 @@
+import { connect } from 'node:net';
 import { expect } from 'chai';
 import { serverId } from '../../../../../sentinel/index.js';
+import { pause, systemTimers as timers } from '../../../../../src/platform/timers.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
@@ -97,7 +99,8 @@ describe('full syncs of a Redis server in a group with leases', () => {
     await waitFor('a waiting client', async () => (await server.cli('INFO')).includes('state=wait_bgsave'));
     const lineage = /master_replid:(\w+)/.exec(await server.cli('INFO'))?.[1] ?? null;
     const delayUnder = async (unknownWaitMs: number) => {
-      toServer.limitFullSyncs?.({ lineage, withheldFrom: [serverId('192.0.2.1:6379')], servedTo: [], unknownWaitMs });
+      const withheldFrom = [serverId('192.0.2.1:6379')];
+      toServer.limitFullSyncs?.({ lineage, withheldFrom, needsBarrier: false, servedTo: [], unknownWaitMs });
       for (const _ of [1, 2, 3]) await toServer.probe(TIMEOUT_MS);
       return delayOf(server);
     };
@@ -107,10 +110,60 @@ describe('full syncs of a Redis server in a group with leases', () => {
     await waitFor('a full sync', async () => (await server.cli('INFO')).includes('state=online'));
   });
 
-  it('are withheld again after the data was saved to lost and found', async () => {
-    const server = await start(`repl-diskless-sync-delay ${FOR_EVER}`);
-    await server.cli('SET', 'k', 'v');
-    expect(await copyInto(new Map(), led(server))).to.include({ kind: 'copied' });
-    expect(await delayOf(server)).to.equal(FOR_EVER);
+  describe('while a member that is ahead asks for one at every moment', () => {
+    const AHEAD = serverId('192.0.2.1:6379');
+    const HANDSHAKE = 'REPLCONF ip-address 192.0.2.1 listening-port 6379 capa eof\r\n';
+    let stop: () => Promise<number>;
+
+    /** Asks again and again, and withdraws each request after `waitMs`. `stop` tells how many were served. */
+    function askAsAhead({ id }: RedisProcess, waitMs: number): void {
+      let [isOver, served] = [false, 0];
+      const askOnce = async (): Promise<void> => {
+        const socket = connect(6379, id.split(':')[0] ?? '').on('error', () => undefined);
+        socket.on('data', (bytes) => void (served += Number(bytes.includes('+FULLRESYNC'))));
+        const closed = new Promise((resolve) => socket.once('close', resolve));
+        socket.write(HANDSHAKE);
+        await Promise.race([new Promise((resolve) => socket.once('data', resolve)), closed]);
+        socket.write('PSYNC ? -1\r\n');
+        await Promise.race([pause(timers, waitMs), closed]);
+        socket.destroy();
+      };
+      const asking = (async () => {
+        while (!isOver) await askOnce().then(() => pause(timers, 40));
+        return served;
+      })();
+      stop = () => ((isOver = true), asking);
+    }
+
+    afterEach(() => stop());
+
+    it('are served to another replica alone', async function () {
+      this.timeout(120_000);
+      const server = await start(`repl-diskless-sync-delay ${FOR_EVER}`);
+      const toServer = led(server);
+      const replica = await start(`replicaof ${server.id.replace(':', ' ')}`);
+      await waitFor('a waiting client', async () => (await server.cli('INFO')).includes('state=wait_bgsave'));
+      const lineage = /master_replid:(\w+)/.exec(await server.cli('INFO'))?.[1] ?? null;
+      const rule = { lineage, withheldFrom: [AHEAD], servedTo: [replica.id], unknownWaitMs: 0 };
+      toServer.limitFullSyncs?.({ ...rule, needsBarrier: true });
+      // Most checks fall between two of its requests.
+      askAsAhead(server, 5);
+      const isServed = async () =>
+        (await toServer.probe(TIMEOUT_MS)) && (await replica.cli('INFO')).includes('master_link_status:up');
+      await waitFor('a full sync', isServed, 100_000);
+      expect(await stop()).to.equal(0);
+      expect(await delayOf(server)).to.equal(FOR_EVER);
+    });
+
+    it('are served to lost and found alone, after a save that is in progress', async () => {
+      const server = await start(`repl-diskless-sync-delay ${FOR_EVER}`, 'rdb-key-save-delay 500000');
+      await server.cli('SET', 'k', 'v');
+      await server.cli('CONFIG', 'SET', 'min-replicas-to-write', '1000000');
+      await server.cli('BGSAVE');
+      askAsAhead(server, 1000);
+      expect(await copyInto(new Map(), led(server))).to.include({ kind: 'copied' });
+      expect(await stop()).to.equal(0);
+      expect(await delayOf(server)).to.equal(FOR_EVER);
+    });
   });
 });
