@@ -64,6 +64,9 @@ export class Trial {
       .toString('base64url')
       .slice(0, VALUE_BYTES / 4)
       .repeat(4);
+    // Saves in the background would slow down the filling.
+    const [, points] = (await this.run(this.hosts[0], 'redis-cli CONFIG GET save')).split('\n');
+    await this.runOnAll("redis-cli -e CONFIG SET save ''");
     for (let batch = 0; batch < batches; batch++) {
       const fill = `for n = 1, ${VALUES_IN_BATCH} do redis.call('SET', 'data:${batch}:' .. n, '${value}') end`;
       await this.#writeAndWait(fill, 2);
@@ -72,6 +75,7 @@ export class Trial {
     // SAVE would block a server with real data.
     const isIdle = 'redis-cli INFO persistence | grep -q rdb_bgsave_in_progress:0';
     await this.runOnAll(`until redis-cli -e BGSAVE; do sleep 1; done; until ${isIdle}; do sleep 0.2; done`);
+    await this.runOnAll(`redis-cli -e CONFIG SET save '${points}'`);
     await this.confirm(KEYS_AFTER_SNAPSHOT, 2);
   }
 
