@@ -14,7 +14,7 @@ import type { BackupTool, BackupToolOptions, JobControl } from '../../contract/j
 import type { RenamedCommands } from '../connection/renamed.js';
 import { settingOf } from '../connection/reply.js';
 import { prepareTls } from '../connection/socket.js';
-import { FULL_SYNC } from '../copy/request-full-sync.js';
+import { FULL_SYNC } from '../session/full-sync.js';
 import { copyData, syncContextOf, type SyncContext } from '../copy/copy-diverged-writes.js';
 import { openReplicationSocket } from '../copy/replication-socket.js';
 import { createSession, type RedisPeer, type SessionOptions } from '../session/session.js';

@@ -2,12 +2,10 @@
 
 import { pause, within, type Timers } from '../../../platform/timers.js';
 import type { Command } from '../connection/transaction.js';
-import { ALLOW_FULL_SYNC, isForking, isWithholding, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
+import { ALLOW_FULL_SYNC, FULL_SYNC, isForking, isWithholding, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
 import { readReport } from '../session/probe.js';
 import type { RedisPeer, Session } from '../session/session.js';
 import { CopyFailure, type ReplicationSocket } from './replication-socket.js';
-
-export const FULL_SYNC: Command = ['PSYNC', '?', '-1'];
 
 /**
  * Waiting replicas would receive the same snapshot, so they are disconnected. During the pause, the PSYNC that follows

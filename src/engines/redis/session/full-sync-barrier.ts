@@ -6,44 +6,50 @@ import { within } from '../../../platform/timers.js';
 import { authArguments } from '../connection/greeting.js';
 import { parseInfo } from '../connection/info.js';
 import { ignoreLoss, openRedisLink, type RedisLink } from '../connection/link.js';
-import { textOf } from '../connection/reply.js';
-import { ALLOW_FULL_SYNC, isForking, waitingClientsOf, WITHHOLD_FULL_SYNC, type WaitingClients } from './full-sync.js';
+import { settingOf } from '../connection/reply.js';
+import type { Command } from '../connection/transaction.js';
+import {
+  ALLOW_FULL_SYNC,
+  FULL_SYNC,
+  isForking,
+  waitingClientsOf,
+  WITHHOLD_FULL_SYNC,
+  type WaitingClients,
+} from './full-sync.js';
 import type { SessionOptions } from './session.js';
 
-/** The first pause, and the part of it in which the monitor must have decided. */
-const CHECK_MS = { pause: 200, decision: 150 };
-/** Redis looks for waiting clients once a second. */
-const FORK_MS = 1100;
-const TIMEOUT_MS = 30_000;
+/** The pause for the check, and the part of it in which the monitor must have decided. Far below any `down_after`. */
+const CHECK_MS = { pause: 100, decision: 80 };
+const TIMEOUT_MS = 10_000;
 
-/**
- * Uses a connection of its own, because a probe closes its connection when the server is slow.
- *
- * @returns whether the server was paused
- */
+/** Uses a connection of its own, which ends as a replica's. */
 export async function serveWaiting(
   options: SessionOptions,
   mayServe: (waiting: WaitingClients) => boolean,
-): Promise<boolean> {
-  const { address, tls, renamed, timers, auth } = options;
+): Promise<void> {
+  const { address, tls, renamed, timers } = options;
   const link = openRedisLink({ address, tls, renamed, onEnd: () => undefined });
-  let isPaused = false;
-  const serve = async (): Promise<void> => {
-    if ((await link.connected) !== null) return;
-    const login = authArguments(auth);
-    if (login !== null) await link.call('AUTH', ...login);
-    if (await isForking(link)) return;
-    isPaused = true;
-    const startedAtMs = timers.nowMs();
-    const work = pauseAndList(link);
-    const waiting = await within({ timers, timeoutMs: CHECK_MS.decision, work, onTimeout: () => null });
-    if (waiting === null || !mayServe(waiting) || timers.nowMs() - startedAtMs > CHECK_MS.decision) return;
-    const commands = [ALLOW_FULL_SYNC, ['CLIENT', 'PAUSE', String(FORK_MS)], WITHHOLD_FULL_SYNC] as const;
-    await Promise.all(commands.map(([name, ...args]) => link.call(name, ...args)));
-  };
-  await within({ timers, timeoutMs: TIMEOUT_MS, work: serve().catch(ignoreLoss), onTimeout: () => undefined });
+  const work = serve(link, options, mayServe).catch(ignoreLoss);
+  await within({ timers, timeoutMs: TIMEOUT_MS, work, onTimeout: () => undefined });
   link.drop();
-  return isPaused;
+}
+
+async function serve(
+  link: RedisLink,
+  { auth, timers }: SessionOptions,
+  mayServe: (waiting: WaitingClients) => boolean,
+): Promise<void> {
+  if ((await link.connected) !== null) return;
+  const login = authArguments(auth);
+  if (login !== null) await link.call('AUTH', ...login);
+  const [channel, isBusy] = await Promise.all([link.call('CONFIG', 'GET', 'repl-rdb-channel'), isForking(link)]);
+  if (isBusy) return;
+  const startedAtMs = timers.nowMs();
+  const work = pauseAndList(link);
+  const waiting = await within({ timers, timeoutMs: CHECK_MS.decision, work, onTimeout: () => null });
+  if (waiting === null || !mayServe(waiting) || timers.nowMs() - startedAtMs > CHECK_MS.decision) return;
+  const usesChannel = settingOf(channel) === 'yes' && waiting.some((client) => client !== null);
+  await Promise.all(forkNow(usesChannel).map((command) => link.call(...command)));
 }
 
 /** Null if the server refuses. The PING makes this connection the first to be postponed. */
@@ -56,6 +62,21 @@ async function pauseAndList(link: RedisLink): Promise<WaitingClients | null> {
   ]);
   link.call('PING').catch(ignoreLoss);
   const [, , , executed] = await replies;
-  if (executed.kind === 'error' || !Array.isArray(executed.value) || executed.value[1] !== 'OK') return null;
-  return waitingClientsOf(parseInfo(textOf({ kind: 'value', value: executed.value[0] })));
+  const [info, paused]: unknown[] = executed.kind === 'value' && Array.isArray(executed.value) ? executed.value : [];
+  return typeof info === 'string' && paused === 'OK' ? waitingClientsOf(parseInfo(info)) : null;
+}
+
+/**
+ * Redis looks for waiting clients only once a second, but forks at once for a new one. This connection is that client,
+ * and must ask for the same kind of transfer: Redis 8 sends snapshots to replicas over a separate channel.
+ */
+function forkNow(usesChannel: boolean): readonly Command[] {
+  return [
+    ['REPLCONF', 'capa', 'eof', 'rdb-only', '1', ...(usesChannel ? ['rdb-channel', '1'] : [])],
+    ALLOW_FULL_SYNC,
+    // PSYNC is refused until the earlier replies are sent.
+    ['CLIENT', 'PAUSE', '1'],
+    FULL_SYNC,
+    WITHHOLD_FULL_SYNC,
+  ];
 }

@@ -18,15 +18,16 @@ export const FOR_EVER = 2_147_483_647;
 /** Replicas that request a full sync wait and retain their data. Partial resynchronisation is unaffected. */
 export const WITHHOLD_FULL_SYNC: Command = ['CONFIG', 'SET', DELAY, String(FOR_EVER)];
 export const ALLOW_FULL_SYNC: Command = ['CONFIG', 'SET', DELAY, '0'];
+export const FULL_SYNC: Command = ['PSYNC', '?', '-1'];
 
 /** A client without an address is a backup. */
 export type WaitingClients = readonly (ServerId | null)[];
 
-/** Starts a full sync for exactly the clients that `mayServe` accepts. Resolves with whether it paused the server. */
-export type Barrier = (mayServe: (waiting: WaitingClients) => boolean) => Promise<boolean>;
+/** Starts a full sync for exactly the clients that `mayServe` accepts. */
+export type Barrier = (mayServe: (waiting: WaitingClients) => boolean) => Promise<void>;
 
-/** The barrier holds up all clients, so it is not used again for this long, whether it has succeeded or not. */
-const BARRIER_INTERVAL_MS = 5000;
+/** The barrier holds up all clients for a moment, so it is not used again for this long, whether it has succeeded or not. */
+const BARRIER_INTERVAL_MS = 1500;
 
 /** Tracks one server across reconnects and restarts. */
 export class FullSyncGuard {
@@ -101,8 +102,8 @@ export class FullSyncGuard {
   async #maybeUseBarrier(): Promise<void> {
     if (this.#timers.nowMs() < this.#barrierDueAtMs) return;
     this.#barrierDueAtMs = Number.POSITIVE_INFINITY;
-    const hasPaused = await this.#barrier((waiting) => this.#mayServe(waiting));
-    this.#barrierDueAtMs = this.#timers.nowMs() + (hasPaused ? BARRIER_INTERVAL_MS : 0);
+    await this.#barrier((waiting) => this.#mayServe(waiting));
+    this.#barrierDueAtMs = this.#timers.nowMs() + BARRIER_INTERVAL_MS;
   }
 
   /** Makes the next probe read the delay. A server can leave a state and return to it between two probes. */
