@@ -47,7 +47,7 @@ export class NextStart {
   findings: readonly Finding[] = [];
   readonly #options: NextStartOptions;
   #latest: readonly Finding[] = [];
-  #process = { instance: '', file: '' };
+  #process = { instance: '', file: '', dropsSavePoints: false };
   #dueAtMs = Number.NEGATIVE_INFINITY;
   #turnAtMs: number | null = null;
   #running: Promise<void> | null = null;
@@ -87,7 +87,7 @@ export class NextStart {
     const others = reply.split(' ').includes('missing') ? [missingInclude(file)] : [];
     // The role is read after the file. A later change of role rewrites the file, which cancels the repair.
     const role = values['replicaof'] === undefined ? null : await readRole(link);
-    const flaws = flawsOf(values, { role, isLed: isLed() });
+    const flaws = flawsOf(values, { role, isLed: isLed(), dropsSavePoints: this.#process.dropsSavePoints });
     if (flaws.length === 0) return others;
     if (!isLed()) return [unrepaired(file, flaws), ...others];
     await pause(timers, SETTLE_MS);
@@ -107,8 +107,10 @@ export class NextStart {
 
   async #fileOf(link: RedisLink, instance: string): Promise<string> {
     if (this.#process.instance === instance) return this.#process.file;
-    const file = findField(textOf(await link.call('INFO', 'server')), 'config_file');
-    if (file !== undefined) this.#process = { instance, file: copyOf(file) };
+    const info = textOf(await link.call('INFO', 'server'));
+    const file = findField(info, 'config_file');
+    const dropsSavePoints = Number.parseInt(findField(info, 'redis_version') ?? '', 10) >= 7;
+    if (file !== undefined) this.#process = { instance, file: copyOf(file), dropsSavePoints };
     return file ?? '';
   }
 
@@ -136,8 +138,18 @@ interface Flaw {
   readonly lines: readonly string[];
 }
 
+interface Circumstances {
+  readonly role: string | null;
+  readonly isLed: boolean;
+  /**
+   * Since Redis 7, each save line after an include replaces the others, and CONFIG REWRITE writes one for each point.
+   * Earlier versions keep them all, and ignore a line with several points.
+   */
+  readonly dropsSavePoints: boolean;
+}
+
 /** A server that starts as a replica serves no full sync until it has its master's data, so it need not withhold any. */
-function flawsOf(values: Settings, { role, isLed }: { role: string | null; isLed: boolean }): readonly Flaw[] {
+function flawsOf(values: Settings, { role, isLed, dropsSavePoints }: Circumstances): readonly Flaw[] {
   const named = values['replicaof']?.replace(',', ' ') ?? NO_MASTER;
   const isOld = named !== NO_MASTER && role !== null && named !== role;
   const startsAsMaster = (isOld ? role : named) === NO_MASTER;
@@ -152,8 +164,7 @@ function flawsOf(values: Settings, { role, isLed }: { role: string | null; isLed
     ...unless(DELAY, FOR_EVER),
     ...unless('repl-diskless-sync-max-replicas', 0, '0'),
   ];
-  // After an include, Redis 7.0 lets each save line replace the others, and CONFIG REWRITE writes one for each point.
-  const points = values['save']?.replaceAll(',', ' ');
+  const points = dropsSavePoints ? values['save']?.replaceAll(',', ' ') : undefined;
   return [
     { effect: `restart in an old role, as a replica of ${named}`, lines: isOld ? [`replicaof ${role}`] : [] },
     { effect: 'restart unfenced', lines: isLed ? fence : [] },

@@ -62,7 +62,8 @@ async function pauseAndList(link: RedisLink): Promise<WaitingClients | null> {
   ]);
   link.call('PING').catch(ignoreLoss);
   const [, , , executed] = await replies;
-  const [info, paused]: unknown[] = executed.kind === 'value' && Array.isArray(executed.value) ? executed.value : [];
+  if (executed.kind === 'error' || !Array.isArray(executed.value)) return null;
+  const [info, paused] = executed.value as readonly unknown[];
   return typeof info === 'string' && paused === 'OK' ? waitingClientsOf(parseInfo(info)) : null;
 }
 
