@@ -74,6 +74,8 @@ export const EVERY_STATUS: readonly Status[] = [
   ...PLAIN.map((kind) => ({ kind })),
   ...FAULTS.map((fault) => ({ kind: 'faulty', fault }) as const),
   ...DOUBTS.flatMap((evidence) => [{ kind: 'down', evidence } as const, { kind: 'suspect', evidence } as const]),
+  { kind: 'down', evidence: 'stale-data' },
+  { kind: 'suspect', evidence: 'stale-data' },
   ...ACTIVITIES.map((activity) => ({ kind: 'down', evidence: 'silent', activity }) as const),
   ...Object.values(STOPS).map((stop) => ({ kind: 'writesRefused', stop }) as const),
   { kind: 'savingDivergedWrites', percent: null },

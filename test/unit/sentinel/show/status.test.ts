@@ -14,6 +14,10 @@ const linkDown = { upstream: { master: S(5), isLinked: false, downMs: 100, isSyn
 const restarted = { position: null, upstream: { master: S(5), isLinked: false, downMs: null, isSyncing: false } };
 const gone = { views: [viewOf(S(5), { evidence: 'refused', isDown: true })] };
 const withoutMaster = () => Lab.healthy().pass(10).see(5, { kind: 'refused' }).meet(gone, gone);
+const restartedEmpty = () =>
+  Lab.healthy({ record: recordOf({ highWaterMark: at(1e9) }) })
+    .pass(10)
+    .see(5, reportOf('master', { instance: 'i2', position: at(0, 'new'), hasData: false }));
 const syncing = { upstream: { master: S(5), isLinked: false, downMs: 100, isSyncing: true } };
 const noGroupState = recordOf({ groupState: null, votedFor: null });
 const promoting = recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(6) }) });
@@ -66,6 +70,8 @@ describe('the status of a server', () => {
     ['ok', 5, () => Lab.healthy()],
     ['ok', 6, () => Lab.healthy()],
     ['down (refused)', 5, () => peersReport({ isDown: true, evidence: 'refused' })],
+    ['down (stale-data)', 5, () => restartedEmpty().meet(gone, gone)],
+    ['suspect (stale-data)', 5, () => restartedEmpty()],
     ['down (silent)', 5, () => peersReport({ isDown: true, evidence: 'silent' })],
     ['down (silent)', 5, () => peersReport({ isDown: true, evidence: 'silent', activity: 'unknown' })],
     ['busy (saving)', 5, () => peersReport({ isDown: true, evidence: 'silent', activity: 'saving' })],
