@@ -2,10 +2,10 @@
 // forks, so the server is paused from the check until the fork (docs/internals/adr/0056-no-copy-before-acceptance.md).
 // After a pause, Redis runs the commands of its clients in the order in which it has postponed them.
 
-import { within } from '../../../platform/timers.js';
-import { authArguments } from '../connection/greeting.js';
+import { within, type Timers } from '../../../platform/timers.js';
+import { authArguments, type RedisAuth } from '../connection/greeting.js';
 import { parseInfo } from '../connection/info.js';
-import { ignoreLoss, openRedisLink, type RedisLink } from '../connection/link.js';
+import { ignoreLoss, openRedisLink, type RedisLink, type RedisLinkOptions } from '../connection/link.js';
 import { settingOf } from '../connection/reply.js';
 import type { Command } from '../connection/transaction.js';
 import {
@@ -16,7 +16,11 @@ import {
   WITHHOLD_FULL_SYNC,
   type WaitingClients,
 } from './full-sync.js';
-import type { SessionOptions } from './session.js';
+
+interface BarrierOptions extends Omit<RedisLinkOptions, 'onEnd'> {
+  readonly auth: RedisAuth;
+  readonly timers: Timers;
+}
 
 /** The pause for the check, and the part of it in which the monitor must have decided. Far below any `down_after`. */
 const CHECK_MS = { pause: 100, decision: 80 };
@@ -24,7 +28,7 @@ const TIMEOUT_MS = 10_000;
 
 /** Uses a connection of its own, which ends as a replica's. */
 export async function serveWaiting(
-  options: SessionOptions,
+  options: BarrierOptions,
   mayServe: (waiting: WaitingClients) => boolean,
 ): Promise<void> {
   const { address, tls, renamed, timers } = options;
@@ -36,7 +40,7 @@ export async function serveWaiting(
 
 async function serve(
   link: RedisLink,
-  { auth, timers }: SessionOptions,
+  { auth, timers }: BarrierOptions,
   mayServe: (waiting: WaitingClients) => boolean,
 ): Promise<void> {
   if ((await link.connected) !== null) return;
