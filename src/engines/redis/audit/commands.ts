@@ -45,7 +45,7 @@ const CONSEQUENCES: Readonly<Record<Need['purpose'], string>> = {
   promotion: 'it cannot be promoted, and cannot follow another master',
   fence: 'it cannot be promoted, and as a master it can only be fenced by blocking its port or killing it',
   restart: 'it forgets a new role when it restarts',
-  switchover: 'a switchover from it fails, or leaves its clients connected',
+  switchover: 'a switchover from it fails or leaves its clients connected, and some full syncs from it cannot start',
 };
 
 function forbidden(names: readonly string[], consequence: string, isUnpromotable: boolean): Finding {
