@@ -73,7 +73,9 @@ export function statusOf(state: State, server: ServerId): Status {
   const views = viewsOf(state, server);
   const doubtful = views.filter(isSuspected);
   const down = doubtful.filter(({ view }) => view.isDown);
-  if (isLost(state, views)) return { kind: 'down', ...causeOf(state, server, down) };
+  // A suspension is a fact, and needs no quorum.
+  const isSuspended = down.length > 0 && activityOf(state, server) === 'suspended';
+  if (isSuspended || isLost(state, views)) return { kind: 'down', ...causeOf(state, server, down) };
   const divergence = views.find(({ view }) => view.divergence !== null)?.view.divergence ?? null;
   if (divergence?.kind === 'failed') return { kind: 'divergedWritesNotSaved' };
   if (divergence !== null) return { kind: 'savingDivergedWrites', percent: divergence.percent };

@@ -212,6 +212,12 @@ export interface ServerProcess {
    * was sent.
    */
   signal(signal: 'suspend' | 'wake' | 'kill', timeoutMs: number): Promise<ActionResult>;
+  /**
+   * Shuts a suspended master down cleanly, and starts it as a replica. Fails, and leaves it suspended, if it could
+   * acknowledge a write on the way. `isBlocked`: no TCP client can receive a reply. Absent if a server that continues
+   * serves its clients first.
+   */
+  readonly demote?: (isBlocked: boolean, timeoutMs: number) => Promise<ActionResult>;
 }
 
 /** A problem that affects failover time or safety, and how to fix it. */

@@ -69,6 +69,7 @@ export class LocalServer implements EngineServer {
       });
     },
     signal: (kind, timeoutMs) => this.#act({ kind }, timeoutMs),
+    demote: (isBlocked, timeoutMs) => this.#act({ kind: 'demote-suspended', isBlocked }, timeoutMs),
   };
   readonly #options: LocalServerOptions;
   /** The fault in the agent's latest status, if any. */

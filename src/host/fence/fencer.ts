@@ -96,8 +96,11 @@ export function createFencer(options: FencerOptions): Fencer {
         expired === undefined || request.timeoutMs >= UNHURRIED.timeoutMs ? request : { ...request, ...UNHURRIED };
       return found === undefined ? unknown(server) : requestFence(options, found, adjusted);
     },
-    wake: (server, timeoutMs) =>
-      fences.get(server)?.escalation.serverProcess?.signal('wake', timeoutMs) ?? unknown(server),
+    wake: (server, timeoutMs) => {
+      const found = fences.get(server);
+      if (found !== undefined) found.demoteAtMs = null;
+      return found?.escalation.serverProcess?.signal('wake', timeoutMs) ?? unknown(server);
+    },
     inspect: async (server) => {
       const found = await fences.get(server)?.escalation.serverProcess?.inspect(INSPECT_MS);
       if (found === undefined) return null;
@@ -111,8 +114,10 @@ export function createFencer(options: FencerOptions): Fencer {
     completeProbe: (server, result) => {
       const isBlocked = options.portBlock.isBlocked(server);
       const found = fences.get(server);
-      if (found !== undefined) maybeRenewBlock(options, found);
-      if (result.kind !== 'answered' || found === undefined) return result;
+      if (found === undefined) return result;
+      maybeRenewBlock(options, found);
+      maybeDemote(options, found, result);
+      if (result.kind !== 'answered') return result;
       maybeReadmit(options, found, result);
       return withKillNotice(options, found, isBlocked ? blockedReport(server, result) : result);
     },
@@ -135,6 +140,8 @@ interface ServerFence {
   cancelRenewal: Cancel | null;
   /** When a fence last killed the server; null if none has. */
   killedAtUnixMs: number | null;
+  /** When to demote the server, which a fence has suspended; null if it is not suspended. */
+  demoteAtMs: number | null;
   /** How many fences the server itself has confirmed. */
   confirmations: number;
 }
@@ -157,6 +164,7 @@ function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFen
     queue: new ActionQueue(),
     cancelRenewal: null,
     killedAtUnixMs: null,
+    demoteAtMs: null,
     confirmations: 0,
   };
 }
@@ -206,6 +214,7 @@ function requestFence(options: FencerOptions, fence: ServerFence, request: Fence
       const times = { askMs, timeoutMs: Math.max(1, untilMs - timers.nowMs()), saveTimeoutMs };
       const result = await escalate({ ...escalation, mayAskAgain }, { ...times, keepsClients, lastResort });
       if (result.isDone && result.process === 'killed') fence.killedAtUnixMs = options.nowUnixMs();
+      if (result.isDone) fence.demoteAtMs = result.process === 'suspended' ? timers.nowMs() + DEMOTE_AFTER_MS : null;
       maybeRenewBlock(options, fence);
       if (result.isDone && result.position !== null) fence.confirmations += 1;
       return result;
@@ -263,6 +272,29 @@ function maybeRenewBlock(options: FencerOptions, fence: ServerFence): void {
     isCancelled = true;
     cancel();
   };
+}
+
+/** Until then, a suspended master may regain its lease and keep its sessions. Also the interval between attempts. */
+const DEMOTE_AFTER_MS = 10_000;
+
+/** Ends a suspension that neither a lease nor a successor has ended, so that the server serves reads again. */
+function maybeDemote({ log, portBlock, timers }: FencerOptions, fence: ServerFence, { kind }: ProbeResult): void {
+  const { engineServer, escalation, queue } = fence;
+  const { server } = engineServer;
+  const demote = escalation.serverProcess?.demote;
+  if (kind === 'answered' || kind === 'refused') fence.demoteAtMs = null;
+  if (demote === undefined || fence.demoteAtMs === null || timers.nowMs() < fence.demoteAtMs || !queue.isIdle()) return;
+  fence.demoteAtMs = timers.nowMs() + DEMOTE_AFTER_MS;
+  const start = async (isWanted: () => boolean): Promise<ActionResult> => {
+    const isBlockable = escalation.hasPacketFilter && portBlock.isBlocked(server);
+    const isBlocked = isBlockable && (await portBlock.renew(server, RENEW_MS)).result === 'done';
+    if (!isWanted() || fence.demoteAtMs === null) return { isDone: false, reason: 'superseded by a later request' };
+    const result = await demote(isBlocked, READMIT_TIMEOUT_MS);
+    if (result.isDone) fence.demoteAtMs = null;
+    log.info({ server, ...(!result.isDone && { reason: result.reason }) }, 'demote the suspended server');
+    return result;
+  };
+  void queue.submit({ name: 'demote', isCancellable: true, start, deadline: null });
 }
 
 /** Applies separately to fencing a blocked server and to unblocking it. */

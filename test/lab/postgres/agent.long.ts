@@ -313,6 +313,25 @@ describe('the agent', () => {
     expect(master.files.pids()).to.deep.equal([]);
   });
 
+  it('leaves a primary suspended while a client that it can reach is in a statement', async () => {
+    const master = await groupOf().startMaster();
+    await master.files.sql(`create database ${APP}`);
+    const session = master.connect('quorate', APP);
+    const result = session.query('select pg_sleep(60)').then(() => 'answered', String);
+    const running = "select 1 from pg_stat_activity where wait_event = 'PgSleep'";
+    await waitFor('the statement', async () => (await master.files.sql(running)).length === 1);
+    expect(await master.send({ kind: 'suspend' })).to.deep.equal(DONE);
+    expect(await master.send({ kind: 'demote-suspended', isBlocked: false }))
+      .to.have.property('reason')
+      .that.includes('could acknowledge a commit');
+    expect(await master.send({ kind: 'demote-suspended', isBlocked: true })).to.deep.equal(DONE);
+    expect(await result).not.to.equal('answered');
+    await waitFor(
+      'a standby',
+      async () => (await master.files.sql('select pg_is_in_recovery() as is'))[0]?.['is'] === 't',
+    );
+  });
+
   it('fences clients that use the role of the group, too', async () => {
     const master = await groupOf().startMaster();
     await master.files.sql(`create database ${APP}`);

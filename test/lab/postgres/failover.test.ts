@@ -1,3 +1,4 @@
+import { readFileSync, statSync } from 'node:fs';
 import { expect } from 'chai';
 import { APP, POSTGRES_PORT } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -11,6 +12,11 @@ describe('a PostgreSQL master, with a client that tries to bypass the fence,', (
   let master: PostgresLabHost;
   usePostgresLab({}, (opened, found) => ([lab, master] = [opened, found]));
   beforeEach(() => lab.startWriters(master, { isHostile: true }));
+
+  const isStandby = async ({ server }: PostgresLabHost) =>
+    (await server.sql('select pg_is_in_recovery() as is', APP))[0]?.['is'] === 't';
+  const acknowledgedAfter = (sinceMs: number) =>
+    lab.writers.writes().filter(({ outcome, endedMs }) => outcome === 'acknowledged' && endedMs > sinceMs);
 
   const faults: readonly (readonly [string, () => unknown])[] = [
     ['all its processes were killed', () => master.server.signal('SIGKILL')],
@@ -76,14 +82,24 @@ describe('a PostgreSQL master, with a client that tries to bypass the fence,', (
   it('refuses writes without a majority, serves reads again after a while, and is unfenced later', async () => {
     for (const { monitor } of lab.others(master)) monitor.kill('SIGKILL');
     const killedMs = sharedNowMs();
-    const isStandby = async () => (await master.server.sql('select pg_is_in_recovery() as is', APP))[0]?.['is'] === 't';
-    await waitFor('reads', isStandby);
+    await waitFor('reads', () => isStandby(master));
     const sinceMs = sharedNowMs();
-    expect(
-      lab.writers.writes().filter(({ outcome, endedMs }) => outcome === 'acknowledged' && endedMs > killedMs + 2000),
-    ).to.deep.equal([]);
+    expect(acknowledgedAfter(killedMs + 2000)).to.deep.equal([]);
     await lab.repair();
     await lab.writers.acknowledged('following', ({ endedMs }) => endedMs > sinceMs);
+    expect((await expectSound(lab)).lost).to.deep.equal([]);
+  });
+
+  it('serves reads again without a majority, and without a crash, after it was too slow for its fence', async () => {
+    const logBytes = statSync(master.server.logFile).size;
+    signalOne(master, 'SIGSTOP');
+    for (const { monitor } of lab.others(master)) monitor.kill('SIGKILL');
+    const killedMs = sharedNowMs();
+    await lab.shows(master, new RegExp(`${master.address} down.*suspended`));
+    await waitFor('reads', () => isStandby(master));
+    expect(acknowledgedAfter(killedMs + 2000)).to.deep.equal([]);
+    const log = readFileSync(master.server.logFile).subarray(logBytes).toString();
+    expect(log).to.include('database system is shut down');
     expect((await expectSound(lab)).lost).to.deep.equal([]);
   });
 

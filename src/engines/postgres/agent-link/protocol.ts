@@ -46,6 +46,7 @@ const commandSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('status'), group: z.nullable(group), commits, shared: z.optional(shared) }),
   z.object({ kind: z.literal('promote'), commits }),
   z.object({ kind: z.enum(['ended', 'fence', 'dismiss', 'resume', 'suspend', 'wake', 'kill']) }),
+  z.object({ kind: z.literal('demote-suspended'), isBlocked: z.boolean() }),
   z.object({ kind: z.literal('unfence'), highestTimeline: z.optional(z.uint32()) }),
   z.object({
     kind: z.literal('follow'),

@@ -206,6 +206,8 @@ export class Agent {
         return postmaster.suspend();
       case 'wake':
         return postmaster.wake();
+      case 'demote-suspended':
+        return writes.demoteSuspended(command.isBlocked);
       case 'kill':
         writes.interrupt();
         return postmaster.kill();

@@ -8,7 +8,7 @@ import { AGENT_NAME } from '../../sql/facts.js';
 import { firstValue, literal } from '../../sql/session.js';
 import { pause } from '../../../../platform/timers.js';
 import { flush } from './files.js';
-import { SERVER_PROGRAMS, processesIn, signal, titleOf, worksIn } from './processes.js';
+import { SERVER_PROGRAMS, clientTitleOf, processesIn, signal, worksIn } from './processes.js';
 import { readSetting } from './run-program.js';
 import type { Sessions } from './sessions.js';
 import { connect } from 'node:net';
@@ -175,11 +175,8 @@ export class HbaFence {
 
 /** A client that has not authenticated yet is missing from `pg_stat_activity`, and the old rules still apply to it. */
 function isLoggingIn(pid: number, site: Site): boolean {
-  const ours = [site.login.user, site.owner].map((user) => `${user} postgres `);
-  const title = titleOf(pid).replace(/^postgres: (?:\S+: )?/, '');
-  if (title === '' || /^(?:logger|stats collector|archiver)\b/.test(title) || pid === readPidFile(site)?.pid)
-    return false;
-  return !ours.some((start) => title.startsWith(start));
+  const title = clientTitleOf(pid, site);
+  return title !== '' && !/^(?:logger|stats collector|archiver)\b/.test(title) && pid !== readPidFile(site)?.pid;
 }
 
 const PROTOCOL_3 = 196_608;

@@ -14,7 +14,7 @@ import {
   startByPgCtl,
 } from './launch.js';
 import { HostStopping } from './launcher.js';
-import { SERVER_PROGRAMS, killAll, processesIn, signal, titleOf, worksIn } from './processes.js';
+import { SERVER_PROGRAMS, clientTitleOf, killAll, processesIn, signal, titleOf, worksIn } from './processes.js';
 import { readControl } from './run-program.js';
 
 export interface PostmasterOptions {
@@ -33,6 +33,10 @@ const PLANNED_RESTART_AFTER_MS = 200;
 const MAX_RETRY_MS = 30_000;
 /** A server that takes longer to shut down is killed. */
 const SHUTDOWN_TIMEOUT_MS = 60_000;
+
+/** Without `update_process_title`, a title has no activity. */
+const SESSION_TITLE = /^(?!walsender ).*? (?<peer>\[local\]|\S+\(\d+\)) ?(?<activity>.*)/s;
+const OUTSIDE_STATEMENT = /^(?:idle|authentication|startup)/;
 
 export interface Restart {
   /** The shutdown waits for this. */
@@ -176,6 +180,23 @@ export class Postmaster {
 
   wake(): void {
     for (const pid of processesIn(this.#options.site.dataDir, SERVER_PROGRAMS)) signal(pid, 'SIGCONT');
+  }
+
+  /**
+   * Continues a suspended server for nothing but a clean shutdown. A session ends before its next statement, but would
+   * finish a commit and acknowledge it. So this throws if a session is in a statement, and its client can be reached.
+   */
+  wakeToShutDown(isBlocked: boolean): void {
+    const { site } = this.#options;
+    const sessions = processesIn(site.dataDir, SERVER_PROGRAMS).flatMap((pid) => {
+      const { peer, activity = '' } = SESSION_TITLE.exec(clientTitleOf(pid, site))?.groups ?? {};
+      return peer === undefined ? [] : [{ pid, activity, isReachable: peer === '[local]' || !isBlocked }];
+    });
+    const active = sessions.find(({ activity, isReachable }) => isReachable && !OUTSIDE_STATEMENT.test(activity));
+    if (active !== undefined) throw new Error(`stays suspended: process ${active.pid} could acknowledge a commit`);
+    for (const { pid } of sessions) signal(pid, 'SIGTERM');
+    signal(this.running()?.pid ?? 0, 'SIGINT');
+    this.wake();
   }
 
   /** Before it exits, a primary sends its remaining WAL to the connected standbys. */

@@ -2,6 +2,7 @@
 
 import { existsSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { readOrEmpty } from '../../host/data-directory.js';
+import type { Site } from '../../host/site.js';
 import { pause, type Timers } from '../../../../platform/timers.js';
 
 export const SERVER_PROGRAMS = ['postgres', 'postmaster'];
@@ -30,7 +31,13 @@ export function titleOf(pid: number): string {
   return readOrEmpty(`/proc/${pid}/cmdline`);
 }
 
-const STATES = { zombie: 'Z', sleeping: 'S' };
+/** The title of a server process without its prefix; empty for a session of the monitors or the agent. */
+export function clientTitleOf(pid: number, { login, owner }: Pick<Site, 'login' | 'owner'>): string {
+  const title = titleOf(pid).replace(/^postgres: (?:\S+: )?/, '');
+  return [login.user, owner].some((user) => title.startsWith(`${user} postgres `)) ? '' : title;
+}
+
+const STATES = { zombie: 'Z', sleeping: 'S', stopped: 'T' };
 
 /** `sleeping` is interruptible sleep: neither running nor waiting for the disk. */
 export function isInState(pid: number, state: keyof typeof STATES): boolean {

@@ -14,6 +14,7 @@ import { asFoundMarker, linkTo, setOffline, startsAsStandby, wasStartedAsStandby
 import type { HbaFence } from './hba-fence.js';
 import { pausePoolers, resumePoolers } from './poolers.js';
 import type { Postmaster } from './postmaster.js';
+import { isInState } from './processes.js';
 import { checkpoint, promoteStandby, wasPromoted } from './promotion.js';
 import type { Sessions } from './sessions.js';
 
@@ -239,6 +240,16 @@ export class Writes {
       // A manual promotion leaves the old `primary_conninfo`, which must not be used before the WAL is compared.
       whileDown: () => setOffline(site, linkTo(site, successor)),
     });
+  }
+
+  /** Like `demote`, for a primary that was suspended before it could be fenced. Does not wait for the shutdown. */
+  async demoteSuspended(isBlocked: boolean): Promise<void> {
+    const { site, log, postmaster } = this.#options;
+    const isSuspended = (): boolean => isInState(postmaster.running()?.pid ?? 0, 'stopped');
+    if (isSuspended()) await startsAsStandby(site);
+    if (!isSuspended()) return;
+    postmaster.wakeToShutDown(isBlocked);
+    this.demote(null, { isUrgent: true }).catch((err: unknown) => log.warn({ err }, 'cannot restart as a standby'));
   }
 
   async #acceptWrites(throwIfCancelled: () => PidFile, highestTimeline: number): Promise<void> {
