@@ -11,9 +11,8 @@ import { readReport } from '../session/probe.js';
 import { isForbidding, refusalText, type RedisReply } from '../connection/reply.js';
 import type { RedisPeer, SessionOptions } from '../session/session.js';
 import { fenceOver, isFence, limitsIn, READ_LIMITS, commandsToSet, type WriteLimits } from '../limits/write-limits.js';
-import { within } from '../../../platform/timers.js';
-import { authArguments } from '../connection/greeting.js';
-import { ignoreLoss, openRedisLink, type RedisLink } from '../connection/link.js';
+import type { RedisLink } from '../connection/link.js';
+import { withOwnLink } from '../connection/own-link.js';
 
 /** Sets write limits that the server cannot meet, reads them back, and tests a write on a master. */
 export async function fence(peer: RedisPeer, saveLimits?: SaveLimits): Promise<FenceResult> {
@@ -130,22 +129,11 @@ export async function dismiss({ link }: RedisPeer): Promise<ActionResult> {
  * separate connection, because a busy server rejects a session's handshake.
  */
 export async function killScript(options: SessionOptions, timeoutMs: number): Promise<boolean> {
-  const { address, tls, renamed, timers } = options;
-  const link = openRedisLink({ address, tls, renamed, onEnd: () => undefined });
-  const work = kill(link, options).catch(ignoreLoss);
-  const isEnded = await within({ timers, timeoutMs, work, onTimeout: () => false });
-  link.drop();
-  return isEnded === true;
+  return (await withOwnLink(options, timeoutMs, kill)) === true;
 }
 
-async function kill(link: RedisLink, { auth }: SessionOptions): Promise<boolean> {
-  if ((await link.connected) !== null) return false;
-  const login = authArguments(auth);
-  const [, ...replies] = await Promise.all([
-    login === null ? null : link.call('AUTH', ...login),
-    link.call('SCRIPT', 'KILL'),
-    link.call('FUNCTION', 'KILL'),
-  ]);
+async function kill(link: RedisLink): Promise<boolean> {
+  const replies = await Promise.all([link.call('SCRIPT', 'KILL'), link.call('FUNCTION', 'KILL')]);
   if (replies.every((reply) => reply.kind === 'error')) return false;
   // The script terminates shortly after the reply.
   for (;;) {

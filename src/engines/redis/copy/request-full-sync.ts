@@ -29,7 +29,8 @@ export async function requestFullSync(session: Session, socket: ReplicationSocke
     await Promise.all([socket.send('PING'), pause(timers, POLL_MS)]);
     isException = await isStuck();
   }
-  const work = isException ? makeException(session, socket) : socket.send(...FULL_SYNC);
+  if (isException) await makeException(session, socket);
+  const work = isException ? socket.readLine() : socket.send(...FULL_SYNC);
   for (;;) {
     const reply = await within({ timers, timeoutMs: QUERY_TIMEOUT_MS, work, onTimeout: () => null });
     if (reply !== null) return reply;
@@ -38,14 +39,13 @@ export async function requestFullSync(session: Session, socket: ReplicationSocke
   }
 }
 
-async function makeException(session: Session, socket: ReplicationSocket): Promise<string> {
+async function makeException(session: Session, socket: ReplicationSocket): Promise<void> {
   try {
     await socket.transact(EXCEPTION, FULL_SYNC);
   } finally {
     for (let tries = 0; tries < WITHHOLD_TRIES; tries++)
       if ((await query(session, ({ link }) => link.call(...WITHHOLD_FULL_SYNC))) !== null) break;
   }
-  return socket.readLine();
 }
 
 async function needsException(peer: RedisPeer): Promise<boolean> {

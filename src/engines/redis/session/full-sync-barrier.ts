@@ -3,9 +3,9 @@
 // After a pause, Redis runs the commands of its clients in the order in which it has postponed them.
 
 import { within, type Timers } from '../../../platform/timers.js';
-import { authArguments, type RedisAuth } from '../connection/greeting.js';
 import { parseInfo } from '../connection/info.js';
-import { ignoreLoss, openRedisLink, type RedisLink, type RedisLinkOptions } from '../connection/link.js';
+import { ignoreLoss, type RedisLink } from '../connection/link.js';
+import { withOwnLink, type OwnLinkOptions } from '../connection/own-link.js';
 import { settingOf } from '../connection/reply.js';
 import type { Command } from '../connection/transaction.js';
 import {
@@ -17,35 +17,16 @@ import {
   type WaitingClients,
 } from './full-sync.js';
 
-interface BarrierOptions extends Omit<RedisLinkOptions, 'onEnd'> {
-  readonly auth: RedisAuth;
-  readonly timers: Timers;
-}
-
 /** The pause for the check, and the part of it in which the monitor must have decided. Far below any `down_after`. */
 const CHECK_MS = { pause: 100, decision: 80 };
 const TIMEOUT_MS = 10_000;
 
 /** Uses a connection of its own, which ends as a replica's. */
-export async function serveWaiting(
-  options: BarrierOptions,
-  mayServe: (waiting: WaitingClients) => boolean,
-): Promise<void> {
-  const { address, tls, renamed, timers } = options;
-  const link = openRedisLink({ address, tls, renamed, onEnd: () => undefined });
-  const work = serve(link, options, mayServe).catch(ignoreLoss);
-  await within({ timers, timeoutMs: TIMEOUT_MS, work, onTimeout: () => undefined });
-  link.drop();
+export function serveWaiting(options: OwnLinkOptions, mayServe: (waiting: WaitingClients) => boolean): Promise<void> {
+  return withOwnLink(options, TIMEOUT_MS, (link) => serve(link, options.timers, mayServe));
 }
 
-async function serve(
-  link: RedisLink,
-  { auth, timers }: BarrierOptions,
-  mayServe: (waiting: WaitingClients) => boolean,
-): Promise<void> {
-  if ((await link.connected) !== null) return;
-  const login = authArguments(auth);
-  if (login !== null) await link.call('AUTH', ...login);
+async function serve(link: RedisLink, timers: Timers, mayServe: (waiting: WaitingClients) => boolean): Promise<void> {
   const [channel, isBusy] = await Promise.all([link.call('CONFIG', 'GET', 'repl-rdb-channel'), isForking(link)]);
   if (isBusy) return;
   const startedAtMs = timers.nowMs();
