@@ -65,12 +65,28 @@ export function maybeInspect(state: State, health: ServerHealth): void {
   const isDue = now - health.inspectedAtMs >= INSPECTION_INTERVAL_MS;
   if (!isDue || config.lease === null || !isLocalServer(state, health.server)) return;
   health.inspectedAtMs = now;
+  health.isInspecting = true;
   emit(state, { kind: 'inspect', server: health.server });
 }
 
-export function onInspected(state: State, server: ServerId, process: ProcessReport): void {
+export function onInspected(state: State, server: ServerId, process: ProcessReport | null): void {
   const health = state.serverHealth.get(server);
-  if (health !== undefined) noteProcess(state, health, process);
+  if (health === undefined) return;
+  health.isInspecting = false;
+  // An inspection is one sample. It also finds no work just after the end of the work, and while a command waits for a
+  // page of memory.
+  const hasAnswered = (health.answeredAtMs ?? 0) >= health.inspectedAtMs;
+  const isInconclusive =
+    process?.activity === 'unknown' && (hasAnswered || health.process?.activity === 'slow-command');
+  if (!isInconclusive) noteProcess(state, health, process);
+}
+
+/**
+ * Whether the result of an inspection is about to arrive. It normally precedes the verdict that the server is down, but
+ * both fall due in the same step if the host has stalled.
+ */
+export function awaitsInspection({ now }: State, { isInspecting, inspectedAtMs }: ServerHealth): boolean {
+  return isInspecting && now - inspectedAtMs < INSPECTION_INTERVAL_MS / 2;
 }
 
 /** The table goes on showing a kill until the server is back. */

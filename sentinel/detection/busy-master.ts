@@ -9,7 +9,7 @@ import type { Change } from '../model/request.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf, localActivity } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { usesFiles } from './activity.js';
+import { awaitsInspection, usesFiles } from './activity.js';
 import { isFailoverAllowed } from './confirmation.js';
 import { whyNotForcible } from './force.js';
 import { isAnswering, isReachable, successors } from './successor.js';
@@ -18,9 +18,11 @@ import { reachingMonitors } from './verdict.js';
 /** Whether the master is local and silent, and keeps its lease and its clients, because no server replaces it now. */
 export function isSpared(state: State, master: ServerId): boolean {
   const { groupState } = state.record;
-  const { process, evidence } = healthOf(state, master);
-  if (process === null || evidence !== 'silent' || groupState?.phase !== 'stable') return false;
+  const health = healthOf(state, master);
+  const { process, evidence } = health;
+  if (evidence !== 'silent' || groupState?.phase !== 'stable') return false;
   if (groupState.master !== master || groupState.restore !== undefined) return false;
+  if (process === null) return state.guard.state === 'unfenced' && awaitsInspection(state, health);
   if (requestedSuccessor(state, master) !== null) return false;
   // A fenced master has no clients to keep. One that was suspended needs a lease before it can respond at all.
   if (state.guard.state === 'fenced') return state.guard.process === 'suspended';

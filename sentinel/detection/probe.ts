@@ -294,11 +294,30 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
     });
   }
   if (withholdsFullSyncs(state)) renewFullSyncRule(state, health, before);
+  if (state.config.resyncsByItself === true) noteDropped(state, health, before);
   health.isKeepingUp = isKeepingUp(state, report);
   maybeRaiseHighWaterMark(state, health, { before, report });
   noteProgress(state, health, report);
   noteTimeline(state, health.server, report);
   noteEnforcement(state, health.server, report);
+}
+
+/**
+ * A replica does not notice that Redis has closed its link while a background save holds the socket open. It receives
+ * nothing until the save ends, and only the master's list of replicas shows that.
+ */
+function noteDropped(state: State, health: ServerHealth, before: ServerReport | null): void {
+  const { server, report } = health;
+  if (report?.upstream?.isLinked !== true || report.upstream.master !== before?.upstream?.master)
+    health.isDropped = false;
+  if (report?.role !== 'master') return;
+  for (const replica of state.serverHealth.values()) {
+    if (!isLinkedTo(replica.report, server)) continue;
+    const wasListed = replica.isDropped || before?.replicas.includes(replica.server) === true;
+    const isDropped = wasListed && !report.replicas.includes(replica.server);
+    state.isHeartbeatDue ||= isDropped !== replica.isDropped;
+    replica.isDropped = isDropped;
+  }
 }
 
 /** The rule travels with a request for a report. It is due in a new lineage, and while a replica waits for its source. */

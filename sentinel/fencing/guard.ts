@@ -10,7 +10,7 @@ import type { ActionResult } from '../model/action.js';
 import { extended, isRepeated } from '../state/failures.js';
 import { newGuard, type Guard, type Obstacle } from '../state/guard-state.js';
 import { isAwaitingVoters, ownRemoval, localServer, serversOf } from '../members/members.js';
-import { waivedReplicas } from './waived-replicas.js';
+import { noteResyncs, waivedReplicas } from './waived-replicas.js';
 import { requiredReplicas, unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import { maxLateMs } from '../members/pace.js';
 import { isSpared, lastResortFor } from '../detection/busy-master.js';
@@ -256,6 +256,7 @@ function isDataInDoubt(state: State, server: ServerId): boolean {
  */
 function maybeAdjust(state: State, server: ServerId): void {
   const { guard, now, record } = state;
+  noteResyncs(state, server);
   if (isAdjusted(state) || now - guard.sinceMs < ADJUST_MS || record.groupState?.phase !== 'stable') return;
   const min = requiredReplicas(state);
   const isMore = guard.minReplicas !== null && min > guard.minReplicas && guard.waivedReplicas === 0;

@@ -5,13 +5,14 @@ import { viewsOf } from '../detection/verdict.js';
 import { isLocalServer, minReplicas, serversOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import { isLinkedTo } from '../model/report.js';
+import type { ServerHealth } from '../state/detector.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
 /**
- * How many of its required replicas the local master can do without, because they are in a full sync from it, or are
- * being saved before one. The host applies this only while the watchdog can stop every client. A minimum that the
- * operator has set is never waived.
+ * How many of its required replicas the local master can do without, because they are in a full sync from it, wait
+ * for one, or are being saved before one. The host applies this only while the watchdog can stop every client. A
+ * minimum that the operator has set is never waived.
  */
 export function waivedReplicas(state: State): number {
   const { config, record } = state;
@@ -21,15 +22,36 @@ export function waivedReplicas(state: State): number {
   if (healthOf(state, master).report?.hasWatchdogFailed === true) return 0;
   let [missing, syncing] = [minReplicas(state), 0];
   for (const server of serversOf(state)) {
-    const { isDown, report } = healthOf(state, server);
-    if (isDown) continue;
-    if (isLinkedTo(report, master)) missing -= 1;
-    else if ((report?.upstream?.master === master && report.upstream.isSyncing) || isBeingSaved(state, server))
-      syncing += 1;
+    const health = healthOf(state, server);
+    if (health.isDown) continue;
+    if (isReplicating(health, master)) missing -= 1;
+    else if (state.now - health.resyncingAtMs < GAP_MS || isResyncing(state, server, master)) syncing += 1;
   }
   return Math.max(0, Math.min(missing, syncing));
 }
 
-function isBeingSaved(state: State, server: ServerId): boolean {
-  return viewsOf(state, server).some(({ view }) => view.divergence?.kind === 'underway');
+/** Bridges the gaps between the stages of a resynchronization, and between two attempts. */
+const GAP_MS = 3000;
+
+/** Call in every step in which the local master is in service. */
+export function noteResyncs(state: State, master: ServerId): void {
+  if (state.config.resyncsByItself !== true) return;
+  for (const health of state.serverHealth.values()) {
+    if (health.server !== master && !isReplicating(health, master) && isResyncing(state, health.server, master))
+      health.resyncingAtMs = state.now;
+  }
+}
+
+function isReplicating({ report, isDropped }: ServerHealth, master: ServerId): boolean {
+  return isLinkedTo(report, master) && !isDropped;
+}
+
+/** Only the master knows of a replica that waits for its snapshot, as it must until a background save has ended. */
+function isResyncing(state: State, server: ServerId, master: ServerId): boolean {
+  const { isDropped, evidence, report } = healthOf(state, server);
+  if (viewsOf(state, server).some(({ view }) => view.divergence?.kind === 'underway')) return true;
+  if (report?.upstream?.master !== master) return false;
+  const { replicas = [], countedReplicas = [] } = healthOf(state, master).report ?? {};
+  const isWaiting = replicas.includes(server) && !countedReplicas.includes(server);
+  return report.upstream.isSyncing || (evidence === null && (isWaiting || isDropped));
 }

@@ -18,7 +18,8 @@ export type Input =
       readonly findings?: readonly string[];
     }
   /** The response to an `inspect` effect. Engines whose servers have no process of their own give none. */
-  | { readonly kind: 'inspected'; readonly server: ServerId; readonly process: ProcessReport }
+  /** `process` is null if the engine controls none. */
+  | { readonly kind: 'inspected'; readonly server: ServerId; readonly process: ProcessReport | null }
   /** A peer's message, already validated against its schema. */
   | { readonly kind: 'received'; readonly from: MonitorId; readonly message: Message }
   /** The link to a peer came up, or went down. */

@@ -20,6 +20,10 @@ export interface ServerHealth {
   progress: readonly Progress[];
   /** Whether it kept up with the writes of the master when it last reported. */
   isKeepingUp: boolean;
+  /** Whether its master has closed its link, although the server still reports the link. */
+  isDropped: boolean;
+  /** On the master's local monitor: when the server was last seen at any stage of a resynchronization. */
+  resyncingAtMs: number;
   fault: { readonly kind: Fault; readonly detail: string } | null;
   /** When the last response of any kind came; null if none ever did. */
   answeredAtMs: number | null;
@@ -60,6 +64,8 @@ export interface ServerHealth {
   process: ProcessReport | null;
   /** When the host was last asked for that. */
   inspectedAtMs: number;
+  /** Whether the host has yet to answer. */
+  isInspecting: boolean;
   /** When it was last known to be saving, loading or, as a replica, running a slow command. */
   atWorkAtMs: number;
   evidence: Evidence | null;
@@ -109,6 +115,9 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     hasAlertedPeers: false,
     process: null,
     inspectedAtMs: Number.NEGATIVE_INFINITY,
+    isInspecting: false,
+    isDropped: false,
+    resyncingAtMs: Number.NEGATIVE_INFINITY,
     atWorkAtMs: Number.NEGATIVE_INFINITY,
     evidence: null,
     isDown: false,

@@ -26,7 +26,7 @@ export function viewOf(state: Pick<State, 'now' | 'divergences' | 'guard'>, heal
     isDown: health.isDown,
     role: report?.role ?? null,
     follows: report?.upstream?.master ?? null,
-    isLinked: report?.upstream?.isLinked ?? false,
+    isLinked: report?.upstream?.isLinked === true && !health.isDropped,
     isSyncing: isCopying(report),
     refusal: report?.refusal ?? null,
     priority: report?.priority ?? null,

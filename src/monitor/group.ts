@@ -238,7 +238,7 @@ export class LedGroup implements Group {
 
   async #inspect(server: ServerId): Promise<void> {
     const process = (await this.#options.fencer?.inspect(server)) ?? null;
-    if (process !== null) this.feed({ kind: 'inspected', server, process });
+    this.feed({ kind: 'inspected', server, process });
   }
 
   /** Adds any problems with the watchdogs and the power fence. */

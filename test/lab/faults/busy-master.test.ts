@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
@@ -67,15 +67,28 @@ describe('a busy master', () => {
     expect(lab.hosts.map(({ server }) => server?.pid())).to.deep.equal(pids);
   });
 
-  it('accepts writes while both replicas resynchronize, and requires one again afterwards', async () => {
+  it('accepts writes while both replicas wait for a full sync and receive it, and requires one again afterwards', async () => {
     const master = await lab.master();
     const required = async () => String(await master.ask('redis', 'CONFIG', 'GET', 'min-replicas-to-write'));
+    const isSaving = () => readdirSync(master.dir).some((name) => /^temp-\d+\.rdb$/.test(name));
     await master.ask('redis', 'SET', 'key', 'x');
-    await master.ask('redis', 'CONFIG', 'SET', 'rdb-key-save-delay', '4000000');
+    await master.ask('redis', 'CONFIG', 'SET', 'rdb-key-save-delay', '6000000');
+    await master.ask('redis', 'BGSAVE');
     await master.ask('redis', 'DEBUG', 'CHANGE-REPL-ID');
     await master.ask('redis', 'CLIENT', 'KILL', 'TYPE', 'replica');
     await lab.waitFor('no required replica', async () => ((await required()).endsWith(',0') ? null : 'one'));
-    expect(await master.ask('redis', 'SET', 'key', 'y')).to.equal('OK');
+    expect(isSaving()).to.equal(true);
+    const [replies, statuses] = [new Set<unknown>(), new Set<string>()];
+    await lab.waitFor('the transfer', async () => {
+      replies.add(await master.ask('redis', 'SET', 'key', 'y').catch(String));
+      const { servers } = await documentOf(master);
+      const replicas = servers.filter(({ host }) => host !== master.address).map(({ status }) => status.text);
+      if (isSaving()) statuses.add(replicas.join());
+      return replicas.includes('syncing') ? null : replicas.join();
+    });
+    expect([...replies]).to.deep.equal(['OK']);
+    // The save holds their sockets open, so the replicas themselves report a link.
+    expect([...statuses]).to.include('link down,link down');
     expect(await master.ask('redis', 'INFO', 'replication')).not.to.include('state=online');
     await master.ask('redis', 'CONFIG', 'SET', 'rdb-key-save-delay', '0');
     await lab.waitFor('a required replica', async () => ((await required()).endsWith(',1') ? null : 'none'));

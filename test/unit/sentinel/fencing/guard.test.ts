@@ -60,6 +60,30 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('unfence')).to.have.length(1);
   });
 
+  for (const [title, isAnswered, waitMs] of [
+    ['fences a silent master only when it knows what the process does, even after a stall', true, 0],
+    ['fences a silent master although the host does not tell what the process does', false, 300],
+  ] as const) {
+    it(title, () => {
+      const lab = unfencedMaster();
+      healthOf(lab.state, S(5)).unansweredSinceMs = lab.now - 2 * lab.state.config.downAfterMs;
+      lab.pass(1);
+      expect([lab.wanted('inspect').length, lab.wanted('fence').length]).to.deep.equal([1, 0]);
+      if (isAnswered) lab.feed({ kind: 'inspected', server: S(5), process: null });
+      lab.pass(waitMs);
+      expect(lab.wanted('fence')).to.have.length(1);
+    });
+  }
+
+  it('goes on naming a slow command when one inspection finds no work', () => {
+    const lab = unfencedMaster();
+    healthOf(lab.state, S(5)).unansweredSinceMs = lab.now - lab.state.config.downAfterMs;
+    lab.pass(1);
+    for (const activity of ['slow-command', 'unknown'] as const)
+      lab.feed({ kind: 'inspected', server: S(5), process: { activity, isBlockable: true, isDurable: false } });
+    expect(healthOf(lab.state, S(5)).process?.activity).to.equal('slow-command');
+  });
+
   it('unfences a crashed master only after it has reported the data that it has loaded', () => {
     const lab = unfencedMaster();
     const { report } = healthOf(lab.state, S(5));
