@@ -44,7 +44,7 @@ const RECOVERY_TIMEOUT_MS = 600_000;
 
 const DIAGNOSIS = `set +e
 command -v ts > /dev/null && { ts show server; ts history | tail -n 30; }
-tail -n 15 /var/log/redis/*.log`;
+tail -n 60 /var/log/redis/*.log`;
 
 /** A run that could not be measured has only its error. */
 type Result = Outcome | Error;
@@ -135,7 +135,12 @@ async function measure(trial: Trial, scenario: Scenario, { isPaused }: Contender
     const master = await trial.recovery(writer, RECOVERY_TIMEOUT_MS);
     if (master === null) throw new Error(`the group has not recovered:\n${(await desk.attempt(DIAGNOSIS)).output}`);
     await writer.stop();
-    return await trial.outcome(writer, master);
+    const outcome = await trial.outcome(writer, master);
+    if (outcome.lost > TOLERATED_WRITES) {
+      const { output } = await trial.hosts[0].attempt(DIAGNOSIS).catch(() => desk.attempt(DIAGNOSIS));
+      process.stderr.write(`The lost writes were acknowledged from ${outcome.lostBetween.join(' to ')}.\n${output}\n`);
+    }
+    return outcome;
   } finally {
     await writer.stop();
   }

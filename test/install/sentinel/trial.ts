@@ -26,6 +26,8 @@ export interface Outcome {
   readonly acknowledged: number;
   readonly lost: number;
   readonly outageMs: number;
+  /** When the first and the last of the lost writes were acknowledged; empty if none was lost. */
+  readonly lostBetween: readonly string[];
 }
 
 const KEYS_IN_SNAPSHOT = 1000;
@@ -147,11 +149,14 @@ export class Trial {
     const keys = await read(`EXISTS $(seq -f confirmed:%g ${this.#confirmed})`);
     const values = new Set((await read(`SMEMBERS ${writer.key}`)).split('\n'));
     const writes = writer.writes().filter(({ outcome }) => outcome === 'acknowledged');
+    const lost = writes.filter(({ value }) => !values.has(String(value)));
+    const timeOf = ({ endedMs }: (typeof lost)[number]) => new Date(Date.now() - sharedNowMs() + endedMs).toISOString();
     return {
       confirmed: this.#confirmed,
       kept: Number(keys),
       acknowledged: writes.length,
-      lost: writes.filter(({ value }) => !values.has(String(value))).length,
+      lost: lost.length,
+      lostBetween: [...lost.slice(0, 1), ...lost.slice(-1)].map(timeOf),
       outageMs: longestGap(writes),
     };
   }
