@@ -63,12 +63,22 @@ export function ledBlocker(snapshot: GroupSnapshot, minServers: number): string 
   const { monitors, majority, quorum, phase, nextVoters } = snapshot;
   if (!monitors.some(({ isSelf }) => isSelf)) return null;
   if (phase !== 'stable' || nextVoters !== null) return 'a master or membership change is in progress';
+  const holder = localServers(snapshot).find(mayHoldUnsavedWrites);
+  if (holder !== undefined) return `${holder.server} may hold writes that exist nowhere else; see ts show server`;
   const voters = monitors.filter(
     (each) => !each.isSelf && each.isLive && each.muted === null && !isDrained(snapshot, each.monitor),
   );
   const needed = Math.max(majority, quorum);
   if (voters.length < needed) return `${leftText(voters.length, 'monitor')} to vote, and the quorum is ${needed}`;
   return serversBlocker(snapshot, minServers);
+}
+
+/** Whether the server's memory may have writes that are neither on the master nor in lost and found. */
+function mayHoldUnsavedWrites({ status, views }: ServerSnapshot): boolean {
+  if (status.kind === 'savingDivergedWrites' || status.kind === 'divergedWritesNotSaved') return true;
+  const activity = status.kind === 'down' ? status.activity : undefined;
+  const wasMaster = views.some(({ view }) => view.role === 'master');
+  return activity === 'suspended' || (wasMaster && (activity === 'slow-command' || activity === 'saving'));
 }
 
 /** Null if enough servers would remain, or if this host has none. */
