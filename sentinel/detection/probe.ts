@@ -309,12 +309,14 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
 function noteDropped(state: State, health: ServerHealth, before: ServerReport | null): void {
   const { server, report } = health;
   if (report?.upstream?.isLinked !== true || report.upstream.master !== before?.upstream?.master)
-    health.isDropped = false;
+    Object.assign(health, { isDropped: false, unlistedReports: 0 });
   if (report?.role !== 'master') return;
   for (const replica of state.serverHealth.values()) {
     if (!isLinkedTo(replica.report, server)) continue;
+    // The master may list it under another address, so its absence proves nothing unless it is new, or the list is empty.
     const wasListed = replica.isDropped || before?.replicas.includes(replica.server) === true;
-    const isDropped = wasListed && !report.replicas.includes(replica.server);
+    replica.unlistedReports = report.replicas.length === 0 ? replica.unlistedReports + 1 : 0;
+    const isDropped = (wasListed && !report.replicas.includes(replica.server)) || replica.unlistedReports > 1;
     state.isHeartbeatDue ||= isDropped !== replica.isDropped;
     replica.isDropped = isDropped;
   }

@@ -22,6 +22,8 @@ export interface ServerHealth {
   isKeepingUp: boolean;
   /** Whether its master has closed its link, although the server still reports the link. */
   isDropped: boolean;
+  /** In how many consecutive reports its master has listed no replica, while the server reported a link. */
+  unlistedReports: number;
   /** On the master's local monitor: when the server was last seen at any stage of a resynchronization. */
   resyncingAtMs: number;
   fault: { readonly kind: Fault; readonly detail: string } | null;
@@ -117,6 +119,7 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     inspectedAtMs: Number.NEGATIVE_INFINITY,
     isInspecting: false,
     isDropped: false,
+    unlistedReports: 0,
     resyncingAtMs: Number.NEGATIVE_INFINITY,
     atWorkAtMs: Number.NEGATIVE_INFINITY,
     evidence: null,
