@@ -73,6 +73,9 @@ export function onInspected(state: State, server: ServerId, process: ProcessRepo
   const health = state.serverHealth.get(server);
   if (health === undefined) return;
   health.isInspecting = false;
+  // An earlier run of this monitor may have suspended the server, and nothing else would continue it.
+  if (process?.isStopped === true && !process.isBlockable && health.answeredAtMs === null)
+    state.guard = { ...state.guard, process: state.guard.process ?? 'suspended' };
   // An inspection is one sample. It also finds no work just after the end of the work, and while a command waits for a
   // page of memory.
   const hasAnswered = (health.answeredAtMs ?? 0) >= health.inspectedAtMs;

@@ -28,7 +28,9 @@ export function isSpared(state: State, master: ServerId): boolean {
   if (state.guard.state === 'fenced') return state.guard.process === 'suspended';
   if (!state.isOdown || !isFailoverAllowed(state)) return true;
   if (hasUnseenSuccessor(state, master)) return false;
-  return process.isBlockable ? successors(state).length === 0 : !mayKill(state, master);
+  // Without a report, nothing says that the master is ahead. It is suspended, and keeps its data in case it is.
+  const maySuspend = health.report === null && state.config.isKillForbidden !== true && !usesFiles(process.activity);
+  return process.isBlockable || maySuspend ? successors(state).length === 0 : !mayKill(state, master);
 }
 
 /** How far the next fence of the local server may go. */
@@ -47,8 +49,11 @@ function mayKill(state: State, server: ServerId): boolean {
   if (state.config.isKillForbidden === true || process === null || usesFiles(process.activity)) return false;
   const successor = successorOf(state, server);
   if (successor === null || !isReachable(state, successor)) return false;
-  const [own, theirs] = [report?.position ?? null, healthOf(state, successor).report?.position ?? null];
-  return process.isDurable || own === null || (theirs !== null && lagBehind(own, theirs) === 0);
+  if (process.isDurable) return true;
+  // A monitor that has started since the server fell silent does not know which writes the server holds.
+  if (report === null) return false;
+  const theirs = healthOf(state, successor).report?.position ?? null;
+  return report.position === null || (theirs !== null && lagBehind(report.position, theirs) === 0);
 }
 
 /** The server that has replaced this one, or is about to; null if there is none. */

@@ -72,6 +72,8 @@ export interface ProcessReport {
   readonly isBlockable: boolean;
   /** Whether its acknowledged writes are on disk, so that they survive a kill. */
   readonly isDurable: boolean;
+  /** A signal has stopped it. */
+  readonly isStopped?: true;
 }
 
 /** Why a server on a running host does not respond. `suspended` and `killed` are the work of its local monitor. */

@@ -66,6 +66,7 @@ export class LocalServer implements EngineServer {
         activity: this.#isStopping ? 'shutting-down' : 'unknown',
         hasUnixSocket: hasAgent,
         isDurable: true,
+        ...(this.#isSuspended && { isStopped: true }),
       });
     },
     signal: (kind, timeoutMs) => this.#act({ kind }, timeoutMs),
@@ -76,6 +77,7 @@ export class LocalServer implements EngineServer {
   #fault: ProbeResult | null = null;
   #concerns: readonly Concern[] = [];
   #isStopping = false;
+  #isSuspended = false;
   /** Persistent, because connecting costs more than the request. */
   readonly #statusLink: AgentLink;
   #isPolling = false;
@@ -105,6 +107,7 @@ export class LocalServer implements EngineServer {
         this.#fault = faultIn(response);
         this.#concerns = response.kind === 'status' ? response.concerns : [];
         this.#isStopping = response.kind === 'status' && response.isStopping === true;
+        this.#isSuspended = response.kind === 'status' && response.isSuspended === true;
         if (this.#isUpdatePending) this.pollAgent();
       });
   }

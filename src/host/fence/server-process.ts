@@ -18,6 +18,8 @@ export interface SingleProcessOptions extends Resolving {
 /** The program enforces the timeout itself; its reply may arrive this much later. */
 const REPLY_GRACE_MS = 20;
 
+const STOPPED = { isStopped: true } as const;
+
 /** A process is signalled only if it still holds the socket that listens at the server's address on this host. */
 export class SingleProcess implements ServerProcess {
   readonly #server: ServerId;
@@ -45,9 +47,9 @@ export class SingleProcess implements ServerProcess {
 
   async inspect(timeoutMs: number): ReturnType<ServerProcess['inspect']> {
     const { result, detail } = await this.#ask('inspect', timeoutMs);
-    const [state, socket, unit] = result === 'done' ? detail.split(' ') : [];
+    const [state, socket, run, unit] = result === 'done' ? detail.split(' ') : [];
     if (socket !== undefined) this.#hasUnixSocket = socket === 'unix';
-    const known = { hasUnixSocket: this.#hasUnixSocket, isDurable: false };
+    const known = { hasUnixSocket: this.#hasUnixSocket, isDurable: false, ...(run === 'stopped' && STOPPED) };
     if (state === 'loading') return { ...known, activity: state };
     if (state !== 'saving') return { ...known, activity: state === 'working' ? 'slow-command' : 'unknown' };
     const isStopping = unit !== undefined && (await this.#options.isStopping(unit, timeoutMs));

@@ -18,7 +18,12 @@ export function inspect(host: Host, id: ServerId, { cluster, feed, later }: Proc
   const server = cluster.servers.get(id);
   const work = (server?.snapshotOffset ?? null) === null ? 'slow-command' : 'shutting-down';
   const activity = server?.isHung === true && !server.isSuspended ? work : 'unknown';
-  const process = { activity, isBlockable: cluster.hasWatchdog, isDurable: false } as const;
+  const process = {
+    activity,
+    isBlockable: cluster.hasWatchdog,
+    isDurable: false,
+    ...(server?.isSuspended === true && { isStopped: true as const }),
+  } as const;
   later(host, 1, () => feed(host, { kind: 'inspected', server: id, process }));
 }
 

@@ -39,7 +39,7 @@ describe('the process of a server', () => {
     await server.cli('SET', 'key', 'x');
     done(await its.signal('suspend', 5000));
     await waitFor('the process is stopped', () => /\) T /.test(readFileSync(`/proc/${server.pid}/stat`, 'utf8')));
-    expect((await its.inspect(5000)).activity).to.equal('unknown');
+    expect(await its.inspect(5000)).to.include({ activity: 'unknown', isStopped: true });
     done(await its.signal('wake', 5000));
     expect(await server.cli('GET', 'key')).to.equal('x');
   });

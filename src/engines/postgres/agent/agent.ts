@@ -308,8 +308,10 @@ export class Agent {
       ...(unlisted === null ? [] : [unlisted]),
       ...this.#parameters.concerns,
     ];
-    const isStopping = this.#context.postmaster.running()?.status === 'stopping';
-    return { kind: 'status', process, ...(isStopping && { isStopping }), problem: this.#problem(), concerns };
+    const { postmaster } = this.#context;
+    const [isStopping, isSuspended] = [postmaster.running()?.status === 'stopping', postmaster.isSuspended()];
+    const flags = { ...(isStopping && { isStopping }), ...(isSuspended && { isSuspended }) };
+    return { kind: 'status', process, ...flags, problem: this.#problem(), concerns };
   }
 
   #problem(): Problem | null {

@@ -14,7 +14,16 @@ import {
   startByPgCtl,
 } from './launch.js';
 import { HostStopping } from './launcher.js';
-import { SERVER_PROGRAMS, clientTitleOf, killAll, processesIn, signal, titleOf, worksIn } from './processes.js';
+import {
+  SERVER_PROGRAMS,
+  clientTitleOf,
+  isInState,
+  killAll,
+  processesIn,
+  signal,
+  titleOf,
+  worksIn,
+} from './processes.js';
 import { readControl } from './run-program.js';
 
 export interface PostmasterOptions {
@@ -176,6 +185,10 @@ export class Postmaster {
   suspend(): void {
     signal(this.running()?.pid ?? 0, 'SIGSTOP');
     for (const pid of processesIn(this.#options.site.dataDir, SERVER_PROGRAMS)) signal(pid, 'SIGSTOP');
+  }
+
+  isSuspended(): boolean {
+    return isInState(this.running()?.pid ?? 0, 'stopped');
   }
 
   wake(): void {

@@ -14,7 +14,6 @@ import { asFoundMarker, linkTo, setOffline, startsAsStandby, wasStartedAsStandby
 import type { HbaFence } from './hba-fence.js';
 import { pausePoolers, resumePoolers } from './poolers.js';
 import type { Postmaster } from './postmaster.js';
-import { isInState } from './processes.js';
 import { checkpoint, promoteStandby, wasPromoted } from './promotion.js';
 import type { Sessions } from './sessions.js';
 
@@ -245,9 +244,8 @@ export class Writes {
   /** Like `demote`, for a primary that was suspended before it could be fenced. Does not wait for the shutdown. */
   async demoteSuspended(isBlocked: boolean): Promise<void> {
     const { site, log, postmaster } = this.#options;
-    const isSuspended = (): boolean => isInState(postmaster.running()?.pid ?? 0, 'stopped');
-    if (isSuspended()) await startsAsStandby(site);
-    if (!isSuspended()) return;
+    if (postmaster.isSuspended()) await startsAsStandby(site);
+    if (!postmaster.isSuspended()) return;
     postmaster.wakeToShutDown(isBlocked);
     this.demote(null, { isUrgent: true }).catch((err: unknown) => log.warn({ err }, 'cannot restart as a standby'));
   }
