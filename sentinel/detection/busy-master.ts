@@ -24,12 +24,13 @@ export function isSpared(state: State, master: ServerId): boolean {
   if (groupState.master !== master || groupState.restore !== undefined) return false;
   if (process === null) return state.guard.state === 'unfenced' && awaitsInspection(state, health);
   if (requestedSuccessor(state, master) !== null) return false;
-  // A fenced master has no clients to keep. One that was suspended needs a lease before it can respond at all.
-  if (state.guard.state === 'fenced') return state.guard.process === 'suspended';
-  if (!state.isOdown || !isFailoverAllowed(state)) return true;
-  if (hasUnseenSuccessor(state, master)) return false;
   // Without a report, nothing says that the master is ahead. It is suspended, and keeps its data in case it is.
   const maySuspend = health.report === null && state.config.isKillForbidden !== true && !usesFiles(process.activity);
+  // A fenced master has no clients to keep. One that was suspended needs a lease before it can respond at all.
+  if (state.guard.state === 'fenced' && state.guard.process !== 'suspended') return false;
+  if (state.guard.state === 'fenced' && !maySuspend) return true;
+  if (!state.isOdown || !isFailoverAllowed(state)) return true;
+  if (hasUnseenSuccessor(state, master)) return false;
   return process.isBlockable || maySuspend ? successors(state).length === 0 : !mayKill(state, master);
 }
 

@@ -58,15 +58,16 @@ describe('a master whose local monitor is dead', () => {
     world.run(5000);
   });
 
-  it('is stopped by its restarted local monitor when it hangs, and cannot wake up as a second master', () => {
+  it('is suspended by its restarted local monitor when it hangs, and cannot wake up as a second master', () => {
     const world = healthyWorld();
     world.kill(5);
     world.server(5).isHung = true;
     world.run(100);
     world.start(5);
     world.runUntil('a new master', () => hasOneMaster(world), 8000);
-    world.run(1000);
-    expect(world.server(5).isUp).to.equal(false);
+    world.run(3000);
+    // That monitor does not know which writes the server holds.
+    expect(world.server(5)).to.include({ isUp: true, isSuspended: true });
   });
 });
 
