@@ -42,8 +42,9 @@ export function noteResyncs(state: State, master: ServerId): void {
   }
 }
 
-function isReplicating({ report, isDropped }: ServerHealth, master: ServerId): boolean {
-  return isLinkedTo(report, master) && !isDropped;
+/** A dropped replica that has reconnected for a full sync is listed again while its last report still shows the old link. */
+function isReplicating({ report, reportedAtMs, isDropped, resyncingAtMs }: ServerHealth, master: ServerId): boolean {
+  return isLinkedTo(report, master) && !isDropped && (reportedAtMs ?? 0) > resyncingAtMs;
 }
 
 /** Only the master knows of a replica that waits for its snapshot, as it must until a background save has ended. */

@@ -24,7 +24,7 @@ export interface ServerHealth {
   isDropped: boolean;
   /** In how many consecutive reports its master has listed no replica, while the server reported a link. */
   unlistedReports: number;
-  /** On the master's local monitor: when the server was last seen at any stage of a resynchronization. */
+  /** When the server was last seen at any stage of a resynchronization. */
   resyncingAtMs: number;
   fault: { readonly kind: Fault; readonly detail: string } | null;
   /** When the last response of any kind came; null if none ever did. */

@@ -189,6 +189,9 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
     expect(waivedReplicas(state), 'with one replica linked').to.equal(0);
     amend(7, { upstream });
     expect(waivedReplicas(state)).to.equal(1);
+    amend(7, { upstream: { ...upstream, isLinked: true, isSyncing: false } });
+    healthOf(state, world.server(7).id).resyncingAtMs = state.now;
+    expect(waivedReplicas(state), 'with a link that was reported before the resynchronization').to.equal(1);
     amend(5, { hasWatchdogFailed: true });
     expect(waivedReplicas(state), 'without a watchdog').to.equal(0);
   });
