@@ -17,8 +17,7 @@ export type Input =
       /** In a watched group: the problems of the cluster as a whole. */
       readonly findings?: readonly string[];
     }
-  /** The response to an `inspect` effect. Engines whose servers have no process of their own give none. */
-  /** `process` is null if the engine controls none. */
+  /** The response to an `inspect` effect. `process` is null if the engine controls no process. */
   | { readonly kind: 'inspected'; readonly server: ServerId; readonly process: ProcessReport | null }
   /** A peer's message, already validated against its schema. */
   | { readonly kind: 'received'; readonly from: MonitorId; readonly message: Message }
