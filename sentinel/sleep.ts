@@ -95,6 +95,7 @@ function isQuiet(state: State): boolean {
   if (now < lease.owedUntilMs || now < state.standDownUntilMs || whyCannotPromise(state) !== null) return false;
   const isSteady = (health: ServerHealth): boolean =>
     health.process === null &&
+    !health.isDropped &&
     (isHealthy(state, health) ? !isOverdue(state, health) : health.server !== groupState.master && isGone(health));
   if (!serversOf(state).every((server) => isSteady(healthOf(state, server)))) return false;
   return isMember(state, state.config.self) && hasQuorum(state) && isGuardSteady(state, groupState);

@@ -308,8 +308,6 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
  */
 function noteDropped(state: State, health: ServerHealth, before: ServerReport | null): void {
   const { server, report } = health;
-  // A group with a dropped replica may sleep, and then only its reports are processed.
-  for (const each of state.serverHealth.values()) if (each.isDropped) each.resyncingAtMs = state.now;
   if (report?.upstream?.isLinked !== true || report.upstream.master !== before?.upstream?.master)
     Object.assign(health, { isDropped: false, unlistedReports: 0 });
   if (report?.role !== 'master') return;
