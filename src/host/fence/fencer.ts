@@ -289,7 +289,7 @@ function maybeDemote({ log, portBlock, timers }: FencerOptions, fence: ServerFen
     const isBlockable = escalation.hasPacketFilter && portBlock.isBlocked(server);
     const isBlocked = isBlockable && (await portBlock.renew(server, RENEW_MS)).result === 'done';
     if (!isWanted() || fence.demoteAtMs === null) return { isDone: false, reason: 'superseded by a later request' };
-    const result = await demote(isBlocked, READMIT_TIMEOUT_MS);
+    const result = await demote(isBlocked, ACTION_TIMEOUT_MS);
     if (result.isDone) fence.demoteAtMs = null;
     log.info({ server, ...(!result.isDone && { reason: result.reason }) }, 'demote the suspended server');
     return result;
@@ -297,15 +297,15 @@ function maybeDemote({ log, portBlock, timers }: FencerOptions, fence: ServerFen
   void queue.submit({ name: 'demote', isCancellable: true, start, deadline: null });
 }
 
-/** Applies separately to fencing a blocked server and to unblocking it. */
-const READMIT_TIMEOUT_MS = 1000;
+/** For each action that the fencer starts by itself: demoting, fencing again and unblocking. */
+const ACTION_TIMEOUT_MS = 1000;
 
 /** A replica already refuses writes. A master is fenced again: the script that kept it busy may have finished. */
 function maybeReadmit(options: FencerOptions, { engineServer, queue }: ServerFence, { role }: ServerReport): void {
   const { log, portBlock } = options;
   const { server } = engineServer;
   if (!portBlock.isBlocked(server) || !queue.isIdle()) return;
-  const timeoutMs = READMIT_TIMEOUT_MS;
+  const timeoutMs = ACTION_TIMEOUT_MS;
   const start = async (isWanted: () => boolean): Promise<ActionResult> => {
     if (role === 'master') {
       const refused = await engineServer.fence({ timeoutMs, saveTimeoutMs: SAVE_FRACTION * timeoutMs });
