@@ -8,7 +8,7 @@ import { currentRestore } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { missingMs } from '../state/detector.js';
-import { activityOf } from './activity.js';
+import { activityOf, isReturning } from './activity.js';
 import { hasLostData, isFixedMasterAhead, isMasterStillBest } from './lost-data.js';
 import { successors } from './successor.js';
 import { localVerdict, pastFailureOf } from './past-failures.js';
@@ -18,7 +18,19 @@ import { isMasterFixed } from '../members/fixed-master.js';
 export function isFailoverAllowed(state: State): boolean {
   if (currentRestore(state) !== null) return false;
   if (currentPause(state) !== null || awaitsOperator(state) || isMasterStillBest(state)) return false;
-  return !isLossUnconfirmed(state) && currentBackoff(state) === null && !isBusyAgain(state);
+  return !isLossUnconfirmed(state) && currentBackoff(state) === null && !isBusyAgain(state) && !awaitsSoleCopy(state);
+}
+
+/**
+ * Whether the master is about to return, and was accepting writes without a replica when it last reported. A replica
+ * that has reached the high-water mark may then be missing every write since that report.
+ */
+export function awaitsSoleCopy(state: State): boolean {
+  const master = state.record.groupState?.master;
+  if (master === undefined || state.config.resyncsByItself !== true) return false;
+  const health = healthOf(state, master);
+  const { isFenced, refusal, countedReplicas = [] } = health.report ?? {};
+  return isFenced === false && refusal === null && countedReplicas.length === 0 && isReturning(state, health);
 }
 
 /** For this long after a busy master was replaced, the same trouble on its successor counts as having followed. */

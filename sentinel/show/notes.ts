@@ -7,6 +7,7 @@ import { virtualAddressNotes } from '../fencing/virtual-address.js';
 import { activityOf, isAtWork } from '../detection/activity.js';
 import {
   currentBackoff,
+  awaitsSoleCopy,
   isBusyAgain,
   isFailoverAllowed,
   isLossUnconfirmed,
@@ -340,7 +341,8 @@ function busyNotes(state: State): readonly Note[] | null {
   const activity = activityOf(state, master);
   if (activity === null || activity === 'suspended' || activity === 'killed') return null;
   const note = { kind: 'masterBusy', master, activity } as const;
-  if (successors(state).length === 0) return isAtWork(activity) ? [{ ...note, why: 'no-successor' }] : null;
+  if (successors(state).length === 0 || awaitsSoleCopy(state))
+    return isAtWork(activity) ? [{ ...note, why: 'no-successor' }] : null;
   if (isBusyAgain(state)) return [{ ...note, why: 'busy-again' }];
   const isLeased = state.lease.given?.isRenewed === true;
   return isLeased && isFailoverAllowed(state) ? [{ ...note, why: 'needs-kill' }] : null;

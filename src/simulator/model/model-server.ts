@@ -294,6 +294,10 @@ export class ModelServer {
     if (this.fault !== null) return this.fault;
     const { role, instance, position, priority } = this;
     const isMaster = role === 'master';
+    const withinMs = this.replicaRule?.withinMs ?? MAX_STREAM_DELAY_MS;
+    const counted = replicas.filter(
+      (id) => this.now - (this.#heardAtMs.get(id) ?? Number.NEGATIVE_INFINITY) <= withinMs,
+    );
     return {
       kind: 'answered',
       role,
@@ -308,6 +312,7 @@ export class ModelServer {
       priority,
       upstream: isMaster ? null : this.#upstream(),
       replicas: isMaster ? replicas : [],
+      ...(isMaster && counted.length > 0 && { countedReplicas: counted }),
       ...(isMaster && this.acknowledgers !== null ? { acknowledgers: this.acknowledgers } : {}),
       ...(isMaster && this.waitsFor > 0 ? { waitsFor: this.waitsFor } : {}),
       ...(isMaster && this.isSyncAssured ? { isSyncAssured: true } : {}),

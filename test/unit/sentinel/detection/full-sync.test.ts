@@ -4,7 +4,7 @@ import { healthOf } from '../../../../sentinel/state/server-health.js';
 import { watchLastCopies } from '../../../../src/simulator/checkers/last-copy.js';
 import { isHealthy, summaryOf, writableServers } from '../../../../src/simulator/model/group-health.js';
 import { injectFault } from '../../../../src/simulator/scenario/faults.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
 
 const settings = {
   lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 },
@@ -23,10 +23,10 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
   const restartSlowly = (world: World, n: number) =>
     injectFault(world, { kind: 'restartSlowly', n, saveMs: 4000, loadMs: 3000 }, 0);
 
-  function started(prepare: (world: World) => void = () => undefined): World {
+  function started(prepare: (world: World) => void = () => undefined, options: WorldOptions = {}): World {
     effects = [];
     const onEffect = (_host: unknown, effect: Effect): void => void effects.push(effect);
-    const world = new World({ settings, watch: [watchLastCopies, () => ({ onEffect })] });
+    const world = new World({ ...options, settings, watch: [watchLastCopies, () => ({ onEffect })] });
     for (const server of world.servers.values()) server.startsFenced = true;
     world.runUntil('first group state', () => isHealthy(world));
     prepare(world);
@@ -69,6 +69,20 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
       expect(hasReportedLoss()).to.equal(false);
     });
   }
+
+  it('waits for the final save of a master that was accepting writes without a replica', () => {
+    const world = started(undefined, { hasWatchdog: true });
+    world.network.streams = () => false;
+    world.run(2500);
+    world.write(world.server(5), UNSAVED);
+    restartSlowly(world, 5);
+    world.run(3500);
+    const summary = summaryOf(world);
+    world.runUntil('writes', () => writableServers(world).length === 1);
+    expect(world.server(5).isWritable).to.equal(true);
+    expect(world.server(5).position.offset).to.be.at.least(WRITTEN + UNSAVED);
+    expect(summary).to.include('No replica can take over');
+  });
 
   it('accepts a master that cannot prove its lineage once its replicas have been gone for reboot_after', () => {
     const world = started();
