@@ -39,7 +39,8 @@ export interface DebianHostOptions {
   readonly namespace: string;
 }
 
-const BOOT_TIMEOUT_MS = 60_000;
+/** A host is up only when its Redis has loaded its data, which may be gigabytes. */
+const BOOT_TIMEOUT_MS = 240_000;
 const UNTIL_TIMEOUT_MS = 90_000;
 /** Each attempt starts several processes, which compete with the hosts for the processor. */
 const UNTIL_PAUSE_MS = 500;
