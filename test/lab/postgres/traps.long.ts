@@ -3,6 +3,7 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { isInState, titleOf } from '../../../src/engines/postgres/agent/server/processes.js';
 import { IS_RECEIVING } from '../../../src/engines/postgres/sql/facts.js';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -52,14 +53,38 @@ describe('PostgreSQL pitfalls', () => {
     const subscription = "create subscription feed connection 'host=/nowhere' publication p with (connect = false)";
     for (const query of [subscription, 'alter subscription feed enable']) await master.server.sql(query, APP);
     await lab.startWriters(master, { isHostile: false });
-    const [postmaster] = master.server.pids();
+    const [postmaster = 0] = master.server.pids();
     const { next } = await replaced(lab, master, lab.cutOff(master));
-    expect(master.server.pids()).not.to.include(postmaster);
+    // The shutdown may outlast the lease. It is then suspended, or has only its checkpoint left to write.
+    const running = master.server.pids().filter((pid) => !isInState(pid, 'stopped'));
+    expect(running.map(titleOf).join()).not.to.include('logical replication');
+    await waitFor('the end of the shutdown', () => !master.server.pids().includes(postmaster));
     for (const step of ['disable', 'set (slot_name = none)'])
       await next.server.sql(`alter subscription feed ${step}`, APP);
     await next.server.sql('drop subscription feed', APP);
     await expectSound(lab);
   });
+
+  for (const isAgentLockedOut of [false, true]) {
+    const condition = isAgentLockedOut ? ', although the agent cannot log in' : '';
+    it(`a local session that a smart shutdown leaves open commits nothing after the failover${condition}`, async () => {
+      await lab.startWriters(master, { isHostile: false });
+      const session = master.server.connect({ database: APP });
+      await session.query('select');
+      signalOne(master, 'SIGTERM');
+      if (isAgentLockedOut)
+        await session.query("select pg_terminate_backend(pid) from pg_stat_activity where datname = 'postgres'");
+      await replaced(lab, master, lab.cutOff(master));
+      const outcome = await session.query("insert into public.writes values ('late', 1)").then(
+        () => 'acknowledged',
+        () => 'ended',
+      );
+      expect(outcome).to.equal('ended');
+      await waitFor('the end of the shutdown', () => master.server.pids().length === 0);
+      await master.server.start(master.inside);
+      await expectSound(lab);
+    });
+  }
 
   it('a WAL receiver that hangs does not keep its server from being promoted', async () => {
     await lab.startWriters(master, { isHostile: false });

@@ -205,7 +205,8 @@ export class Agent {
         writes.interrupt();
         return postmaster.suspend();
       case 'wake':
-        return postmaster.wake();
+        // A server is also woken without a lease, to finish its shutdown. The packet filter stops its TCP clients.
+        return postmaster.running()?.status === 'stopping' ? postmaster.wakeToShutDown(true) : postmaster.wake();
       case 'demote-suspended':
         return writes.demoteSuspended(command.isBlocked);
       case 'kill':

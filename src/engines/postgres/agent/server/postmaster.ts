@@ -43,6 +43,9 @@ const MAX_RETRY_MS = 30_000;
 /** A server that takes longer to shut down is killed. */
 const SHUTDOWN_TIMEOUT_MS = 60_000;
 
+/** Longer than any fence waits, so that the monitor treats a session that does not end like a silent server. */
+const SESSIONS_END_MS = 10_000;
+
 /** Without `update_process_title`, a title has no activity. */
 const SESSION_TITLE = /^(?!walsender ).*? (?<peer>\[local\]|\S+\(\d+\)) ?(?<activity>.*)/s;
 const OUTSIDE_STATEMENT = /^(?:idle|authentication|startup)/;
@@ -200,16 +203,33 @@ export class Postmaster {
    * finish a commit and acknowledge it. So this throws if a session is in a statement, and its client can be reached.
    */
   wakeToShutDown(isBlocked: boolean): void {
-    const { site } = this.#options;
-    const sessions = processesIn(site.dataDir, SERVER_PROGRAMS).flatMap((pid) => {
-      const { peer, activity = '' } = SESSION_TITLE.exec(clientTitleOf(pid, site))?.groups ?? {};
-      return peer === undefined ? [] : [{ pid, activity, isReachable: peer === '[local]' || !isBlocked }];
-    });
-    const active = sessions.find(({ activity, isReachable }) => isReachable && !OUTSIDE_STATEMENT.test(activity));
+    const sessions = this.#clientSessions();
+    const active = sessions.find(
+      ({ activity, isLocal }) => (isLocal || !isBlocked) && !OUTSIDE_STATEMENT.test(activity),
+    );
     if (active !== undefined) throw new Error(`stays suspended: process ${active.pid} could acknowledge a commit`);
     for (const { pid } of sessions) signal(pid, 'SIGTERM');
     signal(this.running()?.pid ?? 0, 'SIGINT');
     this.wake();
+  }
+
+  /**
+   * Turns a smart shutdown, during which open sessions still commit, into a fast one. Resolves when no client has a
+   * session left.
+   */
+  async hastenShutdown({ pid }: PidFile): Promise<void> {
+    signal(pid, 'SIGINT');
+    const hasEnded = (): boolean => this.#clientSessions().length === 0;
+    await pollUntil(this.#options.site.timers, hasEnded, { timeoutMs: SESSIONS_END_MS, everyMs: 5 });
+    if (!hasEnded()) throw new Error('is shutting down, but still has sessions');
+  }
+
+  #clientSessions(): readonly { readonly pid: number; readonly activity: string; readonly isLocal: boolean }[] {
+    const { site } = this.#options;
+    return processesIn(site.dataDir, SERVER_PROGRAMS).flatMap((pid) => {
+      const { peer, activity = '' } = SESSION_TITLE.exec(clientTitleOf(pid, site))?.groups ?? {};
+      return peer === undefined ? [] : [{ pid, activity, isLocal: peer === '[local]' }];
+    });
   }
 
   /** Before it exits, a primary sends its remaining WAL to the connected standbys. */

@@ -115,8 +115,10 @@ export class Writes {
     void startsAsStandby(site).catch((err: unknown) => log.warn({ err }, 'cannot write standby.signal'));
     if (running === null) return postmaster.kill();
     // Recovery can take minutes, during which the server rejects connections.
-    const isRecovering = running.status === 'standby' || (running.status === 'starting' && wasStartedAsStandby(site));
+    const isInTransit = running.status === 'starting' || running.status === 'stopping';
+    const isRecovering = running.status === 'standby' || (isInTransit && wasStartedAsStandby(site));
     if (this.fencedMs() !== null || (isRecovering && !wasPromoted(site, running))) return;
+    if (running.status === 'stopping') return postmaster.hastenShutdown(running);
     await hbaFence.find();
     if (!this.isPrimary(await sessions.facts())) return;
     const throwIfCancelled = (): string => {
