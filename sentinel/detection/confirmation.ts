@@ -9,7 +9,7 @@ import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { missingMs } from '../state/detector.js';
 import { activityOf, isReturning } from './activity.js';
-import { hasLostData, isFixedMasterAhead, isMasterStillBest } from './lost-data.js';
+import { hasLostData, isFixedMasterAhead, isMasterStillBest, othersOf } from './lost-data.js';
 import { successors } from './successor.js';
 import { localVerdict, pastFailureOf } from './past-failures.js';
 import { isMasterFixed } from '../members/fixed-master.js';
@@ -30,8 +30,12 @@ export function awaitsSoleCopy(state: State): boolean {
   if (master === undefined || state.config.resyncsByItself !== true) return false;
   const health = healthOf(state, master);
   const { isFenced, refusal, countedReplicas = [] } = health.report ?? {};
-  return isFenced === false && refusal === null && countedReplicas.length === 0 && isReturning(state, health);
+  if (isFenced !== false || refusal !== null || countedReplicas.length > 0 || !isReturning(state, health)) return false;
+  return othersOf(state, health).every(({ linkedAtMs }) => linkedAtMs + COUNTED_AFTER_MS < (health.reportedAtMs ?? 0));
 }
+
+/** A master may count a replica this much later than the replica reports its link. */
+const COUNTED_AFTER_MS = 1000;
 
 /** For this long after a busy master was replaced, the same trouble on its successor counts as having followed. */
 const BUSY_AGAIN_MS = 300_000;

@@ -294,6 +294,7 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
     });
   }
   if (withholdsFullSyncs(state)) renewFullSyncRule(state, health, before);
+  if (report.upstream?.isLinked === true && before?.upstream?.isLinked !== true) health.linkedAtMs = state.now;
   if (state.config.resyncsByItself === true) noteDropped(state, health, before);
   health.isKeepingUp = isKeepingUp(state, report);
   maybeRaiseHighWaterMark(state, health, { before, report });

@@ -6,8 +6,8 @@ import type { MonitorId, Epoch, ServerId } from '../model/ids.js';
 import { virtualAddressNotes } from '../fencing/virtual-address.js';
 import { activityOf, isAtWork } from '../detection/activity.js';
 import {
-  currentBackoff,
   awaitsSoleCopy,
+  currentBackoff,
   isBusyAgain,
   isFailoverAllowed,
   isLossUnconfirmed,

@@ -20,6 +20,8 @@ export interface ServerHealth {
   progress: readonly Progress[];
   /** Whether it kept up with the writes of the master when it last reported. */
   isKeepingUp: boolean;
+  /** When the server was last seen to have connected to its master. */
+  linkedAtMs: number;
   /** Whether its master has closed its link, although the server still reports the link. */
   isDropped: boolean;
   /** In how many consecutive reports its master has listed no replica, while the server reported a link. */
@@ -118,6 +120,7 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     process: null,
     inspectedAtMs: Number.NEGATIVE_INFINITY,
     isInspecting: false,
+    linkedAtMs: Number.NEGATIVE_INFINITY,
     isDropped: false,
     unlistedReports: 0,
     resyncingAtMs: Number.NEGATIVE_INFINITY,

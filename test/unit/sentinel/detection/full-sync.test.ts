@@ -84,6 +84,22 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
     expect(summary).to.include('No replica can take over');
   });
 
+  it('does not wait for a crashed master if a replica has connected since its last report', () => {
+    const world = started(undefined, { hasWatchdog: true });
+    const streams = world.network.streams.bind(world.network);
+    world.network.streams = () => false;
+    world.run(2500);
+    world.network.streams = streams;
+    world.runUntil('a link', () => healthOf(world.host(6).state!, world.server(6).id).report!.upstream!.isLinked);
+    for (const n of [5, 6, 7]) {
+      const health = healthOf(world.host(n).state!, world.server(5).id);
+      health.report &&= { ...health.report, countedReplicas: [] };
+    }
+    world.killServer(5);
+    world.run(500);
+    expect(writableServers(world)).to.have.length(1);
+  });
+
   it('accepts a master that cannot prove its lineage once its replicas have been gone for reboot_after', () => {
     const world = started();
     world.server(5).reportsAncestor = false;
