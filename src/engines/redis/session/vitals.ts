@@ -24,23 +24,23 @@ const SECTIONS = ['memory', 'persistence', 'keyspace'];
 
 /** Its commands are batched with the rest of the probe. Unreadable values count as healthy. */
 export function createVitalsReader(link: RedisLink, timers: Timers, joinsInfo: boolean): () => Promise<Vitals> {
-  let vitals: Vitals = { memory: undefined, isUnableToSave: false, hasData: null, hasLog: false };
-  let nextReadMs = Number.NEGATIVE_INFINITY;
+  let cached: { readonly vitals: Vitals; readonly untilMs: number } | null = null;
   return async () => {
     const nowMs = timers.nowMs();
-    if (nowMs < nextReadMs) return vitals;
-    nextReadMs = nowMs + FRESH_MS;
+    if (cached !== null && nowMs < cached.untilMs) return cached.vitals;
     const replies = joinsInfo
       ? [await link.call('INFO', ...SECTIONS)]
       : await Promise.all(SECTIONS.map((section) => link.call('INFO', section)));
     const info = replies.map(textOf).join('\n');
     const databases = replies.at(-1)?.kind === 'value' ? databasesOf(info) : null;
-    vitals = {
+    const vitals = {
       memory: memoryOf(info, databases),
       isUnableToSave: hasAofFailed(info) || (hasSnapshotFailed(info) && (await stopsWrites(link))),
       hasData: databases === null ? null : databases.length > 0,
       hasLog: findField(info, 'aof_enabled') === '1',
     };
+    // While it loads, Redis reports no append-only file, and perhaps no keys.
+    cached = findField(info, 'loading') === '1' ? null : { vitals, untilMs: nowMs + FRESH_MS };
     return vitals;
   };
 }

@@ -31,6 +31,20 @@ describe('a Redis server that loads its data', () => {
     answered(await quorate.probe(TIMEOUT_MS));
   });
 
+  it('is reported with its append-only file and its data as soon as it has loaded them', async () => {
+    const server = await startRedis({ host: freshHost(), port: 6379, args: [...SLOW_LOADING, 'appendonly yes'] });
+    await server.cli('EVAL', "for n = 1, 1500 do redis.call('SET', n, string.rep('x', 100)) end", '0');
+    await server.cli('BGREWRITEAOF');
+    await waitFor('the rewrite', async () => /aof_rewrite_in_progress:0/.test(String(await server.cli('INFO'))));
+    const restarted = server.restart();
+    const quorate = attach(server.id);
+    await waitFor('it is loading', async () => (await quorate.probe(TIMEOUT_MS)).kind === 'loading');
+    let result = await quorate.probe(TIMEOUT_MS);
+    await waitFor('it has loaded', async () => (result = await quorate.probe(TIMEOUT_MS)).kind === 'answered');
+    expect(result).to.include({ hasLog: true, hasData: true });
+    await restarted;
+  });
+
   it('is reported as syncing, not as loading, while a replica loads its first sync', async () => {
     const master = await startRedis({ host: freshHost(), port: 6379, args: ['enable-debug-command yes'] });
     await master.cli('DEBUG', 'POPULATE', '1500', 'key', '100');
