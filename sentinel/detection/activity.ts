@@ -43,9 +43,13 @@ export function isReturning({ now, config }: State, health: ServerHealth): boole
   return now - sinceMs <= config.downAfterMs && (health.reportedAtMs ?? Number.NEGATIVE_INFINITY) < sinceMs;
 }
 
-/** Whether the server has restarted from its log. Its data cannot be compared then, but are probably complete. */
-export function isReplayed({ record: { highWaterMark } }: State, { report, unansweredSinceMs }: ServerHealth): boolean {
-  if (report?.hasLog !== true || report.hasData !== true || unansweredSinceMs !== null) return false;
+/**
+ * Whether the server has restarted from its log, and has not been lost again since. Its data cannot be compared then, but
+ * are probably complete.
+ */
+export function isReplayed({ record: { highWaterMark }, config, now }: State, health: ServerHealth): boolean {
+  const { report } = health;
+  if (report?.hasLog !== true || report.hasData !== true || missingMs(health, now) > config.downAfterMs) return false;
   return highWaterMark !== null && report.position !== null && sharedLineage(highWaterMark, report.position) === null;
 }
 

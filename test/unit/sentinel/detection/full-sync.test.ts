@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { waivedReplicas, type Effect, type ServerReport } from '../../../../sentinel/index.js';
+import { successors } from '../../../../sentinel/detection/successor.js';
 import { healthOf } from '../../../../sentinel/state/server-health.js';
 import { watchLastCopies } from '../../../../src/simulator/checkers/last-copy.js';
 import { isHealthy, summaryOf, writableServers } from '../../../../src/simulator/model/group-health.js';
@@ -167,6 +168,18 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
       expect(hasReportedLoss()).to.equal(false);
     });
   }
+
+  it('allows no lag until a master that has restarted from its log has been silent for down_after', () => {
+    const world = withReplicasBehind(6, 7);
+    const state = world.host(6).state!;
+    const health = healthOf(state, world.server(5).id);
+    const position = { lineage: 'replayed', offset: 0, ancestors: [] };
+    health.report &&= { ...health.report, position, hasLog: true };
+    health.unansweredSinceMs = state.now - 1;
+    expect(successors(state)).to.have.length(0);
+    health.unansweredSinceMs -= state.config.downAfterMs;
+    expect(successors(state)).to.have.length(2);
+  });
 
   it('promotes a replica that is behind if the master has not returned after down_after', () => {
     const world = withReplicasBehind(6, 7);
