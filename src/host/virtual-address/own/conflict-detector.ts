@@ -33,6 +33,8 @@ export class ConflictDetector {
   readonly #options: ConflictDetectorOptions;
   readonly #stopListening: () => void;
   #probedAtMs = Number.NEGATIVE_INFINITY;
+  /** Resolves when the replies to the latest probe have been read. */
+  #probing = Promise.resolve();
   #holder: Holder | null = null;
   /** The MAC address that was last found to belong to a host of the group. */
   #peer = { mac: '', atMs: Number.NEGATIVE_INFINITY };
@@ -49,10 +51,9 @@ export class ConflictDetector {
     if (state === null || timers.nowMs() - this.#probedAtMs < FRESH_MS) return;
     this.#probedAtMs = timers.nowMs();
     this.#holder = null;
-    const frame = probeOf(wanted.address, state.mac);
-    for (let n = 0; n < PROBES; n++) timers.after((n * PROBE_MS) / PROBES, () => void link.sendFrame(frame));
+    this.#probing = this.#sendProbes(probeOf(wanted.address, state.mac));
     // Identify the responder now, ahead of the claim.
-    timers.after(PROBE_MS, () => void this.#lookUp());
+    void this.#probing.then(() => this.#lookUp());
   }
 
   /**
@@ -72,8 +73,8 @@ export class ConflictDetector {
   /** The MAC address that responds for the address, or else the one in the neighbour table, or null. */
   async findHolder(timeoutMs: number): Promise<string | null> {
     const { link, timers, wanted } = this.#options;
-    const untilMs = timers.nowMs() + REPORT_WAIT_MS;
     await this.#probed();
+    const untilMs = timers.nowMs() + REPORT_WAIT_MS;
     while (this.#holder === null && timers.nowMs() < untilMs) await pause(timers, PROBE_MS);
     if (this.#holder !== null) return this.#holder.mac;
     const entries = await link.kernel.neighbours(timeoutMs);
@@ -92,11 +93,22 @@ export class ConflictDetector {
   }
 
   /** Starts a probe unless a recent one exists, and waits for replies. */
-  async #probed(): Promise<void> {
-    const { timers } = this.#options;
+  #probed(): Promise<void> {
     this.probe();
-    const restMs = this.#probedAtMs + PROBE_MS - timers.nowMs();
-    if (restMs > 0) await pause(timers, restMs);
+    return this.#probing;
+  }
+
+  /**
+   * On a busy host, `quorate-wire` may send the probe or relay the reply after `PROBE_MS`. The program works in order,
+   * so its answer to a netlink request shows that it has done either.
+   */
+  async #sendProbes(frame: Buffer): Promise<void> {
+    const { link, timers } = this.#options;
+    link.sendFrame(frame);
+    await link.kernel.list(LOOKUP_TIMEOUT_MS);
+    for (let n = 1; n < PROBES; n++) timers.after((n * PROBE_MS) / PROBES, () => void link.sendFrame(frame));
+    await pause(timers, PROBE_MS);
+    await link.kernel.list(LOOKUP_TIMEOUT_MS);
   }
 
   async #lookUp(): Promise<void> {
