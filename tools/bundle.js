@@ -80,8 +80,7 @@ const services = [
   'main/quorate-backup.js',
   'main/quorate-container.js',
 ];
-// The simulator's threads load seed-worker.js by its file name.
-const programs = [...services, 'simulator/seed-worker.js', ...largeCommands];
+const programs = [...services, ...largeCommands];
 const { metafile } = await build({
   ...COMMON,
   // The output is flat, because esbuild writes the paths of external files relative to the output directory.
@@ -97,5 +96,5 @@ for (const name of readdirSync('dist/programs')) {
 }
 
 function flat(module) {
-  return module.replace(/^(main|simulator)\/|\.js$/g, '').replaceAll('/', '-');
+  return module.replace(/^main\/|\.js$/g, '').replaceAll('/', '-');
 }

@@ -2,9 +2,6 @@
 
 import { AppError } from '../platform/errors.js';
 
-const SIMULATOR_OPTIONS =
-  'arbiters foreign members sync policies tokens leases clocks acts fence without exhaustive budget stop';
-
 const REPLACEMENTS: readonly (readonly [removed: string, replacement: string])[] = [
   ['init', 'ts rejoin'],
   ['log', 'ts history --all'],
@@ -16,9 +13,7 @@ const REPLACEMENTS: readonly (readonly [removed: string, replacement: string])[]
   ['failover --here', 'ts switchover --local'],
   ['failover --at', 'ts switchover --at'],
   ...['rejoin', 'replace host', 'rolling'].map((name) => [`${name} --wait`, '--timeout'] as const),
-  ...SIMULATOR_OPTIONS.split(' ').map(
-    (name) => [`simulate --${name}`, 'npm run simulate in a source checkout'] as const,
-  ),
+  ['simulate', 'npm run simulate in a source checkout'],
 ];
 
 /** Explains a rejected command line, given without its global options; null if it uses nothing that was removed. */

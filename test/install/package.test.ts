@@ -33,11 +33,10 @@ describe('the Debian package, unpacked outside the checkout', function () {
     rmSync(dir, { recursive: true, force: true });
   });
 
-  it('has the programs, and the worker threads of the simulator', async () => {
+  it('has the programs', async () => {
     const { version } = readManifest();
     expect(await run('quorate', '--version')).to.equal(`${version}\n`);
     expect(await run('quorated', '--version')).to.equal(`quorated ${version}\n`);
-    expect(await run('quorate', 'simulate', '--seeds', '2', '--jobs', '2')).to.include('0 violations');
   });
 
   it('imports nothing but its own files and Node', () => {

@@ -11,6 +11,8 @@ const SHELL = [...readSources('src'), ...readSources('packages')];
 const TESTS = readSources('test');
 const TOOLS = readSources('tools');
 const PRODUCT = [...CORE, ...SHELL];
+/** The simulator judges the product, so its code follows the same rules. */
+const STRICT = [...PRODUCT, ...readSources('tools/simulator')];
 const EVERYTHING = [...PRODUCT, ...TESTS, ...TOOLS];
 
 describe('the source', () => {
@@ -19,7 +21,7 @@ describe('the source', () => {
   });
 
   it('has no function over 70 lines or with more than four parameters', () => {
-    const functions = PRODUCT.flatMap(functionsOf);
+    const functions = STRICT.flatMap(functionsOf);
     expect(functions.length).to.be.above(1000);
     expect(placesWhere(functions, ({ lines }) => lines > 70)).to.deep.equal([]);
     expect(placesWhere(functions, ({ parameters }) => parameters > 4)).to.deep.equal([]);
@@ -31,20 +33,20 @@ describe('the source', () => {
   });
 
   const FORBIDDEN: readonly (readonly [what: string, pattern: RegExp, part: 'text' | 'code', files: SourceFile[]])[] = [
-    ['any', /(?<![.\w])any\b(?!:)/, 'code', PRODUCT],
-    ['non-null assertion', /[\w)\]]!(?!=)/, 'code', PRODUCT],
+    ['any', /(?<![.\w])any\b(?!:)/, 'code', STRICT],
+    ['non-null assertion', /[\w)\]]!(?!=)/, 'code', STRICT],
     [
       'suppressed compiler or linter error',
       /@ts-(?:ignore|expect-error|nocheck)|(?:oxlint|eslint)-disable|biome-ignore/,
       'text',
-      PRODUCT,
+      STRICT,
     ],
     ['default export', /\bexport\s+default\b/, 'code', EVERYTHING],
     ['barrel', /\bexport\s+\*/, 'code', EVERYTHING],
-    ['module-level variable', /^(?:export )?(?:let|var)\b/m, 'code', PRODUCT],
-    ['result of JSON.parse with a type assertion', /\bJSON\.parse\([^;]*\)\s+as\b/, 'code', PRODUCT],
-    ['repeating timer', /\bsetInterval\b/, 'code', PRODUCT],
-    ['empty catch', /\bcatch\s*(?:\([^)]*\))?\s*\{\s*\}/, 'text', PRODUCT],
+    ['module-level variable', /^(?:export )?(?:let|var)\b/m, 'code', STRICT],
+    ['result of JSON.parse with a type assertion', /\bJSON\.parse\([^;]*\)\s+as\b/, 'code', STRICT],
+    ['repeating timer', /\bsetInterval\b/, 'code', STRICT],
+    ['empty catch', /\bcatch\s*(?:\([^)]*\))?\s*\{\s*\}/, 'text', STRICT],
     ['test with .only or .skip', /\b(?:it|describe)\.(?:only|skip)\b/, 'code', TESTS],
   ];
   for (const [what, pattern, part, files] of FORBIDDEN) {
@@ -81,7 +83,7 @@ describe('the borders', () => {
   });
 
   it('allow no cycles of imports, not even of types', () => {
-    expect(findCycle(PRODUCT)).to.equal(null);
+    expect(findCycle(STRICT)).to.equal(null);
   });
 
   it('let each folder import only from the folders below it', () => {

@@ -93,23 +93,6 @@ export const TOOL_COMMANDS: readonly Entry[] = [
       return EXIT.ok;
     },
   }),
-  defineCommand({
-    name: 'simulate',
-    summary: 'test the voting core in simulated clusters',
-    example: 'simulate --seeds 1000',
-    options: {
-      '--seeds <count>': 'number of seeds to run (default: 100)',
-      '--from <seed>': 'first seed (default: 1)',
-      '--seed <seed>': 'run only this seed',
-      '--jobs <count>': 'number of parallel jobs (default: one per core)',
-      '--monitors <count>': 'monitors per cluster, 2 to 7',
-      '--servers <count>': 'servers per cluster',
-      '--mixed': 'cycle through all kinds of cluster',
-      '--trace': 'print a full trace of the last run',
-      ...JSON_OUTPUT,
-    },
-    run: async (io, options) => (await import('./simulate/simulate.js')).runSimulation(io, options),
-  }),
 ];
 
 function requestOf(

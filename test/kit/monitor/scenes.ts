@@ -4,7 +4,7 @@ import { forecast, hostOf, inspect, previewOf, type GroupSnapshot, type State } 
 import { eventDocument, type EventDocument } from '../../../src/api/event.js';
 import type { GroupSettings } from '../../../src/api/supervisor.js';
 import { createEventList } from '../../../src/events/history/event-list.js';
-import type { World } from '../../../src/simulator/world/world.js';
+import type { World } from '../../../tools/simulator/world/world.js';
 import { createRecordingWorld } from '../worlds/recording-world.js';
 import { createFakeSupervisor, type FakeSupervisor } from './fake-supervisor.js';
 import { NOW_UNIX_MS } from './sample-snapshot.js';

@@ -1,6 +1,6 @@
 // The default scenario options for tests.
 
-import type { ScenarioOptions } from '../../../src/simulator/scenario/scenario.js';
+import type { ScenarioOptions } from '../../../tools/simulator/scenario/scenario.js';
 
 /** Worlds of any size, with leases. */
 export const ANY_WORLD: ScenarioOptions = {

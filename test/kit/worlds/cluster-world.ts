@@ -9,7 +9,7 @@ import {
   type Effect,
   type Outcome,
 } from '../../../sentinel/index.js';
-import { World, type WorldOptions } from '../../../src/simulator/world/world.js';
+import { World, type WorldOptions } from '../../../tools/simulator/world/world.js';
 import { CORE_CHECKERS } from './random-faults.js';
 
 /** The outcomes which promise that the change is never applied. */

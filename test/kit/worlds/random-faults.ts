@@ -1,12 +1,12 @@
 // Generates sequences of faults with fast-check and runs them in a simulated world.
 
 import * as fc from 'fast-check';
-import { watchElections } from '../../../src/simulator/checkers/elections.js';
-import { watchDurability } from '../../../src/simulator/checkers/durability.js';
-import { watchMembers } from '../../../src/simulator/checkers/members.js';
-import { watchPromotions } from '../../../src/simulator/checkers/promotions.js';
-import { HOST_FAULTS, injectFault, repair, type Fault } from '../../../src/simulator/scenario/faults.js';
-import { World, type WorldOptions } from '../../../src/simulator/world/world.js';
+import { watchElections } from '../../../tools/simulator/checkers/elections.js';
+import { watchDurability } from '../../../tools/simulator/checkers/durability.js';
+import { watchMembers } from '../../../tools/simulator/checkers/members.js';
+import { watchPromotions } from '../../../tools/simulator/checkers/promotions.js';
+import { HOST_FAULTS, injectFault, repair, type Fault } from '../../../tools/simulator/scenario/faults.js';
+import { World, type WorldOptions } from '../../../tools/simulator/world/world.js';
 
 export interface FaultPlan {
   readonly seed: number;

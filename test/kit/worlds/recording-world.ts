@@ -2,7 +2,7 @@
 
 import type { Effect, MonitorId } from '../../../sentinel/index.js';
 import { createEventIds, type ReportedEvent } from '../../../src/api/event-id.js';
-import { World, type WorldOptions } from '../../../src/simulator/world/world.js';
+import { World, type WorldOptions } from '../../../tools/simulator/world/world.js';
 
 export function createRecordingWorld(
   group: string,

@@ -9,8 +9,8 @@ import {
   isHealthy,
   summaryOf,
   writableServers,
-} from '../../../src/simulator/model/group-health.js';
-import { injectFault } from '../../../src/simulator/scenario/faults.js';
+} from '../../../tools/simulator/model/group-health.js';
+import { injectFault } from '../../../tools/simulator/scenario/faults.js';
 import { previewText } from '../../../src/texts/forecast-text.js';
 import { answerOf, type Answer } from '../../../src/texts/refusals.js';
 import type { CrashPoint, Session } from './scenario-interpreter.js';

@@ -3,7 +3,7 @@
 import type { CoreConfig } from '../../../sentinel/model/config.js';
 import type { Effect } from '../../../sentinel/model/effect.js';
 import { serverId } from '../../../sentinel/model/ids.js';
-import { World } from '../../../src/simulator/world/world.js';
+import { World } from '../../../tools/simulator/world/world.js';
 import { S } from './lab.js';
 import { CORE_CHECKERS } from './random-faults.js';
 import { COMMANDS } from './scenario-commands.js';

@@ -59,7 +59,7 @@ describe('the completion of ts', () => {
     ],
     [
       ['ts', 's'],
-      ['status', 'show', 'switchover', 'setup', 'simulate'],
+      ['status', 'show', 'switchover', 'setup'],
     ],
     [
       ['ts', 'show', ''],

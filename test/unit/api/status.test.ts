@@ -3,7 +3,7 @@ import type { Note } from '../../../sentinel/index.js';
 import { createGroupViews } from '../../../src/api/cluster-view.js';
 import { statusDocument, statusDocumentSchema, type StatusDocument } from '../../../src/api/status.js';
 import type { Supervisor } from '../../../src/api/supervisor.js';
-import type { World } from '../../../src/simulator/world/world.js';
+import type { World } from '../../../tools/simulator/world/world.js';
 import { EVERY_NOTE } from '../../kit/monitor/every-note.js';
 import { createFakeSupervisor } from '../../kit/monitor/fake-supervisor.js';
 import { NOW_UNIX_MS, sampleServer, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';

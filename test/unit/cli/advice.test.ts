@@ -157,7 +157,7 @@ function stringsOf({ text, comments }: SourceFile): string {
 
 /** These would write files, start programs or wait for input. */
 function isHarmless([name, action]: readonly string[]): boolean {
-  return action !== 'edit' && !['report', 'run', 'rolling', 'watch', 'simulate', 'setup', 'join'].includes(name ?? '');
+  return action !== 'edit' && !['report', 'run', 'rolling', 'watch', 'setup', 'join'].includes(name ?? '');
 }
 
 /** Prose may name a command without its operands, which are then taken from its example. */

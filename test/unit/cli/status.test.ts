@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { StatusDocument } from '../../../src/api/status.js';
 import { renderStatus } from '../../../src/cli/tables/status-table.js';
 import { withLocalTimes } from '../../../src/platform/values/times.js';
-import type { World } from '../../../src/simulator/world/world.js';
+import type { World } from '../../../tools/simulator/world/world.js';
 import { EVERY_NOTE } from '../../kit/monitor/every-note.js';
 import { ask, startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { NOW_UNIX_MS, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';

@@ -3,8 +3,8 @@ import { inspect, step, takeEffects, tick } from '../../../sentinel/core.js';
 import type { Input, Message } from '../../../sentinel/index.js';
 import { deadline } from '../../../sentinel/deadline.js';
 import { E, Lab, M, S, recordOf, reportOf, groupStateOf } from '../../kit/worlds/lab.js';
-import { World } from '../../../src/simulator/world/world.js';
-import { agreedMaster, isHealthy } from '../../../src/simulator/model/group-health.js';
+import { World } from '../../../tools/simulator/world/world.js';
+import { agreedMaster, isHealthy } from '../../../tools/simulator/model/group-health.js';
 
 describe('the core', () => {
   it('returns each effect once', () => {

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { leaseInUse, type CoreConfig, type Effect } from '../../../sentinel/index.js';
-import { watchLeases } from '../../../src/simulator/checkers/leases.js';
-import { isHealthy } from '../../../src/simulator/model/group-health.js';
-import { World } from '../../../src/simulator/world/world.js';
+import { watchLeases } from '../../../tools/simulator/checkers/leases.js';
+import { isHealthy } from '../../../tools/simulator/model/group-health.js';
+import { World } from '../../../tools/simulator/world/world.js';
 
 describe('new settings in a healthy group', () => {
   for (const [fromMs, toMs, diskMs] of [

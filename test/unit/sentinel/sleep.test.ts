@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { inspect, isReadyForRestart, priorityOf, type Effect, type Input } from '../../../sentinel/index.js';
-import { agreedMaster, isHealthy, writableServers } from '../../../src/simulator/model/group-health.js';
-import { World } from '../../../src/simulator/world/world.js';
+import { agreedMaster, isHealthy, writableServers } from '../../../tools/simulator/model/group-health.js';
+import { World } from '../../../tools/simulator/world/world.js';
 import { Lab, M, S, heartbeatOf, viewOf } from '../../kit/worlds/lab.js';
 
 const settings = { downAfterMs: 5000, lease: { lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 } };

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { runSeed } from '../../../src/simulator/run-seed.js';
-import { drawScenario, type ScenarioOptions } from '../../../src/simulator/scenario/scenario.js';
+import { runSeed } from '../../../tools/simulator/run-seed.js';
+import { drawScenario, type ScenarioOptions } from '../../../tools/simulator/scenario/scenario.js';
 import { ANY_WORLD } from '../../kit/worlds/any-world.js';
 
 describe('a simulated world', () => {

@@ -1,15 +1,13 @@
 import { expect } from 'chai';
-import { inlineRunner, startRunner, type Runner } from '../../../src/simulator/runners.js';
-import { BATCH_SEEDS, simulate, type Totals } from '../../../src/simulator/simulate.js';
+import { inlineRunner, type Runner } from '../../../tools/simulator/runners.js';
+import { startRunners } from '../../../tools/simulator/threads.js';
+import { BATCH_SEEDS, simulate, type Totals } from '../../../tools/simulator/simulate.js';
 import { ANY_WORLD } from '../../kit/worlds/any-world.js';
-
-/** Threads run the compiled program. */
-const PROGRAM = new URL('../../../dist/src/simulator/seed-worker.js', import.meta.url);
 
 describe('several runners', () => {
   it('give the same results as one, in the same order', async () => {
     const alone = await run([inlineRunner()]);
-    const together = await run([startRunner(PROGRAM), startRunner(PROGRAM)]);
+    const together = await run(await startRunners(2));
     expect(together).to.deep.equal(alone);
     expect(alone.length).to.equal(3 * BATCH_SEEDS);
   });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { campaign } from '../../../../sentinel/consensus/election.js';
-import { agreedMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
-import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
+import { agreedMaster, isHealthy } from '../../../../tools/simulator/model/group-health.js';
+import { World, type WorldOptions } from '../../../../tools/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
 
 const settings = { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } };

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { isCampaignDue } from '../../../../sentinel/consensus/candidacy.js';
-import { writableServers } from '../../../../src/simulator/model/group-health.js';
-import { startClients } from '../../../../src/simulator/world/clients.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { writableServers } from '../../../../tools/simulator/model/group-health.js';
+import { startClients } from '../../../../tools/simulator/world/clients.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import type { Heartbeat } from '../../../../sentinel/model/message.js';
 import { Lab, M, S, at, heartbeatOf, viewOf } from '../../../kit/worlds/lab.js';
 

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { acknowledgementsStep } from '../../../../sentinel/detection/acknowledgements.js';
-import { watchCommits } from '../../../../src/simulator/checkers/acknowledged-writes.js';
-import { agreedMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
-import { startClients } from '../../../../src/simulator/world/clients.js';
-import { startAgents } from '../../../../src/simulator/world/synchronous-replication.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { watchCommits } from '../../../../tools/simulator/checkers/acknowledged-writes.js';
+import { agreedMaster, isHealthy } from '../../../../tools/simulator/model/group-health.js';
+import { startClients } from '../../../../tools/simulator/world/clients.js';
+import { startAgents } from '../../../../tools/simulator/world/synchronous-replication.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { E, Lab, S, groupStateOf, recordOf } from '../../../kit/worlds/lab.js';
 
 const FAR_BEHIND = 1_000_000;

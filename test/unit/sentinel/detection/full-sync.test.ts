@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import { waivedReplicas, type Effect, type ServerReport } from '../../../../sentinel/index.js';
 import { successors } from '../../../../sentinel/detection/successor.js';
 import { healthOf } from '../../../../sentinel/state/server-health.js';
-import { watchLastCopies } from '../../../../src/simulator/checkers/last-copy.js';
-import { isHealthy, summaryOf, writableServers } from '../../../../src/simulator/model/group-health.js';
-import { injectFault } from '../../../../src/simulator/scenario/faults.js';
-import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
+import { watchLastCopies } from '../../../../tools/simulator/checkers/last-copy.js';
+import { isHealthy, summaryOf, writableServers } from '../../../../tools/simulator/model/group-health.js';
+import { injectFault } from '../../../../tools/simulator/scenario/faults.js';
+import { World, type WorldOptions } from '../../../../tools/simulator/world/world.js';
 
 const settings = {
   lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 },

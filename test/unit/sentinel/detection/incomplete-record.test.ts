@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
-import type { ModelServer } from '../../../../src/simulator/model/model-server.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { isHealthy, writableServers } from '../../../../tools/simulator/model/group-health.js';
+import type { ModelServer } from '../../../../tools/simulator/model/model-server.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 
 const COMPLETE = 5000;
 

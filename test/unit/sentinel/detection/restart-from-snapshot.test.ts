@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { inspect, type Effect } from '../../../../sentinel/index.js';
-import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
-import type { ModelServer } from '../../../../src/simulator/model/model-server.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { isHealthy, writableServers } from '../../../../tools/simulator/model/group-health.js';
+import type { ModelServer } from '../../../../tools/simulator/model/model-server.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const SAVED = 5000;

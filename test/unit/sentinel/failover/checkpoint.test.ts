@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
-import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
-import type { Observer } from '../../../../src/simulator/model/cluster.js';
-import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
-import { injectFault, repair } from '../../../../src/simulator/scenario/faults.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { watchLeases } from '../../../../tools/simulator/checkers/leases.js';
+import { watchWriters } from '../../../../tools/simulator/checkers/one-writer.js';
+import type { Observer } from '../../../../tools/simulator/model/cluster.js';
+import { isHealthy, writableServers } from '../../../../tools/simulator/model/group-health.js';
+import { injectFault, repair } from '../../../../tools/simulator/scenario/faults.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { S } from '../../../kit/worlds/lab.js';
 import { CORE_CHECKERS, plans, runs } from '../../../kit/worlds/random-faults.js';
 

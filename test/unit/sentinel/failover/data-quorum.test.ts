@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { watchCommits } from '../../../../src/simulator/checkers/acknowledged-writes.js';
-import { agreedMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
-import type { BreakableRule } from '../../../../src/simulator/model/cluster.js';
-import { startAgents } from '../../../../src/simulator/world/synchronous-replication.js';
-import { startClients } from '../../../../src/simulator/world/clients.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { watchCommits } from '../../../../tools/simulator/checkers/acknowledged-writes.js';
+import { agreedMaster, isHealthy } from '../../../../tools/simulator/model/group-health.js';
+import type { BreakableRule } from '../../../../tools/simulator/model/cluster.js';
+import { startAgents } from '../../../../tools/simulator/world/synchronous-replication.js';
+import { startClients } from '../../../../tools/simulator/world/clients.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 
 const FAR_BEHIND = 1_000_000;
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { forecast, inspect, type CoreConfig } from '../../../../sentinel/index.js';
-import { agreedMaster, isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { agreedMaster, isHealthy, writableServers } from '../../../../tools/simulator/model/group-health.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { prospectText } from '../../../../src/texts/forecast-text.js';
 import { noteText } from '../../../../src/texts/notes.js';
 import { S } from '../../../kit/worlds/lab.js';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { previewOf, type PreviewedChange } from '../../../../sentinel/index.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { answerOf } from '../../../../src/texts/refusals.js';
 import { S } from '../../../kit/worlds/lab.js';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { isHealthy, writableServers } from '../../../../tools/simulator/model/group-health.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const BYTES = 5000;

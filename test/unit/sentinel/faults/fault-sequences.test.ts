@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
-import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
-import { isHealthy, summaryOf, writableServers } from '../../../../src/simulator/model/group-health.js';
-import { injectFault } from '../../../../src/simulator/scenario/faults.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { watchLeases } from '../../../../tools/simulator/checkers/leases.js';
+import { watchWriters } from '../../../../tools/simulator/checkers/one-writer.js';
+import { isHealthy, summaryOf, writableServers } from '../../../../tools/simulator/model/group-health.js';
+import { injectFault } from '../../../../tools/simulator/scenario/faults.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
 import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
 

@@ -1,16 +1,16 @@
 import { expect } from 'chai';
 import type { Effect } from '../../../../sentinel/model/effect.js';
 import type { MonitorId } from '../../../../sentinel/model/ids.js';
-import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
-import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
+import { watchLeases } from '../../../../tools/simulator/checkers/leases.js';
+import { watchWriters } from '../../../../tools/simulator/checkers/one-writer.js';
 import {
   agreedMaster,
   hasNoChangeUnderway,
   hasOneMaster,
   isHealthy,
   summaryOf,
-} from '../../../../src/simulator/model/group-health.js';
-import { World } from '../../../../src/simulator/world/world.js';
+} from '../../../../tools/simulator/model/group-health.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
 
 /**

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import type { Effect } from '../../../../sentinel/model/effect.js';
 import type { MonitorId } from '../../../../sentinel/model/ids.js';
 import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
-import { World } from '../../../../src/simulator/world/world.js';
-import { hasNoChangeUnderway, hasOneMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
+import { World } from '../../../../tools/simulator/world/world.js';
+import { hasNoChangeUnderway, hasOneMaster, isHealthy } from '../../../../tools/simulator/model/group-health.js';
 
 /**
  * Timeout from the interruption until the remaining monitors have one writable master and a stable group state, in

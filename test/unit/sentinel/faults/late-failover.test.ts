@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
-import { injectFault } from '../../../../src/simulator/scenario/faults.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { isHealthy, writableServers } from '../../../../tools/simulator/model/group-health.js';
+import { injectFault } from '../../../../tools/simulator/scenario/faults.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 
 describe('a master that has been dead for a minute', () => {
   it('is never reported as up, and is still replaced, after all monitors were suspended', () => {

@@ -1,17 +1,17 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
-import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
+import { watchLeases } from '../../../../tools/simulator/checkers/leases.js';
+import { watchWriters } from '../../../../tools/simulator/checkers/one-writer.js';
 import { CORE_CHECKERS, plans, runPlan, runs } from '../../../kit/worlds/random-faults.js';
-import { World } from '../../../../src/simulator/world/world.js';
-import { keepBusy } from '../../../../src/simulator/model/host.js';
+import { World } from '../../../../tools/simulator/world/world.js';
+import { keepBusy } from '../../../../tools/simulator/model/host.js';
 import {
   hasOneMaster,
   isHealthy,
   snapshotsOf,
   summaryOf,
   writableServers,
-} from '../../../../src/simulator/model/group-health.js';
+} from '../../../../tools/simulator/model/group-health.js';
 
 /** Timeout from the end of all faults until the group is healthy, or notes say what is wrong, virtual ms. */
 const BOUND_MS = 8000;

@@ -1,16 +1,16 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
-import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
-import type { Fault } from '../../../../src/simulator/scenario/faults.js';
+import { watchLeases } from '../../../../tools/simulator/checkers/leases.js';
+import { watchWriters } from '../../../../tools/simulator/checkers/one-writer.js';
+import type { Fault } from '../../../../tools/simulator/scenario/faults.js';
 import {
   agreedMaster,
   hasNoChangeUnderway,
   isHealthy,
   snapshotsOf,
   summaryOf,
-} from '../../../../src/simulator/model/group-health.js';
-import type { World } from '../../../../src/simulator/world/world.js';
+} from '../../../../tools/simulator/model/group-health.js';
+import type { World } from '../../../../tools/simulator/world/world.js';
 import { CORE_CHECKERS, plans, runPlan, runs, type FaultPlan } from '../../../kit/worlds/random-faults.js';
 
 /** Timeout from the end of all faults until the group is healthy, or notes say what is wrong, virtual ms. */

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { World } from '../../../../src/simulator/world/world.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Effect } from '../../../../sentinel/model/effect.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 
 const lease = { lengthMs: 2000, marginMs: 200, unfenceableMs: 2500 };
 /** Timeout from the return of the power until clients can write, virtual ms. */

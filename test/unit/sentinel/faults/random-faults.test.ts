@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { plans, runPlan, runs } from '../../../kit/worlds/random-faults.js';
-import type { World } from '../../../../src/simulator/world/world.js';
+import type { World } from '../../../../tools/simulator/world/world.js';
 import {
   hasNoChangeUnderway,
   hasOneMaster,
   isHealthy,
   snapshotsOf,
   summaryOf,
-} from '../../../../src/simulator/model/group-health.js';
+} from '../../../../tools/simulator/model/group-health.js';
 
 /** Timeout from the end of all faults until the group is healthy, or notes say what is wrong, virtual ms. */
 const BOUND_MS = 5000;

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
-import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
-import { agreedMaster, isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { watchLeases } from '../../../../tools/simulator/checkers/leases.js';
+import { watchWriters } from '../../../../tools/simulator/checkers/one-writer.js';
+import { agreedMaster, isHealthy, writableServers } from '../../../../tools/simulator/model/group-health.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
 import { S, reportOf } from '../../../kit/worlds/lab.js';
 import { failed, inSwitchover, inRollback } from '../../../kit/worlds/leadership-lab.js';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { isHealthy, writableServers } from '../../../../src/simulator/model/group-health.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { isHealthy, writableServers } from '../../../../tools/simulator/model/group-health.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { E, Lab, M, S, heartbeatOf } from '../../../kit/worlds/lab.js';
 import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { isPresent, minReplicas } from '../../../../sentinel/members/members.js';
-import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
-import { hasOneMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
-import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
+import { watchWriters } from '../../../../tools/simulator/checkers/one-writer.js';
+import { hasOneMaster, isHealthy } from '../../../../tools/simulator/model/group-health.js';
+import { World, type WorldOptions } from '../../../../tools/simulator/world/world.js';
 import { CORE_CHECKERS } from '../../../kit/worlds/random-faults.js';
 import { Lab, S } from '../../../kit/worlds/lab.js';
 

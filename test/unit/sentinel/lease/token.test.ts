@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { isHealthy } from '../../../../src/simulator/model/group-health.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { isHealthy } from '../../../../tools/simulator/model/group-health.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 500, marginMs: 100, unfenceableMs: 0 };

@@ -3,7 +3,7 @@ import { isOneStep, isWellFormed, type GroupState } from '../../../../sentinel/m
 import type { CoreConfig } from '../../../../sentinel/model/config.js';
 import { isBoundByFormerVoters } from '../../../../sentinel/members/membership.js';
 import { eventDetail } from '../../../../src/texts/events.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { vote } from '../../../kit/worlds/leadership-lab.js';
 import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import type { Effect } from '../../../../sentinel/index.js';
-import { injectFault, repair } from '../../../../src/simulator/scenario/faults.js';
-import type { WorldOptions } from '../../../../src/simulator/world/world.js';
+import { injectFault, repair } from '../../../../tools/simulator/scenario/faults.js';
+import type { WorldOptions } from '../../../../tools/simulator/world/world.js';
 import { ClusterWorld } from '../../../kit/worlds/cluster-world.js';
 import { plans, runs } from '../../../kit/worlds/random-faults.js';
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { forecast, type HostLoss, type ServerId } from '../../../../sentinel/index.js';
-import { writableServers } from '../../../../src/simulator/model/group-health.js';
-import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
+import { writableServers } from '../../../../tools/simulator/model/group-health.js';
+import { World, type WorldOptions } from '../../../../tools/simulator/world/world.js';
 import { Lab, S, at, recordOf, reportOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1500, marginMs: 150, unfenceableMs: 3000 };

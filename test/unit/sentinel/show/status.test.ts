@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { inspect } from '../../../../sentinel/index.js';
 import type { Evidence, View } from '../../../../sentinel/model/message.js';
 import type { Fault, ProbeResult } from '../../../../sentinel/model/report.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { statusText } from '../../../../src/texts/status-text.js';
 import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';
 import { Lab, M, S, at, groupStateOf, recordOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { inspect } from '../../../../sentinel/index.js';
-import { agreedMaster, isHealthy } from '../../../../src/simulator/model/group-health.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { agreedMaster, isHealthy } from '../../../../tools/simulator/model/group-health.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { E, Lab, S, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 const HOUR_MS = 3_600_000;

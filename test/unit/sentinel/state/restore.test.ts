@@ -1,16 +1,16 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { inspect, type Change, type Restore } from '../../../../sentinel/index.js';
-import { watchLeases } from '../../../../src/simulator/checkers/leases.js';
-import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
-import type { Cluster, Observer } from '../../../../src/simulator/model/cluster.js';
-import { isHealthy, summaryOf, writableServers } from '../../../../src/simulator/model/group-health.js';
-import { isAwake } from '../../../../src/simulator/model/host.js';
-import type { ModelServer } from '../../../../src/simulator/model/model-server.js';
-import { newestGroupState } from '../../../../src/simulator/model/voters.js';
-import { injectFault, repair } from '../../../../src/simulator/scenario/faults.js';
-import { startClients } from '../../../../src/simulator/world/clients.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { watchLeases } from '../../../../tools/simulator/checkers/leases.js';
+import { watchWriters } from '../../../../tools/simulator/checkers/one-writer.js';
+import type { Cluster, Observer } from '../../../../tools/simulator/model/cluster.js';
+import { isHealthy, summaryOf, writableServers } from '../../../../tools/simulator/model/group-health.js';
+import { isAwake } from '../../../../tools/simulator/model/host.js';
+import type { ModelServer } from '../../../../tools/simulator/model/model-server.js';
+import { newestGroupState } from '../../../../tools/simulator/model/voters.js';
+import { injectFault, repair } from '../../../../tools/simulator/scenario/faults.js';
+import { startClients } from '../../../../tools/simulator/world/clients.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { Lab, S, viewOf } from '../../../kit/worlds/lab.js';
 import { CORE_CHECKERS, plans, runs } from '../../../kit/worlds/random-faults.js';
 

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { SeededRandom } from '../../../../src/simulator/model/seeded-random.js';
-import { runSeed } from '../../../../src/simulator/run-seed.js';
-import { drawPersistentFault, runPersistentFault } from '../../../../src/simulator/scenario/persistent-faults.js';
-import { drawScenario } from '../../../../src/simulator/scenario/scenario.js';
-import { World } from '../../../../src/simulator/world/world.js';
+import { SeededRandom } from '../../../../tools/simulator/model/seeded-random.js';
+import { runSeed } from '../../../../tools/simulator/run-seed.js';
+import { drawPersistentFault, runPersistentFault } from '../../../../tools/simulator/scenario/persistent-faults.js';
+import { drawScenario } from '../../../../tools/simulator/scenario/scenario.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 import { ANY_WORLD } from '../../../kit/worlds/any-world.js';
 
 const DISK_MS = 250;

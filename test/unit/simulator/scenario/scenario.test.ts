@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { HOST_FAULTS } from '../../../../src/simulator/scenario/faults.js';
-import { drawScenario, type Scenario, type ScenarioOptions } from '../../../../src/simulator/scenario/scenario.js';
+import { HOST_FAULTS } from '../../../../tools/simulator/scenario/faults.js';
+import { drawScenario, type Scenario, type ScenarioOptions } from '../../../../tools/simulator/scenario/scenario.js';
 import { ANY_WORLD } from '../../../kit/worlds/any-world.js';
 
 const OTHER_FAULTS =

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { beginSmallWorld } from '../../../../../tools/simulate/exhaustive/initial-world.js';
-import { explore, type Exploration } from '../../../../../tools/simulate/exhaustive/explore.js';
-import { runExhaustively } from '../../../../../tools/simulate/exhaustive/plans.js';
-import type { BreakableRule } from '../../../../../src/simulator/model/cluster.js';
+import { beginSmallWorld } from '../../../../../tools/simulator/exhaustive/initial-world.js';
+import { explore, type Exploration } from '../../../../../tools/simulator/exhaustive/explore.js';
+import { runExhaustively } from '../../../../../tools/simulator/exhaustive/plans.js';
+import type { BreakableRule } from '../../../../../tools/simulator/model/cluster.js';
 
 describe('a run through all interleavings', () => {
   it('visits every state of a world whose master is cut off, and finds no violation', () => {

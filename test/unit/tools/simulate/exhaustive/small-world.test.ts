@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { step, tick } from '../../../../../sentinel/core.js';
-import { beginSmallWorld } from '../../../../../tools/simulate/exhaustive/initial-world.js';
-import { copyState, copyWorld, fingerprint } from '../../../../../tools/simulate/exhaustive/small-world.js';
+import { beginSmallWorld } from '../../../../../tools/simulator/exhaustive/initial-world.js';
+import { copyState, copyWorld, fingerprint } from '../../../../../tools/simulator/exhaustive/small-world.js';
 import { Lab, S } from '../../../../kit/worlds/lab.js';
 
 describe('a copy of a monitor', () => {

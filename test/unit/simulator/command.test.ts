@@ -1,9 +1,8 @@
 import { expect } from 'chai';
-import { runSimulator } from '../../../tools/simulate/run.js';
-import { runTs } from '../../kit/run-ts.js';
+import { runSimulator } from '../../../tools/simulator/command/command.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 
-describe('ts simulate', () => {
+describe('npm run simulate', () => {
   it('prints the result of the seeds, and exits with 0', async () => {
     const { code, stdout, stderr } = await simulate('--seeds', '3', '--monitors', '3');
     expect([code, stderr]).to.deep.equal([0, '']);
@@ -31,12 +30,10 @@ describe('ts simulate', () => {
     expect(code).to.equal(64);
     expect(stderr).to.include('--mixed and --servers cannot be used together');
   });
-});
 
-describe('npm run simulate', () => {
   it('reports a violation with its seed, a replay command and the end of the trace, and exits with 1', async () => {
     const words = ['--without', 'persist-before-send', '--monitors', '3', '--from', '7'];
-    const { code, stderr } = await tool('--seeds', '2', ...words);
+    const { code, stderr } = await simulate('--seeds', '2', ...words);
     expect(code).to.equal(1);
     const [head = '', repeat = '', ...trace] = stderr.trim().split('\n');
     expect(trace.pop()).to.equal('failed seeds: 7 (persist-before-send), 8 (persist-before-send)');
@@ -48,30 +45,31 @@ describe('npm run simulate', () => {
   });
 
   it('prints a replay command with every option that affects the simulation', async () => {
-    const first = await tool('--seed', '7', '--fence', 'watchdog', '--sync', '--without', 'persist-before-send');
+    const first = await simulate('--seed', '7', '--fence', 'watchdog', '--sync', '--without', 'persist-before-send');
     const args = /^reproduce with: npm run simulate -- (.*)$/m.exec(first.stderr)?.[1] ?? '';
     expect(args).to.equal('--seed 7 --sync --fence watchdog --without persist-before-send --trace');
-    const again = await tool(...args.split(' '));
+    const again = await simulate(...args.split(' '));
     expect(again.stderr.split('\n')[0]).to.equal(first.stderr.split('\n')[0]);
   });
 
   it('counts the cases that the checkers excuse, by reason, as text and as JSON', async () => {
     const words = ['--seeds', '3', '--leases', 'no', '--monitors', '3'];
     const [, total, cases] =
-      /; (\d+) cases excused;.*\n {2}excused one-writer\/leases-off: (\d+)/.exec((await tool(...words)).stdout) ?? [];
+      /; (\d+) cases excused;.*\n {2}excused one-writer\/leases-off: (\d+)/.exec((await simulate(...words)).stdout) ??
+      [];
     expect(Number(cases)).to.be.within(1, Number(total));
-    const document: unknown = JSON.parse((await tool(...words, '--json')).stdout);
+    const document: unknown = JSON.parse((await simulate(...words, '--json')).stdout);
     expect(document).to.have.nested.property('excused.one-writer/leases-off.cases', Number(cases));
   });
 
   it('explores a small world state by state', async () => {
-    const { code, stdout } = await tool('--exhaustive', '--budget', '3000');
+    const { code, stdout } = await simulate('--exhaustive', '--budget', '3000');
     expect(code).to.equal(0);
     expect(stdout).to.match(/^host cut off, one delay: \d+ states, complete, \d+ steps deep, \d+ states\/s$/m);
   });
 
   it('finds a violation that the test has planted in the small world, and shows the steps that lead to it', async () => {
-    const { code, stdout } = await tool('--exhaustive', '--budget', '1200', '--without', 'group-state-on-majority');
+    const { code, stdout } = await simulate('--exhaustive', '--budget', '1200', '--without', 'group-state-on-majority');
     expect(code).to.equal(1);
     expect(stdout)
       .to.include('violates group-state-before-promotion: m6 promotes s6')
@@ -88,20 +86,14 @@ describe('npm run simulate', () => {
     [['--arbiters', '--monitors', '3', '--servers', '3'], '--arbiters needs more monitors than servers'],
   ] as const) {
     it(`refuses ${words.join(' ')}`, async () => {
-      const { code, stderr } = await tool(...words);
+      const { code, stderr } = await simulate(...words);
       expect(code).to.equal(64);
       expect(stderr).to.include(says);
     });
   }
 });
 
-const simulate = (...words: string[]) => capture(runTs, ['simulate', ...words]);
-const tool = (...words: string[]) => capture(runSimulator, words);
-
-async function capture(
-  run: typeof runSimulator,
-  words: readonly string[],
-): Promise<{ code: number; stdout: string; stderr: string }> {
+async function simulate(...words: string[]): Promise<{ code: number; stdout: string; stderr: string }> {
   let [stdout, stderr] = ['', ''];
   const io = {
     stdout: { write: (text: string) => (stdout += text) },
@@ -110,6 +102,6 @@ async function capture(
     // No time passes, so no progress is printed.
     timers: createManualTimers(),
   };
-  const code = await run(words, io);
+  const code = await runSimulator(words, io);
   return { code, stdout, stderr };
 }

@@ -1,8 +1,8 @@
 // Formats the results of a simulation as text and as JSON.
 
-import type { SeedResult } from '../../../simulator/run-seed.js';
-import type { Totals } from '../../../simulator/simulate.js';
-import { renderTrace, shorten } from '../../../simulator/world/trace.js';
+import type { SeedResult } from '../run-seed.js';
+import type { Totals } from '../simulate.js';
+import { renderTrace, shorten } from '../world/trace.js';
 
 /** A summary line, followed by one line per excuse that a checker applied. */
 export function renderTotals(totals: Totals): string {

@@ -1,7 +1,7 @@
 // A world of plain data, which can be copied and compared so that every interleaving can be explored.
 
 import type { DurableRecord, Effect, MonitorId, Pipeline, ServerId, State } from '../../../sentinel/index.js';
-import type { BreakableRule } from '../../../src/simulator/model/cluster.js';
+import type { BreakableRule } from '../model/cluster.js';
 import type { Facts } from './facts.js';
 import type { SmallAction, SmallServer } from './small-server.js';
 

@@ -2,8 +2,8 @@
 // healthy.
 
 import { hostOf, inspect, type GroupSnapshot, type MonitorId, type ServerId } from '../../../sentinel/index.js';
-import { noteText } from '../../texts/notes.js';
-import { statusText } from '../../texts/status-text.js';
+import { noteText } from '../../../src/texts/notes.js';
+import { statusText } from '../../../src/texts/status-text.js';
 import type { Cluster } from './cluster.js';
 import { newestGroupState } from './voters.js';
 

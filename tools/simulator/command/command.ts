@@ -1,27 +1,18 @@
-// `ts simulate` plus the options for working on the core: choosing one kind of world, disabling safety rules to test
-// the checkers, and exhaustive search.
+// `npm run simulate`: parses the options, and runs random worlds or the exhaustive search.
 
+import { availableParallelism } from 'node:os';
 import { Command, CommanderError, Option } from '@commander-js/extra-typings';
-import { rate } from '../../src/cli/commands/simulate/simulate-report.js';
-import {
-  createProgress,
-  parseInteger,
-  parseSimulation,
-  rejectWithMixed,
-  runSeeds,
-  toArgs,
-  type Simulation,
-} from '../../src/cli/commands/simulate/simulate.js';
-import type { Io } from '../../src/cli/terminal/io.js';
-import { renderJson } from '../../src/cli/terminal/json-output.js';
-import { AppError, EXIT } from '../../src/platform/errors.js';
-import type { BreakableRule } from '../../src/simulator/model/cluster.js';
-import { FENCES } from '../../src/simulator/scenario/variants.js';
-import { shorten } from '../../src/simulator/world/trace.js';
-import { runExhaustively, type PlanResult } from './exhaustive/plans.js';
+import { rate } from './report.js';
+import { createProgress, PROGRAM, runSeeds, UNLIMITED, type Simulation } from './run-seeds.js';
+import type { Io } from '../../../src/cli/terminal/io.js';
+import { renderJson } from '../../../src/cli/terminal/json-output.js';
+import { AppError, EXIT } from '../../../src/platform/errors.js';
+import type { BreakableRule } from '../model/cluster.js';
+import { FENCES } from '../scenario/variants.js';
+import { shorten } from '../world/trace.js';
+import { runExhaustively, type PlanResult } from '../exhaustive/plans.js';
 import { RULES, isRule } from './rules.js';
 
-const PROGRAM = 'npm run simulate --';
 const EXHAUSTIVE_TIMEOUT_MS = 600_000;
 
 /** Returns the exit code. */
@@ -76,55 +67,79 @@ function parseFlags(args: readonly string[], io: Io) {
     .opts();
 }
 
+/** Throws E_USAGE. */
 function toSimulation(flags: Flags): Simulation {
-  const { arbiters, members, settings, sync, policies, tokens, leases, actions, fence, clocks, without } = flags;
-  const base = parseSimulation(flags);
-  const { groups, fixedMaster } = flags;
-  const others = toArgs({
-    arbiters,
-    members,
-    settings,
-    sync,
-    policies,
-    tokens,
-    groups,
-    leases,
-    actions,
-    fence,
-    'fixed-master': fixedMaster,
-    'large-data': flags.largeData,
-  });
-  const kind = [...others, ...toArgs({ upgrades: flags.upgrades })];
-  if (flags.upgrades === true && others.length > 0)
-    throw new AppError('E_USAGE', `--upgrades and ${others[0]} cannot be used together`);
-  if (flags.mixed === true) rejectWithMixed(kind);
+  const { monitors, servers, clocks, without } = flags;
+  const seed = parseInteger('--seed', flags.seed, [0, UNLIMITED]);
+  const scenario = toScenario(flags);
+  const kind = kindArgs(flags);
+  const world = [...toArgs({ monitors, servers }), ...kind, ...toArgs({ upgrades: flags.upgrades })];
+  if (flags.upgrades === true) rejectWith('--upgrades', kind);
+  if (flags.mixed === true) rejectWith('--mixed', world);
   const conflict = findConflict(flags);
   if (conflict !== null) throw new AppError('E_USAGE', conflict);
   return {
-    ...base,
-    scenario: {
-      ...base.scenario,
-      hasArbiters: arbiters === true,
-      hasMemberChanges: members === true,
-      hasSettingsChanges: settings === true,
-      isSynchronous: sync === true,
-      hasPolicies: policies === true,
-      hasTokens: tokens === true,
-      hasLargeData: flags.largeData === true,
-      hasFixedMaster: fixedMaster === true,
-      groups: parseInteger('--groups', groups, [1, 10]) ?? 1,
-      hasUpgrades: flags.upgrades === true,
-      hasLeases: leases !== 'no',
-      hasLocalActions: actions === 'local',
-      fence: fence ?? 'none',
-      hasExcessiveDrift: clocks === 'beyond',
-    },
+    from: seed ?? parseInteger('--from', flags.from, [0, UNLIMITED]) ?? 1,
+    seeds: seed === null ? (parseInteger('--seeds', flags.seeds, [1, 10_000_000]) ?? 100) : 1,
+    jobs: parseInteger('--jobs', flags.jobs, [1, 64]) ?? availableParallelism(),
+    scenario,
     rules: new Set(without?.map(parseRule)),
     stopsAtViolation: flags.stop === true,
-    worker: new URL('../../dist/src/simulator/seed-worker.js', import.meta.url),
-    program: PROGRAM,
-    worldArgs: [...base.worldArgs, ...kind, ...toArgs({ clocks, without })],
+    isTraced: flags.trace === true,
+    isJson: flags.json === true,
+    worldArgs: [...world, ...toArgs({ mixed: flags.mixed, clocks, without })],
   };
+}
+
+function toScenario(flags: Flags): Simulation['scenario'] {
+  const monitors = parseInteger('--monitors', flags.monitors, [2, 7]);
+  return {
+    monitors,
+    servers: parseInteger('--servers', flags.servers, [2, monitors ?? 7]),
+    isMixed: flags.mixed === true,
+    hasArbiters: flags.arbiters === true,
+    hasMemberChanges: flags.members === true,
+    hasSettingsChanges: flags.settings === true,
+    isSynchronous: flags.sync === true,
+    hasPolicies: flags.policies === true,
+    hasTokens: flags.tokens === true,
+    hasLargeData: flags.largeData === true,
+    hasFixedMaster: flags.fixedMaster === true,
+    groups: parseInteger('--groups', flags.groups, [1, 10]) ?? 1,
+    hasUpgrades: flags.upgrades === true,
+    hasLeases: flags.leases !== 'no',
+    hasLocalActions: flags.actions === 'local',
+    fence: flags.fence ?? 'none',
+    hasExcessiveDrift: flags.clocks === 'beyond',
+  };
+}
+
+/** The given options that choose a kind of world with servers. */
+function kindArgs(flags: Flags): string[] {
+  const { arbiters, members, settings, sync, policies, tokens, groups, leases, actions, fence } = flags;
+  return [
+    ...toArgs({ arbiters, members, settings, sync, policies, tokens, groups, leases, actions, fence }),
+    ...toArgs({ 'fixed-master': flags.fixedMaster, 'large-data': flags.largeData }),
+  ];
+}
+
+function parseInteger(name: string, text: string | undefined, [min, max]: [number, number]): number | null {
+  if (text === undefined) return null;
+  const value = Number(text);
+  if (/^\d+$/.test(text) && value >= min && value <= max) return value;
+  const range = max === UNLIMITED ? `of at least ${min}` : `from ${min} to ${max}`;
+  throw new AppError('E_USAGE', `${name} must be an integer ${range}, not "${text}"`);
+}
+
+/** Turns parsed options back into command-line arguments. */
+function toArgs(flags: Readonly<Record<string, string | true | string[] | undefined>>): string[] {
+  return Object.entries(flags).flatMap(([name, value]) =>
+    value === undefined ? [] : [`--${name}`].concat(value === true ? [] : value),
+  );
+}
+
+function rejectWith(option: string, [other]: readonly string[]): void {
+  if (other !== undefined) throw new AppError('E_USAGE', `${option} and ${other} cannot be used together`);
 }
 
 function findConflict(flags: Flags): string | null {

@@ -22,7 +22,7 @@ import { isListed, newestGroupState } from '../model/voters.js';
 import { Network } from '../model/network.js';
 import { Processes } from './processes.js';
 import { combineObservers, type BreakableRule, type Observer, type Observers, type Cluster } from '../model/cluster.js';
-import type { Answer } from '../../texts/refusals.js';
+import type { Answer } from '../../../src/texts/refusals.js';
 
 export interface WorldOptions {
   readonly monitors?: number;

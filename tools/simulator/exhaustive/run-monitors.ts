@@ -17,8 +17,8 @@ import {
   type Performer,
   type ServerId,
 } from '../../../sentinel/index.js';
-import { unpersistedPromise } from '../../../src/simulator/checkers/durability.js';
-import { Violation } from '../../../src/simulator/model/violation.js';
+import { unpersistedPromise } from '../checkers/durability.js';
+import { Violation } from '../model/violation.js';
 import { copiesOf, withEffect, withRecord } from './facts.js';
 import { execute, isWritable, reportOf, type SmallAction } from './small-server.js';
 import type { SmallMonitor, SmallWorld } from './small-world.js';

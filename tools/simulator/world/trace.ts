@@ -2,9 +2,9 @@
 
 import { hostOf, type Effect, type Message, type GroupEvent } from '../../../sentinel/index.js';
 import type { Observer, Cluster } from '../model/cluster.js';
-import { actionRefusalText } from '../../texts/refusals.js';
-import { voteRefusalText } from '../../texts/voting-text.js';
-import { eventDetail, eventName } from '../../texts/events.js';
+import { actionRefusalText } from '../../../src/texts/refusals.js';
+import { voteRefusalText } from '../../../src/texts/voting-text.js';
+import { eventDetail, eventName } from '../../../src/texts/events.js';
 
 /** Formats the last `maxLines` lines of a trace. */
 export function renderTrace(log: readonly string[], maxLines: number): string {

@@ -37,7 +37,7 @@ import { eventLine } from './trace.js';
 import { isAwake, localTime, delayUntilHandled, waitedMs, worldTime, type Host } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Cluster } from '../model/cluster.js';
-import { answerOf } from '../../texts/refusals.js';
+import { answerOf } from '../../../src/texts/refusals.js';
 
 /** How long a process takes to notice that a connection has opened or closed. */
 const NOTICE_MS = 1;

@@ -1,7 +1,7 @@
 // What has been stored and sent in a small world, as far as the safety rules need it.
 
 import type { DurableRecord, Effect, MonitorId } from '../../../sentinel/index.js';
-import { Violation } from '../../../src/simulator/model/violation.js';
+import { Violation } from '../model/violation.js';
 
 /** Each key must keep its value forever. */
 export type Facts = ReadonlyMap<string, string>;

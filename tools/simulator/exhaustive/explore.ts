@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { InvariantError } from '../../../sentinel/index.js';
-import { Violation } from '../../../src/simulator/model/violation.js';
+import { Violation } from '../model/violation.js';
 import type { InitialWorld } from './initial-world.js';
 import { transitionsOf } from './transitions.js';
 import { fingerprint, type SmallWorld } from './small-world.js';

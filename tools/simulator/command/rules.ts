@@ -1,6 +1,6 @@
 // The safety rules that `--without` can disable.
 
-import type { BreakableRule } from '../../src/simulator/model/cluster.js';
+import type { BreakableRule } from '../model/cluster.js';
 
 /** docs/internals/simulator.md explains them. */
 export const RULES: Readonly<Record<BreakableRule, string>> = {

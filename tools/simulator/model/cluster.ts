@@ -8,7 +8,7 @@ import type { Mark } from './lineage.js';
 import type { Host } from './host.js';
 import type { ModelServer, ModelAction } from './model-server.js';
 import type { Network } from './network.js';
-import type { Answer } from '../../texts/refusals.js';
+import type { Answer } from '../../../src/texts/refusals.js';
 
 /**
  * A safety rule that can be disabled to prove that a checker notices: a rule of the core, or the one of its pipeline.

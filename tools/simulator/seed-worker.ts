@@ -1,4 +1,4 @@
-// The entry point of a worker thread for `ts simulate --jobs`.
+// The entry point of a worker thread for `npm run simulate -- --jobs`.
 
 import { parentPort } from 'node:worker_threads';
 import { runBatch, type SeedBatch } from './runners.js';

@@ -1,5 +1,5 @@
 // The entry point of `npm run simulate`.
 
-import { runSimulator } from './run.js';
+import { runSimulator } from './command/command.js';
 
 process.exitCode = await runSimulator(process.argv.slice(2), process);

@@ -13,7 +13,7 @@ import {
   type ServerId,
   type GroupState,
 } from '../../../sentinel/index.js';
-import type { BreakableRule } from '../../../src/simulator/model/cluster.js';
+import type { BreakableRule } from '../model/cluster.js';
 import { passTime, start } from './run-monitors.js';
 import type { SmallServer } from './small-server.js';
 import type { FaultBudget, SmallMonitor, SmallWorld } from './small-world.js';
