@@ -1,28 +1,19 @@
 // The entry point of `quorated`: builds a monitor from its configuration, starts it, and stops it on a signal.
 
-import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
-import { dirname, join } from 'node:path';
 import { MANY_GROUPS } from '../../sentinel/index.js';
 import { QUORATED_HELP, parseDaemonArguments } from '../monitor/arguments.js';
 import { errorStack, AppError, EXIT } from '../platform/errors.js';
 import { readVersion } from '../platform/files/package-file.js';
 import { stampOf } from '../platform/files/stamp.js';
-import { byGroupName, requireKnownPort, type Records } from '../config/cluster/drift.js';
 import { readHostFile } from '../config/read.js';
-import { createCredentials, type Credentials } from '../monitor/credentials.js';
-import { Daemon } from '../monitor/daemon.js';
 import { RESTART_PREPARATION } from '../monitor/groups.js';
 import { TrackedFile } from '../monitor/host-file.js';
-import { createMonitorPorts } from '../monitor/open-ports.js';
+import { openMonitor, type Monitor } from '../monitor/monitor.js';
+import { systemEnvironment } from '../monitor/system-environment.js';
 import { warmUp } from '../monitor/warm-up.js';
 import { createLog, type Log, type OwnedLog } from '../platform/log.js';
 import { withoutArguments } from '../platform/logged-error.js';
-import { openEventFile } from '../events/history/event-file.js';
-import { createChannels } from '../events/notifications/create-channels.js';
-import { openProgressFile } from '../events/notifications/progress-file.js';
-import { createRunCommand } from '../platform/processes/run-command.js';
-import { openStore } from '../store/store.js';
 import { systemTimers } from '../platform/timers.js';
 
 /** The service manager does not restart the monitor after these. */
@@ -59,97 +50,27 @@ async function serve(
     onFault: reportLogFailure,
   });
   onGroups(config.groups.length);
-  const credentials = createCredentials(config);
-  const opening = openDaemon(file, credentials, log);
-  const reload = ({ daemon }: Awaited<typeof opening>) => daemon.reload() && setLevel(file.loaded.config.logLevel);
+  const environment = systemEnvironment({ log, lastLines, crash: () => process.exit(99) });
+  const opening = openMonitor({ ...environment, file, allowsSimulatedFailures });
+  const reload = ({ daemon }: Monitor) => daemon.reload() && setLevel(file.loaded.config.logLevel);
   // The file has been read, so a reload that arrives while the data directory is being opened must not be lost.
   process.on('SIGHUP', () => void opening.then(reload, () => undefined));
-  const { daemon, records } = await opening;
-  const noteGroups = (): void => onGroups(daemon.supervisor.groupNames().length);
+  const monitor = await opening;
+  const { supervisor, addresses } = monitor.daemon;
+  const noteGroups = (): void => onGroups(supervisor.groupNames().length);
   noteGroups();
-  daemon.supervisor.listenToSettings(noteGroups);
-  const ports = createMonitorPorts({
-    config,
-    daemon,
-    credentials,
-    allowsSimulatedFailures,
-    log,
-    lastLines,
-    timers: systemTimers,
-  });
-  const stop = async ({ isRestart } = { isRestart: false }): Promise<void> => {
-    if (isRestart) await daemon.prepareRestart();
-    await ports.close();
-    await daemon.close({ isRestart });
-  };
-  try {
-    requireKnownPort(config, records);
-    await ports.listen();
+  supervisor.listenToSettings(noteGroups);
+  await monitor.start(() => {
     stopOnSignal(async (signal) => {
       log.info({ signal }, 'stopping');
-      await stop({ isRestart: signal === RESTART_SIGNAL });
+      await monitor.stop({ isRestart: signal === RESTART_SIGNAL });
       await close();
     });
     exitOnBug(log, close);
-    process.on('exit', daemon.addresses.exitWithoutWaiting);
-    const warnings = [...config.warnings, ...(allowsSimulatedFailures ? [UNSAFE] : [])];
-    for (const warning of warnings) log.warn({ warning }, 'configuration');
-    await daemon.start();
-  } catch (error) {
-    // A failed start leaves no open port and no lock behind.
-    await stop();
-    throw error;
-  }
-  ports.admitPeers();
-  log.info({ address: config.monitor, runId: daemon.supervisor.runId }, 'started');
+    process.on('exit', addresses.exitWithoutWaiting);
+  });
   warmUp(systemTimers);
 }
-
-/** Locks and reads the data directory. `records` is the state that was found there. */
-async function openDaemon(
-  file: TrackedFile,
-  credentials: Credentials,
-  log: Log,
-): Promise<{ daemon: Daemon; records: Records }> {
-  const { config } = file.started;
-  const version = await readVersion();
-  const store = await openStore({
-    file: config.stateFile,
-    lockFile: config.lockFile,
-    newRunId: () => randomBytes(20).toString('hex'),
-  });
-  const eventFile = await openEventFile({ file: config.eventFile, log, timers: systemTimers });
-  const progressFile = await openProgressFile({
-    file: join(dirname(config.eventFile), 'notifications.json'),
-    log,
-    timers: systemTimers,
-  });
-  const daemon = new Daemon({
-    file,
-    credentials,
-    version,
-    store,
-    eventFile,
-    progressFile,
-    channels: (receivers) =>
-      createChannels(receivers, {
-        hostName: config.name,
-        self: config.monitor,
-        run: createRunCommand({ timers: systemTimers }),
-        timers: systemTimers,
-        nowUnixMs: Date.now,
-      }),
-    runId: store.runId,
-    timers: systemTimers,
-    log,
-    random: Math.random,
-    nowUnixMs: Date.now,
-    crash: () => process.exit(99),
-  });
-  return { daemon, records: byGroupName(store.records) };
-}
-
-const UNSAFE = '--allow-simulated-failures: an authenticated client can crash this monitor; use it only in tests';
 
 const STOP_TIMEOUT_MS = 5000;
 /** `RestartKillSignal` in conf/systemd/quorated.service. */

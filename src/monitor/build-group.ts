@@ -10,21 +10,19 @@ import { createRunCommand } from '../platform/processes/run-command.js';
 import { unallowedIn } from '../config/allowlist.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import type { Engine, ReleaseResult, WatchedEngine } from '../engines/contract/engine.js';
-import { engineOf } from '../engines/registry.js';
 import { createFencer, type Fencer } from '../host/fence/fencer.js';
 import { createPortBlock, type PortBlock } from '../host/fence/port-block.js';
 import { PowerFence } from '../host/fence/power-fence.js';
 import type { FenceAttempt } from '../host/fence/method.js';
 import { Watchdog } from '../host/fence/watchdog.js';
 import { STARTUP_REQUEST_MS, WatchdogProgram } from '../host/fence/watchdog-program.js';
-import type { Log } from '../platform/log.js';
 import { createLostStore, type LostStore } from '../host/lost-and-found/lost-store.js';
 import { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
-import { createCoprocessPool, type CoprocessPool } from '../platform/processes/coprocess.js';
-import type { Timers } from '../platform/timers.js';
+import type { CoprocessPool } from '../platform/processes/coprocess.js';
 import type { Caller, EngineSettings, Home, Identity, Relay } from '../engines/contract/engine-kind.js';
 import { serverId, type ProbeResult, type ServerId } from '../../sentinel/index.js';
 import { withDependency } from './dependent-engine.js';
+import type { Environment } from './environment.js';
 import { AuditPace } from '../engines/contract/audit-pace.js';
 import { releaseServer } from './release-server.js';
 
@@ -44,15 +42,12 @@ export interface WatchedDependencies {
   readonly watched: WatchedEngine;
 }
 
-export interface BuildGroupOptions {
+export interface BuildGroupOptions extends Environment {
   readonly resolver: Resolver;
   /** What this host's file says. keepalived.conf is generated from that, and the directories never change. */
   readonly file: () => MonitorConfig;
   /** The servers of each group that has a group state, including the groups that cannot run on this host. */
   readonly members: () => ReadonlyMap<string, readonly string[]>;
-  readonly timers: Timers;
-  readonly log: Log;
-  readonly nowUnixMs: () => number;
   /** Whether this monitor is behind with its work. */
   readonly isBusy: () => boolean;
   readonly relayOf: (group: string) => Relay;
@@ -78,17 +73,17 @@ export class GroupBuilder {
 
   constructor(options: BuildGroupOptions) {
     this.#options = options;
-    this.#programs = createCoprocessPool(options);
+    this.#programs = options.openPrograms();
     this.#portBlock = createPortBlock(() => this.#programs('quorate-block'), options.resolver.self);
     this.#lostStore = openLostStore(options);
   }
 
   /** Rejects if a certificate is unusable or a socket cannot be opened. Nothing stays open in that case. */
   async build(config: MonitorConfig, group: GroupConfig): Promise<GroupDependencies | WatchedDependencies> {
-    const { log, timers, relayOf } = this.#options;
+    const { engineOf, log, timers, relayOf } = this.#options;
     const kind = engineOf(group.engine);
     if (group.isWatched || kind.elects === 'servers')
-      return { watched: watchedEngineOf(config, group, { ...this.#caller(config), relay: relayOf(group.name) }) };
+      return { watched: this.#watchedEngine(config, group, { ...this.#caller(config), relay: relayOf(group.name) }) };
     const packetFilter = await (this.#packetFilter ??= this.#adoptFences(config));
     const home = this.#home(config, group);
     const engine = kind.open(group, {
@@ -149,14 +144,18 @@ export class GroupBuilder {
     group: GroupConfig,
     { server, master }: { readonly server: ServerId; readonly master: ServerId | null },
   ): Promise<ReleaseResult> {
-    const { resolver, timers } = this.#options;
+    const { engineOf, resolver } = this.#options;
     const kind = engineOf(group.engine);
     if (kind.elects === 'servers') return { isDone: true, warning: null };
     const home = this.#home(config, group);
     const engine = kind.open(group, { ...this.#caller(config), home });
     await engine.start?.();
     const isFiltered = splitAddress(server).host === config.address;
-    const filter = new WatchdogProgram({ open: () => this.#programs('quorate-block'), self: resolver.self, timers });
+    const filter = new WatchdogProgram({
+      ...this.#options,
+      open: () => this.#programs('quorate-block'),
+      self: resolver.self,
+    });
     const hasWatchdog = isFiltered && !isLoopback(resolver.localAddress() ?? '');
     const result = await releaseServer({
       server,
@@ -174,7 +173,7 @@ export class GroupBuilder {
   }
 
   async #probe(config: MonitorConfig, group: GroupConfig): Promise<ReadonlyMap<ServerId, ProbeResult>> {
-    const engine = watchedEngineOf(config, { ...group, lease: null }, this.#caller(config));
+    const engine = this.#watchedEngine(config, { ...group, lease: null }, this.#caller(config));
     const probes = group.servers.map(async (server) => {
       const attached = engine.attach(server);
       try {
@@ -184,6 +183,15 @@ export class GroupBuilder {
       }
     });
     return new Map(await Promise.all(probes));
+  }
+
+  #watchedEngine({ groups }: MonitorConfig, group: GroupConfig, caller: Caller): WatchedEngine {
+    const open = (each: GroupConfig): WatchedEngine =>
+      this.#options.engineOf(each.engine).open(each, each === group ? caller : { ...caller, relay: undefined });
+    const dependency = group.dependsOn === undefined ? undefined : groups.find(({ name }) => name === group.dependsOn);
+    return dependency === undefined
+      ? open(group)
+      : withDependency(open(group), { ...dependency, engine: open(dependency) });
   }
 
   #home({ address, stateFile }: MonitorConfig, { name: group }: GroupConfig): Home {
@@ -196,8 +204,7 @@ export class GroupBuilder {
 
   #deviceProgram(device: string): WatchdogProgram {
     const program = this.#programs('quorate-watchdog');
-    const { timers } = this.#options;
-    const shared = this.#devices.get(device) ?? new WatchdogProgram({ open: () => program, device, timers });
+    const shared = this.#devices.get(device) ?? new WatchdogProgram({ ...this.#options, open: () => program, device });
     this.#devices.set(device, shared);
     return shared;
   }
@@ -233,14 +240,19 @@ async function packetFilterOf(
   guarded: readonly GroupConfig[],
   stalled: readonly ServerId[],
 ): Promise<WatchdogProgram | null> {
-  const { config, log, timers, resolver } = options;
+  const { config, log, resolver } = options;
   if (isLoopback(resolver.localAddress() ?? '')) return null;
   const instance = () => {
-    const pool = createCoprocessPool(options);
+    const pool = options.openPrograms();
     return () => pool('quorate-block');
   };
   // Neither shares the instance of the port block, where a fence that times out replaces the program.
-  const program = new WatchdogProgram({ open: instance(), openForRenewals: instance(), self: resolver.self, timers });
+  const program = new WatchdogProgram({
+    ...options,
+    open: instance(),
+    openForRenewals: instance(),
+    self: resolver.self,
+  });
   // A watchdog that the monitor may not renew would block its server for good.
   const unallowed = new Set(unallowedIn(config));
   const local = guarded
@@ -249,15 +261,6 @@ async function packetFilterOf(
     .concat(stalled)
     .filter((server) => splitAddress(server).host === config.address);
   return (await program.prepare(local, log)) ? program : null;
-}
-
-function watchedEngineOf({ groups }: MonitorConfig, group: GroupConfig, caller: Caller): WatchedEngine {
-  const open = (each: GroupConfig): WatchedEngine =>
-    engineOf(each.engine).open(each, each === group ? caller : { ...caller, relay: undefined });
-  const dependency = group.dependsOn === undefined ? undefined : groups.find(({ name }) => name === group.dependsOn);
-  return dependency === undefined
-    ? open(group)
-    : withDependency(open(group), { ...dependency, engine: open(dependency) });
 }
 
 /** Cleans up after a previous run. An unreadable directory is logged now, and again when it is needed. */

@@ -4,7 +4,7 @@ import type { MonitorConfig } from '../config/config.js';
 import { readKeyring } from '../config/credential-files.js';
 import { MonitorTls } from '../net/tls/monitor-tls.js';
 import { DurableFile } from '../platform/files/durable-file.js';
-import { nodeFileSystem } from '../platform/files/file-system.js';
+import type { FileSystem } from '../platform/files/file-system.js';
 import { entryOf, keyringFile, valuesInForce, type Keyring, type KeyringEntry } from '../store/keyring.js';
 
 export interface Credentials {
@@ -24,10 +24,10 @@ export interface Credentials {
 export type CredentialConfig = Pick<MonitorConfig, 'secrets' | 'password' | 'tls'>;
 
 /** Throws AppError E_STATE_UNREADABLE if the keyring is damaged. */
-export function createCredentials(config: MonitorConfig): Credentials {
+export function createCredentials(config: MonitorConfig, fs: FileSystem): Credentials {
   let { secrets, password } = config;
   let keyring = readKeyring(config);
-  const file = new DurableFile({ fs: nodeFileSystem, file: keyringFile(config) });
+  const file = new DurableFile({ fs, file: keyringFile(config) });
   const tls = new MonitorTls(config.tls);
   return {
     secrets: () => valuesInForce(entryOf(keyring, null), secrets),

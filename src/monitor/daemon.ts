@@ -30,8 +30,7 @@ import { PeerLinks, type PeerInfo } from '../net/peers/links.js';
 import { Machines } from '../net/peers/machines.js';
 import { createWantedPeers } from '../net/peers/wanted-peers.js';
 import { joinAddress, splitAddress } from '../platform/endpoint/host-port.js';
-import type { Log } from '../platform/log.js';
-import type { Cancel, Timers } from '../platform/timers.js';
+import type { Cancel } from '../platform/timers.js';
 import { LEVELS } from '../platform/version.js';
 import type { Store } from '../store/store.js';
 import { remarkOn } from '../texts/events.js';
@@ -45,6 +44,7 @@ import { CoreHost } from './core-host.js';
 import type { CoreLoopOptions } from './core-loop.js';
 import type { Credentials } from './credentials.js';
 import { createDuplicateIdentities, type DuplicateIdentities } from './duplicate-identity.js';
+import type { Environment } from './environment.js';
 import { createEventFunnel, type EventFunnel } from './event-funnel.js';
 import type { Group, Stop } from './group.js';
 import { Groups } from './groups.js';
@@ -61,7 +61,7 @@ import { Rotation } from './rotation.js';
 import { AddressBook } from '../platform/endpoint/address-book.js';
 import { ADDRESS_BOOK_NAME, boundAddress } from '../platform/endpoint/resolver.js';
 
-export interface DaemonOptions {
+export interface DaemonOptions extends Environment {
   readonly file: TrackedFile;
   readonly credentials: Credentials;
   readonly version: string;
@@ -70,12 +70,6 @@ export interface DaemonOptions {
   readonly progressFile: ProgressFile;
   readonly channels: (receivers: readonly ReceiverConfig[]) => readonly Channel[];
   readonly runId: string;
-  readonly timers: Timers;
-  readonly log: Log;
-  readonly random: () => number;
-  readonly nowUnixMs: () => number;
-  /** Exits immediately, to simulate a crash. */
-  readonly crash: () => void;
 }
 
 type FenceListener = Parameters<Supervisor['listenToFenceAttempts']>[0];
@@ -170,7 +164,7 @@ export class Daemon {
     });
     this.#events = this.#createEventFunnel();
     this.#host = new HostController({
-      timers: options.timers,
+      ...options,
       config: () => this.config(),
       groups: this.#groups,
       submitToCore: (...given) => this.#submitToCore(...given),
@@ -521,7 +515,7 @@ export class Daemon {
   }
 
   #createLinks(): PeerLinks {
-    const { credentials, log, random, runId, timers, version } = this.#options;
+    const { credentials, log, random, runId, tcp, timers, version } = this.#options;
     const { kubernetes, monitor, name, peers } = this.config();
     const voters = [...this.#records.values()].flatMap(({ groupState }) => groupState?.voters ?? []);
     return new PeerLinks({
@@ -533,6 +527,7 @@ export class Daemon {
       ...(kubernetes && { hints: { 'wrong-secret': POD_SECRET_HINT } }),
       resolver: this.addresses,
       localAddress: boundAddress(this.config()),
+      tcp,
       timers,
       log,
       random,

@@ -2,16 +2,16 @@
 
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import * as z from 'zod/mini';
 import type { DrainDocument } from '../api/host.js';
 import type { DrainClaim } from '../api/supervisor.js';
 import { AppError } from '../platform/errors.js';
 import { DurableFile } from '../platform/files/durable-file.js';
-import { nodeFileSystem } from '../platform/files/file-system.js';
+import type { FileSystem } from '../platform/files/file-system.js';
 import { createMutex } from '../platform/mutex.js';
 import { listSchema, serverSchema } from '../platform/values/schemas.js';
+import { isoTime } from '../platform/values/times.js';
 import { drainText } from '../texts/maintenance-text.js';
 
 const reorderSchema = z.object({
@@ -30,15 +30,22 @@ export type Reorder = z.output<typeof reorderSchema>;
 
 type Stored = z.output<typeof recordSchema>;
 
+export interface DrainRecordOptions {
+  readonly fs: FileSystem;
+  readonly nowUnixMs: () => number;
+}
+
 export class DrainRecord {
   readonly #file: string;
+  readonly #options: DrainRecordOptions;
   readonly #inOrder = createMutex();
   /** By group: the reorders that wait for a write. The next one stores them all. */
   readonly #unsaved = new Map<string, Reorder>();
   #stored: Stored | null;
 
-  constructor(file: string) {
+  constructor(file: string, options: DrainRecordOptions) {
     this.#file = file;
+    this.#options = options;
     this.#stored = existsSync(file) ? read(file) : null;
   }
 
@@ -62,7 +69,7 @@ export class DrainRecord {
       this.requireOwner(claim);
       const { owner, reason } = claim;
       if (this.drain?.owner === owner) return;
-      const drain = { id: randomBytes(4).toString('hex'), owner, reason, since: new Date().toISOString() };
+      const drain = { id: randomBytes(4).toString('hex'), owner, reason, since: isoTime(this.#options.nowUnixMs()) };
       await this.#store({ drain, reorders: this.#stored?.reorders ?? [] });
     });
   }
@@ -70,8 +77,9 @@ export class DrainRecord {
   end(claim: DrainClaim): Promise<void> {
     return this.#inOrder(async () => {
       this.requireOwner(claim);
-      await rm(this.#file, { force: true });
-      if (this.#stored !== null) await nodeFileSystem.syncDirectory(dirname(this.#file));
+      const { fs } = this.#options;
+      await fs.remove(this.#file);
+      if (this.#stored !== null) await fs.syncDirectory(dirname(this.#file));
       this.#stored = null;
     });
   }
@@ -94,7 +102,7 @@ export class DrainRecord {
   }
 
   async #store(stored: Stored): Promise<void> {
-    const file = new DurableFile({ fs: nodeFileSystem, file: this.#file });
+    const file = new DurableFile({ fs: this.#options.fs, file: this.#file });
     await file.prepare();
     await file.replace(JSON.stringify(stored));
     this.#stored = stored;

@@ -13,7 +13,7 @@ import { AppError, errorMessage } from '../platform/errors.js';
 import { within, type Timers } from '../platform/timers.js';
 import { answerOf, type Answer } from '../texts/refusals.js';
 import { isServing } from '../api/group-status.js';
-import { DrainRecord } from './drain-record.js';
+import { DrainRecord, type DrainRecordOptions } from './drain-record.js';
 
 export interface ControlledGroup {
   /** Absent for led groups, and for engines without such commands. */
@@ -23,7 +23,7 @@ export interface ControlledGroup {
   preview(change: PreviewedChange): Preview;
 }
 
-export interface HostControllerOptions {
+export interface HostControllerOptions extends DrainRecordOptions {
   /** The configuration in force. */
   readonly config: () => MonitorConfig;
   readonly groups: { get(name: string): ControlledGroup | undefined; values(): Iterable<ControlledGroup> };
@@ -50,7 +50,7 @@ export class HostController implements HostControl {
 
   constructor(options: HostControllerOptions) {
     this.#options = options;
-    this.#record = new DrainRecord(join(dirname(options.config().stateFile), 'drained'));
+    this.#record = new DrainRecord(join(dirname(options.config().stateFile), 'drained'), options);
   }
 
   /** Reports the drain status to a group. Call after starting it. */

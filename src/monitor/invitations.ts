@@ -13,6 +13,7 @@ import {
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { whyUnreachable } from '../platform/endpoint/reachability.js';
 import { AppError } from '../platform/errors.js';
+import type { FileSystem } from '../platform/files/file-system.js';
 import { JsonFile } from '../platform/files/json-file.js';
 import type { Log } from '../platform/log.js';
 import { seal } from '../platform/seal.js';
@@ -22,6 +23,7 @@ import type { Keyring } from '../store/keyring.js';
 
 export interface InvitationsOptions {
   readonly file: string;
+  readonly fs?: FileSystem;
   readonly members: () => MembersDocument;
   /** The hosts whose monitors are connected. */
   readonly running: () => string[];
@@ -59,7 +61,7 @@ export class Invitations {
   constructor(options: InvitationsOptions) {
     this.#options = options;
     const onError = (err: unknown) => options.log.warn({ err }, 'cannot save the invitations');
-    this.#file = new JsonFile({ file: options.file, schema: z.array(storedSchema), onError });
+    this.#file = new JsonFile({ ...options, schema: z.array(storedSchema), onError });
     this.#stored = this.#file.read() ?? [];
   }
 

@@ -9,6 +9,7 @@ import type { JoinControl } from '../api/supervisor.js';
 import type { Members } from '../config/cluster/proposal.js';
 import { isTakeoverOver } from '../config/takeover.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
+import type { FileSystem } from '../platform/files/file-system.js';
 import type { Log } from '../platform/log.js';
 import type { Cluster } from './cluster.js';
 import type { Credentials } from './credentials.js';
@@ -23,6 +24,7 @@ export interface JoiningOptions {
   readonly reports: Pick<HostReports, 'of' | 'listen'>;
   readonly credentials: Pick<Credentials, 'keyring'>;
   readonly members: () => Members;
+  readonly fs: FileSystem;
   readonly nowUnixMs: () => number;
   readonly log: Pick<Log, 'warn'>;
 }

@@ -12,27 +12,22 @@ import type { Diagnosis } from '../api/diagnosis.js';
 import type { MonitorConfig } from '../config/config.js';
 import type { Credentials } from './credentials.js';
 import type { Daemon } from './daemon.js';
+import type { Environment } from './environment.js';
 import { logEvents } from './event-log.js';
 import { putFailoverFirst } from './failover-first.js';
 import type { HttpServer, HttpServerOptions } from '../ports/http/server.js';
 import { cacheSnapshots } from './snapshot-cache.js';
-import type { Log } from '../platform/log.js';
 import { RespServer } from '../ports/resp/server.js';
-import { processorMs, type Timers } from '../platform/timers.js';
 import { TlsAcceptor } from '../net/tls/acceptor.js';
 
 /** Lists the host's search domains. */
 const RESOLV_CONF = '/etc/resolv.conf';
 
-export interface MonitorPortsOptions {
+export interface MonitorPortsOptions extends Environment {
   /** As at the start: the addresses and ports do not change. */
   readonly config: MonitorConfig;
   readonly daemon: Daemon;
   readonly credentials: Credentials;
-  readonly log: Log;
-  /** The tail of the log. */
-  readonly lastLines: () => readonly string[];
-  readonly timers: Timers;
   /** For tests: lets an authenticated client crash the process. */
   readonly allowsSimulatedFailures: boolean;
 }
@@ -46,7 +41,7 @@ export interface MonitorPorts {
 }
 
 export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
-  const { config, credentials, daemon, log, timers } = options;
+  const { config, credentials, daemon, log, timers, nowUnixMs, processorMs, tcp } = options;
   const limitedLog = new RateLimitedLog({ log, timers });
   const limits = createClientLimits(limitedLog);
   const scheduler = new FairScheduler({ timers, processorMs, onThrottled: (sender) => limits.reach('time', sender) });
@@ -68,8 +63,10 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
     audit: createAudit({ log, limitedLog, onRequest: (entry) => daemon.supervisor.recordRequest(entry) }),
     spareDescriptors,
     tls,
+    tcp,
     log,
     timers,
+    nowUnixMs,
   };
   const resp = new RespServer({
     ...options,
@@ -108,7 +105,10 @@ interface HttpPorts {
 }
 
 /** Shared by both ports. */
-type Shared = Pick<HttpServerOptions, 'tls' | 'supervisor' | 'scheduler' | 'limits' | 'audit' | 'log' | 'timers'>;
+type Shared = Pick<
+  HttpServerOptions,
+  'tls' | 'tcp' | 'supervisor' | 'scheduler' | 'limits' | 'audit' | 'log' | 'timers' | 'nowUnixMs'
+>;
 
 /** Imported after the RESP port is open, so that master discovery does not wait for it. */
 async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Promise<HttpPorts> {
@@ -162,7 +162,6 @@ async function openDiagnosis(options: MonitorPortsOptions, { supervisor }: Share
     roundTripMs: (peer) => daemon.roundTripMs(peer),
     secrets: credentials.secrets,
     certificate: () => credentials.tls.settings()?.cert ?? null,
-    nowUnixMs: Date.now,
   });
 }
 

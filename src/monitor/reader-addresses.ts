@@ -37,6 +37,7 @@ export interface ReaderAddressesOptions {
   readonly openMover: (group: GroupConfig) => VirtualAddressMover | undefined;
   readonly send: (to: 'all', message: TopicMessage) => void;
   readonly timers: Timers;
+  readonly nowUnixMs: () => number;
 }
 
 export class ReaderAddresses {
@@ -123,7 +124,7 @@ class ReaderElection {
     const problem = this.#failure !== null && nowMs - this.#failure.atMs < RETRY_MS ? this.#failure.reason : null;
     const before = this.#ballots.get(self);
     const own = {
-      offer: problem === null ? offerOf(snapshot, config, before?.offer) : null,
+      offer: problem === null ? offerOf(snapshot, config, before?.offer, this.#options.nowUnixMs()) : null,
       choice: before?.choice ?? null,
       problem,
       atMs: nowMs,
@@ -176,6 +177,7 @@ function offerOf(
   snapshot: GroupSnapshot,
   { neverRead = [], hasFixedMaster }: GroupConfig,
   before: Ballot['offer'] | undefined,
+  nowUnixMs: number,
 ): Ballot['offer'] {
   const local = findLocalServer(snapshot);
   if (local === null || !isRunning(local) || local.view.fault !== null) return null;
@@ -188,7 +190,7 @@ function offerOf(
   const hasMaster =
     snapshot.phase === 'stable' &&
     snapshot.servers.some((each) => each.role === 'master' && !['down', 'suspect'].includes(each.status.kind));
-  const isChanging = !hasMaster || Math.abs(Date.now() - (snapshot.sinceUnixMs ?? 0)) < RECONNECT_MS;
+  const isChanging = !hasMaster || Math.abs(nowUnixMs - (snapshot.sinceUnixMs ?? 0)) < RECONNECT_MS;
   return isLinkedReplica(local, null) ||
     (before === 'replica' && isChanging && server.role === 'replica' && view.role !== null)
     ? 'replica'

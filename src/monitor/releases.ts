@@ -16,7 +16,7 @@ import { likelyEngine } from '../engines/registry.js';
 import type { TopicMessage } from '../net/peers/message-codec.js';
 import { errorCode, errorMessage } from '../platform/errors.js';
 import { DurableFile } from '../platform/files/durable-file.js';
-import { nodeFileSystem } from '../platform/files/file-system.js';
+import { nodeFileSystem, type FileSystem } from '../platform/files/file-system.js';
 import type { Log } from '../platform/log.js';
 import { createMutex } from '../platform/mutex.js';
 import type { Cancel, Timers } from '../platform/timers.js';
@@ -31,6 +31,7 @@ import {
 export interface ReleasesOptions {
   readonly self: MonitorId;
   readonly file: string;
+  readonly fs?: FileSystem;
   readonly hosts: () => readonly MonitorId[];
   /** The latest revision that is on this host's disk. */
   readonly durableRevision: () => number;
@@ -214,12 +215,12 @@ export class Releases {
 
   /** Saves the records, and reports them. False if the disk has failed. */
   async #record(revision: number): Promise<boolean> {
-    const { self, file, groupStateOf, onRecorded } = this.#options;
+    const { self, file, fs = nodeFileSystem, groupStateOf, onRecorded } = this.#options;
     const fresh = this.#releases.filter(({ isRecorded }) => !isRecorded);
     for (const { record } of fresh) record.last = lastStateOf(groupStateOf(record.key));
     const text = this.#text();
     try {
-      if (text !== this.#saved) await new DurableFile({ fs: nodeFileSystem, file }).replace(text);
+      if (text !== this.#saved) await new DurableFile({ fs, file }).replace(text);
     } catch (error) {
       for (const result of fresh.flatMap(({ record }) => record.results)) result.problem = errorMessage(error);
       return false;

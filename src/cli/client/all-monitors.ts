@@ -28,7 +28,7 @@ export async function withAllMonitors<T>(
   const monitors = await withMonitor(io, options, (client) => findMonitors(client, options.group));
   return Promise.all(
     monitors.map(async ({ monitor, groups }) => {
-      const client = createMonitorClient({ monitor, operator, timers: io.timers ?? systemTimers });
+      const client = createMonitorClient({ monitor, operator, timers: io.timers ?? systemTimers, tcp: io.tcp });
       try {
         return { monitor: monitor.host, response: await request(client, groups) };
       } catch (error) {

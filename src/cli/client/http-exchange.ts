@@ -4,6 +4,7 @@ import { Agent, request as startRequest, type ClientRequest, type IncomingMessag
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import { socketErrorText } from '../../platform/endpoint/reachability.js';
 import type { Target } from '../../platform/endpoint/resolver.js';
+import type { Tcp } from '../../platform/endpoint/tcp.js';
 import { AppError, errorCode } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 
@@ -34,9 +35,9 @@ const RESPONSE_TIMEOUT_MS = 2000;
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
 
 /** Reuses its connections. TLS is loaded on demand because it slows down startup. */
-export async function createAgent(tls: Exchange['tls'], maxSockets: number): Promise<Agent> {
+export async function createAgent(tls: Exchange['tls'], maxSockets: number, tcp?: Tcp): Promise<Agent> {
   const options = { keepAlive: true, maxSockets };
-  if (tls === null) return new Agent(options);
+  if (tls === null) return Object.assign(new Agent(options), tcp && { createConnection: tcp.connect });
   const https = await import('node:https');
   return new https.Agent({ ...options, ca: tls.ca ?? undefined, rejectUnauthorized: tls.isVerified !== false });
 }

@@ -3,6 +3,7 @@
 import type * as z from 'zod/mini';
 import type { Address } from '../../platform/endpoint/host-port.js';
 import { targetAt } from '../../platform/endpoint/resolver.js';
+import type { Tcp } from '../../platform/endpoint/tcp.js';
 import { AppError, ERROR_CODES } from '../../platform/errors.js';
 import { parseJson } from '../../platform/json.js';
 import type { Timers } from '../../platform/timers.js';
@@ -36,6 +37,8 @@ export interface MonitorClientOptions {
   readonly monitor: Address;
   readonly operator: Operator;
   readonly timers: Timers;
+  /** Replaces the connections of plain HTTP. */
+  readonly tcp?: Tcp | undefined;
   /** For work on all groups: requests run concurrently, and may wait for this sender's share of the monitor's time. */
   readonly isBulk?: boolean;
 }
@@ -52,9 +55,10 @@ export function createMonitorClient({
   monitor,
   operator,
   timers,
+  tcp,
   isBulk = false,
 }: MonitorClientOptions): MonitorClient {
-  const agent = createAgent(operator.tls, isBulk ? BULK_CONNECTIONS : 1);
+  const agent = createAgent(operator.tls, isBulk ? BULK_CONNECTIONS : 1, tcp);
   const readTimeoutMs = isBulk ? BULK_READ_TIMEOUT_MS : null;
   const address = operator.addresses?.get(monitor.host);
   const target = address === undefined ? monitor : targetAt(monitor, address);

@@ -54,6 +54,7 @@ export async function withMonitor<T>(
       monitor,
       operator,
       timers: io.timers ?? systemTimers,
+      tcp: io.tcp,
       isBulk: options.isBulk ?? false,
     });
     try {

@@ -121,7 +121,7 @@ export async function switchover(io: Io, options: SwitchoverOptions, address: st
     return address === undefined ? promoteBest(io, how, { planned: true }) : switchTo(io, address, how);
   };
   if (options.at === undefined) return move(options);
-  const atUnixMs = readTime(options.at, Date.now());
+  const atUnixMs = readTime(options.at, (io.nowUnixMs ?? Date.now)());
   if (options.dryRun === true) return move(options);
   // Report problems before the wait, while the operator is still watching.
   await switchover(options.json === true ? { ...io, stdout: io.stderr } : io, { ...options, dryRun: true }, address);

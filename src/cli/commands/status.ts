@@ -18,7 +18,7 @@ export const STATUS = defineCommand({
     io.stdout.write(
       options.json === true
         ? renderJson(status)
-        : renderStatus(status, styleOf(io, options), Date.now(), options.all === true),
+        : renderStatus(status, styleOf(io, options), (io.nowUnixMs ?? Date.now)(), options.all === true),
     );
     return exitCodeOfSeverity(status.severity);
   },

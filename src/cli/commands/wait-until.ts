@@ -29,8 +29,11 @@ function nextTime(hours: number, minutes: number, nowUnixMs: number): number {
 }
 
 /** Shows a countdown on a terminal. */
-export async function waitUntil({ stderr, timers = systemTimers }: Io, atUnixMs: number): Promise<void> {
-  const endMs = timers.nowMs() + atUnixMs - Date.now();
+export async function waitUntil(
+  { stderr, timers = systemTimers, nowUnixMs = Date.now }: Io,
+  atUnixMs: number,
+): Promise<void> {
+  const endMs = timers.nowMs() + atUnixMs - nowUnixMs();
   const isTerminal = stderr.columns !== undefined;
   stderr.write(`Waiting until ${localTime(new Date(atUnixMs))}. Interrupt this command to cancel.\n`);
   for (let leftMs = endMs - timers.nowMs(); leftMs > 0; leftMs = endMs - timers.nowMs()) {

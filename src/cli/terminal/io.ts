@@ -1,6 +1,7 @@
 // The process environment of a command, injected so that tests can replace it.
 
 import type { HostView } from '../../host/preflight/host-view.js';
+import type { Tcp } from '../../platform/endpoint/tcp.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Terminal } from './full-screen.js';
 
@@ -13,6 +14,9 @@ export interface Io {
   /** Default: /etc/quorate/quorate.yaml. */
   readonly configFile?: string;
   readonly timers?: Timers;
+  readonly nowUnixMs?: () => number;
+  /** Carries the requests to the monitors. */
+  readonly tcp?: Tcp;
   /** Sets the message to print if a signal terminates the program. */
   readonly setInterruptMessage?: (text: string) => void;
   /** Handles SIGTERM, SIGINT and SIGHUP, which then no longer terminate the program. */

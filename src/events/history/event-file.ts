@@ -1,6 +1,5 @@
 // Persists the events of all groups as JSON lines, oldest first.
 
-import { appendFile } from 'node:fs/promises';
 import { errorCode } from '../../platform/errors.js';
 import { DurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem, type FileSystem } from '../../platform/files/file-system.js';
@@ -60,7 +59,7 @@ export async function openEventFile(options: EventFileOptions): Promise<EventFil
         await durable.replace(await textOf(all));
         lines = all.length;
       } else {
-        await appendFile(file, await textOf(added), { mode: 0o600 });
+        await fs.append(file, await textOf(added));
         lines += added.length;
       }
     } catch (err) {

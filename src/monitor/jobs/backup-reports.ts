@@ -4,6 +4,7 @@ import * as z from 'zod/mini';
 import type { MonitorId } from '../../../sentinel/index.js';
 import { backupSchema } from '../../engines/contract/jobs.js';
 import type { TopicMessage } from '../../net/peers/message-codec.js';
+import type { FileSystem } from '../../platform/files/file-system.js';
 import { JsonFile } from '../../platform/files/json-file.js';
 import type { Log } from '../../platform/log.js';
 
@@ -37,6 +38,7 @@ const MAX_SENT = 600;
 export interface BackupReportsOptions {
   readonly self: MonitorId;
   readonly file: string;
+  readonly fs?: FileSystem;
   readonly send: (to: MonitorId | 'all', message: TopicMessage) => void;
   readonly log: Log;
 }
@@ -50,7 +52,7 @@ export class BackupReports {
   constructor(options: BackupReportsOptions) {
     this.#options = options;
     const onError = (err: unknown): void => options.log.warn({ err }, 'cannot save the list of backups');
-    this.#file = new JsonFile({ file: options.file, schema: z.array(z.tuple([z.string(), reportSchema])), onError });
+    this.#file = new JsonFile({ ...options, schema: z.array(z.tuple([z.string(), reportSchema])), onError });
     this.#own = new Map(this.#file.read()?.map(([group, report]) => [group, { ...report, isBusy: false }]));
   }
 

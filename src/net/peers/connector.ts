@@ -1,8 +1,9 @@
 // Opens TCP and TLS connections to other monitors.
 
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import type { Address } from '../../platform/endpoint/host-port.js';
 import { addressesOf, targetOf, type Resolving } from '../../platform/endpoint/resolver.js';
+import { nodeTcp, type Tcp } from '../../platform/endpoint/tcp.js';
 import type { MonitorTls } from '../tls/monitor-tls.js';
 
 export interface ConnectorOptions extends Resolving {
@@ -10,6 +11,7 @@ export interface ConnectorOptions extends Resolving {
   readonly localAddress: string | null;
   /** Null: links are not encrypted. */
   readonly tls: Pick<MonitorTls, 'call' | 'settings'> | null;
+  readonly tcp?: Tcp;
 }
 
 export interface Connector {
@@ -20,13 +22,13 @@ export interface Connector {
   needsTls(isEncrypted: boolean): boolean;
 }
 
-export function createConnector({ localAddress, tls, resolver }: ConnectorOptions): Connector {
+export function createConnector({ localAddress, tls, resolver, tcp = nodeTcp }: ConnectorOptions): Connector {
   return {
     open: (address) => {
       // Peers reserve handshake slots by address, so the kernel must not choose another source address.
       const isSameFamily =
         localAddress !== null && localAddress.includes(':') === addressesOf(address.host, resolver)[0]?.includes(':');
-      return connect(targetOf({ ...address, resolver, ...(isSameFamily ? { localAddress } : {}) }));
+      return tcp.connect(targetOf({ ...address, resolver, ...(isSameFamily ? { localAddress } : {}) }));
     },
     secure: (socket, isPlain) => {
       const settings = tls?.settings() ?? null;

@@ -4,6 +4,7 @@
 import * as z from 'zod/mini';
 import type { MonitorId } from '../../../sentinel/index.js';
 import { isHostName, splitAddress } from '../../platform/endpoint/host-port.js';
+import type { FileSystem } from '../../platform/files/file-system.js';
 import { JsonFile } from '../../platform/files/json-file.js';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
@@ -11,6 +12,7 @@ import type { Identity } from './handshake/greeting.js';
 
 export interface MachinesOptions {
   readonly file: string;
+  readonly fs?: FileSystem;
   /** The longest lease that this monitor may have promised. */
   readonly leaseMs: () => number;
   readonly timers: Timers;
@@ -45,7 +47,7 @@ export class Machines {
     this.#options = options;
     const onError = (err: unknown) =>
       options.log.warn({ file: options.file, err }, 'cannot save the identities of the peers');
-    this.#file = new JsonFile({ file: options.file, schema: fileSchema, onError });
+    this.#file = new JsonFile({ ...options, schema: fileSchema, onError });
     this.#known = new Map(Object.entries(this.#file.read() ?? {}));
   }
 

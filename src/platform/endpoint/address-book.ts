@@ -6,6 +6,7 @@ import { lookup } from 'node:dns/promises';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod/mini';
 import { errorCode } from '../errors.js';
+import type { FileSystem } from '../files/file-system.js';
 import { JsonFile } from '../files/json-file.js';
 import type { Log } from '../log.js';
 import { within, type Cancel, type Timers } from '../timers.js';
@@ -20,6 +21,7 @@ export interface AddressBookOptions {
   readonly hosts: () => readonly string[];
   /** Where the answers are kept. Without it they last as long as the process. */
   readonly file?: string | undefined;
+  readonly fs?: FileSystem;
   readonly timers: Timers;
   readonly log?: Pick<Log, 'info' | 'warn'>;
   /** Called when the result of `failures` may have changed. */
@@ -69,9 +71,9 @@ export class AddressBook implements Resolver {
     this.#options = options;
     this.self = options.self;
     this.#local = boundAddress(options.self);
-    const { file, log } = options;
+    const { file, fs, log } = options;
     const onError = (err: unknown) => log?.warn({ file, err }, 'cannot save the addresses of the hosts');
-    this.#file = file === undefined ? null : new JsonFile({ file, schema: fileSchema, onError });
+    this.#file = file === undefined ? null : new JsonFile({ file, fs, schema: fileSchema, onError });
     for (const [name, addresses] of Object.entries(this.#file?.read() ?? {}))
       this.#entries.set(name, newEntry(addresses));
   }

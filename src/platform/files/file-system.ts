@@ -9,6 +9,8 @@ export interface FileSystem {
   readText(file: string, maxBytes: number): Promise<string>;
   /** Replaces the file with a new one of mode 600 and fsyncs it. */
   writeDurably(file: string, text: string): Promise<void>;
+  /** Creates the file with mode 600 if necessary. A power cut may lose the text. */
+  append(file: string, text: string): Promise<void>;
   /** Opens a fixed-size file, preallocating it with zeros if necessary. Removes the file if that fails. */
   openSized(file: string, bytes: number): Promise<OpenFile>;
   rename(from: string, to: string): Promise<void>;
@@ -32,6 +34,7 @@ export interface OpenFile {
 export const nodeFileSystem: FileSystem = {
   readText,
   writeDurably,
+  append: (file, text) => promises.appendFile(file, text, { mode: 0o600 }),
   openSized,
   rename: (from, to) => promises.rename(from, to),
   link: (existing, name) => promises.link(existing, name),

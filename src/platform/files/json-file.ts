@@ -4,10 +4,11 @@ import { readFileSync } from 'node:fs';
 import type * as z from 'zod/mini';
 import { CoalescingWriter } from './coalescing-writer.js';
 import { DurableFile } from './durable-file.js';
-import { nodeFileSystem } from './file-system.js';
+import { nodeFileSystem, type FileSystem } from './file-system.js';
 
 export interface JsonFileOptions<T> {
   readonly file: string;
+  readonly fs?: FileSystem | undefined;
   readonly schema: z.ZodMiniType<T>;
   /** Called for the first of consecutive failures to save. */
   readonly onError: (error: unknown) => void;
@@ -53,7 +54,8 @@ export class JsonFile<T> {
   }
 
   async #write(value: T): Promise<void> {
-    const durable = new DurableFile({ fs: nodeFileSystem, file: this.#options.file });
+    const { fs = nodeFileSystem, file } = this.#options;
+    const durable = new DurableFile({ fs, file });
     try {
       await durable.prepare();
       await durable.replace(`${JSON.stringify(value)}\n`);

@@ -5,9 +5,10 @@ import { createServer, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
+import { nodeTcp, type Tcp } from '../../platform/endpoint/tcp.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
 import { ConnectionLimits, shareOf } from '../../net/client-limits/connection-limits.js';
-import { AppError, errorCode } from '../../platform/errors.js';
+import { AppError, errorCode, errorMessage } from '../../platform/errors.js';
 import type { TlsAcceptor } from '../../net/tls/acceptor.js';
 import { errorAnswer } from '../../api/error.js';
 import { createApp, refuseRequest, type AppOptions } from './app.js';
@@ -24,6 +25,7 @@ export interface HttpServerOptions extends Omit<AppOptions, 'nowUnixMs'> {
   /** The file descriptors that the groups do not need. */
   readonly spareDescriptors?: () => number;
   readonly nowUnixMs?: () => number;
+  readonly tcp?: Tcp;
 }
 
 export interface HttpServer {
@@ -35,7 +37,8 @@ export interface HttpServer {
   readonly port: number;
 }
 
-export function createHttpServer({ host, port, nowUnixMs = Date.now, ...options }: HttpServerOptions): HttpServer {
+export function createHttpServer(given: HttpServerOptions): HttpServer {
+  const { host, port, nowUnixMs = Date.now, tcp = nodeTcp, ...options } = given;
   const server = createServer(
     { ...LIMITS, noDelay: false, requireHostHeader: false },
     createApp({ ...options, nowUnixMs }),
@@ -49,7 +52,10 @@ export function createHttpServer({ host, port, nowUnixMs = Date.now, ...options 
     if (server.listening) options.log.error({ err }, 'http server failed');
   });
   return {
-    listen: () => listen(server, host, port),
+    listen: () =>
+      tcp.listen(server, { host, port }).catch((cause: unknown) => {
+        throw listenError(cause, host, port);
+      }),
     close: () => close(server, closeConnections),
     get port() {
       const address = server.address();
@@ -101,25 +107,14 @@ function interceptConnections(
   };
 }
 
-function listen(server: Server, host: string, port: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const fail = (cause: Error) => reject(listenError(cause, host, port));
-    server.once('error', fail);
-    server.listen({ host, port }, () => {
-      server.off('error', fail);
-      resolve();
-    });
-  });
-}
-
-function listenError(cause: Error, host: string, port: number): AppError {
+function listenError(cause: unknown, host: string, port: number): AppError {
   if (errorCode(cause) === 'EADDRINUSE') {
     return new AppError('E_PORT_IN_USE', `HTTP port in use: ${joinAddress(host, port)}`, {
       hint: 'Stop the program that is using the port, or change http_port.',
       cause,
     });
   }
-  return new AppError('E_LISTEN', `cannot listen for HTTP on ${joinAddress(host, port)}: ${cause.message}`, {
+  return new AppError('E_LISTEN', `cannot listen for HTTP on ${joinAddress(host, port)}: ${errorMessage(cause)}`, {
     hint: 'The address must belong to this host.',
     cause,
   });

@@ -10,7 +10,8 @@ import { Budgets } from '../../net/client-limits/budgets.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
 import { ConnectionLimits, shareOf } from '../../net/client-limits/connection-limits.js';
 import type { Scheduler } from '../../net/client-limits/scheduler.js';
-import { AppError } from '../../platform/errors.js';
+import { nodeTcp, type Tcp } from '../../platform/endpoint/tcp.js';
+import { AppError, errorCode, errorMessage } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
@@ -49,6 +50,8 @@ export interface RespServerOptions {
   readonly audit: Audit;
   readonly log: Log;
   readonly timers: Timers;
+  readonly nowUnixMs?: () => number;
+  readonly tcp?: Tcp;
   /** Concurrent connections, in total and per sender. */
   readonly maxClients?: number;
   readonly maxClientsPerSender?: number;
@@ -65,7 +68,6 @@ const COMMANDS = [
   SERVER_COMMANDS,
 ].flat();
 const KEEP_ALIVE_MS = 300_000;
-const BACKLOG = 511;
 const DEFAULT_MAX_CLIENTS = { all: 10_000, perSender: 1000 };
 /** A leaky bucket of failed authentication attempts per sender. */
 const AUTH_FAILURES = { max: 10, perMs: 1 / 3000 };
@@ -103,8 +105,10 @@ export class RespServer {
 
   /** Rejects with E_PORT_IN_USE or E_LISTEN. */
   async listen(): Promise<void> {
-    const { supervisor, host, port, log } = this.#options;
-    await bind(this.#server, host, port);
+    const { supervisor, host, port, log, tcp = nodeTcp } = this.#options;
+    await tcp.listen(this.#server, { host, port }).catch((cause: unknown) => {
+      throw bindError(cause, joinAddress(host, port));
+    });
     this.#server.on('error', (cause) => log.error({ err: cause }, 'RESP port failed'));
     const stops = [
       supervisor.listen((group, event) => publish(this.#context, group, event)),
@@ -147,9 +151,9 @@ export class RespServer {
 }
 
 function createContext(options: RespServerOptions, port: () => number): Context {
-  const { timers, maxClients = DEFAULT_MAX_CLIENTS.all } = options;
+  const { timers, nowUnixMs = Date.now, maxClients = DEFAULT_MAX_CLIENTS.all } = options;
   const nowMs = (): number => timers.nowMs();
-  const viewed = { supervisor: options.supervisor, unixNowMs: () => Date.now() };
+  const viewed = { supervisor: options.supervisor, unixNowMs: nowUnixMs };
   return {
     ...options,
     authFailures: new Budgets({ ...AUTH_FAILURES, nowMs }),
@@ -172,24 +176,13 @@ function createContext(options: RespServerOptions, port: () => number): Context 
   };
 }
 
-function bind(server: Server, host: string, port: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const onError = (cause: NodeJS.ErrnoException): void => reject(bindError(cause, joinAddress(host, port)));
-    server.once('error', onError);
-    server.listen({ host, port, backlog: BACKLOG }, () => {
-      server.off('error', onError);
-      resolve();
-    });
-  });
-}
-
-function bindError(cause: NodeJS.ErrnoException, address: string): AppError {
-  if (cause.code === 'EADDRINUSE') {
+function bindError(cause: unknown, address: string): AppError {
+  if (errorCode(cause) === 'EADDRINUSE') {
     const hint = 'Stop the program that is using the port, or change resp_port.';
     return new AppError('E_PORT_IN_USE', `port in use: ${address}`, { hint, cause });
   }
   const hint = 'Check that the address belongs to this host and that this user may bind the port.';
-  return new AppError('E_LISTEN', `cannot listen on ${address}: ${cause.message}`, { hint, cause });
+  return new AppError('E_LISTEN', `cannot listen on ${address}: ${errorMessage(cause)}`, { hint, cause });
 }
 
 function publish(context: Context, group: string, event: GroupEvent): void {

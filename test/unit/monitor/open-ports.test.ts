@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,15 +5,11 @@ import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { monitorId } from '../../../sentinel/index.js';
 import { readHostFile } from '../../../src/config/read.js';
-import { createCredentials } from '../../../src/monitor/credentials.js';
-import { Daemon } from '../../../src/monitor/daemon.js';
 import { TrackedFile } from '../../../src/monitor/host-file.js';
-import { createMonitorPorts } from '../../../src/monitor/open-ports.js';
-import { openEventFile } from '../../../src/events/history/event-file.js';
-import { openProgressFile } from '../../../src/events/notifications/progress-file.js';
+import { openMonitor } from '../../../src/monitor/monitor.js';
+import { systemEnvironment } from '../../../src/monitor/system-environment.js';
 import type { Log } from '../../../src/platform/log.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { openStore } from '../../../src/store/store.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { ts } from '../cli/ts-bed.js';
 
@@ -33,38 +28,13 @@ groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${CLUSTER_
 `,
   );
   const read = () => readHostFile(file, { hostName: 'ts01' });
-  const { config } = read();
-  const newRunId = () => randomBytes(20).toString('hex');
-  const store = await openStore({ file: config.stateFile, lockFile: config.lockFile, newRunId });
-  const credentials = createCredentials(config);
-  const surroundings = { config, credentials, timers, log, nowUnixMs: Date.now };
-  const daemon = new Daemon({
-    ...surroundings,
+  const monitor = await openMonitor({
+    ...systemEnvironment({ log, lastLines: () => ['{"msg":"started"}'], crash: () => undefined }),
     file: new TrackedFile({ initial: read(), read, timers }),
-    version: '0.1.0',
-    store,
-    eventFile: await openEventFile({ file: config.eventFile, log, timers }),
-    progressFile: await openProgressFile({ file: join(dir, 'progress'), log, timers }),
-    channels: () => [],
-    runId: store.runId,
-    random: Math.random,
-    crash: () => undefined,
-  });
-  const lastLines = () => ['{"msg":"started"}'];
-  const ports = createMonitorPorts({
-    ...surroundings,
-    daemon,
-    lastLines,
     allowsSimulatedFailures: false,
   });
-  await ports.listen();
-  await daemon.start();
-  ports.admitPeers();
-  const close = async () => {
-    await ports.close();
-    await daemon.close();
-  };
-  return { daemon, close, file };
+  await monitor.start();
+  return { ...monitor, file };
 }
 
 describe('the ports of a monitor', () => {
@@ -104,7 +74,7 @@ describe('the ports of a monitor', () => {
       expect(packed).to.not.include(CLUSTER_SECRET.slice(0, 9));
       expect(report.stdout).to.match(/^127\.0\.83\.1  tables\.txt, .*, log\.jsonl +-$/m);
     } finally {
-      await Promise.all(monitors.map(({ close }) => close()));
+      await Promise.all(monitors.map((monitor) => monitor.stop()));
     }
   });
 });

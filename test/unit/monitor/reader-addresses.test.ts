@@ -25,7 +25,14 @@ describe('the reader address of a group with a fixed master', () => {
       get: () => ({ snapshot: () => snapshot }),
       listen: (listener: (change: { group: string }) => void) => listener({ group: 'main' }),
     } as unknown as ReaderAddressesOptions['groups'];
-    const addresses = new ReaderAddresses({ self, groups, timers, openMover: () => undefined, send: () => undefined });
+    const addresses = new ReaderAddresses({
+      self,
+      groups,
+      timers,
+      nowUnixMs: Date.now,
+      openMover: () => undefined,
+      send: () => undefined,
+    });
     await settle();
     timers.advance(1000);
     expect(addresses.of('main')?.holder).to.equal(self);

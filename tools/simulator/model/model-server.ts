@@ -103,9 +103,9 @@ export class ModelServer {
   #replayed: { readonly kept: Stream; readonly lineage: string } | null = null;
   #latest = new RecentWrites();
 
-  constructor(n: number) {
+  constructor(n: number, port = 6379) {
     this.n = n;
-    this.id = serverId(`10.0.0.${n}:6379`);
+    this.id = serverId(`10.0.0.${n}:${port}`);
     this.#instance = `${this.id}#1`;
   }
 

@@ -73,7 +73,12 @@ export class Inviter {
     const request = { ...given, invitation: invitationId(key), public_key: own.publicKey };
     // The certificate cannot be verified yet. The response proves its origin by being sealed with the token.
     const operator = { name: operatorName(this.#io.env), key: null, secrets: [], tls: { ca: null, isVerified: false } };
-    const client = createMonitorClient({ monitor, operator, timers: this.#io.timers ?? systemTimers });
+    const client = createMonitorClient({
+      monitor,
+      operator,
+      timers: this.#io.timers ?? systemTimers,
+      tcp: this.#io.tcp,
+    });
     const change = { body: { ...request, proof: joinProof(key, request) }, read: offerDocumentSchema };
     const { sealed } = await client
       .change('POST', '/api/v1/join', change)
