@@ -75,6 +75,12 @@ describe('bin/setup', () => {
     });
   }
 
+  it('installs but does not build with --no-build', () => {
+    rmSync(join(root, 'node_modules/.package-lock.json'));
+    expect(run(['--no-build', 'redis']).status).to.equal(0);
+    expect(npmCalls().map((call) => call.split(' ')[0])).to.deep.equal(['ci']);
+  });
+
   it('does not require the optional packages of other systems', () => {
     const packages = { 'node_modules/a': LOCKED['node_modules/a'] };
     place('node_modules/.package-lock.json', JSON.stringify({ packages }));
@@ -113,7 +119,7 @@ describe('bin/setup', () => {
         status: 1,
         stdout: '',
         stderr:
-          'setup: usage: bin/setup [redis|postgres|patroni|bench|answers|lab|test|docker|kubernetes|device|screenshots|address|package|lintian]\n',
+          'setup: usage: bin/setup [--no-build] [redis|postgres|patroni|bench|answers|lab|test|docker|kubernetes|device|screenshots|address|package|lintian]\n',
       });
     });
   }
