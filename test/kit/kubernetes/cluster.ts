@@ -17,6 +17,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage } from '../../../src/platform/errors.js';
+import { cgroupObstacle } from '../lab/hosts/permission.js';
 import { TOOL_PATH } from '../lab/hosts/system-tool.js';
 import { runCommand } from '../run-command.js';
 import { installPackages } from '../servers/conda-forge.js';
@@ -53,7 +54,8 @@ export class KubernetesCluster {
 
   /** Requires root and `micromamba`, and the programs of `bin/setup kubernetes`. */
   static async start(): Promise<KubernetesCluster> {
-    if (!existsSync('/sys/fs/cgroup/memory')) throw new Error('the test cluster requires cgroup v1');
+    const obstacle = cgroupObstacle();
+    if (obstacle !== null) throw new Error(obstacle);
     await removeAbandoned();
     const valkey = await installPackages('valkey-server');
     const cluster = new KubernetesCluster(await installPackages(...KUBERNETES, 'kubernetes-helm', 'etcd', 'coredns'));

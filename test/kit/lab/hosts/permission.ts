@@ -9,6 +9,12 @@ export function labObstacle(): string | null {
   return existsSync('/proc/self/ns/net') ? null : 'this kernel has no network namespaces';
 }
 
+/** Null if the nodes of the Kubernetes cluster can get their cgroups; otherwise the reason. */
+export function cgroupObstacle(): string | null {
+  if (existsSync('/sys/fs/cgroup/memory')) return null;
+  return 'the Kubernetes cluster requires cgroup v1: boot with systemd.unified_cgroup_hierarchy=0';
+}
+
 /** For a `before` hook: skips the suite if the lab cannot run, but fails in CI. */
 export function requireLab(test: { skip(): void }): void {
   const obstacle = labObstacle();
