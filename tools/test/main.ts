@@ -1,0 +1,43 @@
+// The entry point of `npm run check`, `npm test` and `npm run test:all`.
+
+import { join } from 'node:path';
+import { CommanderError } from '@commander-js/extra-typings';
+import { renderTextTable } from '../../src/cli/tables/text-table.js';
+import { EXIT } from '../../src/platform/errors.js';
+import { History } from './history.js';
+import { thisMachine } from './machine.js';
+import { COMMAND_OF, readOptions, type TestOptions } from './options.js';
+import { exitStatus, runSuites } from './run.js';
+import { renderSummary } from './summary.js';
+
+const ROOT = join(import.meta.dirname, '../..');
+const history = new History(ROOT);
+
+try {
+  const options = readOptions(process.argv.slice(2), { isCi: process.env['CI'] === 'true', history, write });
+  if (options.wantsList) list(options);
+  else process.exitCode = await run(options);
+} catch (error) {
+  if (!(error instanceof CommanderError)) throw error;
+  process.exitCode = error.exitCode === 0 ? EXIT.ok : EXIT.usage;
+}
+
+function list({ suites }: TestOptions): void {
+  const rows = suites.map(({ name, stage, summary }) => [name, COMMAND_OF[stage], summary]);
+  write(renderTextTable(['Suite', 'Part of', 'Content'], rows));
+}
+
+async function run({ suites, passedBefore, grep, isStrict }: TestOptions): Promise<number> {
+  const stop = new AbortController();
+  // One Ctrl-C arrives twice, from the terminal and from npm, so a second signal must not cut the clean-up short.
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop.abort());
+  // The reader of the output is gone, such as a `tee` that the same Ctrl-C has ended.
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => stop.abort());
+  const outcomes = await runSuites(suites, passedBefore, thisMachine({ cwd: ROOT, stop: stop.signal, history, grep }));
+  write(`\n${renderSummary(outcomes)}`);
+  return exitStatus(outcomes, { isStrict, isInterrupted: stop.signal.aborted });
+}
+
+function write(text: string): void {
+  process.stdout.write(text);
+}

@@ -1,0 +1,47 @@
+// Loaded into mocha with --require. It appends a line of JSON to the file that `TALLY_FILE` names for each test and for
+// each outermost `describe`; `mocha.ts` reads them. It also cleans up after an interruption.
+//
+// A reporter could not measure the files: with --parallel, it receives the events of a file only when the file has
+// ended. This listens in the process that runs the tests, and leaves mocha's output as it is.
+
+import { openSync, writeSync } from 'node:fs';
+import Mocha from 'mocha';
+import { killDescendants } from './descendants.js';
+import type { TallyLine } from './mocha.js';
+
+const tally = openSync(process.env['TALLY_FILE'] ?? '/dev/null', 'a');
+const { prototype } = Mocha.Runner;
+const run = Reflect.get(prototype, 'run');
+
+prototype.run = function (this: Mocha.Runner, ...args) {
+  listen(this);
+  // A worker of --parallel gets here once for each file.
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.off(signal, cleanUp).on(signal, cleanUp);
+  return run.apply(this, args);
+};
+
+function listen(runner: Mocha.Runner): void {
+  let startMs = 0;
+  runner.on('pass', () => write({ kind: 'passed' }));
+  runner.on('fail', () => write({ kind: 'failed' }));
+  runner.on('pending', () => write({ kind: 'skipped' }));
+  runner.on('suite', ({ parent }) => {
+    if (parent?.root === true) startMs = performance.now();
+  });
+  runner.on('suite end', ({ parent, file }) => {
+    if (parent?.root === true && file !== undefined) write({ kind: 'time', file, ms: performance.now() - startMs });
+  });
+}
+
+function write(line: TallyLine): void {
+  writeSync(tally, `${JSON.stringify(line)}\n`);
+}
+
+/**
+ * A signal runs no `after` hook, and by default no `exit` handler either. This runs the kit's handlers, and then kills
+ * the servers and monitors that remain: they have process groups of their own, which the signal does not reach.
+ */
+function cleanUp(): void {
+  process.once('exit', killDescendants);
+  process.exit(130);
+}

@@ -1,0 +1,62 @@
+// The command line of `npm run check`, `npm test` and `npm run test:all`.
+
+import { Argument, Command, Option } from '@commander-js/extra-typings';
+import type { History } from './history.js';
+import { STAGES, SUITES, chooseSuites, namesUpTo, type Stage, type Suite } from './suites.js';
+
+export interface TestOptions {
+  readonly suites: readonly Suite[];
+  /** The names of the suites that `--resume` skips. */
+  readonly passedBefore: ReadonlySet<string>;
+  /** Mocha's `--grep`. */
+  readonly grep: string | null;
+  /** Whether a suite that is not run fails the run. */
+  readonly isStrict: boolean;
+  readonly wantsList: boolean;
+}
+
+export interface Surroundings {
+  readonly isCi: boolean;
+  readonly history: Pick<History, 'commit' | 'resolve' | 'passedAt'>;
+  /** Receives the help and the usage errors. */
+  readonly write: (text: string) => void;
+}
+
+export const COMMAND_OF: Readonly<Record<Stage, string>> = {
+  check: 'npm run check',
+  test: 'npm test',
+  all: 'npm run test:all',
+};
+
+/** Throws a `CommanderError` after it has written the help or a usage error. */
+export function readOptions(args: readonly string[], { isCi, history, write }: Surroundings): TestOptions {
+  const command = new Command('npm run test:all --')
+    .description('Runs test suites, and ends with a table. npm test and npm run check take the same arguments.')
+    .addArgument(new Argument('[suites...]', 'run only these').choices(SUITES.map(({ name }) => name)))
+    .addOption(new Option('--stage <stage>').choices(STAGES).makeOptionMandatory().hideHelp())
+    .option('--list', 'list the suites instead of running them')
+    .option('--resume [commit]', 'skip the suites that have passed at this commit (default: HEAD)')
+    .option('-g, --grep <pattern>', 'run only the tests whose titles match, and record nothing')
+    .option('--strict', 'fail if a suite is not run (default with CI=true, except in test:all)')
+    .configureOutput({ writeOut: write, writeErr: write })
+    .exitOverride()
+    .parse(args, { from: 'user' });
+  const [names] = command.processedArgs;
+  const { stage, list, resume, grep, strict } = command.opts();
+  const passedAt = (revision: string | true): ReadonlySet<string> => {
+    const commit = revision === true ? history.commit : history.resolve(revision);
+    if (commit !== null) return history.passedAt(commit);
+    return command.error(
+      revision === true
+        ? 'error: the working tree is not a clean checkout of a commit; commit the changes, or use --resume COMMIT'
+        : `error: ${revision} is not a commit`,
+    );
+  };
+  return {
+    suites: chooseSuites(SUITES, names.length > 0 ? names : namesUpTo(stage)),
+    passedBefore: resume === undefined ? new Set() : passedAt(resume),
+    grep: grep ?? null,
+    isStrict: strict === true || (isCi && stage !== 'all'),
+    wantsList: list === true,
+  };
+}
