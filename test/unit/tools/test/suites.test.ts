@@ -1,5 +1,6 @@
 import { matchesGlob } from 'node:path';
 import { expect } from 'chai';
+import { parse } from 'yaml';
 import { SUITES, chooseSuites, namesUpTo } from '../../../../tools/test/suites.js';
 import { listFiles, readText } from '../../../kit/source/source-tree.js';
 
@@ -46,5 +47,10 @@ describe('the table of test suites', () => {
       for (const command of setup.filter((words) => words.includes('bin/setup')))
         expect(readText('bin/setup')).to.match(new RegExp(`^  ${command.at(-1)}: `, 'm'));
     }
+  });
+
+  it('has a nightly job for each suite that npm test does not run', () => {
+    const { jobs } = parse(readText('.github/workflows/nightly.yml'));
+    expect(jobs.suite.strategy.matrix.suite).to.deep.equal(NAMES.filter((name) => !namesUpTo('test').includes(name)));
   });
 });

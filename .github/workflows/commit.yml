@@ -1,0 +1,43 @@
+# The tests run on Debian as root. The container is privileged because they create namespaces and mounts, and /tmp is
+# a volume because their overlay file systems cannot be placed on the container's own.
+name: commit
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: commit-${{ github.head_ref || github.sha }}
+  cancel-in-progress: true
+
+jobs:
+  check:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+      # Some unit tests have HAProxy and promtool check what Quorate prints for them.
+      - run: node bin/setup --no-build test
+      - run: npm run check
+
+  test:
+    runs-on: ubuntu-24.04
+    # .ci/run allows the tests 90 minutes after its installations.
+    timeout-minutes: 110
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+      volumes: [/tmp]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: .ci/run
