@@ -23,7 +23,7 @@ export interface Suite {
 
 export type Work =
   | { readonly kind: 'command'; readonly command: () => CommandLine }
-  /** `files` are glob patterns. `command` starts mocha. */
+  /** `files` are glob patterns; mocha expands braces only in one that also has a `*`. `command` starts mocha. */
   | { readonly kind: 'mocha'; readonly files: readonly string[]; readonly command: CommandLine };
 
 export const STAGES = ['check', 'test', 'all'] as const;

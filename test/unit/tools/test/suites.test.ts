@@ -29,6 +29,10 @@ describe('the table of test suites', () => {
     expect(unused).to.deep.equal([]);
   });
 
+  it('has no pattern with braces alone, which mocha would take for the name of a file', () => {
+    expect(PATTERNS.filter(({ pattern }) => pattern.includes('{') && !pattern.includes('*'))).to.deep.equal([]);
+  });
+
   it('has distinct names, and lists each suite below the one that it comes after', () => {
     expect([...new Set(NAMES)]).to.deep.equal(NAMES);
     const misplaced = SUITES.filter(({ after }, at) => after !== undefined && !NAMES.slice(0, at).includes(after));
