@@ -6,7 +6,7 @@ import {
   missingBytes,
   positionOf,
   type Segments,
-} from '../../../../tools/simulator/model/lineage.js';
+} from '../../../../../tools/simulator/model/lineage.js';
 
 /** h0 up to 100, h1 up to 150, then h2. */
 const THRICE: Segments = [

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { watchVirtualAddress } from '../../../../tools/simulator/checkers/virtual-address.js';
-import { World } from '../../../../tools/simulator/world/world.js';
+import { watchVirtualAddress } from '../../../../../tools/simulator/checkers/virtual-address.js';
+import { World } from '../../../../../tools/simulator/world/world.js';
 
 const settings = { hasVirtualAddress: true, lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 2000 } };
 

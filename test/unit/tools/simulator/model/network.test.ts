@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { SeededRandom } from '../../../../tools/simulator/model/seeded-random.js';
-import { Network } from '../../../../tools/simulator/model/network.js';
+import { SeededRandom } from '../../../../../tools/simulator/model/seeded-random.js';
+import { Network } from '../../../../../tools/simulator/model/network.js';
 
 const HOSTS = [5, 6, 7];
 

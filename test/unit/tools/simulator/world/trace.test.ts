@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { renderTrace, shorten } from '../../../../tools/simulator/world/trace.js';
+import { renderTrace, shorten } from '../../../../../tools/simulator/world/trace.js';
 
 describe('a formatted trace', () => {
   it('abbreviates monitors and servers to their host number', () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { injectFault } from '../../../../tools/simulator/scenario/faults.js';
-import { World } from '../../../../tools/simulator/world/world.js';
+import { injectFault } from '../../../../../tools/simulator/scenario/faults.js';
+import { World } from '../../../../../tools/simulator/world/world.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 

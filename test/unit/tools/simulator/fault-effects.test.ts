@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import type { Message } from '../../../sentinel/index.js';
-import { runSeed } from '../../../tools/simulator/run-seed.js';
-import { drawScenario } from '../../../tools/simulator/scenario/scenario.js';
-import type { Observer } from '../../../tools/simulator/model/cluster.js';
-import { ANY_WORLD } from '../../kit/worlds/any-world.js';
+import type { Message } from '../../../../sentinel/index.js';
+import { runSeed } from '../../../../tools/simulator/run-seed.js';
+import { drawScenario } from '../../../../tools/simulator/scenario/scenario.js';
+import type { Observer } from '../../../../tools/simulator/model/cluster.js';
+import { ANY_WORLD } from '../../../kit/worlds/any-world.js';
 
 /** Longer than any message takes on a healthy network. */
 const LATE_MS = 10;

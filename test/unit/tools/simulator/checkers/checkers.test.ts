@@ -1,20 +1,20 @@
 import { expect } from 'chai';
-import type { DurableRecord, Effect, GroupState } from '../../../../sentinel/index.js';
-import { unpersistedPromise } from '../../../../tools/simulator/checkers/durability.js';
-import { Ledger, watchCommits } from '../../../../tools/simulator/checkers/acknowledged-writes.js';
-import { watchElections } from '../../../../tools/simulator/checkers/elections.js';
-import { watchLateActions } from '../../../../tools/simulator/checkers/late-actions.js';
-import { watchLeases } from '../../../../tools/simulator/checkers/leases.js';
-import { watchNeedlessFailovers } from '../../../../tools/simulator/checkers/needless-failover.js';
-import { watchWriters } from '../../../../tools/simulator/checkers/one-writer.js';
-import { watchPromotions } from '../../../../tools/simulator/checkers/promotions.js';
-import { watchSuccessors } from '../../../../tools/simulator/checkers/successor.js';
-import { watchDivergedWrites } from '../../../../tools/simulator/checkers/diverged-writes.js';
-import { perform, type ModelAction } from '../../../../tools/simulator/model/model-server.js';
-import type { Host } from '../../../../tools/simulator/model/host.js';
-import type { Observer } from '../../../../tools/simulator/model/cluster.js';
-import { World, type WorldOptions } from '../../../../tools/simulator/world/world.js';
-import { E, M, S, heartbeatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import type { DurableRecord, Effect, GroupState } from '../../../../../sentinel/index.js';
+import { unpersistedPromise } from '../../../../../tools/simulator/checkers/durability.js';
+import { Ledger, watchCommits } from '../../../../../tools/simulator/checkers/acknowledged-writes.js';
+import { watchElections } from '../../../../../tools/simulator/checkers/elections.js';
+import { watchLateActions } from '../../../../../tools/simulator/checkers/late-actions.js';
+import { watchLeases } from '../../../../../tools/simulator/checkers/leases.js';
+import { watchNeedlessFailovers } from '../../../../../tools/simulator/checkers/needless-failover.js';
+import { watchWriters } from '../../../../../tools/simulator/checkers/one-writer.js';
+import { watchPromotions } from '../../../../../tools/simulator/checkers/promotions.js';
+import { watchSuccessors } from '../../../../../tools/simulator/checkers/successor.js';
+import { watchDivergedWrites } from '../../../../../tools/simulator/checkers/diverged-writes.js';
+import { perform, type ModelAction } from '../../../../../tools/simulator/model/model-server.js';
+import type { Host } from '../../../../../tools/simulator/model/host.js';
+import type { Observer } from '../../../../../tools/simulator/model/cluster.js';
+import { World, type WorldOptions } from '../../../../../tools/simulator/world/world.js';
+import { E, M, S, heartbeatOf, recordOf, groupStateOf } from '../../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 

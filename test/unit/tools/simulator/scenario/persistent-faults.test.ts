@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { SeededRandom } from '../../../../tools/simulator/model/seeded-random.js';
-import { runSeed } from '../../../../tools/simulator/run-seed.js';
-import { drawPersistentFault, runPersistentFault } from '../../../../tools/simulator/scenario/persistent-faults.js';
-import { drawScenario } from '../../../../tools/simulator/scenario/scenario.js';
-import { World } from '../../../../tools/simulator/world/world.js';
-import { ANY_WORLD } from '../../../kit/worlds/any-world.js';
+import { SeededRandom } from '../../../../../tools/simulator/model/seeded-random.js';
+import { runSeed } from '../../../../../tools/simulator/run-seed.js';
+import { drawPersistentFault, runPersistentFault } from '../../../../../tools/simulator/scenario/persistent-faults.js';
+import { drawScenario } from '../../../../../tools/simulator/scenario/scenario.js';
+import { World } from '../../../../../tools/simulator/world/world.js';
+import { ANY_WORLD } from '../../../../kit/worlds/any-world.js';
 
 const DISK_MS = 250;
 const conditions = {

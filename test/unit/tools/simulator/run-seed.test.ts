@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { runSeed } from '../../../tools/simulator/run-seed.js';
-import { drawScenario, type ScenarioOptions } from '../../../tools/simulator/scenario/scenario.js';
-import { ANY_WORLD } from '../../kit/worlds/any-world.js';
+import { runSeed } from '../../../../tools/simulator/run-seed.js';
+import { drawScenario, type ScenarioOptions } from '../../../../tools/simulator/scenario/scenario.js';
+import { ANY_WORLD } from '../../../kit/worlds/any-world.js';
 
 describe('a simulated world', () => {
   // A few seeds of each kind are enough: the regression seeds below find more.

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { isHealthy } from '../../../tools/simulator/model/group-health.js';
-import { World } from '../../../tools/simulator/world/world.js';
+import { isHealthy } from '../../../../tools/simulator/model/group-health.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 
 describe('a monitor that dies in the middle of its effects', () => {
   it('performs none of the later effects', () => {

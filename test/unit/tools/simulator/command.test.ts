@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { runSimulator } from '../../../tools/simulator/command/command.js';
-import { createManualTimers } from '../../kit/manual-timers.js';
+import { runSimulator } from '../../../../tools/simulator/command/command.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
 
 describe('npm run simulate', () => {
   it('prints the result of the seeds, and exits with 0', async () => {

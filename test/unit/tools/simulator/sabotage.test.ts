@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { RULES } from '../../../tools/simulator/command/rules.js';
-import { runSeed } from '../../../tools/simulator/run-seed.js';
-import { drawScenario, type ScenarioOptions } from '../../../tools/simulator/scenario/scenario.js';
-import type { BreakableRule } from '../../../tools/simulator/model/cluster.js';
+import { RULES } from '../../../../tools/simulator/command/rules.js';
+import { runSeed } from '../../../../tools/simulator/run-seed.js';
+import { drawScenario, type ScenarioOptions } from '../../../../tools/simulator/scenario/scenario.js';
+import type { BreakableRule } from '../../../../tools/simulator/model/cluster.js';
 
 /** The checker that must report a violation when the rule is disabled, within how many seeds, and in which worlds. */
 interface Proof {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { HOST_FAULTS } from '../../../../tools/simulator/scenario/faults.js';
-import { drawScenario, type Scenario, type ScenarioOptions } from '../../../../tools/simulator/scenario/scenario.js';
-import { ANY_WORLD } from '../../../kit/worlds/any-world.js';
+import { HOST_FAULTS } from '../../../../../tools/simulator/scenario/faults.js';
+import { drawScenario, type Scenario, type ScenarioOptions } from '../../../../../tools/simulator/scenario/scenario.js';
+import { ANY_WORLD } from '../../../../kit/worlds/any-world.js';
 
 const OTHER_FAULTS =
   'cutPair cutOneWay cutLink flap partition crashAt backUpDisk restoreDisk slowDisk slowDisks slowLink busyMonitor slowServer order lag impossibleEpoch network isolateMaster heal write'.split(

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import type { Message } from '../../../../sentinel/index.js';
-import { watchPromises, watchStaleEpochs } from '../../../../tools/simulator/checkers/promises.js';
-import type { Observer, Cluster } from '../../../../tools/simulator/model/cluster.js';
-import { World } from '../../../../tools/simulator/world/world.js';
-import { E, M, heartbeatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import type { Message } from '../../../../../sentinel/index.js';
+import { watchPromises, watchStaleEpochs } from '../../../../../tools/simulator/checkers/promises.js';
+import type { Observer, Cluster } from '../../../../../tools/simulator/model/cluster.js';
+import { World } from '../../../../../tools/simulator/world/world.js';
+import { E, M, heartbeatOf, recordOf, groupStateOf } from '../../../../kit/worlds/lab.js';
 
 const ASK_LEASE = heartbeatOf({ lease: { lengthMs: 1000 } });
 const LEASED = { kind: 'leased', seq: ASK_LEASE.seq } as const;

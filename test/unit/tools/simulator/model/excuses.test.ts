@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { addExcused, ExcuseCounter, EXCUSES } from '../../../../tools/simulator/model/excuses.js';
+import { addExcused, ExcuseCounter, EXCUSES } from '../../../../../tools/simulator/model/excuses.js';
 
 describe('excused cases', () => {
   it('count once while they last, and again after a gap', () => {

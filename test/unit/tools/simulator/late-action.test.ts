@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { serverId } from '../../../sentinel/index.js';
-import { injectFault } from '../../../tools/simulator/scenario/faults.js';
-import type { BreakableRule } from '../../../tools/simulator/model/cluster.js';
-import { World } from '../../../tools/simulator/world/world.js';
+import { serverId } from '../../../../sentinel/index.js';
+import { injectFault } from '../../../../tools/simulator/scenario/faults.js';
+import type { BreakableRule } from '../../../../tools/simulator/model/cluster.js';
+import { World } from '../../../../tools/simulator/world/world.js';
 
 const LINK_MS = 1000;
 

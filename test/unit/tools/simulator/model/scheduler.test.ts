@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { Scheduler } from '../../../../tools/simulator/model/scheduler.js';
+import { Scheduler } from '../../../../../tools/simulator/model/scheduler.js';
 
 describe('the scheduler', () => {
   it('runs actions in the order of their times, and those for the same time in the order of scheduling', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { ModelServer } from '../../../../tools/simulator/model/model-server.js';
+import { ModelServer } from '../../../../../tools/simulator/model/model-server.js';
 
 const FAULTS: readonly ((server: ModelServer) => unknown)[] = [
   (server) => server.fence(true),

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { inlineRunner, type Runner } from '../../../tools/simulator/runners.js';
-import { startRunners } from '../../../tools/simulator/threads.js';
-import { BATCH_SEEDS, simulate, type Totals } from '../../../tools/simulator/simulate.js';
-import { ANY_WORLD } from '../../kit/worlds/any-world.js';
+import { inlineRunner, type Runner } from '../../../../tools/simulator/runners.js';
+import { startRunners } from '../../../../tools/simulator/threads.js';
+import { BATCH_SEEDS, simulate, type Totals } from '../../../../tools/simulator/simulate.js';
+import { ANY_WORLD } from '../../../kit/worlds/any-world.js';
 
 describe('several runners', () => {
   it('give the same results as one, in the same order', async () => {
