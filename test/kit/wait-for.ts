@@ -1,20 +1,21 @@
 // Polls a boolean condition with a deadline.
 
 import { waitUntil } from '../../tools/local-hosts/deadline.js';
-import { systemTimers as timers } from '../../src/platform/timers.js';
+import { systemTimers, type Timers } from '../../src/platform/timers.js';
 
 /** A timeout error names the condition, and includes the last error that it threw. */
-export async function waitFor(
-  what: string,
-  condition: () => Promise<boolean> | boolean,
-  timeoutMs = 30_000,
-): Promise<void> {
-  const missing = async () => {
-    try {
-      return (await condition()) ? null : 'the condition is still false';
-    } catch (error) {
-      return String(error);
-    }
+export const waitFor = waitOn();
+
+/** Makes a `waitFor` that uses this clock. */
+export function waitOn(timers: Timers = systemTimers) {
+  return async (what: string, condition: () => Promise<boolean> | boolean, timeoutMs = 30_000): Promise<void> => {
+    const missing = async () => {
+      try {
+        return (await condition()) ? null : 'the condition is still false';
+      } catch (error) {
+        return String(error);
+      }
+    };
+    await waitUntil({ what, timeoutMs, timers, missing, everyMs: 10 });
   };
-  await waitUntil({ what, timeoutMs, timers, missing, everyMs: 10 });
 }

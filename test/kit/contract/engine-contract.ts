@@ -1,12 +1,12 @@
 // The behavior that the core requires of every led engine, tested against real servers.
 
 import { expect } from 'chai';
-import { systemTimers } from '../../../src/platform/timers.js';
+import { systemTimers, type Timers } from '../../../src/platform/timers.js';
 import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
 import type { LedKind } from '../../../src/engines/contract/engine-kind.js';
 import type { ActionResult, ProbeResult, ServerId, ServerReport } from '../../../sentinel/index.js';
 import { listenAs } from '../servers/tcp-stub.js';
-import { waitFor } from '../wait-for.js';
+import { waitOn } from '../wait-for.js';
 
 /** A real server of the engine under test. */
 export interface ContractServer {
@@ -30,12 +30,16 @@ export interface EngineFixture {
   startMaster(): Promise<ContractServer>;
   startReplica(of: ContractServer): Promise<ContractServer>;
   stopAll(): Promise<void>;
+  /** The clock of the servers. Default: that of the system. */
+  readonly timers?: Timers;
 }
 
 const TIMEOUT_MS = 5000;
 const PROMOTE = { timeoutMs: TIMEOUT_MS, unfences: true };
 
 export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: EngineFixture): void {
+  const { timers = systemTimers } = fixture;
+  const waitFor = waitOn(timers);
   describe(`engine ${name}`, () => {
     let attached: EngineServer[] = [];
     const attach = (id: ServerId): EngineServer => {
@@ -102,9 +106,9 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
         const server = attach(master.id);
         answered(await server.probe(TIMEOUT_MS));
         await master.kill('SIGSTOP');
-        const beganMs = systemTimers.nowMs();
+        const beganMs = timers.nowMs();
         expect(await server.probe(600)).to.deep.equal({ kind: 'silent' });
-        expect(systemTimers.nowMs() - beganMs).to.be.within(590, 1200);
+        expect(timers.nowMs() - beganMs).to.be.within(590, 1200);
         await master.kill('SIGCONT');
         answered(await server.probe(TIMEOUT_MS));
       });
@@ -125,8 +129,8 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
         const master = await fixture.startMaster();
         const server = attach(master.id);
         answered(await server.probe(TIMEOUT_MS));
-        const lostAtMs = new Promise<number>((resolve) => server.onConnectionLost(() => resolve(systemTimers.nowMs())));
-        const killedAtMs = systemTimers.nowMs();
+        const lostAtMs = new Promise<number>((resolve) => server.onConnectionLost(() => resolve(timers.nowMs())));
+        const killedAtMs = timers.nowMs();
         await master.kill('SIGKILL');
         expect((await lostAtMs) - killedAtMs).to.be.below(1000);
         expect(await server.probe(TIMEOUT_MS)).to.deep.equal({ kind: 'refused' });

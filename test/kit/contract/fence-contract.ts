@@ -4,12 +4,13 @@ import { expect } from 'chai';
 import type { EngineServer } from '../../../src/engines/contract/engine.js';
 import type { LedKind } from '../../../src/engines/contract/engine-kind.js';
 import type { ServerId } from '../../../sentinel/index.js';
-import { waitFor } from '../wait-for.js';
+import { waitOn } from '../wait-for.js';
 import { answered, done, type EngineFixture } from './engine-contract.js';
 
 const TIMEOUT_MS = 5000;
 
 export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
+  const waitFor = waitOn(fixture.timers);
   describe(`the fence of engine ${name}`, () => {
     let attached: EngineServer[] = [];
     const attach = (id: ServerId): EngineServer => {

@@ -2,12 +2,13 @@
 
 import { expect } from 'chai';
 import type { LedKind } from '../../../src/engines/contract/engine-kind.js';
-import { waitFor } from '../wait-for.js';
+import { waitOn } from '../wait-for.js';
 import { done, type ContractServer, type EngineFixture } from './engine-contract.js';
 
 const TIMEOUT_MS = 20_000;
 
 export function describeRelease({ name }: LedKind, fixture: EngineFixture): void {
+  const waitFor = waitOn(fixture.timers);
   describe(`the release of engine ${name}`, () => {
     afterEach(() => fixture.stopAll());
 
