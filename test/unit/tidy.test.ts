@@ -127,7 +127,7 @@ describe('the borders', () => {
 describe('the tests', () => {
   it('are each in a tier that a script runs', () => {
     const files = ['test', 'tools'].flatMap((top) => ['.test.ts', '.long.ts'].flatMap((end) => listFiles(top, end)));
-    expect(files.filter((path) => !/^test\/(?:unit|process|lab|install)\//.test(path))).to.deep.equal([]);
+    expect(files.filter((path) => !/^test\/(?:unit|simulation|process|lab|install)\//.test(path))).to.deep.equal([]);
   });
 
   it('mirror the tree, if they are unit tests', () => {

@@ -56,6 +56,13 @@ export const SUITES: readonly Suite[] = [
     work: mocha(['test/unit/**/*.test.ts'], ['--parallel', '--jobs', '2']),
   },
   {
+    name: 'simulation',
+    summary: 'whole monitors on virtual time',
+    stage: 'check',
+    after: 'build',
+    work: mocha(['test/simulation/**/*.test.ts'], ['--parallel', '--jobs', '2']),
+  },
+  {
     name: 'process',
     summary: 'real servers and monitors on loopback addresses',
     stage: 'test',

@@ -21,6 +21,8 @@ export async function runSimulator(args: readonly string[], io: Io): Promise<num
     const flags = parseFlags(args, io);
     const simulation = toSimulation(flags);
     const budget = parseInteger('--budget', flags.budget, [100, 10_000_000]) ?? 100_000;
+    // Loading the whole product would slow down every other run.
+    if (flags.whole === true) return await (await import('./run-whole.js')).runWhole(io, simulation);
     return flags.exhaustive === true ? search(io, simulation, budget) : await runSeeds(io, simulation);
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
@@ -57,6 +59,7 @@ function parseFlags(args: readonly string[], io: Io) {
     .addOption(new Option('--fence <method>', 'what stops a master whose monitor is dead').choices(FENCES))
     .option('--without <rule...>', 'disable safety rules, to test the checkers')
     .option('--stop', 'stop at the first violation')
+    .option('--whole', 'run whole monitors, and commands of ts against each other')
     .option('--exhaustive', 'explore all interleavings of a small world')
     .option('--budget <states>', 'maximum number of states to explore (default: 100000)')
     .option('--trace', 'print the full trace of the last world')
@@ -76,6 +79,11 @@ function toSimulation(flags: Flags): Simulation {
   const world = [...toArgs({ monitors, servers }), ...kind, ...toArgs({ upgrades: flags.upgrades })];
   if (flags.upgrades === true) rejectWith('--upgrades', kind);
   if (flags.mixed === true) rejectWith('--mixed', world);
+  if (flags.whole === true)
+    rejectWith('--whole', [
+      ...world,
+      ...toArgs({ mixed: flags.mixed, exhaustive: flags.exhaustive, jobs: flags.jobs, clocks, without }),
+    ]);
   const conflict = findConflict(flags);
   if (conflict !== null) throw new AppError('E_USAGE', conflict);
   return {

@@ -3,7 +3,7 @@ import { readOptions } from '../../../../tools/test/options.js';
 import { SUITES } from '../../../../tools/test/suites.js';
 
 describe('the options of the test runner', () => {
-  const CHECK = ['build', 'format', 'lint', 'types', 'unit'];
+  const CHECK = ['build', 'format', 'lint', 'types', 'unit', 'simulation'];
 
   for (const [args, names] of [
     ['--stage check', CHECK],

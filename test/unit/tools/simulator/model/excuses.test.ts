@@ -19,7 +19,7 @@ describe('excused cases', () => {
   });
 
   it('are all explained in the reference', () => {
-    const page = readFileSync(new URL('../../../../docs/internals/simulator.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../../../../docs/internals/simulator.md', import.meta.url), 'utf8');
     expect([...page.matchAll(/^\| `([a-z-]+\/[a-z-]+)` \|/gm)].map(([, name]) => name)).to.deep.equal(EXCUSES);
   });
 });
