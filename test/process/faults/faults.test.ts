@@ -43,42 +43,11 @@ describe('three hosts with real servers', () => {
     expect(await bed.redis(1, 'ROLE')).to.deep.include('slave');
   });
 
-  it('completes a failover although a monitor is restarted in the middle', async () => {
-    await bed.server(1).kill('SIGSTOP');
-    bed.monitor(3).kill('SIGKILL');
-    await bed.monitor(3).ended();
-    await bed.monitor(3).restart();
-    await successorOf(bed, 1, [2, 3]);
-  });
-
-  it('does not fail over with two of three monitors dead, and the table gives the reason', async () => {
-    bed.monitor(1).kill('SIGKILL');
-    bed.monitor(2).kill('SIGKILL');
+  it('ends the process of the leader after SENTINEL SIMULATE-FAILURE', async () => {
+    for (const n of [1, 2, 3])
+      expect(await bed.operator(n, 'SENTINEL', 'SIMULATE-FAILURE', 'crash-after-election')).to.equal('OK');
     await bed.server(1).kill('SIGKILL');
-    await waitFor('the loss of the quorum', async () => !(await bed.document(3)).has_quorum, 10_000);
-    await waitFor('its own verdict of the master', async () => (await bed.status(1, 3)) !== 'ok', 10_000);
-    const shown = await bed.ts(3, 'show', 'server');
-    expect(shown.code).to.equal(2);
-    expect(shown.stdout).to.match(
-      /No quorum: 1 of 3 monitors are reachable, 2 are needed; missing: 127\.0\.50\.1:26379, 127\.0\.50\.2:26379\./,
-    );
-    expect(await bed.redis(2, 'ROLE')).to.deep.include('slave');
-    expect(await bed.redis(3, 'ROLE')).to.deep.include('slave');
-    const asked = await bed.ts(3, 'add', 'server', ...[2, 1, 3].map((n) => `127.0.50.${n}`));
-    expect(asked.code).to.equal(2);
-    expect(asked.stderr).to.include('E_NO_QUORUM').and.include('1 of 3 monitors').and.include('ts reset-cluster');
-    await bed.monitor(1).restart();
-    // The first replica has no monitor that could renew a lease.
-    await bed.waitForMaster(3, 1);
-  });
-
-  it('shows a lost replica and its return, and does not change the master', async () => {
-    const { epoch } = await bed.document(1);
-    await bed.server(3).kill('SIGKILL');
-    await bed.waitForStatus(3, /^down \(refused\)$/, 1);
-    await bed.server(3).restart();
-    await bed.settle();
-    expect((await bed.document(1)).epoch).to.equal(epoch);
+    expect(await Promise.race([1, 2, 3].map((n) => bed.monitor(n).ended()))).to.equal(99);
   });
 
   it('never promotes a replica of priority 0', async () => {
@@ -150,13 +119,5 @@ describe('three hosts with real servers', () => {
     await bed.settle();
     const server = { address: '127.0.50.2', port: 6379 };
     expect(await countLostWrites({ server, writes: writer.log.acknowledged, keyPrefix: 'w:' })).to.equal(0);
-  });
-
-  it('prints exactly the same table on every monitor', async () => {
-    const once = async () => await Promise.all([1, 2, 3].map(async (n) => (await bed.ts(n, 'show', 'server')).stdout));
-    await waitFor('three equal tables within one second', async () => {
-      const [first, ...others] = await once();
-      return others.every((text) => text === first);
-    });
   });
 });

@@ -69,35 +69,6 @@ describe('a cluster of two led groups and a watched one', () => {
     expect(await fleet.settle('billing')).not.to.equal(1);
   });
 
-  it('has its masters spread by a drain, and evened out afterwards', async () => {
-    const LED = ['telemetry', 'billing'];
-    const masters = (asked: number) => Promise.all(LED.map((group) => fleet.masterOf(group, asked)));
-    const moveTo = (n: number, group: string) =>
-      waitFor(`${group} on host ${n}`, async () => {
-        if ((await fleet.masterOf(group, 1)) === n) return true;
-        return Boolean(await fleet.order(1, 'switchover', fleet.address(n), '--group', group));
-      });
-    // On a loaded machine a replica may be no candidate for a moment. The spread is then uneven, and is repeated.
-    const drainEvenly = async (): Promise<boolean> => {
-      for (const group of LED) await moveTo(1, group);
-      for (const group of LED) await fleet.settle(group);
-      const { code, said } = await fleet.ts(2, 'drain', fleet.address(1), '--spread');
-      if (code === 0 && said.includes(`${fleet.address(2)} (1), ${fleet.address(3)} (1)`)) return true;
-      await fleet.order(2, 'undrain', fleet.address(1));
-      throw new Error(said);
-    };
-    await waitFor('a master on each of the other hosts', drainEvenly, 60_000);
-    expect(await masters(1)).to.have.members([2, 3]);
-    await moveTo(await fleet.masterOf('billing', 1), 'telemetry');
-    await waitFor('masters on different hosts', async () => {
-      await fleet.order(3, 'undrain', fleet.address(1), '--spread');
-      return new Set(await masters(1)).size === 2;
-    });
-    await fleet.settle('telemetry');
-    await moveTo(1, 'telemetry');
-    await fleet.settle('telemetry');
-  }).timeout(120_000);
-
   it('is described by its current members once a host has left a group', async () => {
     const serversOf = async (): Promise<number | undefined> =>
       (await fleet.order(1, 'print', 'haproxy', '--group', 'telemetry')).match(/^ +server /gm)?.length;

@@ -3,49 +3,14 @@ import { readdirSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { Site } from '../../kit/process/site.js';
 import { SOON_MS } from '../../kit/soon.js';
-import { successorOf } from '../../kit/process/successor.js';
 import { waitFor } from '../../kit/wait-for.js';
 
-describe('groups with more or fewer than three hosts', () => {
+describe('a group with one host', () => {
   let site: Site;
 
   afterEach(() => site.close());
 
-  it('with five hosts survive the loss of two, and let them rejoin', async () => {
-    site = new Site(70, 5);
-    await site.startServers();
-    await site.startMonitors();
-    await site.settle();
-    for (const n of [1, 2]) {
-      site.monitor(n).kill('SIGKILL');
-      await site.server(n).kill('SIGKILL');
-    }
-    expect(await successorOf(site, 1, [5, 4])).to.be.oneOf([3, 4, 5]);
-    expect((await site.ts(5, 'check', 'quorum')).code).to.equal(1);
-    for (const n of [1, 2]) {
-      await site.server(n).restart();
-      await site.monitor(n).restart();
-    }
-    await site.settle();
-    expect((await site.ts(1, 'check', 'quorum')).code).to.equal(0);
-  });
-
-  it('with five hosts change nothing after the loss of three', async () => {
-    site = new Site(71, 5);
-    await site.startServers();
-    await site.startMonitors();
-    await site.settle();
-    for (const n of [1, 2, 3]) {
-      site.monitor(n).kill('SIGKILL');
-      await site.server(n).kill('SIGKILL');
-    }
-    await site.waitFor('the lack of a quorum', 5, (group) => !group.has_quorum);
-    await site.waitFor('the loss', 5, ({ servers }) => servers[0]?.evidence[0]?.is_down === true);
-    expect((await site.ts(5, 'show', 'server')).code).to.equal(2);
-    for (const n of [4, 5]) expect(await site.server(n).cli('ROLE')).to.include('slave');
-  });
-
-  it('with one server and one monitor show it, its loss and its return', async () => {
+  it('shows its server, the loss of the server and its return', async () => {
     site = new Site(72, 1);
     await site.startServers();
     await site.startMonitors();
