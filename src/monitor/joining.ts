@@ -1,7 +1,6 @@
 // The monitor's part in a join. It serves the invitations, and tells root when this host's file lists other members than
 // the cluster has. It can only raise a flag: a systemd path unit then runs `ts config pull`, which verifies each member.
 
-import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from '../api/join.js';
@@ -67,13 +66,13 @@ export class Joining implements JoinControl {
 
   /** Raises the flag at most once for each state of the members, and only if root can verify them. */
   noteMembers(): void {
-    const { file, members, log } = this.#options;
+    const { file, members, fs, log } = this.#options;
     if (!isSelfUpdating(file.loaded)) return;
     const isCurrent =
       listsMembers(file.loaded, members()) && !isTakeoverOver(file.loaded, [...members().servers.keys()]);
     if (isCurrent || isDeepStrictEqual(this.members(), this.#flagged)) return;
     this.#flagged = this.members();
-    writeFile(join(this.#directory, 'members-changed'), '').catch((err: unknown) =>
+    fs.append(join(this.#directory, 'members-changed'), '').catch((err: unknown) =>
       log.warn({ err }, 'cannot ask root to update the members'),
     );
   }
