@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
+import { createAgent, exchange, type HttpResponse } from '../../../src/cli/client/http-exchange.js';
 import { createMonitorClient } from '../../../src/cli/client/monitor-client.js';
 import { runTs } from '../../../src/cli/main.js';
 import { HTTP_PORT } from '../../../src/platform/endpoint/host-port.js';
@@ -96,6 +97,15 @@ export class SimulatedCluster {
     const operator = { name: 'reader', key: null, secrets: [], tls: null };
     return this.runClient(n, (timers, tcp) =>
       createMonitorClient({ monitor, operator, timers, tcp }).get(path, z.unknown()),
+    );
+  }
+
+  /** Sends a GET to the monitor of host `n`, and resolves with any status. */
+  fetch(n: number, path: string, headers: Readonly<Record<string, string>> = {}): Promise<HttpResponse> {
+    const monitor = { host: this.host(n).address, port: HTTP_PORT };
+    const request = { monitor, method: 'GET', path, headers, payload: null, timeoutMs: null, tls: null } as const;
+    return this.runClient(n, async (timers, tcp) =>
+      exchange({ ...request, agent: await createAgent(null, 1, tcp), timers }),
     );
   }
 

@@ -8,7 +8,7 @@ import type { Medium } from './sockets.js';
 const WRITE_BYTES = 30;
 
 export class Servers {
-  /** By server: the members of its group, as its own monitor knows them. Only those count as its healthy replicas. */
+  /** By server: the members of its group, as its own monitor knows them. */
   readonly members = new Map<ServerId, readonly ServerId[]>();
   /** By server: until when the watchdog admits its own monitor without a lease. */
   readonly admittedUntilMs = new Map<ServerId, number>();
@@ -97,8 +97,7 @@ export class Servers {
     for (const server of this.#servers.values()) {
       const upstream = server.master === null ? undefined : this.#servers.get(server.master);
       const isStreamed = upstream !== undefined && this.isOpenTo(server.n, upstream);
-      const isMember = upstream && this.members.get(upstream.id)?.includes(server.id);
-      server.replicate(isStreamed ? upstream : null, isMember);
+      server.replicate(isStreamed ? upstream : null);
     }
   }
 }
