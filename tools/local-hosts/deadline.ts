@@ -10,8 +10,13 @@ export interface Waiting {
   readonly timers: Timers;
   /** Null once the condition holds; otherwise what is still missing. */
   readonly missing: () => Promise<string | null> | string | null;
+  /** The shortest pause between two polls. */
   readonly everyMs?: number;
 }
+
+/** Polling takes at most a fifth of the time, so that it does not slow down what it waits for. */
+const PAUSE_PER_POLL_MS = 4;
+const MAX_PAUSE_MS = 500;
 
 /**
  * Throws `E_TIMEOUT` with the last result of `missing`. It always polls once more after the deadline, because the
@@ -20,10 +25,10 @@ export interface Waiting {
 export async function waitUntil({ what, timeoutMs, timers, missing, everyMs = 20 }: Waiting): Promise<void> {
   const endMs = timers.nowMs() + timeoutMs;
   for (;;) {
-    const isLast = timers.nowMs() >= endMs;
+    const beganMs = timers.nowMs();
     const reason = await missing();
     if (reason === null) return;
-    if (isLast) throw new AppError('E_TIMEOUT', `waited ${timeoutMs / 1000} s for ${what}: ${reason}`);
-    await pause(timers, everyMs);
+    if (beganMs >= endMs) throw new AppError('E_TIMEOUT', `waited ${timeoutMs / 1000} s for ${what}: ${reason}`);
+    await pause(timers, Math.max(everyMs, Math.min(MAX_PAUSE_MS, PAUSE_PER_POLL_MS * (timers.nowMs() - beganMs))));
   }
 }

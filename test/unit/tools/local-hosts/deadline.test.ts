@@ -23,6 +23,18 @@ describe('waiting with a deadline', () => {
     expect(timers.nowMs()).to.equal(20);
   });
 
+  it('pauses for four times as long as a slow poll has taken, but for at most 500 ms', async () => {
+    const timers = fakeTimers();
+    const [durationsMs, startsMs] = [[50, 300], [] as number[]];
+    const missing = () => {
+      startsMs.push(timers.nowMs());
+      timers.after(durationsMs.shift() ?? 0, () => undefined);
+      return startsMs.length < 3 ? 'more' : null;
+    };
+    await waitUntil({ what: 'all', timeoutMs: 9000, timers, missing });
+    expect(startsMs).to.deep.equal([0, 250, 1050]);
+  });
+
   it('times out with the awaited condition and what was still missing', async () => {
     const timers = fakeTimers();
     const reason = await waitUntil({
