@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { requireLab } from '../kit/lab/hosts/permission.js';
 import { NEXT_LEVEL } from '../kit/next-release.js';
 import { waitFor } from '../kit/wait-for.js';
 import { nextPackage } from './built-package.js';
@@ -38,11 +37,9 @@ for (const engine of ENGINES) {
     let count = 0;
 
     before(async function () {
-      requireLab(this);
       this.timeout(HOOK_TIMEOUT_MS);
       site = await InstallSite.open(engine.packages);
       await site.follow('README.md#Quick start', (script) => script.replace('redis-server', engine.name));
-      await site.deliver(await nextPackage(), 'next.deb');
       await site.settle();
       for (const host of site.hosts) await host.run(engine.prepare);
     });
@@ -89,7 +86,8 @@ for (const engine of ENGINES) {
       await underWrites(await master(), () => first.run('ts check quorum'));
     });
 
-    it('go up, down and up again to a release with one more feature level, and keep their master', async () => {
+    it('go up, down and up again to a release with one more feature level, and keep their master @long', async () => {
+      await site.deliver(await nextPackage(), 'next.deb');
       const before = await master();
       await underWrites(before, async () => {
         await install('next.deb', ['10.0.0.5', '10.0.0.6']);
@@ -103,7 +101,7 @@ for (const engine of ENGINES) {
       expect(await before.run('ts upgrade')).to.include(`Feature level in force: ${NEXT_LEVEL}`);
     });
 
-    it('then refuse the old package before it has changed anything', async () => {
+    it('then refuse the old package before it has changed anything @long', async () => {
       const host = site.host('10.0.0.5');
       const state = () => host.run('quorate --version; systemctl show --property=MainPID quorated');
       const before = await state();
@@ -112,7 +110,7 @@ for (const engine of ENGINES) {
       expect([code, await state()]).to.deep.equal([1, before]);
     });
 
-    it('refuse a new host that has the old package', async () => {
+    it('refuse a new host that has the old package @long', async () => {
       const host = site.host('10.0.0.7');
       const join = /ts (join .*)/.exec(await site.host('10.0.0.5').run('ts invite'))?.[1];
       const { output } = await host.attempt(`dpkg --extract quorate_0.1.0_amd64.deb old
@@ -121,7 +119,7 @@ for (const engine of ENGINES) {
       await host.run('test ! -e new');
     });
 
-    it('go on replicating after the release and the purge, also after a reboot of the master', async () => {
+    it('go on replicating after the release and the purge, also after a reboot of the master @long', async () => {
       const last = await master();
       await underWrites(last, () => site.follow('docs/guides/uninstall.md'));
       await last.reboot();

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { readNode } from '../../tools/package/node-binary.js';
-import { requireLab } from '../kit/lab/hosts/permission.js';
 import { runCommand } from '../kit/run-command.js';
 import { waitFor } from '../kit/wait-for.js';
 import { builtPackage } from './built-package.js';
@@ -42,7 +41,6 @@ describe('the packages', function () {
   });
 
   it('include an image that runs the command as the user quorate', async function () {
-    requireLab(this);
     const [archive = ''] = await build('--format', 'image', '--set-version', '0.0.1');
     const script = `set -e; podman rmi quorate:0.0.1 >&2; podman load --quiet --input "$0" >&2; mkdir "$1"
       container=$(podman create --network=none quorate:0.0.1); podman export $container | tar -xC "$1"
@@ -57,8 +55,7 @@ describe('a stock Debian host', function () {
   this.timeout(TIMEOUT_MS);
   let site: InstallSite;
 
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     site = await InstallSite.open(['redis-server', 'nftables', 'moreutils', 'rpm']);
   });
   after(() => site?.close());

@@ -1,6 +1,5 @@
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
-import { requireLab } from '../kit/lab/hosts/permission.js';
 import { runCommand } from '../kit/run-command.js';
 import { RECENT_POSTGRES, requireRecentPostgres } from '../kit/servers/conda-forge.js';
 import { waitFor } from '../kit/wait-for.js';
@@ -17,7 +16,6 @@ describe('a database administrator on three stock Debian hosts', function () {
   let first: DebianHost;
 
   before(async function () {
-    requireLab(this);
     await requireRecentPostgres(this);
     this.timeout(900_000);
     site = await InstallSite.open(POSTGRES_PACKAGES);

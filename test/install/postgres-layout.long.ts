@@ -2,7 +2,6 @@
 // unit that runs the postmaster itself. The hosts and the binaries are still Debian's.
 
 import { expect } from 'chai';
-import { requireLab } from '../kit/lab/hosts/permission.js';
 import { InstallSite } from './site.js';
 
 const BIN = '/usr/pgsql-15/bin';
@@ -41,7 +40,6 @@ describe("three hosts with Red Hat's layout of PostgreSQL", function () {
   let site: InstallSite;
 
   before(async function () {
-    requireLab(this);
     this.timeout(900_000);
     site = await InstallSite.open(['nftables'], { installed: ['redis-server', 'postgresql', 'nftables'] });
     await Promise.all(site.hosts.map((host) => host.run(LAYOUT)));

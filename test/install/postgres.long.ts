@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import type { DebianHost } from './debian-host.js';
 import { InstallSite, POSTGRES_PACKAGES } from './site.js';
 import { waitFor } from '../kit/wait-for.js';
-import { requireLab } from '../kit/lab/hosts/permission.js';
 
 const GUIDE = 'docs/guides/postgresql.md';
 const HOOK_TIMEOUT_MS = 900_000;
@@ -41,7 +40,6 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   let isSupervised = true;
 
   before(async function () {
-    requireLab(this);
     this.timeout(HOOK_TIMEOUT_MS);
     site = await InstallSite.open(POSTGRES_PACKAGES);
     await site.follow(`${GUIDE}#Install`);

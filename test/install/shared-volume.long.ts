@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { parse, stringify } from 'yaml';
-import { requireLab } from '../kit/lab/hosts/permission.js';
 import type { DebianHost } from './debian-host.js';
 import type { InstallSite } from './site.js';
 import { VOLUME_GUIDE, nfsHas, nfsWrite, openVolumeSite } from './volume-site.js';
@@ -18,7 +17,6 @@ describe('the shared volume between stock hosts, set up as its guide says', func
   let client: DebianHost;
 
   before(async function () {
-    requireLab(this);
     this.timeout(1_200_000);
     site = await openVolumeSite(5);
     [master, replica, client] = [site.host('10.0.0.7'), site.host('10.0.0.8'), site.host('10.0.0.9')];

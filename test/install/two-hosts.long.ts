@@ -1,7 +1,6 @@
 // The steps of docs/guides/two-hosts.md.
 
 import { expect } from 'chai';
-import { requireLab } from '../kit/lab/hosts/permission.js';
 import type { DebianHost } from './debian-host.js';
 import { InstallSite } from './site.js';
 
@@ -21,7 +20,6 @@ describe('two stock Debian hosts with a fixed master for Redis and PostgreSQL', 
   let second: DebianHost;
 
   before(async function () {
-    requireLab(this);
     this.timeout(900_000);
     site = await InstallSite.open(['nftables'], { hosts: 2, installed: ['redis-server', 'postgresql', 'nftables'] });
     [first, second] = [site.host('10.0.0.5'), site.host('10.0.0.6')];

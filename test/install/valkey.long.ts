@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { requireLab } from '../kit/lab/hosts/permission.js';
 import type { DebianHost } from './debian-host.js';
 import { InstallSite } from './site.js';
 import { BACKPORTS } from './stock-debian.js';
@@ -13,7 +12,6 @@ describe("three stock Debian hosts with Debian's Valkey", function () {
   let site: InstallSite;
 
   before(async function () {
-    requireLab(this);
     this.timeout(HOOK_TIMEOUT_MS);
     site = await InstallSite.open([`valkey-server/${BACKPORTS}`, 'nftables']);
     await site.follow('README.md#Quick start', (script) => script.replace('redis-server', 'valkey-server'));

@@ -42,5 +42,5 @@ describe('the page of requirements', () => {
 });
 
 function titlesIn(path: string): readonly string[] {
-  return [...readText(path).matchAll(/\bit\((['"])(.+?)\1,/g)].map(([, , title = '']) => title);
+  return [...readText(path).matchAll(/\bit\((['"])(.+?)\1,/g)].map(([, , title = '']) => title.replace(' @long', ''));
 }

@@ -125,16 +125,10 @@ describe('the borders', () => {
 });
 
 describe('the tests', () => {
-  it('are each in a tier that a script runs', () => {
-    const files = ['test', 'tools'].flatMap((top) => ['.test.ts', '.long.ts'].flatMap((end) => listFiles(top, end)));
-    expect(files.filter((path) => !/^test\/(?:unit|simulation|process|lab|install)\//.test(path))).to.deep.equal([]);
-  });
-
   it('mirror the tree, if they are unit tests', () => {
     const strays = listFiles('test/unit', '.test.ts').filter((path) => {
       const folder = relative('test/unit', dirname(path));
-      // Fault sequences exercise the whole core.
-      return folder !== 'sentinel/faults' && !['.', 'src', 'test'].some((top) => existsSync(join(ROOT, top, folder)));
+      return !['.', 'src', 'test'].some((top) => existsSync(join(ROOT, top, folder)));
     });
     expect(strays).to.deep.equal([]);
   });

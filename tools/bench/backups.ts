@@ -30,7 +30,7 @@ else
     if (only.length === 0 || only.includes(name)) await measure();
 
 async function measureRedis(): Promise<void> {
-  const bed = new Bed(192);
+  const bed = new Bed();
   try {
     await bed.start({ group: { down_after: '5s', backup: { keep: 1 } } });
     const client = new Redis(6379, bed.address(1));

@@ -42,7 +42,7 @@ async function fuzz(inputs: number, seed: number): Promise<number> {
     if (tenth > reported && tenth < 10) process.stdout.write(`  ${tenth}0 %\n`);
     reported = tenth;
   };
-  const verdict = await tryFuzz(67, { seed, inputs, onProgress });
+  const verdict = await tryFuzz({ seed, inputs, onProgress });
   const { sent, seconds, pingP99Ms, peakMb, longestGapMs, faults } = verdict;
   process.stdout.write(
     `${sent.RESP} inputs for RESP and ${sent.HTTP} for HTTP in ${seconds.toFixed(0)} s

@@ -21,12 +21,8 @@ export interface FuzzVerdict extends FuzzFigures {
 /** These must hold for any input. */
 const LIMITS = { pingP99Ms: 1000, peakMb: 150, gapMs: 3000 };
 
-/** `net` selects the loopback subnet of the three hosts. */
-export async function tryFuzz(
-  net: number,
-  plan: Pick<FuzzPlan, 'seed' | 'inputs' | 'onProgress'>,
-): Promise<FuzzVerdict> {
-  const bed = new Bed(net);
+export async function tryFuzz(plan: Pick<FuzzPlan, 'seed' | 'inputs' | 'onProgress'>): Promise<FuzzVerdict> {
+  const bed = new Bed();
   try {
     await bed.start({ hasSecret: true });
     const writer = bed.writer();

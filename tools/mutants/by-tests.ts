@@ -1,16 +1,15 @@
-// Runs the core's unit tests against a mutant.
+// Runs the core's tests against a mutant.
 
 import { spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 
 /**
- * The title of the first unit test of the core that fails in a copy of the project; null if all pass. The tests near
+ * The title of the first test of the core that fails in a copy of the project; null if all pass. The tests near
  * the changed file run first. They have no timeouts, because a test that is only slow on a busy machine must not count.
  */
 export function failedTest(tree: string, changedFile = ''): string | null {
-  const files = [`${dirname(changedFile)}/*`, '*', '**/*'].map((pattern) =>
-    join('test/unit/sentinel', `${pattern}.test.ts`),
-  );
+  const units = [`${dirname(changedFile)}/*`, '*', '**/*'].map((pattern) => join('test/unit/sentinel', pattern));
+  const files = [...units, 'test/simulation/core/*'].map((pattern) => `${pattern}.test.ts`);
   const options = ['--bail', '--timeout', '0', '--reporter', 'json'];
   const args = ['node_modules/mocha/bin/mocha.js', ...options, ...files];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, {
@@ -20,6 +19,6 @@ export function failedTest(tree: string, changedFile = ''): string | null {
   });
   if (status === 0) return null;
   const title = /"failures": \[\s*\{[^}]*?"fullTitle": "((?:[^"\\]|\\.)*)"/.exec(stdout)?.[1];
-  if (title === undefined) throw new Error(`the unit tests could not run: ${stderr}`);
+  if (title === undefined) throw new Error(`the tests could not run: ${stderr}`);
   return title;
 }

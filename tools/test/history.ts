@@ -38,13 +38,16 @@ export class History {
     return new Set([...results].filter(([, result]) => result === 'passed').map(([suite]) => suite));
   }
 
-  /** Replaces `times/SUITE.tsv`, which has milliseconds and a file on each line. Adds the result if the tree is unchanged. */
+  /**
+   * Replaces `times/SUITE.tsv`, in which each line has the milliseconds, a file and, if known, its milliseconds of
+   * processor time. Adds the result if the tree is unchanged.
+   */
   record(outcome: Outcome): void {
     mkdirSync(join(this.#directory, 'times'), { recursive: true });
     if ('tally' in outcome) {
       const lines = outcome.tally.files
         .toSorted((a, b) => b.ms - a.ms)
-        .map(({ file, ms }) => `${Math.round(ms)}\t${file}\n`);
+        .map(({ file, ms, cpuMs }) => `${[Math.round(ms), file, cpuMs ?? []].flat().join('\t')}\n`);
       writeFileSync(join(this.#directory, 'times', `${outcome.name}.tsv`), lines.join(''));
     }
     if (this.commit !== null && this.commit === this.#cleanHead())

@@ -3,23 +3,30 @@
 import type { History } from './history.js';
 import { launch, type LaunchOptions } from './launch.js';
 import { runMocha, type WorkResult } from './mocha.js';
+import { isBelow, type Selection } from './options.js';
 import type { Machine } from './run.js';
-import type { CommandLine, Suite } from './suites.js';
+import { filesOf, type CommandLine, type Suite } from './suites.js';
 
 export interface MachineOptions extends Pick<LaunchOptions, 'cwd' | 'stop'> {
   readonly history: History;
-  /** Mocha's `--grep`. Such a run proves only part of a suite, so it is not recorded. */
-  readonly grep: string | null;
+  /** A run that selects some tests proves only part of a suite, so it is not recorded. */
+  readonly selection: Selection;
 }
 
 const KEPT_CHARACTERS = 4096;
+/** With its defaults, V8 spends more time on optimizing the simulator than a test spends in it. */
+const V8_FLAGS = [
+  '--min-semi-space-size=16',
+  '--max-inlined-bytecode-size-cumulative=200',
+  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=500000'] : []),
+];
 
-export function thisMachine({ history, grep, ...launching }: MachineOptions): Machine {
+export function thisMachine({ history, selection, ...launching }: MachineOptions): Machine {
   return {
     setUp: (command) => setUp(command, launching),
-    run: (suite) => run(suite, grep === null ? [] : ['--grep', grep], launching),
+    run: (suite) => run(suite, selection, launching),
     record: (outcome) => {
-      if (grep === null) history.record(outcome);
+      if (selection.grep === null && selection.paths.length === 0) history.record(outcome);
     },
     say,
     nowMs: () => performance.now(),
@@ -40,10 +47,19 @@ async function setUp(command: CommandLine, options: LaunchOptions): Promise<stri
   return message?.replace(/\n +/g, ' ') ?? `setup failed (${failure}). For details, run: ${command.join(' ')}`;
 }
 
-async function run({ name, work }: Suite, flags: readonly string[], options: LaunchOptions): Promise<WorkResult> {
-  const command: CommandLine = work.kind === 'mocha' ? [...work.command, ...flags, ...work.files] : work.command();
-  say(`> ${name}: ${command.join(' ')}`);
-  return work.kind === 'mocha' ? await runMocha(command, options) : { failure: await launch(command, options) };
+async function run(suite: Suite, { grep, paths }: Selection, options: LaunchOptions): Promise<WorkResult> {
+  const { name, work } = suite;
+  if (work.kind === 'command') {
+    const command = work.command();
+    say(`> ${name}: ${command.join(' ')}`);
+    return { failure: await launch(command, options) };
+  }
+  const files = filesOf(suite).filter((file) => paths.length === 0 || isBelow(file, paths));
+  say(`> ${name}: ${files.length === 1 ? files[0] : `${files.length} files`}`);
+  const flags = ['--grep', `^${work.isShort ? '(?!.*@long)' : ''}.*(?:${grep ?? ''})`];
+  const env = { SHORT_TESTS: work.isShort ? '1' : '' };
+  const node = work.node ?? [process.execPath, ...V8_FLAGS];
+  return await runMocha({ files, mode: work.mode, node, flags }, { ...options, env });
 }
 
 function say(line: string): void {

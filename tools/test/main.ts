@@ -1,16 +1,15 @@
 // The entry point of `npm run check`, `npm test` and `npm run test:all`.
 
-import { join } from 'node:path';
 import { CommanderError } from '@commander-js/extra-typings';
 import { renderTextTable } from '../../src/cli/tables/text-table.js';
 import { EXIT } from '../../src/platform/errors.js';
+import { ROOT } from '../root.js';
 import { History } from './history.js';
 import { thisMachine } from './machine.js';
 import { COMMAND_OF, readOptions, type TestOptions } from './options.js';
 import { exitStatus, runSuites } from './run.js';
 import { renderSummary } from './summary.js';
 
-const ROOT = join(import.meta.dirname, '../..');
 const history = new History(ROOT);
 
 try {
@@ -27,13 +26,17 @@ function list({ suites }: TestOptions): void {
   write(renderTextTable(['Suite', 'Part of', 'Content'], rows));
 }
 
-async function run({ suites, passedBefore, grep, isStrict }: TestOptions): Promise<number> {
+async function run({ suites, passedBefore, selection, isStrict }: TestOptions): Promise<number> {
   const stop = new AbortController();
   // One Ctrl-C arrives twice, from the terminal and from npm, so a second signal must not cut the clean-up short.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop.abort());
   // The reader of the output is gone, such as a `tee` that the same Ctrl-C has ended.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => stop.abort());
-  const outcomes = await runSuites(suites, passedBefore, thisMachine({ cwd: ROOT, stop: stop.signal, history, grep }));
+  const outcomes = await runSuites(
+    suites,
+    passedBefore,
+    thisMachine({ cwd: ROOT, stop: stop.signal, history, selection }),
+  );
   write(`\n${renderSummary(outcomes)}`);
   return exitStatus(outcomes, { isStrict, isInterrupted: stop.signal.aborted });
 }

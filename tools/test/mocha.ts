@@ -1,11 +1,33 @@
-// Runs mocha, and collects the numbers of tests and the time of each file from `mocha-plugin.ts`.
+// Runs test files with mocha, and collects the numbers of tests and the time of each file from `mocha-plugin.ts`.
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+import {
+  chmodSync,
+  closeSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeSync,
+} from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { z } from 'zod';
+import { compile, type Compiled } from './compile.js';
 import { launch, type LaunchOptions } from './launch.js';
-import type { CommandLine } from './suites.js';
+import { capacityOfThisMachine, runSideBySide } from './side-by-side.js';
+import type { CommandLine, Mode } from './suites.js';
+
+export interface MochaRun {
+  /** Absolute, or relative to the root of the checkout. */
+  readonly files: readonly string[];
+  readonly mode: Mode;
+  /** The command that starts Node. */
+  readonly node: CommandLine;
+  /** For mocha. */
+  readonly flags: readonly string[];
+}
 
 export interface Tally {
   readonly passed: number;
@@ -16,10 +38,11 @@ export interface Tally {
 }
 
 export interface FileTime {
-  /** Relative to the directory in which mocha ran. */
   readonly file: string;
   /** The tests and their hooks, without the loading of the file. */
   readonly ms: number;
+  /** The processor time of all its processes. It is known only for an isolated file. */
+  readonly cpuMs?: number;
 }
 
 export interface WorkResult {
@@ -35,36 +58,111 @@ const TALLY_LINE = z.union([
 ]);
 export type TallyLine = z.infer<typeof TALLY_LINE>;
 
-const PLUGIN = join(import.meta.dirname, 'mocha-plugin.ts');
+const MOCHA = 'node_modules/mocha/bin/mocha.js';
+/** Those of .mocharc.json, without tsx. */
+const SETTINGS = ['--no-config', '--timeout', '60000', '--forbid-only', '--exit'];
+const PLUGIN = 'tools/test/mocha-plugin.ts';
+const ISOLATE = 'tools/test/isolate.sh';
+const NOTHING: Tally = { passed: 0, failed: 0, skipped: 0, files: [] };
 
-/** `command` is mocha's whole command line. A run without any test is a failure. */
-export async function runMocha(command: CommandLine, options: LaunchOptions): Promise<Required<WorkResult>> {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-tally-'));
+/** `options.cwd` is the root of the checkout. A run without any test is a failure. */
+export async function runMocha(run: MochaRun, options: LaunchOptions): Promise<Required<WorkResult>> {
+  const compiled = await compile([...run.files, PLUGIN]).catch(() => null);
+  if (compiled === null) return { failure: 'the tests cannot be compiled', tally: NOTHING };
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-'));
+  // Servers run as other users, and keep their files below it.
+  chmodSync(directory, 0o755);
   try {
-    const file = join(directory, 'tally.jsonl');
-    writeFileSync(file, '');
-    const env = { ...options.env, TALLY_FILE: file };
-    const failure = await launch([...command, '--require', PLUGIN], { ...options, env });
-    const tally = addUp(readFileSync(file, 'utf8'), options.cwd);
+    const session = { ...run, compiled, directory, options };
+    const { failure, tally } = run.mode === 'isolated' ? await runIsolated(session) : await runTogether(session);
     return { failure: failure ?? hiddenFailure(tally), tally };
   } finally {
+    compiled.remove();
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-function addUp(text: string, cwd: string): Tally {
+interface Session extends MochaRun {
+  readonly compiled: Compiled;
+  /** For the files of this run. */
+  readonly directory: string;
+  readonly options: LaunchOptions;
+}
+
+async function runTogether(session: Session): Promise<Required<WorkResult>> {
+  const { files, mode, compiled, directory, options } = session;
+  // One more than there are processors, because some tests wait for sockets or timers.
+  const jobs = mode === 'parallel' ? ['--parallel', '--jobs', String(availableParallelism() + 1)] : [];
+  const tallyFile = join(directory, 'tally');
+  const env = { ...options.env, TALLY_FILE: tallyFile };
+  const failure = await launch([...commandFor(session, files), ...jobs], { ...options, env });
+  return { failure, tally: readTally(tallyFile, compiled) };
+}
+
+async function runIsolated(session: Session): Promise<Required<WorkResult>> {
+  mkdirSync(join(session.directory, 't'));
+  const jobs = session.files.map((file, place) => () => runAlone(session, file, join(session.directory, `${place}`)));
+  const results = await runSideBySide(jobs, capacityOfThisMachine());
+  const failed = session.files.filter((_, place) => results[place]?.failure !== null);
+  const sum = (kind: 'passed' | 'failed' | 'skipped') => results.reduce((total, { tally }) => total + tally[kind], 0);
+  const files = results.flatMap(({ tally }) => tally.files);
+  return {
+    failure: failed.length === 0 ? null : `failures in ${failed.join(', ')}`,
+    tally: { passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped'), files },
+  };
+}
+
+/** Prints the output in one piece when the file has ended. The names of the run's own files begin with `prefix`. */
+async function runAlone(session: Session, file: string, prefix: string): Promise<Required<WorkResult>> {
+  const { compiled, directory, options } = session;
+  const [tallyFile, timesFile, outputFile] = [`${prefix}.tally`, `${prefix}.times`, `${prefix}.output`];
+  const env = { ...options.env, TALLY_FILE: tallyFile, TIMES_FILE: timesFile, TMPDIR: join(directory, 't') };
+  const output = openSync(outputFile, 'a');
+  const failure = await launch([ISOLATE, ...commandFor(session, [file])], { ...options, env, output });
+  closeSync(output);
+  const tally = readTally(tallyFile, compiled);
+  const text = readIfPresent(outputFile).trim();
+  if (text !== '') print(`--- ${file}\n  ${text}\n\n`, options.output);
+  const cpuMs = cpuMsIn(readIfPresent(timesFile));
+  return { failure, tally: { ...tally, files: tally.files.map((time) => ({ ...time, cpuMs })) } };
+}
+
+function commandFor({ node, flags, compiled }: Session, files: readonly string[]): CommandLine {
+  const mocha = [MOCHA, ...SETTINGS, '--require', compiled.moduleOf(PLUGIN), ...flags];
+  return [...node, '--enable-source-maps', ...mocha, ...files.map(compiled.moduleOf)];
+}
+
+function readTally(tallyFile: string, { sourceOf }: Compiled): Tally {
   const counts = { passed: 0, failed: 0, skipped: 0 };
   const times = new Map<string, number>();
-  for (const json of text.split('\n').slice(0, -1)) {
+  for (const json of readIfPresent(tallyFile).split('\n').slice(0, -1)) {
     const line = TALLY_LINE.parse(JSON.parse(json));
     if (line.kind === 'time') times.set(line.file, (times.get(line.file) ?? 0) + line.ms);
     else counts[line.kind]++;
   }
-  return { ...counts, files: [...times].map(([file, ms]) => ({ file: relative(cwd, file), ms })) };
+  return { ...counts, files: [...times].map(([module, ms]) => ({ file: sourceOf(module), ms })) };
+}
+
+/** Adds up the output of the shell's `times`, in which each figure has the form `1m2.345s`. */
+function cpuMsIn(times: string): number {
+  const figures = [...times.matchAll(/(\d+)m(\d+)\D(\d{3})s/g)];
+  return figures.reduce(
+    (sum, [, minutes, seconds, ms]) => sum + 60_000 * Number(minutes) + Number(`${seconds}${ms}`),
+    0,
+  );
 }
 
 /** What is wrong with a run although mocha exited with status 0. */
 function hiddenFailure({ passed, failed, skipped }: Tally): string | null {
   if (failed > 0) return 'exit status 0 after a failed test';
   return passed + skipped === 0 ? 'no test ran' : null;
+}
+
+function readIfPresent(file: string): string {
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+}
+
+function print(text: string, descriptor: number | undefined): void {
+  if (descriptor === undefined) process.stdout.write(text);
+  else writeSync(descriptor, text);
 }

@@ -8,7 +8,8 @@ const TIMEOUT_MS = 30_000;
 /** Being root is not enough in a container, so this creates a namespace to find out. */
 export function namespaceObstacle(): string | null {
   const obstacle = labObstacle();
-  if (obstacle !== null || succeeds('unshare', ['--net', '--mount', 'true'])) return obstacle;
+  if (obstacle !== null || succeeds('unshare', ['--net', '--mount', '--pid', '--fork', '--mount-proc', 'true']))
+    return obstacle;
   return 'root cannot create namespaces here: use a virtual machine, or start the container with --privileged';
 }
 

@@ -1,18 +1,25 @@
 // The command line of `npm run check`, `npm test` and `npm run test:all`.
 
-import { Argument, Command, Option } from '@commander-js/extra-typings';
+import { normalize } from 'node:path';
+import { Command, Option } from '@commander-js/extra-typings';
 import type { History } from './history.js';
-import { STAGES, SUITES, chooseSuites, namesUpTo, type Stage, type Suite } from './suites.js';
+import { STAGES, SUITES, chooseSuites, filesOf, namesUpTo, type Stage, type Suite } from './suites.js';
 
 export interface TestOptions {
   readonly suites: readonly Suite[];
   /** The names of the suites that `--resume` skips. */
   readonly passedBefore: ReadonlySet<string>;
-  /** Mocha's `--grep`. */
-  readonly grep: string | null;
+  readonly selection: Selection;
   /** Whether a suite that is not run fails the run. */
   readonly isStrict: boolean;
   readonly wantsList: boolean;
+}
+
+export interface Selection {
+  /** Mocha's `--grep`. */
+  readonly grep: string | null;
+  /** Test files and directories, relative to the root of the checkout. Without any, all files of a suite run. */
+  readonly paths: readonly string[];
 }
 
 export interface Surroundings {
@@ -32,7 +39,7 @@ export const COMMAND_OF: Readonly<Record<Stage, string>> = {
 export function readOptions(args: readonly string[], { isCi, history, write }: Surroundings): TestOptions {
   const command = new Command('npm run test:all --')
     .description('Runs test suites, and ends with a table. npm test and npm run check take the same arguments.')
-    .addArgument(new Argument('[suites...]', 'run only these').choices(SUITES.map(({ name }) => name)))
+    .argument('[suites...]', 'run only these suites, or these files and directories below test/')
     .addOption(new Option('--stage <stage>').choices(STAGES).makeOptionMandatory().hideHelp())
     .option('--list', 'list the suites instead of running them')
     .option('--resume [commit]', 'skip the suites that have passed at this commit (default: HEAD)')
@@ -41,7 +48,9 @@ export function readOptions(args: readonly string[], { isCi, history, write }: S
     .configureOutput({ writeOut: write, writeErr: write })
     .exitOverride()
     .parse(args, { from: 'user' });
-  const [names] = command.processedArgs;
+  const [words] = command.processedArgs;
+  const paths = words.filter((word) => word.includes('/')).map((path) => normalize(path));
+  const names = words.filter((word) => !word.includes('/'));
   const { stage, list, resume, grep, strict } = command.opts();
   const passedAt = (revision: string | true): ReadonlySet<string> => {
     const commit = revision === true ? history.commit : history.resolve(revision);
@@ -52,11 +61,25 @@ export function readOptions(args: readonly string[], { isCi, history, write }: S
         : `error: ${revision} is not a commit`,
     );
   };
+  const unknown = names.find((wanted) => !SUITES.some(({ name }) => name === wanted));
+  if (unknown !== undefined) command.error(`error: there is no suite ${unknown}; --list shows the suites`);
+  const candidates = names.length > 0 ? names : namesUpTo(stage);
+  const having = (wanted: readonly string[]) =>
+    candidates.filter((candidate) =>
+      SUITES.some((suite) => suite.name === candidate && filesOf(suite).some((file) => isBelow(file, wanted))),
+    );
+  const empty = paths.find((path) => having([path]).length === 0);
+  if (empty !== undefined) command.error(`error: ${empty} has no test of ${names.join(', ') || COMMAND_OF[stage]}`);
   return {
-    suites: chooseSuites(SUITES, names.length > 0 ? names : namesUpTo(stage)),
+    suites: chooseSuites(SUITES, paths.length > 0 ? having(paths) : candidates),
     passedBefore: resume === undefined ? new Set() : passedAt(resume),
-    grep: grep ?? null,
+    selection: { grep: grep ?? null, paths },
     isStrict: strict === true || (isCi && stage !== 'all'),
     wantsList: list === true,
   };
+}
+
+/** Whether the file is one of these paths, or is in one of these directories. */
+export function isBelow(file: string, paths: readonly string[]): boolean {
+  return paths.some((path) => file === path || file.startsWith(path.replace(/\/?$/, '/')));
 }

@@ -1,7 +1,9 @@
 // The table of test suites, from which `npm run check`, `npm test` and `npm run test:all` take what they run.
 
 import { randomInt } from 'node:crypto';
+import { globSync } from 'tinyglobby';
 import { cgroupObstacle } from '../../test/kit/lab/hosts/permission.js';
+import { ROOT } from '../root.js';
 import { micromambaObstacle, namespaceObstacle } from './needs.js';
 
 /** A program and its arguments. It runs in the root of the checkout. */
@@ -21,20 +23,49 @@ export interface Suite {
   readonly work: Work;
 }
 
-export type Work =
-  | { readonly kind: 'command'; readonly command: () => CommandLine }
-  /** `files` are glob patterns; mocha expands braces only in one that also has a `*`. `command` starts mocha. */
-  | { readonly kind: 'mocha'; readonly files: readonly string[]; readonly command: CommandLine };
+export type Work = { readonly kind: 'command'; readonly command: () => CommandLine } | MochaWork;
+
+interface MochaWork {
+  readonly kind: 'mocha';
+  /** Glob patterns. The files start in their order, and a pattern that begins with `!` excludes files. */
+  readonly files: readonly string[];
+  readonly mode: Mode;
+  /** Whether the suite leaves out the tests that have `@long` in their titles, and samples its sweeps. */
+  readonly isShort: boolean;
+  /** Starts another version of Node. */
+  readonly node?: CommandLine;
+}
+
+/**
+ * How the files of a suite share the machine.
+ * - `parallel`: in a few processes, each of which takes one file after the other.
+ * - `isolated`: side by side, each in namespaces of its own (`isolate.sh`), without a way to other machines.
+ * - `serial`: one after the other, for those that install software or need the machine for themselves.
+ */
+export type Mode = 'parallel' | 'isolated' | 'serial';
 
 export const STAGES = ['check', 'test', 'all'] as const;
 export type Stage = (typeof STAGES)[number];
 
-export const MOCHA = 'node_modules/mocha/bin/mocha.js';
 const NODE_24 = ['npx', '--yes', '-p', 'node@24', 'node'] as const;
 const FRESH_SEEDS = 2000;
 
-const ON_LOOPBACK = { after: 'build', setup: [setUp('test')] } as const;
-const IN_NAMESPACES = { ...ON_LOOPBACK, needs: [namespaceObstacle] } as const;
+const FOR_SERVERS = [setUp('test'), ['tools/test/probe-kernel.sh']] as const;
+const WITH_SERVERS = { after: 'build', setup: FOR_SERVERS, needs: [namespaceObstacle] } as const;
+const WITH_CONDA = { ...WITH_SERVERS, needs: [namespaceObstacle, micromambaObstacle] } as const;
+
+/** The files that take longest come first, so that none of them runs alone at the end. */
+const SERVER_FILES = [
+  'test/lab/postgres/*.test.ts',
+  'test/process/{faults,group,start,engines}/*.test.ts',
+  'test/{lab,process}/**/*.test.ts',
+];
+/** These use programs that Debian lacks. */
+const CONDA_FILES = [
+  'test/{lab/clusters,process/engines}/mongodb.long.ts',
+  'test/lab/postgres/slots.long.ts',
+  'test/install/{postgres-data,acceptance/active-active}.long.ts',
+];
 
 /** In the order in which they run. */
 export const SUITES: readonly Suite[] = [
@@ -50,104 +81,137 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: 'unit',
-    summary: 'the tests that need no servers',
+    summary: 'single rules, without servers or other programs',
     stage: 'check',
     after: 'build',
-    work: mocha(['test/unit/**/*.test.ts'], ['--parallel', '--jobs', '2']),
+    work: short('parallel', 'test/unit/**/*.test.ts'),
   },
   {
     name: 'simulation',
-    summary: 'whole monitors on virtual time',
-    stage: 'check',
+    summary: 'cores and whole monitors under faults, on virtual time',
+    stage: 'test',
     after: 'build',
-    work: mocha(['test/simulation/**/*.test.ts'], ['--parallel', '--jobs', '2']),
+    work: short('parallel', 'test/simulation/**/*.test.ts'),
   },
   {
-    name: 'process',
-    summary: 'real servers and monitors on loopback addresses',
+    name: 'servers',
+    summary: 'real servers, monitors, clients and packet filters',
     stage: 'test',
-    ...ON_LOOPBACK,
-    work: mocha(['test/process/**/*.test.ts']),
+    ...WITH_SERVERS,
+    work: short('isolated', ...SERVER_FILES),
   },
   {
-    name: 'lab',
-    summary: 'faults between hosts that are network namespaces',
-    stage: 'test',
-    ...IN_NAMESPACES,
-    work: mocha(['test/lab/**/*.test.ts']),
+    name: 'quick-start',
+    summary: 'the package and the quick start on stock hosts, for Redis and PostgreSQL',
+    stage: 'all',
+    ...WITH_SERVERS,
+    work: short('serial', 'test/install/*.test.ts'),
+  },
+  {
+    name: 'chart',
+    summary: 'the templates of the Helm chart',
+    stage: 'all',
+    ...WITH_CONDA,
+    work: long('serial', 'test/install/kubernetes/*.test.ts'),
+  },
+  {
+    name: 'sweeps',
+    summary: 'the suites unit and simulation in full',
+    stage: 'all',
+    after: 'build',
+    work: long('parallel', 'test/{simulation,unit}/**/*.test.ts'),
+  },
+  {
+    name: 'variants',
+    summary: 'the suite servers in full, with more clients, engines and host names',
+    stage: 'all',
+    ...WITH_SERVERS,
+    work: long(
+      'isolated',
+      'test/{lab/{clients,fence,names},process/**}/*.long.ts',
+      ...SERVER_FILES,
+      ...not(CONDA_FILES),
+    ),
   },
   {
     name: 'install',
-    summary: 'the packages and the quick start on stock hosts',
-    stage: 'test',
-    ...IN_NAMESPACES,
-    work: mocha(['test/install/**/*.test.ts']),
+    summary: 'units, upgrades, the migration from Sentinel and the removal on stock hosts',
+    stage: 'all',
+    ...WITH_SERVERS,
+    work: long('serial', 'test/install/{install.long,life-cycle.test,migrate-from-sentinel.long}.ts'),
   },
   {
     name: 'guides',
     summary: 'PostgreSQL, Valkey, two hosts and the shared volume on stock hosts',
     stage: 'all',
-    ...IN_NAMESPACES,
-    work: mocha(['test/install/{postgres*,shared-volume,two-hosts,valkey}.long.ts']),
+    ...WITH_SERVERS,
+    work: long('serial', 'test/install/{postgres*,shared-volume,two-hosts,valkey}.long.ts', ...not(CONDA_FILES)),
   },
   {
     name: 'packages',
     summary: 'the RPM, the image and lintian',
     stage: 'all',
-    ...IN_NAMESPACES,
-    setup: [setUp('test'), setUp('lintian')],
-    work: mocha(['test/install/package-formats.long.ts']),
+    ...WITH_SERVERS,
+    setup: [...FOR_SERVERS, setUp('lintian')],
+    work: long('serial', 'test/install/package-formats.long.ts'),
   },
   {
     name: 'acceptance',
-    summary: 'the five reference deployments',
+    summary: 'the reference deployments',
     stage: 'all',
-    ...IN_NAMESPACES,
-    work: mocha(['test/install/acceptance/*.long.ts']),
+    ...WITH_SERVERS,
+    work: long('serial', 'test/install/acceptance/*.long.ts', ...not(CONDA_FILES)),
   },
   {
     name: 'engines',
-    summary: "PostgreSQL's edge cases, Galera, MongoDB, RabbitMQ and application groups",
+    summary: "PostgreSQL's edge cases, Galera, RabbitMQ and application groups",
     stage: 'all',
-    ...IN_NAMESPACES,
-    work: mocha(['test/lab/{clusters,postgres}/*.long.ts']),
+    ...WITH_SERVERS,
+    work: long('isolated', 'test/lab/{postgres,clusters}/*.long.ts', ...not(CONDA_FILES)),
+  },
+  {
+    name: 'conda',
+    summary: 'MongoDB, PostgreSQL 18 and the active-active deployment',
+    stage: 'all',
+    ...WITH_CONDA,
+    work: long('serial', ...CONDA_FILES),
   },
   {
     name: 'addresses',
     summary: 'virtual addresses with HAProxy, keepalived and hooks',
     stage: 'all',
-    ...IN_NAMESPACES,
-    work: mocha(['test/lab/{addresses,keepalived}/*.long.ts']),
+    ...WITH_SERVERS,
+    work: long('isolated', 'test/lab/{addresses,keepalived}/*.long.ts'),
   },
   {
     name: 'faults',
-    summary: 'rare and random faults, and the slow tests on loopback addresses',
+    summary: 'rare and random faults',
     stage: 'all',
-    ...IN_NAMESPACES,
-    work: mocha(['test/lab/faults/*.long.ts', 'test/process/**/*.long.ts']),
+    ...WITH_SERVERS,
+    work: long('isolated', 'test/lab/faults/*.long.ts'),
   },
   {
     name: 'sentinel',
     summary: 'the writes that Quorate and Redis Sentinel keep',
     stage: 'all',
-    ...IN_NAMESPACES,
-    work: mocha(['test/install/sentinel/*.long.ts']),
+    ...WITH_SERVERS,
+    work: long('serial', 'test/install/sentinel/*.long.ts'),
   },
   {
     name: 'device',
     summary: 'a watchdog device in QEMU',
     stage: 'all',
-    ...ON_LOOPBACK,
+    after: 'build',
     setup: [setUp('test'), setUp('device')],
-    work: mocha(['test/install/device/*.long.ts']),
+    work: long('serial', 'test/install/device/*.long.ts'),
   },
   {
     name: 'docker',
     summary: 'three hosts in containers',
     stage: 'all',
-    ...IN_NAMESPACES,
-    setup: [setUp('test'), setUp('docker')],
-    work: mocha(['test/install/docker/*.long.ts']),
+    ...WITH_SERVERS,
+    setup: [...FOR_SERVERS, setUp('docker')],
+    work: long('serial', 'test/install/docker/*.long.ts'),
   },
   {
     name: 'kubernetes',
@@ -156,7 +220,7 @@ export const SUITES: readonly Suite[] = [
     after: 'build',
     needs: [namespaceObstacle, cgroupObstacle, micromambaObstacle],
     setup: [setUp('kubernetes')],
-    work: mocha(['test/install/kubernetes/*.long.ts']),
+    work: long('serial', 'test/install/kubernetes/*.long.ts'),
   },
   {
     name: 'seeds',
@@ -169,13 +233,9 @@ export const SUITES: readonly Suite[] = [
     name: 'node24',
     summary: 'the unit tests and some process tests on Node 24',
     stage: 'all',
-    after: 'build',
-    setup: [setUp('test'), [...NODE_24, '--version']],
-    work: {
-      kind: 'mocha',
-      files: ['test/{unit,process/{access,engines/redis}}/**/*.test.ts'],
-      command: [...NODE_24, MOCHA],
-    },
+    ...WITH_SERVERS,
+    setup: [...FOR_SERVERS, [...NODE_24, '--version']],
+    work: { ...short('serial', 'test/{unit,process/{access,engines/redis}}/**/*.test.ts'), node: NODE_24 },
   },
 ];
 
@@ -184,6 +244,14 @@ export function chooseSuites(table: readonly Suite[], names: readonly string[]):
   const chosen = new Set(names);
   for (const { name, after } of table.toReversed()) if (chosen.has(name) && after !== undefined) chosen.add(after);
   return table.filter(({ name }) => chosen.has(name));
+}
+
+/** The test files of a suite, relative to the root of the checkout, in the order of its patterns. */
+export function filesOf({ work }: Suite): readonly string[] {
+  const patterns = work.kind === 'mocha' ? work.files : [];
+  const excluded = patterns.filter((pattern) => pattern.startsWith('!'));
+  const matches = (pattern: string) => globSync([pattern, ...excluded], { cwd: ROOT }).toSorted();
+  return [...new Set(patterns.filter((pattern) => !excluded.includes(pattern)).flatMap(matches))];
 }
 
 /** The names of the suites of this stage and of the earlier ones. */
@@ -200,8 +268,16 @@ function script(name: string): Work {
   return { kind: 'command', command: () => ['npm', 'run', '-s', name] };
 }
 
-function mocha(files: readonly string[], flags: readonly string[] = []): Work {
-  return { kind: 'mocha', files, command: ['node', MOCHA, ...flags] };
+function short(mode: Mode, ...files: readonly string[]): MochaWork {
+  return { kind: 'mocha', files, mode, isShort: true };
+}
+
+function long(mode: Mode, ...files: readonly string[]): MochaWork {
+  return { kind: 'mocha', files, mode, isShort: false };
+}
+
+function not(patterns: readonly string[]): readonly string[] {
+  return patterns.map((pattern) => `!${pattern}`);
 }
 
 function simulateFreshSeeds(): CommandLine {

@@ -25,8 +25,13 @@ function renderSlowest(outcomes: readonly Outcome[]): string {
     .flatMap((outcome) => ('tally' in outcome ? outcome.tally.files.map((time) => ({ ...time, outcome })) : []))
     .toSorted((a, b) => b.ms - a.ms)
     .slice(0, SLOWEST_FILES)
-    .map(({ file, outcome, ms }) => [file, outcome.name, renderTime(ms)]);
-  return rows.length === 0 ? '' : renderTextTable(['Slowest files', 'Suite', 'Time'], rows);
+    .map(({ file, outcome, ms, cpuMs }) => [
+      file,
+      outcome.name,
+      renderTime(ms),
+      cpuMs === undefined ? '-' : renderTime(cpuMs),
+    ]);
+  return rows.length === 0 ? '' : renderTextTable(['Slowest files', 'Suite', 'Time', 'CPU'], rows);
 }
 
 /** One line for each reason, with the suites that share it. */

@@ -1,7 +1,5 @@
 import { expect } from 'chai';
 import type { GroupDocument } from '../../../src/api/group.js';
-import { MONGOD_BIN } from '../../kit/fleet/mongo-set.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { requireMongod } from '../../kit/servers/conda-forge.js';
 import { waitFor } from '../../kit/wait-for.js';
 import type { DebianHost } from '../debian-host.js';
@@ -18,8 +16,7 @@ describe('active-active nodes with a core behind their UI, RabbitMQ and MongoDB'
   let site: InstallSite;
   let [a, b, c, d] = [] as unknown as [DebianHost, DebianHost, DebianHost, DebianHost];
   before(async function () {
-    requireLab(this);
-    site = await openSite(MONGOD_BIN ?? (await requireMongod(this)));
+    site = await openSite(await requireMongod(this));
     [a, b, c, d] = [site.host('10.0.0.5'), site.host('10.0.0.6'), site.host('10.0.0.7'), site.host('10.0.0.8')];
   });
   after(() => site?.close());

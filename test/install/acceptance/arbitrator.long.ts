@@ -3,7 +3,6 @@
 
 import { expect } from 'chai';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import type { GroupDocument } from '../../../src/api/group.js';
 import { renderServerTable } from '../../../src/cli/tables/server-table.js';
@@ -91,8 +90,7 @@ describe('the arbitrator profile, with a Galera database,', function () {
     await shows(master, 'database', /^ok\n/);
   };
 
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     site = await InstallSite.open(['nftables'], { installed: INSTALLED });
     [master, slave, arbitrator] = [site.host('10.0.0.5'), site.host('10.0.0.6'), site.host('10.0.0.7')];
     // The first boot of an image enables every unit.

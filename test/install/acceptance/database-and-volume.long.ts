@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import type { DebianHost } from '../debian-host.js';
 import type { InstallSite } from '../site.js';
 import { VOLUME_GUIDE, nfsHas, nfsWrite, openVolumeSite } from '../volume-site.js';
@@ -46,7 +45,6 @@ describe('the profile database-and-volume on seven stock hosts', function () {
   let site: InstallSite;
 
   before(async function () {
-    requireLab(this);
     this.timeout(1_200_000);
     site = await openVolumeSite(7);
   });

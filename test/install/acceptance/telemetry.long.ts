@@ -1,7 +1,6 @@
 // The life of three telemetry servers with Redis, as an operator's script would run it: each command on each host.
 
 import { expect } from 'chai';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import type { Write } from '../../kit/lab/writes/write-history.js';
 import { waitFor } from '../../kit/wait-for.js';
 import type { DebianHost } from '../debian-host.js';
@@ -21,7 +20,6 @@ describe('three telemetry servers', function () {
   let writes: () => readonly Write[];
 
   before(async function () {
-    requireLab(this);
     this.timeout(900_000);
     site = await InstallSite.open(['nftables'], { hosts: 4, installed: ['redis-server', 'nftables'] });
     [ts01, ts02, ts03, ts04] = [

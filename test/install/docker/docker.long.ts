@@ -3,7 +3,6 @@ import { expect } from 'chai';
 import { fencedBlocks } from '../../kit/source/markdown.js';
 import { readText } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { startEngine, type Engine } from './engine.js';
 
 const HOOK_TIMEOUT_MS = 1_200_000;
@@ -17,8 +16,7 @@ describe('three hosts in containers, started as docker/README.md says', function
   this.timeout(HOOK_TIMEOUT_MS);
   let engine: Engine;
 
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     engine = await startEngine();
     await engine.run(UP);
   });

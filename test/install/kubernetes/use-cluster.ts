@@ -7,17 +7,13 @@ import { KubernetesCluster } from '../../kit/kubernetes/cluster.js';
 import type { Fault } from '../../kit/kubernetes/faults.js';
 import { Release } from '../../kit/kubernetes/release.js';
 import { Traffic } from '../../kit/kubernetes/traffic.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { reportText, violationsOf, type SetReport } from '../../kit/lab/writes/set-report.js';
-import { requireMicromamba } from '../../kit/servers/conda-forge.js';
 
 /** One cluster for the suite. After a failure, the logs of the release `cache` are saved. */
 export function useCluster(suite: Mocha.Suite): () => KubernetesCluster {
   let cluster: KubernetesCluster;
   suite.timeout(900_000);
   before(async function () {
-    requireLab(this);
-    await requireMicromamba(this);
     cluster = await KubernetesCluster.start();
   });
   afterEach(async function () {

@@ -6,7 +6,6 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { builtPackage } from '../built-package.js';
 import { InstallSite, WRITE_EVERY_MS } from '../site.js';
 import { KEEP_STOCK_FILES, QUORATE, SENTINEL, WIPE, type Supervisor, type Trio } from './clusters.js';
@@ -54,8 +53,7 @@ describe('Quorate keeps every write that Redis Sentinel keeps when', function ()
   const rows: (readonly string[])[] = [];
   let site: InstallSite;
 
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     if (!(DATA_BYTES >= 0)) throw new Error('DATA_GB must be a number, such as 4');
     if (CONTENDERS.length === 0) throw new Error('ONLY must be the name of a program in the table, such as Quorate');
     const file = PACKAGE ?? (await builtPackage());

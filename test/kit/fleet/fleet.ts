@@ -12,6 +12,7 @@ import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/pro
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { beginLab } from '../lab/hosts/lifecycle.js';
 import { createNetwork, type Network } from '../lab/hosts/network.js';
+import { ts } from '../process/programs.js';
 import { ROOT } from '../source/source-tree.js';
 import { waitFor } from '../wait-for.js';
 
@@ -25,14 +26,14 @@ export class Fleet {
   /** Null on loopback. Its fourth host is for clients. */
   readonly network: Network | null;
   readonly monitors = new Map<number, ProcessHandle>();
-  readonly #net: number | 'namespaces';
+  readonly #subnet: string;
   readonly #processes: ProcessHandle[] = [];
   readonly #remove: () => void;
 
-  /** Hosts are 127.0.NET.5, .6 and .7, or 10.0.0.5, .6 and .7 as in the documentation. */
-  constructor(net: number | 'namespaces') {
-    this.#net = net;
-    const lab = net === 'namespaces' ? beginLab() : null;
+  /** Hosts are 127.0.5.5, .6 and .7, or 10.0.0.5, .6 and .7 as in the documentation. */
+  constructor(place: 'loopback' | 'namespaces' = 'loopback') {
+    this.#subnet = place === 'namespaces' ? '10.0.0' : '127.0.5';
+    const lab = place === 'namespaces' ? beginLab() : null;
     this.dir = lab?.dir ?? mkdtempSync(join(tmpdir(), 'quorate-fleet-'));
     this.#remove = lab?.close ?? (() => rmSync(this.dir, { recursive: true, force: true, maxRetries: 5 }));
     this.network = lab && createNetwork(4, (n) => this.address(n));
@@ -46,7 +47,7 @@ export class Fleet {
   }
 
   address(n: number): string {
-    return `${this.#net === 'namespaces' ? '10.0.0' : `127.0.${this.#net}`}.${n + 4}`;
+    return `${this.#subnet}.${n + 4}`;
   }
 
   home(n: number): string {
@@ -140,8 +141,12 @@ export class Fleet {
     });
   }
 
-  ts(n: number, ...words: readonly string[]): ReturnType<Fleet['exec']> {
-    return this.exec(n, [join(ROOT, 'bin/ts'), '--config', this.configFile(n), ...words]);
+  /** Runs `ts` in this process, which is much faster, unless the command needs a namespace or starts programs. */
+  async ts(n: number, ...words: readonly string[]): ReturnType<Fleet['exec']> {
+    const args = ['--config', this.configFile(n), ...words];
+    if (this.network !== null || words.includes('--')) return this.exec(n, [join(ROOT, 'bin/ts'), ...args]);
+    const { code, stdout, stderr } = await ts(...args);
+    return { code, said: stdout + stderr };
   }
 
   /** The status and body of the monitor's response. */

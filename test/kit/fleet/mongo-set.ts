@@ -1,4 +1,4 @@
-// A MongoDB replica set for a fleet: real if `MONGOD_BIN` is set, or a fake.
+// A MongoDB replica set for a fleet, of real servers or of stand-ins.
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,8 +14,6 @@ export interface MongoSet {
   start(n: number): Promise<void>;
   kill(n: number): Promise<void> | void;
 }
-
-export const MONGOD_BIN = process.env['MONGOD_BIN'] || undefined;
 
 /** Only for a fleet on loopback. */
 export async function startStandIn(fleet: Fleet): Promise<MongoStandIn> {

@@ -15,20 +15,6 @@ export class Wire {
   readonly far = `quorate-b-${process.pid}`;
   readonly #children = new Set<ChildProcess>();
 
-  static async isPossible(): Promise<boolean> {
-    if (process.getuid?.() !== 0) return false;
-    const wire = new Wire();
-    try {
-      await wire.open();
-      await wire.run(wire.near, ['nft', 'list', 'ruleset']);
-      return true;
-    } catch {
-      return false;
-    } finally {
-      await wire.close();
-    }
-  }
-
   /** The near host has 10.99.0.1 and fd99::1, the far one 10.99.0.2 and fd99::2. */
   async open(): Promise<void> {
     for (const name of [this.near, this.far]) {

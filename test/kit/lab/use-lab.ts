@@ -6,17 +6,13 @@ import { expect } from 'chai';
 import { startBothClients, type Lab } from './lab.js';
 import { openLab } from './open-lab.js';
 import type { LabHost } from './hosts/lab-host.js';
-import { LAB_LEASE_MS } from './hosts/monitor-program.js';
-import { requireLab } from './hosts/permission.js';
-import { documentOf } from './settling.js';
 import { reportText, violationsOf, type SetReport } from './writes/set-report.js';
 
 /** Shares one lab across a suite. The group is healthy before each test, and faults are repaired after it. */
 export function useLab(options: Parameters<typeof openLab>[0], take: (lab: Lab) => void): void {
   let lab: Lab | null = null;
 
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     lab = await openLab(options);
     take(lab);
   });
@@ -48,15 +44,6 @@ export function useLabWithClients(
     const master = await lab.master();
     await startBothClients(lab, master.number);
     take(lab, master);
-  });
-}
-
-/** A monitor that has been late, as during its start, asks for longer leases than the configured one for a while. */
-export function waitForConfiguredLease(lab: Lab): Promise<void> {
-  return lab.waitFor('a lease of the configured length', async () => {
-    const { lease } = await documentOf(await lab.master());
-    const leftMs = lease.promises.find(({ monitor }) => monitor === lease.local_monitor)?.remaining_ms;
-    return leftMs !== undefined && leftMs <= LAB_LEASE_MS ? null : `${leftMs} ms are left`;
   });
 }
 

@@ -17,6 +17,8 @@ import { waitFor } from '../wait-for.js';
 import { ROOT, ts } from './programs.js';
 
 export const GROUP = 'telemetry';
+/** Also the lease. A fence must succeed within a tenth of it, although other tests share the processors. */
+const DOWN_AFTER_MS = 3000;
 
 export class Site {
   readonly addresses: readonly string[];
@@ -24,9 +26,9 @@ export class Site {
   readonly #servers = new Map<number, RedisProcess>();
   readonly #monitors = new Map<number, ProcessHandle>();
 
-  /** Hosts are 127.0.NET.1, .2 and so on. */
-  constructor(net: number, hosts = 3) {
-    this.addresses = Array.from({ length: hosts }, (_, n) => `127.0.${net}.${n + 1}`);
+  /** Hosts are 127.0.5.1, .2 and so on. */
+  constructor({ hosts = 3 } = {}) {
+    this.addresses = Array.from({ length: hosts }, (_, n) => `127.0.5.${n + 1}`);
   }
 
   address(n: number): string {
@@ -95,7 +97,7 @@ export class Site {
   writeConfig(n: number, { monitor, ...others }: QuorateSettings = {}): string {
     const file = join(this.dir, `quorate-${n}.yaml`);
     const hosts = { servers: this.addresses, monitors: this.addresses };
-    const plan = { address: this.address(n), dir: this.dir, group: GROUP, ...hosts, downAfterMs: 1000 };
+    const plan = { address: this.address(n), dir: this.dir, group: GROUP, ...hosts, downAfterMs: DOWN_AFTER_MS };
     writeQuorateConfig(file, plan, { monitor: { name: `m${n}`, data_dir: this.dataDir(n), ...monitor }, ...others });
     return file;
   }
@@ -174,6 +176,20 @@ export class Site {
       });
       await waitFor(`a revision on host ${n}`, async () => (await this.configuration(n)).revision > 0);
     }
+  }
+
+  /** Prepares a site that several tests share: restarts what has ended, and makes host 1 the master of a healthy group. */
+  async recover(): Promise<void> {
+    for (const server of this.#servers.values()) await (server.isAlive() ? server.kill('SIGCONT') : server.restart());
+    for (const monitor of this.#monitors.values()) await monitor.restart();
+    await this.settle();
+    await waitFor('a switchover to host 1', async () => {
+      const { code, stderr } = await this.ts(1, 'add', 'server', ...this.addresses);
+      if (code !== 0) throw new Error(stderr);
+      return true;
+    });
+    for (const n of this.#monitors.keys()) await this.waitForMaster(1, n);
+    await this.settle();
   }
 
   /** For each server that is not running: the end of its log, and the fences of its monitor. */

@@ -1,38 +1,30 @@
-// Programs from conda-forge that Debian lacks. The `require` functions are for a `before` hook: without `micromamba`
-// they skip the suite, but fail in CI.
+// Programs from conda-forge that Debian lacks. The runner does not start their suites without `micromamba`.
 
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runCommand } from '../run-command.js';
 
+const CACHE = '/var/cache/quorate-test';
 const POSTGRES = 'postgresql=18';
 const MARKER = 'installed';
 const INSTALL_TIMEOUT_MS = 300_000;
 
+export const MONGOD_BIN = process.env['MONGOD_BIN'] || undefined;
 export const RECENT_POSTGRES = join(prefixOf(POSTGRES), 'bin');
 
-export function requireRecentPostgres(test: Mocha.Context): Promise<void> {
-  return install(test, POSTGRES);
+/** For a `before` hook, whose timeout it extends. */
+export function requireRecentPostgres(hook: Mocha.Context): Promise<string> {
+  return install(hook, POSTGRES);
 }
 
-/** @returns the path of `mongod` */
-export async function requireMongod(test: Mocha.Context): Promise<string> {
-  await install(test, 'mongodb');
-  return join(prefixOf('mongodb'), 'bin/mongod');
+/** @returns the path of `mongod`, which `MONGOD_BIN` can override */
+export async function requireMongod(hook: Mocha.Context): Promise<string> {
+  return MONGOD_BIN ?? join(await install(hook, 'mongodb'), 'bin/mongod');
 }
 
 /** @returns the path of `helm` */
-export async function requireHelm(test: Mocha.Context): Promise<string> {
-  await install(test, 'kubernetes-helm');
-  return join(prefixOf('kubernetes-helm'), 'bin/helm');
-}
-
-export async function requireMicromamba(test: Mocha.Context): Promise<void> {
-  await runCommand('micromamba', ['--version']).catch((cause: unknown) => {
-    if (process.env['CI'] === 'true') throw new Error('this test installs programs with micromamba', { cause });
-    test.skip();
-  });
+export async function requireHelm(hook: Mocha.Context): Promise<string> {
+  return join(await install(hook, 'kubernetes-helm'), 'bin/helm');
 }
 
 /** Installs them once on this machine. @returns their prefix */
@@ -45,13 +37,11 @@ export async function installPackages(...names: readonly string[]): Promise<stri
   return prefix;
 }
 
-async function install(test: Mocha.Context, name: string): Promise<void> {
-  if (existsSync(join(prefixOf(name), MARKER))) return;
-  test.timeout(test.timeout() + INSTALL_TIMEOUT_MS);
-  await requireMicromamba(test);
-  await installPackages(name);
+function install(hook: Mocha.Context, name: string): Promise<string> {
+  hook.timeout(hook.timeout() + INSTALL_TIMEOUT_MS);
+  return installPackages(name);
 }
 
 function prefixOf(name: string): string {
-  return join(tmpdir(), `quorate-${name.replace('=', '-')}`);
+  return join(CACHE, name.replace('=', '-'));
 }

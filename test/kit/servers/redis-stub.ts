@@ -8,11 +8,13 @@ export type StubReplies = (command: string) => string | undefined;
 
 export interface RedisStubOptions {
   readonly replies: StubReplies;
+  /** By default an unused loopback address. */
+  readonly host?: string;
   /** Sends a reply. Default: in one piece. */
   readonly write?: (socket: Socket, reply: string) => void;
 }
 
-export function startRedisStub({ replies, write = writeWhole }: RedisStubOptions): Promise<TcpStub> {
+export function startRedisStub({ replies, host, write = writeWhole }: RedisStubOptions): Promise<TcpStub> {
   return listenAs((socket) => {
     let unread = '';
     socket.on('data', (bytes) => {
@@ -23,7 +25,7 @@ export function startRedisStub({ replies, write = writeWhole }: RedisStubOptions
         if (reply !== undefined) write(socket, reply);
       }
     });
-  });
+  }, host);
 }
 
 export function bulk(text: string): string {

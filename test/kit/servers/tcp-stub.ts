@@ -9,7 +9,7 @@ export interface TcpStub {
   close(): Promise<void>;
 }
 
-export async function listenAs(onConnection: (socket: Socket) => void): Promise<TcpStub> {
+export async function listenAs(onConnection: (socket: Socket) => void, host = freshHost()): Promise<TcpStub> {
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
     sockets.add(socket);
@@ -18,7 +18,6 @@ export async function listenAs(onConnection: (socket: Socket) => void): Promise<
     socket.on('close', () => sockets.delete(socket));
     onConnection(socket);
   });
-  const host = freshHost();
   await new Promise<void>((resolve) => server.listen(6379, host, resolve));
   return {
     id: serverId(`${host}:6379`),

@@ -1,6 +1,7 @@
 // Generates sequences of faults with fast-check and runs them in a simulated world.
 
 import * as fc from 'fast-check';
+import { bySuite } from '../sweeps.js';
 import { watchElections } from '../../../tools/simulator/checkers/elections.js';
 import { watchDurability } from '../../../tools/simulator/checkers/durability.js';
 import { watchMembers } from '../../../tools/simulator/checkers/members.js';
@@ -21,10 +22,13 @@ export const CORE_CHECKERS: NonNullable<WorldOptions['watch']> = [
   watchMembers,
 ];
 
-/** Options for fast-check: this fraction of 60 fixed plans, or of `CORE_RUNS` random ones if that is set. */
+/** Options for fast-check: this fraction of 60 fixed plans (12 in a short suite), or of `CORE_RUNS` random ones if that is set. */
 export function runs(part: number): { readonly numRuns: number; readonly seed?: number } {
   const asked = process.env['CORE_RUNS'];
-  return { numRuns: Math.ceil(part * Number(asked ?? 60)), ...(asked === undefined ? { seed: 1 } : {}) };
+  return {
+    numRuns: Math.ceil(part * Number(asked ?? bySuite({ short: 12, long: 60 }))),
+    ...(asked === undefined ? { seed: 1 } : {}),
+  };
 }
 
 /** Up to `length` random faults, at random intervals. */

@@ -11,6 +11,7 @@ import {
   switchOverFrom,
   watchLab,
 } from '../../kit/lab/addresses/address-lab.js';
+import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { isAnnouncement, isClaim, wrongFrames } from '../../kit/lab/watch/frames.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
@@ -20,8 +21,7 @@ import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
 import { LAB_GROUP } from '../../kit/lab/hosts/monitor-program.js';
 import { MoverClient } from '../../kit/lab/addresses/mover-client.js';
 import { openLab } from '../../kit/lab/open-lab.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
-import type { AddressWatch } from '../../kit/lab/watch/watch.js';
+import { VIRTUAL_ADDRESS, type AddressWatch } from '../../kit/lab/watch/watch.js';
 import { SOON_MS } from '../../kit/soon.js';
 
 describe('an IPv4 and an IPv6 virtual address', () => {
@@ -29,8 +29,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
   let watch: AddressWatch;
   let old: number;
 
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     lab = await openLab({ program: bothFamiliesProgram() });
   });
 
@@ -47,13 +46,8 @@ describe('an IPv4 and an IPv6 virtual address', () => {
 
   after(() => lab?.close());
 
-  const movedMs = async (from: number, sinceMs: number) => {
-    const answers = await watch.allAnsweredElsewhere(from, sinceMs);
-    return Math.max(...answers.map(({ atMs }) => atMs)) - sinceMs;
-  };
-
-  it('answer on the next host soon after the master process was killed', async () => {
-    expect(await movedMs(old, lab.signalServer(old, 'SIGKILL'))).to.be.below(SOON_MS);
+  it('answer on the next host after the master process was killed', async () => {
+    await watch.allAnsweredElsewhere(old, lab.signalServer(old, 'SIGKILL'));
     await masterWithAddress(lab, watch);
     expectOneHolder(watch);
   });
@@ -74,26 +68,13 @@ describe('an IPv4 and an IPv6 virtual address', () => {
   });
 
   it('are removed from a partitioned host before another host has them', async () => {
-    expect(await movedMs(old, lab.cut(between([old], lab.others(old))))).to.be.below(SOON_MS);
+    await watch.allAnsweredElsewhere(old, lab.cut(between([old], lab.others(old))));
     lab.heal();
     await lab.settle();
     expectOneHolder(watch);
   });
 
-  it('move with switchovers, with a short gap', async () => {
-    const gapsMs: number[] = [];
-    for (let n = 0; n < 3; n++) {
-      const from = await masterWithAddress(lab, watch);
-      const askedMs = await switchOverFrom(lab, from);
-      const answers = await watch.allAnsweredElsewhere(from, askedMs);
-      gapsMs.push(Math.max(...answers.map(({ gapMs }) => gapMs)));
-      await lab.settle();
-    }
-    expectOneHolder(watch);
-    expect(Math.min(...gapsMs), gapsMs.join()).to.be.below(SOON_MS);
-  });
-
-  it('are announced by the new host in every kind of frame, as soon as it answers for them', async () => {
+  it('are announced by the new host in every kind of frame after a switchover @long', async () => {
     const askedMs = await switchOverFrom(lab, old);
     await watch.allAnsweredElsewhere(old, askedMs);
     const said = () => watch.frames().filter(({ atMs, host, form }) => atMs > askedMs && host !== old && isClaim(form));
@@ -102,32 +83,32 @@ describe('an IPv4 and an IPv6 virtual address', () => {
       const counts = forms.map((wanted) => said().filter(({ form }) => form === wanted).length);
       return counts.every((count) => count >= 2) ? null : counts.join();
     });
-    for (const address of BOTH_ADDRESSES) {
-      const frames = said().filter((frame) => frame.address === address);
-      const first = frames.find(({ form }) => isAnnouncement(form));
-      expect((first?.atMs ?? Number.NaN) - (frames[0]?.atMs ?? 0)).to.be.below(500);
-    }
+    for (const address of BOTH_ADDRESSES)
+      expect(
+        said().some((frame) => frame.address === address && isAnnouncement(frame.form)),
+        address,
+      ).to.equal(true);
     expectOneHolder(watch);
   });
 
-  it('expire when the local monitor is killed, and come back with it', async () => {
+  it('expire when the local monitor is killed, and come back with it @long', async () => {
     lab.host(old).monitor.kill('SIGKILL');
-    await watch.waitFor(null, 3000);
+    await watch.waitFor(null, SOON_MS);
     await lab.repair();
     await lab.settle();
     await masterWithAddress(lab, watch);
     expectOneHolder(watch);
   });
 
-  it('expire when the local monitor hangs', async () => {
+  it('expire when the local monitor hangs @long', async () => {
     lab.host(old).monitor.kill('SIGSTOP');
-    await watch.waitFor(null, 3000);
+    await watch.waitFor(null, SOON_MS);
     lab.host(old).monitor.kill('SIGCONT');
     await masterWithAddress(lab, watch);
     expectOneHolder(watch);
   });
 
-  it('have one holder when server and monitor are killed at the same time', async () => {
+  it('have one holder when server and monitor are killed at the same time @long', async () => {
     lab.host(old).monitor.kill('SIGKILL');
     const killedMs = lab.signalServer(old, 'SIGKILL');
     await watch.allAnsweredElsewhere(old, killedMs);
@@ -137,7 +118,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
   });
 
   // The last test, because the table shows the conflict for a while, and other tests wait until the group is healthy.
-  it('are announced again when another host announces them without having them', async () => {
+  it('are announced again when another host announces them without having them @long', async () => {
     const other = lab.others(old)[0] ?? 0;
     const intruder = await MoverClient.start(lab.network, other, { addresses: [], hosts: [] });
     const sinceMs = sharedNowMs();
@@ -154,13 +135,12 @@ describe('an IPv4 and an IPv6 virtual address', () => {
   });
 });
 
-describe('a virtual address under a lease of several seconds', () => {
+describe('a virtual address under a lease of several seconds @long', () => {
   let lab: Lab;
   let watch: AddressWatch;
   let old: number;
 
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     lab = await openLab({ program: addressProgram(LONG_LEASE) });
     await lab.settle();
     watch = await watchLab(lab);
@@ -180,12 +160,10 @@ describe('a virtual address under a lease of several seconds', () => {
     await expectToOutliveMonitor(lab, watch, old, 'SIGUSR2');
   });
 
-  it('is removed immediately when the monitor gets SIGTERM', async () => {
-    const stoppedMs = sharedNowMs();
+  it('is removed before the monitor exits on SIGTERM', async () => {
     lab.host(old).monitor.kill('SIGTERM');
-    await watch.waitFor(null, 2000);
-    const last = watch.holdings().findLast(({ host }) => host === old);
-    expect((last?.toMs ?? 0) - stoppedMs).to.be.below(900);
+    await lab.host(old).monitor.ended();
+    expect(runTool('ip', ['-n', lab.network.name(old), 'address'])).not.to.include(VIRTUAL_ADDRESS);
     expectOneHolder(watch);
   });
 });

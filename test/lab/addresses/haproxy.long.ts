@@ -4,7 +4,6 @@ import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { PROXY_ADDRESS, PROXY_GROUP, PROXY_HOSTS, Proxies } from '../../kit/fleet/proxies.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { overlapMs } from '../../kit/lab/watch/holdings.js';
 import type { AddressWatch } from '../../kit/lab/watch/watch.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -34,8 +33,7 @@ describe('a pair of HAProxy with a virtual address', function () {
     expect(await fleet.exec(n, ['ip', ...line.split(' ')])).to.deep.equal({ code: 0, said: '' });
   const set = (key: string, value: string) => fleet.order(3, 'config', 'set', key, value, '--group', 'proxy');
 
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     proxies = new Proxies((fleet = new Fleet('namespaces')));
     for (const n of PROXY_HOSTS) await proxies.start(n);
     watch = await proxies.watch();

@@ -8,7 +8,6 @@ import { getDocument } from '../../kit/lab/hosts/host-sockets.js';
 import type { Lab } from '../../kit/lab/lab.js';
 import { LAB_GROUP } from '../../kit/lab/hosts/monitor-program.js';
 import { openLab } from '../../kit/lab/open-lab.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { documentOf } from '../../kit/lab/settling.js';
 import type { AddressWatch } from '../../kit/lab/watch/watch.js';
 import { SOON_MS } from '../../kit/soon.js';
@@ -19,8 +18,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
   let watch: AddressWatch;
   let old: number;
 
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     lab = await openLab({ program: cloudProgram() });
     cloud = new AddressCloud(lab);
   });

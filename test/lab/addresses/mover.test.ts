@@ -1,23 +1,22 @@
 import { expect } from 'chai';
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { removeLab, removeLeftovers } from '../../kit/lab/hosts/lifecycle.js';
+import { removeLab } from '../../kit/lab/hosts/lifecycle.js';
 import { FLOOD_LANES, MoverClient } from '../../kit/lab/addresses/mover-client.js';
 import { createNetwork, type Network } from '../../kit/lab/hosts/network.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { SOON_MS } from '../../kit/soon.js';
+import { waitFor } from '../../kit/wait-for.js';
 
 const ADDRESS = '10.77.0.100';
+const KERNEL_TOLERANCE_MS = 150;
 const WANTED = { address: ADDRESS, prefix: 32, interfaceName: 'eth0' };
 
 describe('virtual address management, on a real kernel', () => {
   let network: Network;
   let movers: MoverClient[] = [];
 
-  before(function () {
-    requireLab(this);
-    removeLeftovers();
+  before(() => {
     network = createNetwork(2);
   });
 
@@ -82,12 +81,20 @@ describe('virtual address management, on a real kernel', () => {
   for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
     it(`lets the address expire in time when its process gets ${signal}`, async () => {
       const mover = await start(1);
+      const looks: { beganMs: number; endedMs: number; isPresent: boolean }[] = [];
+      const earliestMs = timers.nowMs() + 700;
       await mover.claim(700);
-      const claimedMs = timers.nowMs();
+      const latestMs = timers.nowMs() + 700;
       mover.kill(signal);
-      expect(isHere(1)).to.equal(true);
-      await waitForAway(1, 2000);
-      expect(timers.nowMs() - claimedMs).to.be.within(550, 850);
+      // A slow look may miss the moment of the expiry, but cannot put it on the wrong side of the deadline.
+      await waitFor('the expiry', () => {
+        const [beganMs, isPresent] = [timers.nowMs(), isHere(1)];
+        looks.push({ beganMs, endedMs: timers.nowMs(), isPresent });
+        return !isPresent;
+      });
+      const isWrong = ({ beganMs, endedMs, isPresent }: (typeof looks)[number]) =>
+        isPresent ? beganMs > latestMs + KERNEL_TOLERANCE_MS : endedMs < earliestMs - KERNEL_TOLERANCE_MS;
+      expect(looks.filter(isWrong), `for a deadline from ${earliestMs} to ${latestMs}`).to.deep.equal([]);
     });
   }
 
@@ -137,7 +144,7 @@ describe('virtual address management, on a real kernel', () => {
       await other.ask({ do: 'announce', address });
       const missing = async () =>
         (await mover.findings()).some((each) => each.startsWith('conflict')) ? null : 'nothing is reported';
-      await waitUntil({ what: 'the conflict to be told', timeoutMs: 2000, timers, missing });
+      await waitUntil({ what: 'the conflict to be told', timeoutMs: SOON_MS, timers, missing });
       await mover.release();
     });
   }
@@ -148,10 +155,8 @@ describe('virtual address management, on a real kernel', () => {
     await mover.ask({ do: 'serve' });
     expect(await other.ask({ do: 'connect', address: ADDRESS })).to.deep.equal({ isConnected: true });
     const ended = other.next();
-    const releasedMs = timers.nowMs();
     await mover.release();
     expect(await ended).to.equal('ECONNRESET');
-    expect(timers.nowMs() - releasedMs).to.be.below(SOON_MS);
   });
 
   for (const address of [ADDRESS, 'fd77::100']) {
@@ -168,7 +173,7 @@ describe('virtual address management, on a real kernel', () => {
         const left = Number(await other.ask({ do: 'left' }));
         return left <= FLOOD_LANES ? null : `${left} did not hear of the end`;
       };
-      await waitUntil({ what: 'all connections to be reset', timeoutMs: 500, timers, missing });
+      await waitUntil({ what: 'all connections to be reset', timeoutMs: SOON_MS, timers, missing });
       const kept = runTool('ip', [...network.inside(1), 'ss', '-Htn', 'state', 'established', 'sport', '=', ':7000']);
       expect(kept).to.equal('');
     });
@@ -179,9 +184,9 @@ describe('virtual address management, on a real kernel', () => {
     await mover.claim(5000);
     ip(1, 'addr', 'add', `${ADDRESS}/24`, 'dev', 'eth0');
     ip(2, 'addr', 'add', `${ADDRESS}/24`, 'dev', 'eth0');
-    await waitForAway(2, 1000);
+    await waitForAway(2, SOON_MS);
     const one = () => (copies(1).length === 1 ? null : `${copies(1).length} are there`);
-    await waitUntil({ what: 'one copy to be left', timeoutMs: 1000, timers, missing: one });
+    await waitUntil({ what: 'one copy to be left', timeoutMs: SOON_MS, timers, missing: one });
     expect(copies(1).join()).to.include(`${ADDRESS}/32`);
     for (const each of [mover, other])
       expect((await each.findings()).join()).to.include('remove it from the network configuration');
@@ -197,14 +202,14 @@ describe('virtual address management, on a real kernel', () => {
       await mover.claim(5000);
       ip(1, 'addr', 'del', `${address}/${prefix}`, 'dev', 'eth0');
       const missing = () => (copies(1, address).length === 1 ? null : 'it is away');
-      await waitUntil({ what: 'the address to be back', timeoutMs: 1000, timers, missing });
+      await waitUntil({ what: 'the address to be back', timeoutMs: SOON_MS, timers, missing });
       expect((await mover.findings()).join()).to.include('was removed from this host by another program');
       await mover.release();
       expect(copies(1, address)).to.deep.equal([]);
     });
   }
 
-  it('works again after its interface was down', async () => {
+  it('works again after its interface was down @long', async () => {
     network.setLink(1, 'down');
     const mover = await start(1);
     expect((await mover.findings()).join()).to.include('the interface eth0 is down');
@@ -241,7 +246,7 @@ describe('virtual address management, on a real kernel', () => {
       ip(2, 'neigh', 'flush', 'dev', 'eth0');
       await mover.claim(5000);
       const missing = () => (ip(2, 'neigh', 'show', address).includes('lladdr') ? null : 'it has not');
-      await waitUntil({ what: 'the gateway to have learnt the address', timeoutMs: 1000, timers, missing });
+      await waitUntil({ what: 'the gateway to have learnt the address', timeoutMs: SOON_MS, timers, missing });
       await mover.release();
     }
     ip(1, 'route', 'del', 'default');

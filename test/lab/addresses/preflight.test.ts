@@ -4,9 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { ROOT } from '../../kit/source/source-tree.js';
-import { namespaceName, removeLab, removeLeftovers } from '../../kit/lab/hosts/lifecycle.js';
+import { namespaceName, removeLab } from '../../kit/lab/hosts/lifecycle.js';
 import { createNetwork, type Network } from '../../kit/lab/hosts/network.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 
 const TIMEOUT_MS = 20_000;
@@ -15,9 +14,7 @@ describe('ts check config, on a real host', () => {
   let network: Network;
   let dir: string;
 
-  before(function () {
-    requireLab(this);
-    removeLeftovers();
+  before(() => {
     network = createNetwork(3);
     dir = mkdtempSync(join(tmpdir(), 'quorate-preflight-'));
   });

@@ -24,10 +24,6 @@ describe('quorate-wire with an allowlist', function () {
   let kernel: Kernel;
   let interfaceIndex: number;
 
-  before(async function () {
-    if (!(await Wire.isPossible())) this.skip();
-  });
-
   beforeEach(async () => {
     wire = new Wire();
     await wire.open();

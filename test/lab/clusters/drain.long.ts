@@ -4,14 +4,14 @@ import { expect } from 'chai';
 import { APP, PostgresHost, findPostgres } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { Fleet, HOSTS, type GroupKeys } from '../../kit/fleet/fleet.js';
-import { MONGOD_BIN, startMongods } from '../../kit/fleet/mongo-set.js';
+import { startMongods } from '../../kit/fleet/mongo-set.js';
 import { RABBIT_LOGIN, RabbitCluster } from '../../kit/fleet/rabbit-cluster.js';
 import { Volumes } from '../../kit/fleet/volumes.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
 import { Work } from '../../kit/fleet/work.js';
+import { MONGOD_BIN } from '../../kit/servers/conda-forge.js';
 import { ROOT } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 
 const ADDRESSES = { database: '10.0.0.100', volume: '10.0.0.101', telemetry: '10.0.0.102' };
 
@@ -25,8 +25,7 @@ describe('a host that leads groups of all kinds, from the profiles,', function (
   const named = (profile: string, name: string) =>
     fleet.profile(profile).find((group) => group.name === name) as GroupKeys;
 
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     fleet = new Fleet('namespaces');
     [work, volumes] = [new Work(fleet), new Volumes(fleet)];
     const rabbit = new RabbitCluster(fleet);

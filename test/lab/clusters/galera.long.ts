@@ -4,7 +4,6 @@ import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { GALERA_LOGIN, GaleraCluster } from '../../kit/fleet/galera-cluster.js';
 import { between } from '../../kit/lab/hosts/cut.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 const GROUP = 'accounts';
@@ -38,8 +37,7 @@ describe('a real Galera cluster with logins and TLS', function () {
   const drain = (n: number) => fleet.ts(n, 'drain', fleet.address(n));
   const startMonitors = () => fleet.startMonitors((n) => [groupOn(n)]);
 
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     galera = new GaleraCluster((fleet = new Fleet('namespaces')));
     await galera.start((certificates = await makeCertificates(fleet.addresses)));
     await galera.sql(1, 'CREATE DATABASE bank; CREATE TABLE bank.entries (id SERIAL PRIMARY KEY)');

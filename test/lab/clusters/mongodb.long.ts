@@ -7,7 +7,7 @@ import { mongodbDefaults } from '../../../src/engines/mongodb/keys.js';
 import { requireEmptyNewcomer } from '../../../src/engines/mongodb/newcomer.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { Fleet } from '../../kit/fleet/fleet.js';
-import { askMongo, MONGOD_BIN } from '../../kit/fleet/mongo-set.js';
+import { askMongo } from '../../kit/fleet/mongo-set.js';
 import { requireMongod } from '../../kit/servers/conda-forge.js';
 
 describe('a real MongoDB server that is to join a replica set', function () {
@@ -16,8 +16,8 @@ describe('a real MongoDB server that is to join a replica set', function () {
   let mongod: string;
   const key = (name: string) => join(fleet.dir, name);
   before(async function () {
-    mongod = MONGOD_BIN ?? (await requireMongod(this));
-    fleet = new Fleet(125);
+    mongod = await requireMongod(this);
+    fleet = new Fleet();
     const keys = { key: 'thekey\noftheset\n', list: '- thekeyoftheset\n- thenextkey\n', wrong: 'anotherkey' };
     for (const [name, text] of Object.entries(keys)) writeFileSync(key(name), text, { mode: 0o600 });
   });

@@ -4,7 +4,6 @@ import { RabbitCluster } from '../../kit/fleet/rabbit-cluster.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { between } from '../../kit/lab/hosts/cut.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 
 const GROUP = 'broker';
@@ -16,8 +15,7 @@ describe('a real cluster of RabbitMQ', function () {
   let fleet: Fleet;
   let rabbit: RabbitCluster;
   let broker: GroupKeys;
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     rabbit = new RabbitCluster((fleet = new Fleet('namespaces')));
     await rabbit.start();
     await rabbit.declare(1, 'orders', 'quorum');

@@ -4,7 +4,6 @@ import { median } from '../../../tools/bench/report.js';
 import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { Work } from '../../kit/fleet/work.js';
 import { between } from '../../kit/lab/hosts/cut.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 
 const GROUP = 'jobs';
 const ROUNDS = 54;
@@ -17,7 +16,6 @@ describe('the leaders of an application group', () => {
   after(() => fleet?.close());
 
   it(`never repeat work across ${ROUNDS} kills, hangs and partitions`, async function () {
-    requireLab(this);
     this.timeout(600_000);
     const work = new Work((fleet = new Fleet('namespaces')));
     await fleet.startMonitors([{ name: GROUP, engine: 'app', servers: fleet.addresses, down_after: '1s' }]);

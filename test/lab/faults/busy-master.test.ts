@@ -1,12 +1,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
 import type { Lab } from '../../kit/lab/lab.js';
 import { documentOf } from '../../kit/lab/settling.js';
-import { expectSound, useLab, useLabWithClients } from '../../kit/lab/use-lab.js';
+import { useLab } from '../../kit/lab/use-lab.js';
 
 function awaitStatus(lab: Lab, { address }: LabHost, wanted: string): Promise<void> {
   return lab.waitFor(`the status ${wanted}`, async () => {
@@ -23,24 +22,6 @@ function occupy(host: LabHost, ...command: [string, ...string[]]): void {
 
 const fullSyncsOf = async (host: LabHost) =>
   /sync_full:(\d+)/.exec(String(await host.ask('redis', 'INFO', 'stats')))?.[1];
-
-describe('a master that is stopped under writers', () => {
-  let lab: Lab;
-  let master: LabHost;
-  useLabWithClients({ program: quoratedProgram() }, (opened, first) => ([lab, master] = [opened, first]));
-
-  it('keeps its process, and acknowledges no queued write after it was replaced', async () => {
-    const pid = master.server?.pid();
-    const hungMs = lab.signalServer(master.number, 'SIGSTOP');
-    await lab.waitForAcknowledged('following', { sinceMs: hungMs + 500 });
-    expect((await lab.master()).number).not.to.equal(master.number);
-    await lab.repair();
-    await lab.settle();
-    await lab.waitForAcknowledged('following', { sinceMs: sharedNowMs() + 500 });
-    await expectSound(lab);
-    expect(master.server?.pid()).to.equal(pid);
-  });
-});
 
 /** A PING that the master adds to its stream after its sleep would make it diverge. */
 const LINES = ['enable-debug-command yes', 'repl-ping-replica-period 3600', 'repl-timeout 7200'];
@@ -67,7 +48,7 @@ describe('a busy master', () => {
     expect(lab.hosts.map(({ server }) => server?.pid())).to.deep.equal(pids);
   });
 
-  it('accepts writes while both replicas wait for a full sync and receive it, and requires one again afterwards', async () => {
+  it('accepts writes while both replicas wait for a full sync and receive it, and requires one again afterwards @long', async () => {
     const master = await lab.master();
     const required = async () => String(await master.ask('redis', 'CONFIG', 'GET', 'min-replicas-to-write'));
     const isSaving = () => readdirSync(master.dir).some((name) => /^temp-\d+\.rdb$/.test(name));

@@ -1,52 +1,71 @@
 import { expect } from 'chai';
-import { startBothClients, type Lab } from '../../kit/lab/lab.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between, oneWay } from '../../kit/lab/hosts/cut.js';
-import { savedEntriesOf } from '../../kit/lab/writes/saved-writes.js';
+import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
-import { expectSound, useLab, waitForConfiguredLease } from '../../kit/lab/use-lab.js';
+import type { Lab } from '../../kit/lab/lab.js';
+import { documentOf } from '../../kit/lab/settling.js';
+import { expectSound, useLabWithClients } from '../../kit/lab/use-lab.js';
+import { leaseEndOf, expectNoWriteAfter } from '../../kit/lab/writes/lease-end.js';
+import { savedEntriesOf } from '../../kit/lab/writes/saved-writes.js';
 
-/** The lease, and time for a cut and an answer on a busy machine. After that the old master acknowledges no write. */
-const REFUSED_WITHIN_MS = 1100;
-
-describe('hosts that are cut off', () => {
+describe('a master without a majority', () => {
   let lab: Lab;
+  let master: LabHost;
 
-  useLab({ program: quoratedProgram() }, (opened) => (lab = opened));
+  useLabWithClients({ program: quoratedProgram() }, (opened, first) => ([lab, master] = [opened, first]));
 
-  it('leave one master when the old one is alone with a client: it refuses writes within the lease', async () => {
-    const old = (await lab.master()).number;
-    await startBothClients(lab, old);
-    await waitForConfiguredLease(lab);
-    const cutMs = lab.cut(between([old], lab.others(old)));
-    await lab.waitFor('the old master to refuse', () => firstRefusal(lab, cutMs));
-    await lab.waitForAcknowledged('following', { sinceMs: cutMs + REFUSED_WITHIN_MS });
-    const last = lab.writes('beside').findLast(({ outcome }) => outcome === 'acknowledged');
-    expect((last?.endedMs ?? 0) - cutMs).to.be.below(REFUSED_WITHIN_MS);
+  const replicas = () => lab.hosts.filter((host) => host !== master).map(({ number }) => number);
+
+  /** @returns the end of the lease */
+  async function expectRefusal(): Promise<number> {
+    const endMs = await leaseEndOf(documentOf(master));
+    await lab.waitFor('a refused write', () => {
+      const last = lab.writes('beside').findLast(({ outcome, sentMs }) => outcome !== 'unknown' && sentMs > endMs);
+      return last?.code === 'NOREPLICAS' ? null : `the last was ${last?.outcome} ${last?.code}`;
+    });
+    expectNoWriteAfter(endMs, lab.serverName(master.number), lab.writes());
+    return endMs;
+  }
+
+  async function expectReplacement(): Promise<void> {
+    await lab.waitForAcknowledged('following', { sinceMs: await expectRefusal() });
     lab.heal();
     await lab.settle();
-    expect((await lab.master()).number).not.to.equal(old);
+    expect(await lab.master()).not.to.equal(master);
+  }
+
+  it('refuses writes within its lease when it is cut off with a client, and is replaced', async () => {
+    lab.cut(between([master.number], lab.others(master.number)));
+    await expectReplacement();
     // The monitor of the new master reaches the old server before it hears from that host's monitor. Even so, only one of
     // the two monitors saves the diverged writes.
     expect(lab.hosts.flatMap(({ dir }) => savedEntriesOf(dir))).to.have.length(1);
     await expectSound(lab);
   });
 
-  it('leave one master when only the packets from the master are lost', async () => {
-    const old = (await lab.master()).number;
-    await startBothClients(lab, old);
-    const cutMs = lab.cut(oneWay([old], lab.others(old)));
-    await lab.waitFor('the old master to refuse', () => firstRefusal(lab, cutMs));
-    await lab.waitForAcknowledged('following', { sinceMs: cutMs + REFUSED_WITHIN_MS });
-    lab.heal();
+  it('does the same when only its own packets are lost @long', async () => {
+    lab.cut(oneWay([master.number], lab.others(master.number)));
+    await expectReplacement();
+    await expectSound(lab);
+  });
+
+  it('refuses writes within its lease when the hosts of both replicas crash, but answers reads', async () => {
+    await Promise.all(replicas().map((host) => lab.crash(host)));
+    await expectRefusal();
+    // Just after the first refusal, the fence disconnects all clients.
+    await lab.waitFor('a read', () =>
+      master.ask('redis', 'PTTL', 'nothing').then((reply) => (reply === -2 ? null : String(reply)), String),
+    );
+    await lab.waitFor('the status', async () => {
+      const { text = '' } =
+        (await documentOf(master)).servers.find(({ host }) => host === master.address)?.status ?? {};
+      return /^(refuses writes \((no lease|fenced)\)|down \(fenced\))$/.test(text) ? null : `it is ${text}`;
+    });
+    const backMs = sharedNowMs();
+    for (const host of replicas()) await lab.boot(host);
+    await lab.waitForAcknowledged('following', { sinceMs: backMs });
     await lab.settle();
-    expect((await lab.master()).number).not.to.equal(old);
     await expectSound(lab);
   });
 });
-
-function firstRefusal(lab: Lab, sinceMs: number): string | null {
-  const isRefused = lab
-    .writes('beside')
-    .some(({ outcome, endedMs }) => outcome !== 'acknowledged' && endedMs > sinceMs);
-  return isRefused ? null : 'it acknowledges';
-}

@@ -23,7 +23,19 @@ describe('processes that hang or exit', () => {
     return lab.waitFor('writes at another master', () => (lab.writes('following').some(isByOther) ? null : 'none'));
   };
 
-  it('do not leave two masters when a hung master whose process could not be inspected resumes', async () => {
+  it('leave a stopped master its process, which acknowledges no queued write after it was replaced', async () => {
+    const pid = master.server?.pid();
+    const hungMs = lab.signalServer(master.number, 'SIGSTOP');
+    await lab.waitForAcknowledged('following', { sinceMs: hungMs + 500 });
+    expect((await lab.master()).number).not.to.equal(master.number);
+    await lab.repair();
+    await lab.settle();
+    await lab.waitForAcknowledged('following', { sinceMs: sharedNowMs() + 500 });
+    await expectSound(lab);
+    expect(master.server?.pid()).to.equal(pid);
+  });
+
+  it('do not leave two masters when a hung master whose process could not be inspected resumes @long', async () => {
     const helpers = execFileSync('pgrep', ['-P', String(master.monitor.pid()), '-f', 'quorate-process']);
     for (const pid of String(helpers).trim().split('\n')) process.kill(Number(pid), 'SIGSTOP');
     const hungMs = lab.signalServer(master.number, 'SIGSTOP');
@@ -33,7 +45,7 @@ describe('processes that hang or exit', () => {
     await expectSound(lab);
   });
 
-  it('leave the old master as a replica after a restart of its host', async () => {
+  it('leave the old master as a replica after a restart of its host @long', async () => {
     const crashedMs = sharedNowMs();
     await lab.crash(master.number);
     await lab.waitForAcknowledged('following', { sinceMs: crashedMs + 100 });
@@ -43,7 +55,7 @@ describe('processes that hang or exit', () => {
     await expectSound(lab);
   });
 
-  it('replace a master whose monitor stays dead, and make it a replica when the monitor is back', async () => {
+  it('replace a master whose monitor stays dead, and make it a replica when the monitor is back @long', async () => {
     lab.noteLapse(master.number);
     master.monitor.kill('SIGKILL');
     await waitForSuccessor();
@@ -57,7 +69,7 @@ describe('processes that hang or exit', () => {
     ['ends', 'SIGKILL'],
     ['hangs', 'SIGSTOP'],
   ] as const) {
-    it(`do not leave two masters when the monitor of the master ${what} and its host is cut off at once`, async () => {
+    it(`do not leave two masters when the monitor of the master ${what} and its host is cut off at once${signal === 'SIGSTOP' ? ' @long' : ''}`, async () => {
       const pid = master.server?.pid();
       master.monitor.kill(signal);
       lab.cut(between([master.number], lab.others(master.number)));
@@ -71,7 +83,7 @@ describe('processes that hang or exit', () => {
   }
 });
 
-describe('a monitor that is killed, and is back within its lease,', () => {
+describe('a monitor that is killed, and is back within its lease, @long', () => {
   let lab: Lab;
   let master: LabHost;
 

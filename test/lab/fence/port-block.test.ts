@@ -27,10 +27,6 @@ describe('a port block', function () {
   let portBlock: PortBlock;
   const opened: LineCoprocess[] = [];
 
-  before(async function () {
-    if (!(await Wire.isPossible())) this.skip();
-  });
-
   beforeEach(async () => {
     wire = new Wire();
     await wire.open();

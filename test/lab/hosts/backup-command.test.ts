@@ -5,13 +5,11 @@ import { expect } from 'chai';
 import { serverId } from '../../../sentinel/index.js';
 import type { JobResult } from '../../../src/engines/contract/jobs.js';
 import { runInWorker, type WorkerRequest } from '../../../src/host/backups/worker-link.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { runCommand } from '../../kit/run-command.js';
 
 describe('a backup by a command of the operator', () => {
   let directory = '';
   beforeEach(async function () {
-    requireLab(this);
     directory = mkdtempSync(join(tmpdir(), 'quorate-backups-'));
     await runCommand('mount', ['-t', 'tmpfs', '-o', 'size=300m', 'none', directory]);
   });

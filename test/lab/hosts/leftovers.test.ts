@@ -8,14 +8,9 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { waitFor } from '../../kit/wait-for.js';
 import { removeLeftovers } from '../../kit/lab/hosts/lifecycle.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 
 describe('the leftovers of a lab', () => {
-  before(function () {
-    requireLab(this);
-  });
-
   it('are removed by the next run when the first was killed: processes, namespaces, folder', async () => {
     const { pid: owner } = spawnSync('true');
     const name = `qlab-${owner}-1`;
@@ -41,7 +36,7 @@ describe('the leftovers of a lab', () => {
   });
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    it(`are removed after ${signal}`, async () => {
+    it(`are removed after ${signal} @long`, async () => {
       const soak = startSoak();
       const pid = soak.pid ?? 0;
       const ended = once(soak, 'exit');

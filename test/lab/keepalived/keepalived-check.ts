@@ -36,8 +36,3 @@ export function checkWithKeepalived(text: string): Verdict {
     rmSync(folder, { recursive: true });
   }
 }
-
-/** Whether keepalived is installed. On machines where no test may be skipped, a missing keepalived is a failure. */
-export function hasKeepalived(): boolean {
-  return process.env.CI === 'true' || spawnSync('keepalived', ['--version']).error === undefined;
-}

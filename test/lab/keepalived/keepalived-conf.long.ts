@@ -15,8 +15,8 @@ import {
 } from '../../unit/packages/keepalived-conf/validate/cases.js';
 import { globals, instances } from '../../unit/packages/keepalived-conf/arbitraries.js';
 import { PLANS } from '../../unit/packages/keepalived-conf/plan/plans.js';
-import { readSamples } from '../../unit/packages/keepalived-conf/syntax/samples.js';
-import { checkWithKeepalived, hasKeepalived } from './keepalived-check.js';
+import { readSamples } from './samples.js';
+import { checkWithKeepalived } from './keepalived-check.js';
 
 const errorsOf = (text: string): string[] =>
   validate(parse({ text, configId: 'there' }))
@@ -24,10 +24,6 @@ const errorsOf = (text: string): string[] =>
     .map(formatProblem);
 
 describe('keepalived -t', function () {
-  before(function () {
-    if (!hasKeepalived()) this.skip();
-  });
-
   it('accepts every valid test case', () => {
     for (const text of ACCEPTED) expect(checkWithKeepalived(text), text).to.deep.equal({ code: 0, output: '' });
   });
@@ -38,11 +34,9 @@ describe('keepalived -t', function () {
     }
   });
 
-  it('refuses each shipped sample in which the validator finds an error, and accepts the others', function () {
-    const samples = readSamples();
-    if (samples === null && process.env.CI !== 'true') this.skip();
+  it('refuses each shipped sample in which the validator finds an error, and accepts the others', () => {
     let accepted = 0;
-    for (const { path, text } of samples ?? []) {
+    for (const { path, text } of readSamples()) {
       const { code, output } = checkWithKeepalived(text);
       const errors = errorsOf(text);
       if (errors.length > 0) expect(code, `${path}: ${errors.join()}`).to.not.equal(0);

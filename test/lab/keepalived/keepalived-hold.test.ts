@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { HOLD, RELEASE } from '../../../packages/keepalived-conf/plan/plan.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { hasKeepalived } from './keepalived-check.js';
 import { KeepalivedHosts } from './keepalived-hosts.js';
 
 const ADVERT_MS = 100;
@@ -11,8 +10,7 @@ const QUIET_MS = 1500;
 describe('the number in the track file of a generated keepalived.conf', function () {
   let hosts: KeepalivedHosts;
 
-  before(async function () {
-    if (!hasKeepalived() || process.getuid?.() !== 0) this.skip();
+  before(async () => {
     hosts = new KeepalivedHosts();
     await hosts.open(ADVERT_MS);
   });

@@ -15,7 +15,6 @@ import { getDocument } from '../../kit/lab/hosts/host-sockets.js';
 import type { Lab } from '../../kit/lab/lab.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
 import { LAB_GROUP } from '../../kit/lab/hosts/monitor-program.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { documentOf } from '../../kit/lab/settling.js';
 import type { AddressWatch } from '../../kit/lab/watch/watch.js';
 import { SOON_MS } from '../../kit/soon.js';
@@ -26,8 +25,7 @@ describe('a virtual address that keepalived moves', () => {
   let watch: AddressWatch;
   let old: number;
 
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     site = await openKeepalivedLab();
     lab = site.lab;
   });
@@ -161,8 +159,7 @@ describe('a virtual address that keepalived moves under a lease of several secon
   let lab: Lab;
   let watch: AddressWatch;
 
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     ({ lab } = await openKeepalivedLab(LONG_LEASE));
   });
 

@@ -6,7 +6,6 @@ import { createLog } from '../../../src/platform/log.js';
 import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { hasKeepalived } from './keepalived-check.js';
 import { KeepalivedHosts } from './keepalived-hosts.js';
 
 const ADVERT_MS = 100;
@@ -18,8 +17,7 @@ describe('virtual addresses that the real keepalived moves', function () {
   const owned = createLog({ level: 'error', name: 'test', onFault: () => undefined });
   const movers = new Map<string, VirtualAddressMover>();
 
-  before(async function () {
-    if (!hasKeepalived() || process.getuid?.() !== 0) this.skip();
+  before(async () => {
     hosts = new KeepalivedHosts();
     await hosts.open(ADVERT_MS);
     for (const name of hosts.names) {

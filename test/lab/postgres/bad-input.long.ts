@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { openPostgresLab, tsOn, type Files, type PostgresLab } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced } from '../../kit/lab/postgres/use-postgres-lab.js';
@@ -14,9 +13,6 @@ describe('misconfigured PostgreSQL hosts', function () {
   let lab: PostgresLab;
   const mounts: string[] = [];
 
-  before(function () {
-    requireLab(this);
-  });
   afterEach(function () {
     if (this.currentTest?.state === 'failed') process.stderr.write(`${lab.logTail()}\n`);
     for (const mount of mounts.splice(0)) runTool('umount', ['--lazy', mount]);

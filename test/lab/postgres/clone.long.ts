@@ -16,7 +16,6 @@ import { expect } from 'chai';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { answered } from '../../kit/contract/engine-contract.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { useAgentGroups, type AgentGroup } from '../../kit/lab/postgres/agent-group.js';
 import type { AgentHost } from '../../kit/lab/postgres/agent-host.js';
@@ -227,7 +226,6 @@ describe('a clone of PostgreSQL', () => {
   });
 
   it('frees a disk that is too small, reports the shortfall, and continues when there is space', async function () {
-    requireLab(this);
     const group = groupOf();
     const [, standby] = group.hosts;
     const { home } = standby.files;

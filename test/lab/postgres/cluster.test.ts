@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
-import { tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { succeedOn, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 describe('one PostgreSQL with stock settings, and two empty directories', () => {
@@ -43,7 +43,7 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
       .and.match(/^quorate_server_retained_wal_bytes\{.*\} \d/m);
   });
 
-  it('name what a switchover would leave behind, and print no command', async () => {
+  it('name what a switchover would leave behind, and print no command @long', async () => {
     const next = lab.host(2);
     const check = async () => (await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`)).stderr;
     const dryRun = async () => (await tsOn(lab.host(3), 'switchover', next.address, '--dry-run')).stdout;
@@ -72,7 +72,7 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
     expect(preview + warnings).to.not.include('watchword');
   });
 
-  it('are not ok while a new client cannot log in, or cannot write', async () => {
+  it('are not ok while a new client cannot log in, or cannot write @long', async () => {
     const [other] = lab.others(master);
     const admin = master.server.connect({});
     await admin.query('alter role quorate connection limit 0');
@@ -115,5 +115,18 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
     const statements = (await tsOn(master, 'lost', 'show', id, '--sql')).stdout.replace(/^\\connect.*/, '');
     const counted = await (await lab.master()).server.sql(`${statements} select count(*) from public.writes`, APP);
     expect(counted).to.deep.equal([{ count: String(tables[0].rows) }]);
+  });
+
+  it('lose no commit in a crash of the master, once they require an acknowledgement', async () => {
+    await succeedOn(master, 'config', 'set', 'postgres.acknowledgements', '1');
+    await waitFor('a synchronous standby', async () =>
+      JSON.stringify(await master.server.sql('show synchronous_standby_names')).includes('ANY 1 '),
+    );
+    await lab.settle();
+    await lab.startWriters(master, { isHostile: false });
+    const sinceMs = sharedNowMs();
+    master.server.signal('SIGKILL');
+    await replaced(lab, master, sinceMs);
+    expect((await expectSound(lab)).lost).to.deep.equal([]);
   });
 });

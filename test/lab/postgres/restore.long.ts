@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { BIN, type Files } from '../../kit/lab/postgres/host-files.js';
 import { ROWS, addRow, rowsIn } from '../../kit/lab/postgres/numbered-rows.js';
 import { Repository, archiveAll, pgbackrest } from '../../kit/lab/postgres/pgbackrest.js';
@@ -189,7 +188,6 @@ describe('restores of PostgreSQL', () => {
 
 describe('a differential backup from a PostgreSQL standby', () => {
   it('restores the data and the settings on three new hosts', async function () {
-    requireLab(this);
     this.timeout(240_000);
     const copy = mkdtempSync(join(tmpdir(), 'quorate-repository-'));
     let path = '';

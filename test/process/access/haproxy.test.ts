@@ -12,7 +12,7 @@ import { SOON_MS } from '../../kit/soon.js';
 import { successorOf } from '../../kit/process/successor.js';
 
 const HAPROXY = '/usr/sbin/haproxy';
-const BALANCER = '127.0.94.9';
+const BALANCER = '127.0.5.9';
 const PORTS = { master: 5000, replicas: 5001 };
 
 describe('HAProxy with the file that ts prints', () => {
@@ -29,7 +29,7 @@ describe('HAProxy with the file that ts prints', () => {
   }).on('error', () => undefined);
 
   before(async () => {
-    site = new Site(94);
+    site = new Site();
     await site.startServers();
     // A restarted monitor has a tenth of this time to get a lease, before it disconnects the master's clients.
     await site.startMonitors({ group: { down_after: '30s' } });
@@ -54,12 +54,8 @@ describe('HAProxy with the file that ts prints', () => {
     );
     expect(code, stderr).to.equal(0);
     const file = join(site.dir, 'haproxy.cfg');
-    const text = stdout
-      // On a busy machine a monitor may need more than 3 s to restart.
-      .replace('fall 6', 'fall 60')
-      // Only root can change the user.
-      .replace(process.getuid?.() === 0 ? '' : /^ +(?:user|group|chroot) .*\n/gm, '');
-    writeFileSync(file, text);
+    // On a busy machine a monitor may need more than 3 s to restart.
+    writeFileSync(file, stdout.replace('fall 6', 'fall 60'));
     await runCommand(HAPROXY, ['-c', '-dW', '-f', file]);
     const args = ['-db', '-f', file];
     const launch = { name: 'haproxy', command: HAPROXY, args, cwd: site.dir, logFile: join(site.dir, 'haproxy.log') };
@@ -117,7 +113,7 @@ describe('HAProxy with the file that ts prints', () => {
   });
 
   // This comes last, because a restarted monitor does not vote until its promises have expired.
-  it('keeps the connections to the master while its monitor restarts', async () => {
+  it('keeps the connections to the master while its monitor restarts @long', async () => {
     await site.server(2).restart();
     await site.settle();
     const master = await successorOf(site, 2, [1]);

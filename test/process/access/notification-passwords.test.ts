@@ -19,7 +19,7 @@ const AMQP_START = Buffer.from(
 );
 
 describe('the passwords for notifications', () => {
-  const site = new Site(78, 1);
+  const site = new Site({ hosts: 1 });
   const servers: { close(): unknown }[] = [];
   /** What each receiver got last. */
   const got = { amqp: '', mail: '', webhook: '' };

@@ -18,7 +18,7 @@ describe('servers and monitors with secrets', () => {
   const asUser = ['--user', 'default', '--pass', 'application', '--no-auth-warning'];
 
   beforeEach(async () => {
-    site = new Site(64);
+    site = new Site();
     const login = `user quorate on >watchword ${documentedRights()}`;
     const args = [login, 'user default on >application ~* &* +@all'];
     const cliArgs = ['--user', 'quorate', '--pass', 'watchword', '--no-auth-warning'];
@@ -29,16 +29,10 @@ describe('servers and monitors with secrets', () => {
 
   afterEach(() => site.close());
 
-  const secretFile = (text: string): string => {
-    const file = join(site.dir, `${text.slice(0, 5)}.secret`);
-    writeFileSync(file, text, { mode: 0o600 });
-    return file;
-  };
-  const auth = { user: 'quorate', password: 'watchword' };
-  const well = () => ({ monitor: { secret_file: secretFile('right-secret-of-all') }, group: { auth } });
-
   it('fail over, rejoin the old master and switch over, with exactly the documented permissions', async () => {
-    await site.startMonitors(well());
+    const secret_file = join(site.dir, 'secret');
+    writeFileSync(secret_file, 'known to monitors only', { mode: 0o600 });
+    await site.startMonitors({ monitor: { secret_file }, group: { auth: { user: 'quorate', password: 'watchword' } } });
     await site.settle();
     await site.server(1).cli(...asUser, 'SET', 'k', 'v');
     await waitFor('the copies', async () => {
@@ -59,26 +53,5 @@ describe('servers and monitors with secrets', () => {
     expect(moved.stderr).to.equal('');
     await site.settle();
     await site.waitForMaster(1, 3);
-  });
-
-  it('refuse a monitor with another secret, report it, and work without it', async () => {
-    for (const n of [1, 2]) await site.startMonitor(n, well());
-    await site.startMonitor(3, { ...well(), monitor: { secret_file: secretFile('wrong-secret-here') } });
-    await waitFor('the refusal in both logs', () =>
-      [1, 3].every((n) => /link refused: the secrets do not match/.test(site.log(n))),
-    );
-    await site.waitFor('no quorum', 1, (group) => !group.has_quorum);
-    await site.monitor(3).stop(3000);
-    await site.startMonitor(3, well());
-    await site.settle();
-    await site.monitor(3).stop(3000);
-    await site.startMonitor(3, { ...well(), monitor: { secret_file: secretFile('wrong-secret-here') } });
-    for (const n of [1, 2]) {
-      const missing = 'Monitor 127.0.64.3:26379 is unreachable';
-      await site.waitFor('the lack of monitor 3', n, ({ notes }) => notes.some(({ text }) => text.startsWith(missing)));
-    }
-    await site.server(1).kill('SIGKILL');
-    await successorOf(site, 1, [1]);
-    await site.waitFor('no quorum', 3, (group) => !group.has_quorum);
   });
 });

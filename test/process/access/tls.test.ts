@@ -11,7 +11,7 @@ describe('servers that accept only TLS', () => {
   let certificates: Certificates;
 
   beforeEach(async () => {
-    site = new Site(65);
+    site = new Site();
     certificates = await makeCertificates(site.addresses);
     const { ca, cert, key } = certificates.files;
     const args = [
@@ -34,24 +34,7 @@ describe('servers that accept only TLS', () => {
     await certificates.remove();
   });
 
-  it('are probed and failed over, and the old master becomes a replica', async () => {
-    const { ca, cert, key } = certificates.files;
-    await site.startMonitors({ group: { tls: { ca_file: ca, cert_file: cert, key_file: key } } });
-    await site.settle();
-    await site.server(1).cli('SET', 'k', 'v');
-    await waitFor('the copies', async () => {
-      const copies = await Promise.all([2, 3].map((n) => site.server(n).cli('GET', 'k')));
-      return copies.every((copy) => copy === 'v');
-    });
-    await site.server(1).kill('SIGKILL');
-    const master = await successorOf(site, 1, [1, 2, 3]);
-    expect(await site.server(master).cli('GET', 'k')).to.equal('v');
-    await site.server(1).restart();
-    await site.settle();
-    expect(await site.server(1).cli('ROLE')).to.include(`slave\n${site.address(master)}`);
-  });
-
-  it('are found through monitors with TLS by a client that uses only TLS', async () => {
+  it('are found by a client that uses only TLS, and failed over, and the old master becomes a replica', async () => {
     const { ca, cert, key } = certificates.files;
     const tls = { cert_file: cert, key_file: key, ca_file: ca };
     await site.startMonitors({ monitor: { tls: { ...tls, plaintext: 'accept' } }, group: { tls } });
@@ -70,6 +53,16 @@ describe('servers that accept only TLS', () => {
     } finally {
       client.disconnect();
     }
+    await waitFor('the copies', async () => {
+      const copies = await Promise.all([2, 3].map((n) => site.server(n).cli('GET', 'k')));
+      return copies.every((copy) => copy === 'v');
+    });
+    await site.server(1).kill('SIGKILL');
+    const master = await successorOf(site, 1, [1, 2, 3]);
+    expect(await site.server(master).cli('GET', 'k')).to.equal('v');
+    await site.server(1).restart();
+    await site.settle();
+    expect(await site.server(1).cli('ROLE')).to.include(`slave\n${site.address(master)}`);
   });
 
   it('fail ts check access at an address that their certificate does not name', async () => {
@@ -78,8 +71,8 @@ describe('servers that accept only TLS', () => {
     const config = site.writeConfig(1, settings);
     await site.startMonitor(1, settings);
     await site.waitFor('its servers', 1, ({ servers }) => servers.length === 3);
-    await site.server(1).cli('CONFIG', 'SET', 'bind', `${site.address(1)} 127.0.65.9`);
-    const { code, stdout } = await site.ts(1, 'check', 'access', '127.0.65.9', '--json', '--config', config);
+    await site.server(1).cli('CONFIG', 'SET', 'bind', `${site.address(1)} 127.0.5.9`);
+    const { code, stdout } = await site.ts(1, 'check', 'access', '127.0.5.9', '--json', '--config', config);
     expect(stdout).to.include('the TLS certificate is not valid for this address');
     expect(code).to.equal(2);
   });

@@ -139,8 +139,8 @@ describe('quorate-process', () => {
     ['::', '127.0.0.1'],
     ['::', '[::1]'],
   ] as const) {
-    it(`finds a server that listens at ${host} by ${asked}`, async function () {
-      if (!(await listen(host))) this.skip();
+    it(`finds a server that listens at ${host} by ${asked}`, async () => {
+      expect(await listen(host)).to.equal(true);
       expect(await ask(`tail ${asked}:${port} 10`)).to.equal(
         `skipped process ${children[0]?.pid} writes no append-only file`,
       );
@@ -186,8 +186,7 @@ describe('quorate-process', () => {
     expect(await ask(line, allowed)).to.equal(`done process ${pid} was killed`);
   });
 
-  it('names the user of a server that runs as another user', async function () {
-    if (process.getuid?.() !== 0) this.skip();
+  it('names the user of a server that runs as another user', async () => {
     await listen('127.0.0.1');
     expect(await ask(`find 127.0.0.1:${port}`)).to.equal(`done ${children[0]?.pid}`);
     const [perl, program] = launcherFor('quorate-process').command;

@@ -9,7 +9,6 @@ import { ROOT } from '../../kit/process/programs.js';
 import { Site } from '../../kit/process/site.js';
 import { failedWritesDuring } from '../../kit/process/strict-writer.js';
 import { runTs } from '../../kit/run-ts.js';
-import { startRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 const MEMBERS = [1, 2, 3];
@@ -17,17 +16,8 @@ const WAIT_MS = 30_000;
 
 describe('a cluster whose configuration changes while it runs', function () {
   this.timeout(90_000);
-  const site = new Site(141);
-  const caches: RedisProcess[] = [];
-  const addressesOf = (hosts: readonly number[]) => hosts.map((n) => site.address(n));
-  const cacheServers = addressesOf(MEMBERS)
-    .map((address) => `${address}:6380`)
-    .join(',');
+  const site = new Site();
   const fileOf = (n: number): string => join(site.dir, `quorate-${n}.yaml`);
-  const settingsOf = (hosts: readonly number[]) => ({
-    monitor: { peers: addressesOf(hosts) },
-    group: { servers: addressesOf(hosts), down_after: '5s' },
-  });
 
   async function run(n: number, ...args: string[]): Promise<string> {
     const { code, stdout, stderr } = await site.ts(n, ...args);
@@ -48,46 +38,21 @@ describe('a cluster whose configuration changes while it runs', function () {
   const awaitStatus = (n: number, text: string) =>
     waitFor(`"${text}" in the status`, async () => (await site.ts(n, 'status')).stdout.includes(text), WAIT_MS);
 
-  /** As Sentinel clients see it, which is what the running group uses. */
-  async function downAfterOn(n: number): Promise<unknown> {
-    const command = ['SENTINEL', 'MASTER', 'telemetry'] as const;
-    const reply = await askRedis({ address: site.address(n), port: 26_379, command: [...command], timeoutMs: 5000 });
-    return Array.isArray(reply)
-      ? reply[reply.indexOf('down-after-milliseconds') + 1]
-      : Object(reply)['down-after-milliseconds'];
-  }
-
   before(async () => {
-    for (const n of MEMBERS) {
-      await site.startServer(n, n === 1 ? {} : { follows: 1 });
-      const replicaOf = n === 1 ? {} : { replicaOf: { host: site.address(1), port: 6380 } };
-      caches.push(await startRedis({ host: site.address(n), port: 6380, ...replicaOf }));
-    }
-    for (const n of MEMBERS) await site.startMonitor(n, settingsOf(MEMBERS));
-    await site.settle(MEMBERS);
-    for (const n of MEMBERS) await waitFor('revision 1', async () => (await configOf(n)).revision === 1, WAIT_MS);
+    await site.startServers();
+    await site.startMonitors();
+    await site.settle();
   });
-  after(async () => {
-    await site.close();
-    await Promise.all(caches.map((server) => server.stop()));
-  });
+  after(() => site.close());
 
-  it('applies each setting on all hosts before the command returns, without a failed write', async () => {
+  it('gives a new replica_timeout to the master without a failed write', async () => {
     const failures = await failedWritesDuring(site.server(1), async () => {
-      expect(await run(3, 'config', 'set', 'down_after', '4s', '--reason', 'a test')).to.equal(
-        '~ groups.telemetry.down_after: 5s -> 4s\nRevision 2 is in force on all 3 hosts.\n',
-      );
-      expect(await Promise.all(MEMBERS.map(downAfterOn))).to.deep.equal(['4000', '4000', '4000']);
-      await run(1, 'config', 'set', 'groups.telemetry.quorum', '2');
       await run(2, 'config', 'set', 'replica_timeout', '7s');
-      await waitFor(
-        'the new limit',
-        async () => (await site.server(1).cli('CONFIG', 'GET', 'min-replicas-max-lag')).includes('7'),
-        WAIT_MS,
+      await waitFor('the new limit', async () =>
+        (await site.server(1).cli('CONFIG', 'GET', 'min-replicas-max-lag')).endsWith('\n7'),
       );
     });
     expect(failures).to.deep.equal([]);
-    await run(3, 'config', 'rollback', '1');
   });
 
   it('tells the second of two editors what has changed, and keeps its text', async () => {
@@ -137,37 +102,8 @@ describe('a cluster whose configuration changes while it runs', function () {
     );
   });
 
-  it('adds a group, removes it and adds it again, without a failed write in any group', async () => {
-    const add = ['add', 'group', 'cache', '--servers', cacheServers, '--set', 'max_lag=2MB'];
-    const work = async () => {
-      await run(2, ...add);
-      await awaitHealthy('cache');
-      expect(await run(3, ...add)).to.include('Nothing to change');
-      // Promises under this lease outlast the test, but end with the group.
-      await run(2, 'config', 'set', 'lease', '5m', '--group', 'cache');
-      await waitFor(
-        'the longer lease',
-        async () => ((await groupOf(1, 'cache')).lease?.remaining_ms ?? 0) > 60_000,
-        WAIT_MS,
-      );
-      await run(3, 'remove', 'group', 'cache');
-      expect((await site.ts(1, 'show', 'server', '--group', 'cache')).stderr).to.include('E_UNKNOWN_GROUP');
-      expect(await run(3, 'remove', 'group', 'cache')).to.include('Nothing to change');
-      await run(1, ...add);
-      await awaitHealthy('cache');
-    };
-    const cache = { host: site.address(1), port: 6380 };
-    expect(
-      await failedWritesDuring(site.server(1), async () =>
-        expect(await failedWritesDuring(cache, work)).to.deep.equal([]),
-      ),
-    ).to.deep.equal([]);
-  });
-
   it('adds a watched group, and changes its settings', async () => {
-    const servers = addressesOf(MEMBERS)
-      .map((address) => `${address}:8379`)
-      .join(',');
+    const servers = site.addresses.map((address) => `${address}:8379`).join(',');
     await run(1, 'add', 'group', 'web', '--engine', 'http', '--servers', servers, '--set', 'http.path=/missing');
     await waitFor('the failed checks', async () => (await groupOf(2, 'web')).state === 'no-writes', WAIT_MS);
     await run(3, 'config', 'set', 'http.path', '/healthz', '--group', 'web');

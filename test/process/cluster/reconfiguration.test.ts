@@ -18,7 +18,7 @@ const PASSWORD = 'of the monitors';
 
 describe('a running cluster', function () {
   this.timeout(90_000);
-  const site = new Site(144);
+  const site = new Site();
   const caches: RedisProcess[] = [];
   const cache = (n: number): string => `${site.address(n)}:6380`;
   const fileOf = (n: number): string => join(site.dir, `quorate-${n}.yaml`);

@@ -19,7 +19,7 @@ const OWN = {
 
 describe('ts release, for Redis', function () {
   this.timeout(120_000);
-  const site = new Site(190);
+  const site = new Site();
   const fileOf = (n: number): string => join(site.server(n).dir, 'redis.conf');
   const ownLines = Object.entries(OWN).map((pair) => pair.join(' '));
   const settings = { group: { down_after: '5s' } };
@@ -79,7 +79,7 @@ describe('ts release, for Redis', function () {
     }
   });
 
-  describe('when the group was added again, and the host of its master loses power', () => {
+  describe('when the group was added again, and the host of its master loses power @long', () => {
     before(async () => {
       for (const n of HOSTS) writeFileSync(fileOf(n), `${INCLUDE}\n`, { flag: 'a' });
       const servers = site.addresses.join(',');

@@ -15,7 +15,7 @@ const CHOSEN = 'a "zebra" password';
 
 describe('ts rotate', function () {
   this.timeout(120_000);
-  const site = new Site(165);
+  const site = new Site();
   const fileOf = (n: number, name: string) => join(site.dir, `${name}-${n}`);
   const contentOf = (n: number, name: string) => readFileSync(fileOf(n, name), 'utf8').trim();
   const ts = (n: number, ...words: string[]) => runTs('--config', join(site.dir, `quorate-${n}.yaml`), ...words);

@@ -11,7 +11,7 @@ const HOSTS = [1, 2, 3];
 
 describe('a cluster that lost power between the pause of a group and its removal', function () {
   this.timeout(150_000);
-  const site = new Site(154);
+  const site = new Site();
   after(() => site.close());
 
   const isPausedOn = async (n: number) => (await site.document(n)).notes.some(({ kind }) => kind === 'paused');

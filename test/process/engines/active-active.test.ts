@@ -11,7 +11,7 @@ describe('active-active web servers next to an application group', () => {
   let ui: Awaited<ReturnType<typeof startWebMembers>>;
   let core: typeof ui;
   before(async () => {
-    work = new Work((fleet = new Fleet(124)));
+    work = new Work((fleet = new Fleet()));
     [ui, core] = [await startWebMembers(fleet, 8080), await startWebMembers(fleet, 8000)];
     const at = (port: number) => ({ servers: fleet.addresses.map((host) => `${host}:${port}`), down_after: '2s' });
     await fleet.startMonitors([
@@ -51,7 +51,7 @@ describe('active-active web servers next to an application group', () => {
     await fleet.shows(2, 'core', /\.5 active - - unknown[^]*it is reached through ui, which is down/);
   });
 
-  it('let one host be drained, but no second one, also after a restart of its monitor', async () => {
+  it('let one host be drained, but no second one, also after a restart of its monitor @long', async () => {
     const host = await fleet.masterOf('jobs', 1);
     const [address, other] = [fleet.address(host), (host % 3) + 1];
     expect(await fleet.ts(other, 'drain', '--check', address)).to.deep.equal({
@@ -77,7 +77,7 @@ describe('active-active web servers next to an application group', () => {
     await fleet.order(other, 'undrain', address);
   });
 
-  it('are all stopped before the first is upgraded in a full stop, which can start over', async () => {
+  it('are all stopped before the first is upgraded in a full stop, which can start over @long', async () => {
     const file = join(fleet.dir, 'stopped');
     const run = (stop: string, ...more: string[]) =>
       fleet.ts(1, 'rolling', '--full-stop', stop, ...more, '--', 'sh', '-c', `echo start {host} >> ${file}`);

@@ -12,7 +12,7 @@ describe('application groups', () => {
   let work: Work;
   const running: Awaited<ReturnType<Fleet['run']>>[] = [];
   before(async () => {
-    fleet = new Fleet(121);
+    fleet = new Fleet();
     await fleet.startMonitors(fleet.profile('leader-standby').map((group) => ({ ...group, down_after: '2s' })));
   });
   beforeEach(() => void (work = new Work(fleet, `work-${Date.now()}`)));
@@ -34,7 +34,7 @@ describe('application groups', () => {
   /** `timeout` puts the work into a process group of its own. */
   const scripted = (n: number) => ['--', 'sh', '-c', 'timeout 2m "$@"; echo finished', 'job', ...work.command(n)];
 
-  it('kill every process of a script in a switchover', async () => {
+  it('kill every process of a script in a switchover @long', async () => {
     const first = await startPair(scripted);
     await fleet.order(3, 'switchover', '--group', 'primary');
     await work.after(first.token);
@@ -58,7 +58,7 @@ describe('application groups', () => {
   });
 
   for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
-    it(`stop the program before another one leads, after ${signal} to ts run`, async () => {
+    it(`stop the program before another one leads, after ${signal} to ts run${signal === 'SIGKILL' ? ' @long' : ''}`, async () => {
       const first = await startPair(scripted);
       running[0]?.kill(signal);
       await work.after(first.token);
@@ -84,7 +84,7 @@ describe('application groups', () => {
     '--url': { words: (n: number) => [url(n)], processes: 2 },
   };
   for (const [option, { words, processes }] of Object.entries(MANNERS)) {
-    it(`notify a standby of a switchover and back, with ${option}`, async () => {
+    it(`notify a standby of a switchover and back, with ${option} @long`, async () => {
       let last = await startPair((n) => [option, ...words(n), '--health', url(n), '--', ...work.command(n, 9100)]);
       for (const next of [2, 1]) {
         await waitFor('the standby', async () => (await fetch(url(next))).ok);
@@ -97,7 +97,7 @@ describe('application groups', () => {
     });
   }
 
-  it('are ok only while the health check of the leader works', async () => {
+  it('are ok only while the health check of the leader works @long', async () => {
     const gate = `${work.file}.gate`;
     const slow = ['sh', '-c', `until [ -e ${gate} ]; do sleep 0.1; done; exec "$@"`, 'slow'];
     running.push(await fleet.run(1, 'primary', '--health', url(1), '--', ...slow, ...work.command(1, 9100)));
@@ -110,7 +110,7 @@ describe('application groups', () => {
     expect(await fleet.get(1, '/v2/ping/net/primary/se/')).to.equal('ok 200');
   });
 
-  it('run a job once for each slot, also for those that fall into a failover', async () => {
+  it('run a job once for each slot, also for those that fall into a failover @long', async () => {
     // The third run hangs, so that the failure is known to interrupt it.
     const script = `echo "$0 $QUORATE_TOKEN 0 $QUORATE_SLOT" >> ${work.file}; [ $(wc -l < ${work.file}) != 3 ] || sleep 600`;
     await startPair((n) => ['--cron', '* * * * * *', '--', 'sh', '-c', script, String(n)]);
@@ -123,7 +123,7 @@ describe('application groups', () => {
     expect(fleet.log(2, 'primary')).to.include(`the run of ${slots()[2]} may not have finished, and is not repeated`);
   });
 
-  it('reject a second program on a host, a duplicate name and a different role, and report differing files', async () => {
+  it('reject a second program on a host, a duplicate name and a different role, and report differing files @long', async () => {
     const files = ['--fingerprint', fleet.configFile(1), 'app.conf'];
     for (const n of [1, 2]) writeFileSync(join(fleet.home(n), 'app.conf'), 'a');
     await startPair((n) => ['--name', `poller-${n}`, '--role', 'primary', ...files, ...plain(n)]);
@@ -164,7 +164,7 @@ describe('application groups', () => {
     expect(tokens[1]).to.be.above(tokens[0] ?? Number.NaN);
   });
 
-  it('pin each client to one process behind HAProxy, until it exits', async () => {
+  it('pin each client to one process behind HAProxy, until it exits @long', async () => {
     await startPair((n) => ['--url', url(n), '--', ...work.command(n, 9100)]);
     const file = join(fleet.dir, 'haproxy.cfg');
     const printed = (await fleet.ts(1, 'print', 'haproxy', '--bind', fleet.address(4))).said;
@@ -178,7 +178,7 @@ describe('application groups', () => {
           '--noproxy',
           '*',
           '--interface',
-          `127.0.121.${100 + client}`,
+          `127.0.5.${100 + client}`,
           `http://${fleet.address(4)}:${port}/`,
         ])
       ).said.split(' ')[0];

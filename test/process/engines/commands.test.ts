@@ -20,7 +20,7 @@ describe('a pair of shared volumes with the engine command', () => {
   const slow = (): string => join(fleet.dir, 'slow');
 
   before(async () => {
-    volumes = new Volumes((fleet = new Fleet(123)));
+    volumes = new Volumes((fleet = new Fleet()));
     const command = volumes.group['command'] as Record<string, string[]>;
     await fleet.startMonitors((n) => {
       const check = [
@@ -66,7 +66,7 @@ describe('a pair of shared volumes with the engine command', () => {
     expect(existsSync(volumes.path(2, 'export', 'last'))).to.equal(true);
   });
 
-  it('rebuilds a replica with a program that may exceed the timeout of the others', async () => {
+  it('rebuilds a replica with a program that may exceed the timeout of the others @long', async () => {
     const replica = 3 - (await served());
     writeFileSync(volumes.path(replica, 'stray'), '');
     expect(await fleet.ts(1, 'reinit', fleet.address(replica), '--yes')).to.include({ code: 0 });
@@ -81,7 +81,7 @@ describe('a pair of shared volumes with the engine command', () => {
     expect(await served()).to.equal(3 - old);
   });
 
-  it('lets a slow follow finish on a server that claims to be the master', async () => {
+  it('lets a slow follow finish on a server that claims to be the master @long', async () => {
     const master = await served();
     const follows = volumes.path(3 - master, 'follows');
     writeFileSync(slow(), '');
@@ -102,7 +102,7 @@ describe('a pair of shared volumes with the engine command', () => {
     ['hangs', 'sleep 60', /timed out after 1000 ms/],
     ['prints nonsense', 'echo fine; exit', /its check prints "fine"/],
   ] as const) {
-    it(`reports it and changes nothing when a check ${what}`, async () => {
+    it(`reports it and changes nothing when a check ${what} @long`, async () => {
       const master = await served();
       writeFileSync(trap(master), line);
       await fleet.shows(3, GROUP, new RegExp(`bad script[^]*${said.source}`));
@@ -112,7 +112,7 @@ describe('a pair of shared volumes with the engine command', () => {
     });
   }
 
-  it('shows a replica as not promotable while one of its programs is missing', async () => {
+  it('shows a replica as not promotable while one of its programs is missing @long', async () => {
     const missing = promoter(3 - (await served()));
     renameSync(missing, `${missing}.away`);
     await fleet.shows(3, GROUP, /not promotable[^]*its promote program, .* does not exist/);
@@ -120,7 +120,7 @@ describe('a pair of shared volumes with the engine command', () => {
     renameSync(`${missing}.away`, missing);
   });
 
-  it('does not promote a replica that its agent has never seen linked', async () => {
+  it('does not promote a replica that its agent has never seen linked @long', async () => {
     const master = await served();
     const check = { role: 'replica', writable: false, follows: `${fleet.address(master)}:2049`, linked: false };
     writeFileSync(trap(3 - master), `echo '${JSON.stringify(check)}'; exit`);
@@ -132,7 +132,7 @@ describe('a pair of shared volumes with the engine command', () => {
     expect(await served()).to.equal(master);
   });
 
-  it('does not promote a replica that has lost its copy since it was linked', async () => {
+  it('does not promote a replica that has lost its copy since it was linked @long', async () => {
     const master = await served();
     const check = { role: 'replica', writable: false, follows: `${fleet.address(master)}:2049`, linked: false };
     writeFileSync(trap(3 - master), `echo '${JSON.stringify({ ...check, incomplete: true })}'; exit`);
@@ -142,7 +142,7 @@ describe('a pair of shared volumes with the engine command', () => {
     expect(await served()).to.equal(master);
   });
 
-  it('is fenced by an agent that is started while the monitor is dead', async () => {
+  it('is fenced by an agent that is started while the monitor is dead @long', async () => {
     const old = await served();
     // Nothing fences the server until the agent runs, which may take longer than the lease. So the failover is held back.
     fleet.monitors.get(3 - old)?.kill('SIGSTOP');
@@ -158,7 +158,7 @@ describe('a pair of shared volumes with the engine command', () => {
     await fleet.monitors.get(old)?.restart();
   });
 
-  it('is replaced when its check is broken and its monitor is restarted', async () => {
+  it('is replaced when its check is broken and its monitor is restarted @long', async () => {
     const old = await served();
     writeFileSync(trap(old), 'echo fine; exit');
     await fleet.shows(3, GROUP, /bad script/);
@@ -168,7 +168,7 @@ describe('a pair of shared volumes with the engine command', () => {
     rmSync(trap(old));
   });
 
-  it('keeps serving while its agent restarts', async () => {
+  it('keeps serving while its agent restarts @long', async () => {
     const master = await served();
     await agents[master - 1]?.stop(3000);
     await fleet.shows(3, GROUP, /no agent[^]*systemctl restart quorate-command@volume/);

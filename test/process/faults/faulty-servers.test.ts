@@ -5,8 +5,10 @@ import { connect, createServer as createTcpServer } from 'node:net';
 import { join } from 'node:path';
 import { startProcess } from '../../../tools/local-hosts/process-handle.js';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
+import { startRedis } from '../../kit/servers/redis-server.js';
 import { masterReplies, serverInfo, startRedisStub } from '../../kit/servers/redis-stub.js';
 import { Site } from '../../kit/process/site.js';
+import { waitFor } from '../../kit/wait-for.js';
 
 type Cleanup = () => unknown;
 
@@ -14,26 +16,31 @@ describe('a server that cannot be supervised', () => {
   let site: Site;
   let cleanups: Cleanup[] = [];
 
-  beforeEach(() => {
-    site = new Site(63);
+  before(async () => {
+    site = new Site();
+    await site.startServer(1);
+    await site.startServer(2, { follows: 1 });
+    await site.startMonitors({ group: { min_healthy_replicas: 0 } });
   });
 
   afterEach(async () => {
     for (const cleanup of cleanups) await cleanup();
     cleanups = [];
-    await site.close();
+    for (const n of [1, 2, 3])
+      await site.waitFor('its absence', n, ({ servers }) => servers[2]?.status.text === 'down (refused)');
   });
+
+  after(() => site.close());
 
   const withPassword = async () => {
     const args = ['requirepass another', 'masterauth another'];
-    await site.startServer(3, { args, cliArgs: ['-a', 'another', '--no-auth-warning'] });
-    return site.address(3);
+    const server = await startRedis({ host: site.address(3), port: 6379, args });
+    cleanups.push(() => server.stop());
   };
   const httpServer = async () => {
     const server = createServer((_, response) => response.end('hello'));
     await new Promise<void>((resolve) => server.listen(6379, site.address(3), resolve));
-    cleanups.push(() => server.close());
-    return site.address(3);
+    cleanups.push(() => server.close().closeAllConnections());
   };
   const sentinel = async () => {
     const file = join(site.dir, 'a-sentinel.conf');
@@ -42,16 +49,14 @@ describe('a server that cannot be supervised', () => {
     const launch = { name: 'sentinel', command: 'redis-sentinel', args: [file], cwd: site.dir, logFile };
     const handle = await startProcess({ launch, timers });
     cleanups.push(() => handle.stop(2000));
-    return site.address(3);
   };
   const tooOld = async () => {
     const info = serverInfo({ redis_version: '5.0.14' });
-    const stub = await startRedisStub({ replies: masterReplies({ 'INFO server': info }) });
+    const stub = await startRedisStub({ host: site.address(3), replies: masterReplies({ 'INFO server': info }) });
     cleanups.push(() => stub.close());
-    return stub.id;
   };
 
-  const faults: readonly (readonly [string, () => Promise<string>, string, RegExp])[] = [
+  const faults: readonly (readonly [string, () => Promise<void>, string, RegExp])[] = [
     ['has another password', withPassword, 'wrong password', /requires a password/],
     ['is a web server', httpServer, 'other engine', /does not speak the Redis protocol/],
     ['is a Sentinel', sentinel, 'other engine', /is a Redis Sentinel or a monitor/],
@@ -59,31 +64,29 @@ describe('a server that cannot be supervised', () => {
   ];
   for (const [what, start, status, note] of faults) {
     it(`is shown as "${status}" when it ${what}, and the other servers are supervised normally`, async () => {
-      await site.startServer(1);
-      await site.startServer(2, { follows: 1 });
-      const third = await start();
-      await site.startMonitors({ group: { servers: [site.address(1), site.address(2), third] } });
+      await start();
       for (const n of [1, 2, 3]) {
         await site.waitFor(`status ${status}`, n, ({ servers, master }) => {
           const words = servers.map(({ host, status: { text } }) =>
-            third.startsWith(host) ? text : `${host} ${text}`,
+            host === site.address(3) ? text : `${host} ${text}`,
           );
           const isOpen = words.every((word) => !word.includes('refuses writes'));
-          return isOpen && master === '127.0.63.1' && words.includes(status) && words.includes('127.0.63.2 ok');
+          return isOpen && master === '127.0.5.1' && words.includes(status) && words.includes('127.0.5.2 ok');
         });
       }
-      const shown = await site.ts(2, 'show', 'server');
-      expect(shown.code).to.equal(1);
-      expect(shown.stdout).to.match(note);
+      await waitFor(`the note ${note}`, async () => {
+        const shown = await site.ts(2, 'show', 'server');
+        expect(shown.stdout).to.match(note);
+        return shown.code === 1;
+      });
     });
   }
 
   it('does not affect the other servers when it sends a number that Redis never sends', async () => {
-    await site.startServer(1);
-    await site.startServer(2, { follows: 1 });
-    await site.startServer(3, { follows: 1, port: 6380 });
-    cleanups.push(await lyingProxy({ host: site.address(3), says: ['slave_priority:100', 'slave_priority:-01'] }));
-    await site.startMonitors({ group: { min_healthy_replicas: 0 } });
+    const server = await site.startServer(3, { follows: 1, port: 6380 });
+    cleanups.push(await lyingProxy({ host: site.address(3), says: ['slave_priority:100', 'slave_priority:-01'] }), () =>
+      server.stop(),
+    );
     for (const n of [1, 2, 3]) {
       await site.waitFor('the fault', n, ({ servers, monitors }) => {
         const isFound = servers[2]?.status.text === 'other engine' && servers[1]?.status.text === 'ok';
@@ -98,8 +101,14 @@ describe('a server that cannot be supervised', () => {
     const { has_quorum: hasQuorum, monitors } = await site.document(1);
     expect([hasQuorum, ...monitors.map(({ is_live: isLive }) => isLive)]).to.deep.equal([true, true, true, true]);
   });
+});
 
-  it('is not replaced for a wrong password while it is the master, and recovers when the password is fixed', async () => {
+describe('a master with a wrong password @long', () => {
+  let site: Site;
+  before(() => void (site = new Site()));
+  after(() => site.close());
+
+  it('is not replaced, and recovers when the password is fixed', async () => {
     const cliArgs = ['-a', 'secret', '--no-auth-warning'];
     await site.startServers({ args: ['requirepass secret', 'masterauth secret'], cliArgs });
     await site.startMonitors({ group: { auth: { password: 'secret' } } });
@@ -122,7 +131,7 @@ describe('a server that cannot be supervised', () => {
     expect(await site.server(2).cli('ROLE')).to.include('slave');
     await site.server(1).cli(...asChanged, 'CONFIG', 'SET', 'requirepass', 'secret');
     await site.settle();
-    expect(await site.document(2)).to.include({ epoch: before.epoch, master: '127.0.63.1' });
+    expect(await site.document(2)).to.include({ epoch: before.epoch, master: '127.0.5.1' });
   });
 });
 

@@ -25,11 +25,12 @@ describe('a redis.conf that another program changes', function () {
     return replies.join('\n');
   }
 
-  beforeEach(async () => {
-    bed = new Bed(171);
-    await bed.start({ group: { down_after: '3s' } });
+  before(async () => {
+    bed = new Bed();
+    await bed.start();
   });
-  afterEach(() => bed.close());
+  beforeEach(() => bed.recover());
+  after(() => bed.close());
 
   it('starts fenced after a manual CONFIG REWRITE, and keeps the edits that the server has not loaded', async () => {
     await bed.redis(1, 'CONFIG', 'REWRITE');
@@ -38,22 +39,6 @@ describe('a redis.conf that another program changes', function () {
     await waitFor('a log line', async () => bed.log(1).includes('repaired the configuration file'));
     expect(await restarted(1)).to.match(/^master.*NOREPLICAS.*2147483647$/s);
     expect(await bed.server(1).cli('CONFIG', 'GET', 'slowlog-max-len')).to.include('200');
-  });
-
-  it('gets its role and its fence back after a template has replaced it', async () => {
-    const template = textOf(2).replace(/^(?:include|replicaof|min-replicas|repl-diskless).*\n/gm, '');
-    await bed.server(1).kill('SIGKILL');
-    const master = await successorOf(bed, 1, [2]);
-    const replica = 5 - master;
-    await waitFor('the other replica', async () => textOf(replica).includes(`replicaof ${bed.address(master)} `));
-    for (const n of [master, replica]) {
-      const own = template.replaceAll(bed.server(2).dir, bed.server(n).dir).replaceAll(bed.address(2), bed.address(n));
-      writeFileSync(fileOf(n), `${own}replicaof ${bed.address(1)} 6379\n`);
-    }
-    await awaitEnd(master, WITHHOLDING);
-    await awaitEnd(replica, 'min-replicas-to-write 1000000');
-    expect(textOf(replica)).to.include(`replicaof ${bed.address(master)} 6379`);
-    expect(await restarted(master)).to.match(/^master.*NOREPLICAS.*2147483647$/s);
   });
 
   it('keeps all save points that CONFIG REWRITE has put after the include', async () => {
@@ -73,5 +58,21 @@ describe('a redis.conf that another program changes', function () {
     writeFileSync(included, 'min-slaves-to-write 1\n');
     await bed.waitForStatus(2, /^ok$/, 1);
     await awaitEnd(2, 'min-replicas-to-write 1000000');
+  });
+
+  it('gets its role and its fence back after a template has replaced it', async () => {
+    const template = textOf(2).replace(/^(?:include|replicaof|min-replicas|repl-diskless).*\n/gm, '');
+    await bed.server(1).kill('SIGKILL');
+    const master = await successorOf(bed, 1, [2]);
+    const replica = 5 - master;
+    await waitFor('the other replica', async () => textOf(replica).includes(`replicaof ${bed.address(master)} `));
+    for (const n of [master, replica]) {
+      const own = template.replaceAll(bed.server(2).dir, bed.server(n).dir).replaceAll(bed.address(2), bed.address(n));
+      writeFileSync(fileOf(n), `${own}replicaof ${bed.address(1)} 6379\n`);
+    }
+    await awaitEnd(master, WITHHOLDING);
+    await awaitEnd(replica, 'min-replicas-to-write 1000000');
+    expect(textOf(replica)).to.include(`replicaof ${bed.address(master)} 6379`);
+    expect(await restarted(master)).to.match(/^master.*NOREPLICAS.*2147483647$/s);
   });
 });

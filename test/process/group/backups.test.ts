@@ -10,7 +10,7 @@ describe('the backups of a Redis group', function () {
   let bed: Bed;
   const uploads = () => join(bed.dir, 'uploads');
   before(async () => {
-    bed = new Bed(191);
+    bed = new Bed();
     mkdirSync(uploads());
     await bed.start({
       group: { backup: { keep: 2, upload_command: ['cp', '-r', '{directory}', `${uploads()}/{id}`] } },
@@ -53,7 +53,7 @@ describe('the backups of a Redis group', function () {
     expect(await ts('backup', 'config')).to.contain('interval: 300d');
   });
 
-  it('are kept while new ones fail, and then expire by count', async () => {
+  it('are kept while new ones fail, and then expire by count @long', async () => {
     const [first] = await listed();
     rmSync(uploads(), { recursive: true });
     for (const _ of [1, 2])
@@ -70,7 +70,7 @@ describe('the backups of a Redis group', function () {
     await ts('config', 'unset', 'backup');
   });
 
-  it('are refused if they are damaged, truncated or of another group', async () => {
+  it('are refused if they are damaged, truncated or of another group @long', async () => {
     const { id, path } = backupIn(await ts('backup'));
     await set('present');
     const [{ version }, file, manifest] = [await bed.document(1), join(path, 'dump.rdb'), join(path, 'manifest.json')];
@@ -89,7 +89,7 @@ describe('the backups of a Redis group', function () {
     await waitFor('the finding to end', async () => (await bed.ts(1, 'status')).code === 0);
   });
 
-  it('are refused if the server beside them is down, while writes continue', async () => {
+  it('are refused if the server beside them is down, while writes continue @long', async () => {
     const printed = await ts('backup');
     const n = bed.addresses.findIndex((address) => printed.includes(` on ${address}.`)) + 1;
     await bed.server(n).kill('SIGTERM');
@@ -120,7 +120,7 @@ describe('the backups of a Redis group', function () {
     expect(await ts('lost', 'list')).to.contain('No diverged writes');
   });
 
-  it('stop writes and failovers during a restore, until it is aborted or resumed', async () => {
+  it('stop writes and failovers during a restore, until it is aborted or resumed @long', async () => {
     await set('old');
     const { id } = backupIn(await ts('backup'));
     const begin = async (): Promise<void> => {
@@ -144,7 +144,7 @@ describe('the backups of a Redis group', function () {
     await expectEverywhere('old');
   });
 
-  it('are not undone if an operator puts one in place, and ts adopt accepts it', async () => {
+  it('are not undone if an operator puts one in place, and ts adopt accepts it @long', async () => {
     await set('old');
     const snapshot = readFileSync(join(backupIn(await ts('backup')).path, 'dump.rdb'));
     // An hour old. A checksum of zero is not verified.
@@ -161,7 +161,7 @@ describe('the backups of a Redis group', function () {
     await expectEverywhere('old');
   });
 
-  it('are not needed to rebuild a replica', async () => {
+  it('are not needed to rebuild a replica @long', async () => {
     const n = ((await master()) % 3) + 1;
     await bed.redis(n, 'CONFIG', 'SET', 'replica-read-only', 'no');
     await bed.redis(n, 'SET', 'stray', '1');
@@ -175,11 +175,11 @@ describe('the backups of a Redis group', function () {
   });
 });
 
-describe('a group without backup settings', function () {
+describe('a group without backup settings @long', function () {
   this.timeout(90_000);
   let bed: Bed;
   before(async () => {
-    bed = new Bed(191);
+    bed = new Bed();
     await bed.start();
     await bed.settle();
   });

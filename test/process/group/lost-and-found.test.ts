@@ -20,7 +20,7 @@ describe('a returning master with writes that no other server has', function () 
   let site: Site;
 
   async function start(prepare: () => Promise<unknown> | void = () => undefined): Promise<void> {
-    site = new Site(73);
+    site = new Site();
     await prepare();
     await site.startServers({ args: AOF });
     await site.startMonitors(SETTINGS);
@@ -89,7 +89,7 @@ describe('a returning master with writes that no other server has', function () 
     expect(await lost()).to.deep.equal([]);
   });
 
-  it('is saved by the monitor of the new master if its local monitor is gone', async () => {
+  it('is saved by the monitor of the new master if its local monitor is gone @long', async () => {
     await start();
     await loseWrites();
     site.monitor(1).kill('SIGKILL');
@@ -104,7 +104,7 @@ describe('a returning master with writes that no other server has', function () 
     expect(JSON.parse(kept)).to.have.nested.property('lost[0].server', `${site.address(1)}:6379`);
   });
 
-  it('causes no copy after a switchover, or if it comes back empty', async () => {
+  it('causes no copy after a switchover, or if it comes back empty @long', async () => {
     await start();
     const moved = await site.ts(1, 'add', 'server', site.address(2), site.address(1), site.address(3));
     expect(moved.code, moved.stderr).to.equal(0);
@@ -117,8 +117,8 @@ describe('a returning master with writes that no other server has', function () 
     expect(await lost()).to.deep.equal([]);
   });
 
-  it('causes no copy if the other servers have all its writes, even after several masters died with the settings of Debian', async () => {
-    site = new Site(73);
+  it('causes no copy if the other servers have all its writes, even after several masters died with the settings of Debian @long', async () => {
+    site = new Site();
     await site.startServers({ args: DEBIAN_SETTINGS });
     await site.startMonitors();
     await site.settle();
@@ -134,13 +134,7 @@ describe('a returning master with writes that no other server has', function () 
     expect(await lost()).to.deep.equal([]);
   });
 
-  describe('without enough disk space', () => {
-    before(function () {
-      if (process.getuid?.() === 0) return;
-      if (process.env['CI'] === 'true') throw new Error('run these tests as root: they mount a small file system');
-      this.skip();
-    });
-
+  describe('without enough disk space @long', () => {
     beforeEach(async () => {
       await start(async () => {
         mkdirSync(disk(), { recursive: true });

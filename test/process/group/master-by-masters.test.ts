@@ -22,7 +22,7 @@ async function discoverMaster(bed: Bed, seenBy: number): Promise<string | null> 
 describe('a client that finds its master by SENTINEL MASTERS', () => {
   let bed: Bed;
   beforeEach(async () => {
-    bed = new Bed(71);
+    bed = new Bed();
     await bed.start();
   });
   afterEach(() => bed.close());

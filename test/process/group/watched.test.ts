@@ -6,7 +6,7 @@ import { GROUP, Site } from '../../kit/process/site.js';
 describe('a watched group', () => {
   let site: Site;
   beforeEach(async () => {
-    site = new Site(72);
+    site = new Site();
     await site.startServers();
     await site.startMonitors({ group: { watch_only: true } });
   });
@@ -23,7 +23,7 @@ describe('a watched group', () => {
   it('is shown like every other group, and never changed', async () => {
     await site.settle();
     expect((await site.ts(2, 'show', 'server')).stdout).to.match(
-      /^127\.0\.72\.1 +master +127\.0\.72\.1 +127\.0\.72\.2, 127\.0\.72\.3 +ok/m,
+      /^127\.0\.5\.1 +master +127\.0\.5\.1 +127\.0\.5\.2, 127\.0\.5\.3 +ok/m,
     );
     const refused = await site.ts(1, 'failover');
     expect(refused.stderr).to.include('the servers of telemetry elect their own master');
@@ -38,11 +38,11 @@ describe('a watched group', () => {
     await site.server(3).cli('REPLICAOF', site.address(2), '6379');
     for (const n of [1, 2, 3]) {
       await site.waitForMaster(2, n);
-      await waitFor('the new master for clients', async () => String(await masterBySentinel(n)) === '127.0.72.2,6379');
+      await waitFor('the new master for clients', async () => String(await masterBySentinel(n)) === '127.0.5.2,6379');
       await waitFor('the event in the log', () => site.log(n).includes('"event":"master-changed"'));
     }
     const metrics = await (await fetch(`http://${site.address(3)}:8379/metrics`)).text();
-    expect(metrics).to.include('quorate_server_role{group="telemetry",server="127.0.72.2:6379",role="master"} 1');
+    expect(metrics).to.include('quorate_server_role{group="telemetry",server="127.0.5.2:6379",role="master"} 1');
 
     await site.startServer(1);
     // The note comes when one monitor sees the server again. The status changes when the majority does.

@@ -53,7 +53,7 @@ describe('the live page', () => {
     expect(await page.innerText('.notes')).to.include('10.0.0.5:6379 is down');
   });
 
-  it('shows 20 groups on a phone without scrolling sideways, with names, engines and addresses', async () => {
+  it('shows 20 groups on a phone without scrolling sideways, with names, engines and addresses @long', async () => {
     const { lease, self } = sampleSnapshot();
     const settings = { ...bed.supervisor.settings('telemetry')!, virtualAddresses: [{ address: '192.168.100.200' }] };
     bed.supervisor.snapshots = Array.from({ length: 20 }, (_, n) =>
@@ -70,7 +70,7 @@ describe('the live page', () => {
     expect(await page.evaluate('document.documentElement.scrollWidth')).to.equal(390);
   });
 
-  it('shows the unhealthy one of many groups first, and finds any other', async () => {
+  it('shows the unhealthy one of many groups first, and finds any other @long', async () => {
     bed.supervisor.snapshots = Array.from({ length: 200 }, (_, n) =>
       sampleSnapshot({ group: `cache-${n}`, ...(n === 150 && { master: null }) }),
     );
@@ -120,7 +120,7 @@ describe('the live page', () => {
     expect(await title()).to.equal('<img src=x onerror=alert(1)> is healthy.');
   });
 
-  it('marks its data as stale while the monitor is not responding, and reconnects', async () => {
+  it('marks its data as stale while the monitor is not responding, and reconnects @long', async () => {
     await open();
     const { port } = bed.server;
     await bed.server.close();
@@ -181,7 +181,7 @@ describe('the live page', () => {
     await page.waitForSelector('text=/Failed: .* has been revoked/');
   });
 
-  it('offers no login over plain HTTP from another machine', async () => {
+  it('offers no login over plain HTTP from another machine @long', async () => {
     await bed.server.close();
     bed = await startHttpBed({ secret: 'correct horse battery' });
     await page.close();

@@ -12,7 +12,7 @@ describe('quorated that cannot start', () => {
   let squatter: Server | null = null;
 
   beforeEach(() => {
-    site = new Site(61, 1);
+    site = new Site({ hosts: 1 });
   });
 
   afterEach(async () => {
@@ -32,7 +32,7 @@ describe('quorated that cannot start', () => {
       squatter = createServer().listen(port, site.address(1));
       const { code, output } = await start();
       expect(code).to.equal(1);
-      expect(output).to.include(`127.0.61.1:${port}`).and.include('[E_PORT_IN_USE]').and.include(key);
+      expect(output).to.include(`127.0.5.1:${port}`).and.include('[E_PORT_IN_USE]').and.include(key);
       expect(existsSync(site.dataDir(1))).to.equal(false);
     });
 
@@ -55,6 +55,8 @@ describe('quorated that cannot start', () => {
     expect(existsSync(site.dataDir(1))).to.equal(false);
   });
 
+  /** The state file that a monitor has written. */
+  let valid = '';
   const whole = async (): Promise<string> => {
     const monitor = await site.startMonitor(1);
     await waitFor('a state file', () => existsSync(stateFile()));
@@ -70,7 +72,8 @@ describe('quorated that cannot start', () => {
   ];
   for (const [what, spoil, codeName] of spoilt) {
     it(`refuses a state file that ${what}, gives a hint, and does not change the file`, async () => {
-      const text = spoil(await whole());
+      const text = spoil((valid ||= await whole()));
+      mkdirSync(site.dataDir(1), { recursive: true });
       writeFileSync(stateFile(), text);
       const files = readdirSync(site.dataDir(1));
       const { code, output } = await start();
@@ -109,7 +112,7 @@ describe('quorated that cannot start', () => {
     await site.settle();
     const other = join(site.dir, 'other.yaml');
     const config = readFileSync(site.writeConfig(1), 'utf8');
-    writeFileSync(other, config.replace('address: 127.0.61.1', 'address: 127.0.61.9'));
+    writeFileSync(other, config.replace('address: 127.0.5.1', 'address: 127.0.5.9'));
     const { code, output } = await runToEnd('quorated', '--config', other);
     expect(code).to.equal(1);
     expect(output).to.include('[E_STATE_LOCKED]').and.include(`process ${first.pid()}`);

@@ -42,7 +42,7 @@ describe('demo cluster', () => {
     rmSync(dir, { recursive: true, force: true });
   });
 
-  it('replicates, survives the loss of its master, and rejoins the old master', async () => {
+  it('replicates, survives the loss of its master, and rejoins the old master @long', async () => {
     cluster = await start();
     await cluster.settle(30_000);
     const [old] = cluster.hosts;

@@ -39,7 +39,7 @@ describe('demo', () => {
   }).timeout(130_000);
 
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    it(`leaves nothing behind after ${signal}`, async () => {
+    it(`leaves nothing behind after ${signal} @long`, async () => {
       const demo = spawn(process.execPath, [...PROGRAM, '--dir', dir, ...HOSTS], {
         stdio: ['ignore', 'pipe', 'inherit'],
       });

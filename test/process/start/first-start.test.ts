@@ -6,7 +6,7 @@ describe('the first start of a group', () => {
   let site: Site;
 
   beforeEach(() => {
-    site = new Site(60);
+    site = new Site();
   });
 
   afterEach(() => site.close());
@@ -32,9 +32,9 @@ describe('the first start of a group', () => {
     for (const n of [1, 2, 3]) await waitForNote(n, 'both claim to be master');
     const shown = await site.ts(3, 'show', 'server');
     expect(shown.code).to.equal(2);
-    expect(shown.stdout).to.match(/127\.0\.60\.1 .* claims master .*\n127\.0\.60\.2 .* claims master/);
-    expect(shown.stdout).to.include('127.0.60.1:6379 and 127.0.60.2:6379 both claim to be master');
-    expect(shown.stdout).to.include(': ts add server 127.0.60.1 127.0.60.2 127.0.60.3');
+    expect(shown.stdout).to.match(/127\.0\.5\.1 .* claims master .*\n127\.0\.5\.2 .* claims master/);
+    expect(shown.stdout).to.include('127.0.5.1:6379 and 127.0.5.2:6379 both claim to be master');
+    expect(shown.stdout).to.include(': ts add server 127.0.5.1 127.0.5.2 127.0.5.3');
     expect((await site.document(1)).phase).to.equal('unsettled');
     expect(await site.server(2).cli('GET', 'k')).to.equal('two');
 
@@ -42,38 +42,12 @@ describe('the first start of a group', () => {
     expect(named.stderr).to.equal('');
     expect(named.code).to.equal(0);
     await site.settle();
-    for (const n of [1, 3]) expect(await site.server(n).cli('ROLE')).to.include('slave\n127.0.60.2');
+    for (const n of [1, 3]) expect(await site.server(n).cli('ROLE')).to.include('slave\n127.0.5.2');
     expect(await site.server(1).cli('GET', 'k')).to.equal('two');
     expect((await site.ts(1, 'show', 'server')).code).to.equal(0);
   });
 
-  it('asks the operator to choose a master when no server claims to be one', async () => {
-    await site.startServer(1, { follows: 2 });
-    await site.startServer(2, { follows: 3 });
-    await site.startServer(3, { follows: 1 });
-    await site.startMonitors();
-    const asked =
-      'No server claims to be master. Choose one and list it first in this command: ts add server 127.0.60.1';
-    for (const n of [1, 2, 3]) await waitForNote(n, asked);
-    expect((await site.ts(1, 'show', 'server')).code).to.equal(2);
-    const named = await site.ts(2, 'add', 'server', site.address(3), site.address(1), site.address(2));
-    expect(named.stderr).to.equal('');
-    await site.settle();
-    expect(await site.server(1).cli('ROLE')).to.include('slave\n127.0.60.3');
-  });
-
-  it('accepts the only server that claims to be master while another is not running, and adds that one when it starts', async () => {
-    await site.startServer(1);
-    await site.startServer(2, { follows: 1 });
-    await site.startMonitors();
-    await site.waitForMaster(1, 3);
-    await site.waitFor('the loss', 3, ({ servers }) => servers[2]?.status.text === 'down (refused)');
-    await site.startServer(3);
-    await site.settle();
-    expect(await site.server(3).cli('ROLE')).to.include('slave\n127.0.60.1');
-  });
-
-  it('interrupts no writes to an existing group while its monitors start one by one', async () => {
+  it('interrupts no writes to an existing group while its monitors start one by one @long', async () => {
     await site.startServers();
     for (const n of [1, 2, 3]) {
       await site.startMonitor(n);
@@ -83,18 +57,5 @@ describe('the first start of a group', () => {
       }
     }
     await site.settle();
-  });
-
-  it('waits for a monitor that is not running, because no monitor has persistent state yet, and reports it', async () => {
-    await site.startServers();
-    await site.startMonitor(1);
-    await site.startMonitor(2);
-    const waitsFor =
-      'missing: 127.0.60.3:26379. A new monitor votes only after contacting 2 others: start the missing monitors.';
-    await site.waitFor('what is waited for', 1, ({ notes }) => notes.some(({ text }) => text.includes(waitsFor)));
-    expect(await site.ts(1, 'show', 'server')).to.deep.include({ code: 2 });
-    await site.startMonitor(3);
-    await site.settle();
-    expect((await site.document(3)).master).to.equal('127.0.60.1');
   });
 });

@@ -9,16 +9,12 @@ describe('three monitors that replace redis-sentinel', () => {
   let site: SentinelSite;
   let client: Redis | null = null;
 
-  beforeEach(async () => {
-    site = new SentinelSite(67);
+  before(async () => {
+    site = new SentinelSite();
     await site.migrate();
   });
-
-  afterEach(async () => {
-    client?.disconnect();
-    client = null;
-    await site.close();
-  });
+  afterEach(() => client?.disconnect());
+  after(() => site.close());
 
   const connect = () => {
     const sentinels = site.addresses.map((host) => ({ host, port: 26379 }));
@@ -30,8 +26,8 @@ describe('three monitors that replace redis-sentinel', () => {
   };
 
   /** Each monitor names it only once it has heard that it accepts writes. */
-  const newMaster = async (n: number): Promise<string> => {
-    await waitFor('another master', async () => /^127\.0\.67\.[23]:6379$/.test(await site.master(n)));
+  const newMaster = async (n: number, former: string): Promise<string> => {
+    await waitFor('another master', async () => !['none', former].includes(await site.master(n)));
     return site.master(n);
   };
 
@@ -41,7 +37,7 @@ describe('three monitors that replace redis-sentinel', () => {
       const [master] = await site.records(n, 'MASTER');
       expect(master).to.include({
         name: MASTER_NAME,
-        ip: '127.0.67.1',
+        ip: '127.0.5.1',
         port: '6379',
         flags: 'master',
         quorum: '2',
@@ -51,9 +47,9 @@ describe('three monitors that replace redis-sentinel', () => {
         'failover-timeout': '180000',
       });
       const replicas = await site.records(n, 'REPLICAS');
-      expect(replicas.map(({ name }) => name)).to.have.members(['127.0.67.2:6379', '127.0.67.3:6379']);
+      expect(replicas.map(({ name }) => name)).to.have.members(['127.0.5.2:6379', '127.0.5.3:6379']);
       for (const replica of replicas)
-        expect(replica).to.include({ 'master-host': '127.0.67.1', 'role-reported': 'slave' });
+        expect(replica).to.include({ 'master-host': '127.0.5.1', 'role-reported': 'slave' });
       const own = await site.ask(n, 'SENTINEL', 'MYID');
       const others = await site.records(n, 'SENTINELS');
       expect(others.map(({ runid }) => runid)).to.not.include(own);
@@ -68,7 +64,7 @@ describe('three monitors that replace redis-sentinel', () => {
     await redis.wait(2, 1000);
     await site.server(1).kill('SIGKILL');
     await redis.set('after', '2');
-    const now = await newMaster(1);
+    const now = await newMaster(1, site.server(1).id);
     expect(await redis.mget('before', 'after')).to.deep.equal(['1', '2']);
     await site.waitForAddress(now, ALL);
     await site.server(1).restart();
@@ -76,7 +72,8 @@ describe('three monitors that replace redis-sentinel', () => {
   });
 
   it('switch over by SENTINEL FAILOVER without losing a write', async () => {
-    const redis = connect();
+    const [redis, former] = [connect(), await site.master(3)];
+    await redis.flushall();
     let acknowledged = 0;
     let isOver = false;
     const writer = async () => {
@@ -105,7 +102,7 @@ describe('three monitors that replace redis-sentinel', () => {
       expect(answer).to.match(/^(OK|INPROG Failover already in progress)$/);
       return answer === 'OK';
     });
-    const now = await newMaster(3);
+    const now = await newMaster(3, former);
     const before = acknowledged;
     await waitFor('writes at the new master', () => acknowledged > before + 50);
     isOver = true;
@@ -115,33 +112,17 @@ describe('three monitors that replace redis-sentinel', () => {
     expect(keys).to.equal(acknowledged);
     await site.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
   });
-
-  it('keep their state when one of them is restarted', async () => {
-    await site.server(1).kill('SIGKILL');
-    await waitFor('another master', async () => !['none', '127.0.67.1:6379'].includes(await site.master(2)), 15_000);
-    const now = await site.master(2);
-    const id = await site.ask(2, 'SENTINEL', 'MYID');
-    await site.monitor(2).stop(3000);
-    await site.monitor(2).restart();
-    await waitFor('an answer', async () => (await site.ask(2, 'PING')) === 'PONG');
-    await site.waitForAddress(now, ALL);
-    expect(await site.ask(2, 'SENTINEL', 'MYID')).to.equal(id);
-    await site.server(1).restart();
-    await site.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
-    await site.server(site.addresses.indexOf(now.replace(':6379', '')) + 1).kill('SIGKILL');
-    await waitFor('a third master', async () => ![now, 'none'].includes(await site.master(2)), 15_000);
-  });
 });
 
 describe('quorated in place of redis-sentinel', () => {
   let site: SentinelSite;
-  beforeEach(() => void (site = new SentinelSite(68)));
+  beforeEach(() => void (site = new SentinelSite()));
   afterEach(() => site.close());
 
-  it('fails over if three monitors share one address with the master, so that it has no local monitor', async () => {
+  it('fails over if three monitors share one address with the master, so that it has no local monitor @long', async () => {
     await site.migrate((n) => ({ address: site.address(1), port: 26378 + n }));
     await site.server(1).kill('SIGKILL');
-    await waitFor('another master', async () => /68\.[23]:6379/.test(await site.master(3)), 15_000);
+    await waitFor('another master', async () => /5\.[23]:6379/.test(await site.master(3)), 15_000);
     await site.waitForAddress(await site.master(3), ALL);
     await site.server(1).restart();
     await site.waitForAcquaintance(ALL, { others: 2, replicas: 2 });

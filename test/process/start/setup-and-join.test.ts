@@ -84,7 +84,7 @@ describe('a cluster that is made with ts setup and ts join', function () {
   }
 
   before(async () => {
-    site = new Site(180, 5);
+    site = new Site({ hosts: 5 });
     // Like the packaged server, they have no password, and refuse remote clients.
     await Promise.all([1, 2, 3, 5].map((n) => site.startServer(n, { args: ['protected-mode yes'] })));
     await site.server(1).cli('SET', 'kept', 'yes');
@@ -133,7 +133,7 @@ describe('a cluster that is made with ts setup and ts join', function () {
     expect(readFileSync(etc(1, 'ca.key'), 'utf8')).to.equal(key);
     const secret = readFileSync(etc(1, 'secret'), 'utf8');
     const { code, output } = await run(1, words);
-    token = /join 127\.0\.180\.1 (\S+)/.exec(output)?.[1] ?? output;
+    token = /join 127\.0\.5\.1 (\S+)/.exec(output)?.[1] ?? output;
     expect([code, token.length], output).to.deep.equal([0, 41]);
     expect(readFileSync(etc(1, 'secret'), 'utf8')).to.equal(secret);
     expect(readFileSync(`${redisConf(1)}.before-quorate`, 'utf8')).to.equal(original);
@@ -159,7 +159,7 @@ describe('a cluster that is made with ts setup and ts join', function () {
       expect(stored + Buffer.from(content, 'base64url').toString('latin1')).not.to.include(hidden);
   });
 
-  it('refuses a wrong, an incomplete and an expired token', async () => {
+  it('refuses a wrong, an incomplete and an expired token @long', async () => {
     const shortLived = await invite('--expires', '1s');
     await expectRefusal(
       2,
@@ -171,7 +171,7 @@ describe('a cluster that is made with ts setup and ts join', function () {
     await expectRefusal(2, joining(shortLived), /it expired at .*\n.*ts invite/);
   });
 
-  it('refuses a closed port, a port in use, and a server with other data', async () => {
+  it('refuses a closed port, a port in use, and a server with other data @long', async () => {
     await expectRefusal(
       2,
       ['join', `${site.address(1)}:8380`, token],
@@ -192,15 +192,15 @@ describe('a cluster that is made with ts setup and ts join', function () {
   });
 
   it('refuses the used token to a third host, but lets a member repeat its command', async () => {
-    await expectRefusal(5, joining(), /it has been used by 127\.0\.180\.[23], 127\.0\.180\.[23]/);
+    await expectRefusal(5, joining(), /it has been used by 127\.0\.5\.[23], 127\.0\.5\.[23]/);
     const { code, output } = await run(2, joining(), 'wait');
     expect([code, output.split('\n').at(-2)]).to.deep.equal([
       0,
-      '127.0.180.2 has joined. The cluster has 3 hosts. See: ts status',
+      '127.0.5.2 has joined. The cluster has 3 hosts. See: ts status',
     ]);
   });
 
-  it('refuses a token of another cluster, and a second setup', async () => {
+  it('refuses a token of another cluster, and a second setup @long', async () => {
     expect((await run(2, joining(`00000000${token.slice(8)}`))).output).to.include('belongs to another cluster');
     expect((await run(2, ['setup', '--yes'])).output).to.include('belongs to a cluster already');
   });
@@ -219,13 +219,13 @@ describe('a cluster that is made with ts setup and ts join', function () {
     expect((await ts('check', 'config', etc(2, 'quorate.yaml'))).stdout).to.match(/^\S+ is valid: [^\n]*\n$/);
   });
 
-  it('refuses a join to the host itself', async () => {
+  it('refuses a join to the host itself @long', async () => {
     const { code, output } = await run(1, joining());
-    expect(output).to.include('127.0.180.1 is the address of this host');
+    expect(output).to.include('127.0.5.1 is the address of this host');
     expect(code).to.equal(64);
   });
 
-  it('is joined by an arbiter after a rotation, which ends the earlier tokens', async () => {
+  it('is joined by an arbiter after a rotation, which ends the earlier tokens @long', async () => {
     const earlier = await invite();
     expect((await ts('rotate', 'secret', ...config(1))).code).to.equal(0);
     expect((await run(4, [...joining(earlier), '--arbiter'])).output).to.include('has been rotated since');
@@ -235,7 +235,7 @@ describe('a cluster that is made with ts setup and ts join', function () {
     expect([monitors.length, servers.length]).to.deep.equal([4, 3]);
   });
 
-  it('lists a new host in a file only on the word of root, and drops a removed one', async () => {
+  it('lists a new host in a file only on the word of root, and drops a removed one @long', async () => {
     const original = readFileSync(etc(4, 'quorate.yaml'), 'utf8');
     const present = async (text: string, printed: string): Promise<void> => {
       writeFileSync(etc(4, 'quorate.yaml'), text);
@@ -271,7 +271,7 @@ describe('a cluster that is made with ts setup and ts join', function () {
     expect(await served()).to.equal(new X509Certificate(readFileSync(etc(2, 'monitor.pem'))).serialNumber);
   });
 
-  it('takes back a member that has lost its files, its state and its data', async () => {
+  it('takes back a member that has lost its files, its state and its data @long', async () => {
     await site.monitor(3).stop(3000);
     await site.server(3).stop();
     for (const directory of [etc(3), site.dataDir(3)]) rmSync(directory, { recursive: true });
@@ -295,7 +295,7 @@ describe('a cluster that is made with ts setup and ts join', function () {
     expect(await redis(1, 'ROLE')).to.match(/^slave/);
   });
 
-  it('tells a joining host how to add its server to a watched group', async () => {
+  it('tells a joining host how to add its server to a watched group @long', async () => {
     await ts('add', 'group', 'web', '--engine', 'http', '--servers', site.address(1), ...config(1));
     const { output } = await run(2, joining(), 'wait');
     const [, advice = ''] = /web has no server on this host.* run: ts (.*)/.exec(output) ?? [];

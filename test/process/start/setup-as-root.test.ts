@@ -19,7 +19,6 @@ import { runningInstallations } from '../../../src/engines/postgres/setup/instal
 import { redisSetup } from '../../../src/engines/redis/setup/setup.js';
 import { errorMessage } from '../../../src/platform/errors.js';
 import { applySteps, stepsAs, writeSteps } from '../../../src/platform/files/steps.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { runCommand } from '../../kit/run-command.js';
 import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
 
@@ -29,7 +28,6 @@ describe('the preparation of a host, which runs as root', () => {
   let dir: string;
 
   beforeEach(function () {
-    requireLab(this);
     dir = mkdtempSync(join(tmpdir(), 'quorate-setup-'));
     chmodSync(dir, 0o755);
   });

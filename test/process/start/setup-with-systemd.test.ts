@@ -3,7 +3,6 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { DROP_IN } from '../../../src/cli/commands/setup/process-unit.js';
-import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { ROOT } from '../../kit/process/programs.js';
 import { GROUP } from '../../kit/process/site.js';
 import { runCommand } from '../../kit/run-command.js';
@@ -29,8 +28,7 @@ describe('the set-up of a host with systemd, whose monitor cannot start', functi
   }
 
   before(async function () {
-    requireLab(this);
-    site = new TakeoverSite(187);
+    site = new TakeoverSite();
     await site.startServers();
     await site.startSentinels([`sentinel down-after-milliseconds ${GROUP} 600000`]);
     await runCommand('sh', ['-ec', 'cp -a /etc "$0"; rm -rf "$0/quorate"', at('etc')], 60_000);

@@ -19,7 +19,7 @@ describe('a takeover from Sentinels with users, scripts, a renamed command and m
   const calls = (script: string) => readFileSync(join(site.dir, `${script}.log`), 'utf8').split('\n');
 
   before(async () => {
-    site = new TakeoverSite(195);
+    site = new TakeoverSite();
     site.cliArgs = ['--no-auth-warning', '-a', 'for-clients'];
     await site.startServers({ args: [SENTINEL_USER, 'rename-command CONFIG settings'] });
     const scripts = ['notification-script', 'client-reconfig-script'].map((script) => {
@@ -32,9 +32,9 @@ describe('a takeover from Sentinels with users, scripts, a renamed command and m
       'user app on >for-app allchannels +@all',
       `sentinel auth-user ${GROUP} sentinel`,
       `sentinel auth-pass ${GROUP} for-servers`,
-      `sentinel known-replica ${GROUP} 127.0.195.8 6379`,
-      `sentinel known-replica ${GROUP} 127.0.195.9 6379`,
-      `sentinel known-sentinel ${GROUP} 127.0.195.9 26379 ${'9'.repeat(40)}`,
+      `sentinel known-replica ${GROUP} 127.0.5.8 6379`,
+      `sentinel known-replica ${GROUP} 127.0.5.9 6379`,
+      `sentinel known-sentinel ${GROUP} 127.0.5.9 26379 ${'9'.repeat(40)}`,
       ...scripts,
     ]);
   });
@@ -74,12 +74,12 @@ describe('a takeover from Sentinels with users, scripts, a renamed command and m
     await write(25);
     await Promise.all(writers.map((writer) => writer.stop()));
     expect(outputs[0]?.match(/(?<=Dropped: )\S+/g)).to.have.members([
-      '127.0.195.8:6379',
-      '127.0.195.9:6379',
-      '127.0.195.9:26379',
+      '127.0.5.8:6379',
+      '127.0.5.9:6379',
+      '127.0.5.9:26379',
     ]);
     expect(outputs[0]).to.include('Not converted: sentinel failover-timeout').and.not.include('for-servers');
-    expect(outputs[1]).to.include('Sentinel still runs on 127.0.195.3');
+    expect(outputs[1]).to.include('Sentinel still runs on 127.0.5.3');
     expect(outputs[2]).to.include('Quorate has taken over on all 3 hosts');
     for (const { library, results } of writers) {
       expect(results.filter((each) => typeof each === 'string')).to.deep.equal([]);
@@ -115,7 +115,7 @@ describe('a takeover from Sentinels with users, scripts, a renamed command and m
     });
   });
 
-  it("fails over, and runs the scripts with Sentinel's arguments", async () => {
+  it("fails over, and runs the scripts with Sentinel's arguments @long", async () => {
     await site.server(1).kill('SIGKILL');
     await waitFor('three calls', () => calls('client-reconfig-script').length > 3, 30_000);
     const [former, master] = [site.address(1), site.address(await successorOf(site, 1, [2]))];

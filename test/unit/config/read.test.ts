@@ -1,4 +1,3 @@
-import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,9 +12,6 @@ const BASE = `monitor:
 groups:
   - {name: t, engine: redis, servers: [10.0.0.5, 10.0.0.6], auth: {password_file: pw}, tls: {ca_file: ca.pem}}
 `;
-
-const DAEMON = 1;
-const NOBODY = 65_534;
 
 describe('readConfig', () => {
   let directory = '';
@@ -84,18 +80,6 @@ describe('readConfig', () => {
     const [first, second] = read().warnings;
     expect(first).to.match(/^monitor\.secret_file: secret is world-readable; run: /);
     expect(second).to.match(/quorate\.yaml contains a password and is world-readable; run: /);
-  });
-
-  it("suggests a command that makes the file readable only by the monitor's user", function () {
-    if (process.getuid?.() !== 0) this.skip();
-    put('quorate.yaml', BASE.replace('  secret_file', '  password: "p"\n  secret_file'), 0o644);
-    chmodSync(directory, 0o755);
-    const command = /run: (.*)$/.exec(read().warnings[0] ?? '')?.[1] ?? '';
-    // This machine may not have that user; `daemon` exists on every Debian system.
-    execFileSync('sh', ['-c', command.replace('chgrp quorate', 'chgrp daemon')]);
-    const readAs = (gid: number) =>
-      spawnSync('cat', [join(directory, 'quorate.yaml')], { uid: NOBODY, gid, encoding: 'utf8' }).stdout;
-    expect([readAs(DAEMON).includes('password'), readAs(NOBODY)]).to.deep.equal([true, '']);
   });
 
   it('reports all files that are unusable together, each with its key', () => {

@@ -10,7 +10,6 @@ import { TOOL_PATH } from './system-tool.js';
 
 export const LAB_GROUP = 'telemetry';
 export const LAB_SECRET = 'the secret of the lab';
-export const LAB_LEASE_MS = 1000;
 const PASSWORD = 'of the lab';
 const ROOT = new URL('../../../..', import.meta.url).pathname;
 
@@ -30,7 +29,7 @@ export type GroupSettings = Readonly<Record<string, unknown>>;
 export function quoratedProgram(group: GroupSettings = {}): MonitorProgram {
   const settings = {
     monitor: { password: PASSWORD, secret_file: 'secret' },
-    group: { lease: `${LAB_LEASE_MS / 1000}s`, ...group },
+    group: { lease: '1s', ...group },
   };
   const prepare = prepareQuorated({ quorated: join(ROOT, 'bin/quorated'), settings });
   return {

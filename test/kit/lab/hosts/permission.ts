@@ -14,11 +14,3 @@ export function cgroupObstacle(): string | null {
   if (existsSync('/sys/fs/cgroup/memory')) return null;
   return 'the Kubernetes cluster requires cgroup v1: boot with systemd.unified_cgroup_hierarchy=0';
 }
-
-/** For a `before` hook: skips the suite if the lab cannot run, but fails in CI. */
-export function requireLab(test: { skip(): void }): void {
-  const obstacle = labObstacle();
-  if (obstacle === null) return;
-  if (process.env['CI'] === 'true') throw new Error(obstacle);
-  test.skip();
-}

@@ -3,7 +3,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { requireLab } from '../hosts/permission.js';
 import { reportText, violationsOf, type SetReport } from '../writes/set-report.js';
 import {
   openPostgresLab,
@@ -21,8 +20,7 @@ export function usePostgresLab(
   take: (lab: PostgresLab, master: PostgresLabHost) => void,
 ): void {
   let lab: PostgresLab | null = null;
-  before(async function () {
-    requireLab(this);
+  before(async () => {
     lab = await openPostgresLab(options);
   });
   beforeEach(async function () {

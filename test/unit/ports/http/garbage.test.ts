@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { ask, sendBytes, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { bySuite } from '../../../kit/sweeps.js';
 
 const VALID = Buffer.from(
   'PUT /api/v1/groups/telemetry/order HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n' +
@@ -27,7 +28,7 @@ describe('garbage on the HTTP port', () => {
       fc.asyncProperty(fc.array(bytes, { maxLength: 3 }), async (chunks) => {
         expect(await sendBytes(bed, chunks)).to.match(/^($|HTTP\/1\.1 4|\()/);
       }),
-      { numRuns: 150 },
+      { numRuns: bySuite({ short: 20, long: 150 }) },
     );
   });
 

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect } from 'chai';
 import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
+import { bySuite } from '../../../kit/sweeps.js';
 import { startTestServer, type TestServer } from './test-server.js';
 
 const WORDS = [
@@ -76,7 +77,7 @@ describe('resp/server under random bytes', () => {
         expect(await other.ask('PING')).to.equal('+PONG\r\n');
         other.close();
       }),
-      { numRuns: 400 },
+      { numRuns: bySuite({ short: 80, long: 400 }) },
     );
   });
 

@@ -31,7 +31,7 @@ describe('the transition table', () => {
     });
   }
 
-  it('leads only to the states that it lists, in all scenarios and under random faults', function () {
+  it('leads only to the states that it lists, in all scenarios and under random faults @long', function () {
     // This replays every scenario, which takes over a minute on a busy machine.
     this.timeout(300_000);
     const watch = watchTransitions();

@@ -3,13 +3,15 @@ import { readOptions } from '../../../../tools/test/options.js';
 import { SUITES } from '../../../../tools/test/suites.js';
 
 describe('the options of the test runner', () => {
-  const CHECK = ['build', 'format', 'lint', 'types', 'unit', 'simulation'];
+  const CHECK = ['build', 'format', 'lint', 'types', 'unit'];
 
   for (const [args, names] of [
     ['--stage check', CHECK],
-    ['--stage test', [...CHECK, 'process', 'lab', 'install']],
+    ['--stage test', [...CHECK, 'simulation', 'servers']],
     ['--stage all', SUITES.map(({ name }) => name)],
-    ['--stage all seeds lab', ['build', 'lab', 'seeds']],
+    ['--stage all seeds servers', ['build', 'servers', 'seeds']],
+    ['--stage test ./test/lab/faults test/unit/tidy.test.ts', ['build', 'unit', 'servers']],
+    ['--stage all test/lab/faults/cuts.test.ts', ['build', 'servers', 'variants']],
     ['--stage test format', ['format']],
   ] as const) {
     it(`choose the suites for ${args}`, () => {
@@ -31,7 +33,8 @@ describe('the options of the test runner', () => {
   });
 
   it('refuse an unknown suite, an unknown commit, and HEAD with changes', () => {
-    expect(() => read('--stage all labs')).to.throw(/Allowed choices are build, /);
+    expect(() => read('--stage all labs')).to.throw('there is no suite labs');
+    expect(() => read('--stage check test/lab')).to.throw('test/lab has no test of npm run check');
     expect(() => read('--stage all --resume v2')).to.throw('v2 is not a commit');
     expect(() => read('--stage all --resume', { commit: null })).to.throw('use --resume COMMIT');
   });

@@ -1,36 +1,31 @@
-import { matchesGlob } from 'node:path';
 import { expect } from 'chai';
 import { parse } from 'yaml';
-import { SUITES, chooseSuites, namesUpTo } from '../../../../tools/test/suites.js';
+import { SUITES, chooseSuites, filesOf, namesUpTo, type Suite } from '../../../../tools/test/suites.js';
 import { listFiles, readText } from '../../../kit/source/source-tree.js';
 
 const NAMES = SUITES.map(({ name }) => name);
-const PATTERNS = SUITES.flatMap(({ name, stage, work }) =>
-  work.kind === 'mocha' ? work.files.map((pattern) => ({ name, stage, pattern })) : [],
-);
 
 describe('the table of test suites', () => {
-  const [short, long] = [listFiles('test', '.test.ts'), listFiles('test', '.long.ts')];
-  const matching = (file: string) => PATTERNS.filter(({ pattern }) => matchesGlob(file, pattern));
+  const FILES = SUITES.map((suite) => ({ suite, files: filesOf(suite) }));
+  const suitesOf = (file: string) => FILES.filter(({ files }) => files.includes(file)).map(({ suite }) => suite);
+  const testFiles = (end: string) => ['test', 'tools'].flatMap((top) => listFiles(top, end));
 
   it('has each long file in exactly one suite, which npm test does not run', () => {
-    expect(long).not.to.be.empty;
-    const stagesOf = (file: string) => matching(file).map(({ stage }) => stage);
-    expect(long.filter((file) => stagesOf(file).join() !== 'all')).to.deep.equal([]);
+    const stagesOf = (file: string) => suitesOf(file).map(({ stage }) => stage);
+    expect(testFiles('.long.ts')).not.to.be.empty;
+    expect(testFiles('.long.ts').filter((file) => stagesOf(file).join() !== 'all')).to.deep.equal([]);
   });
 
-  it('has each other test file in exactly one suite of npm test', () => {
-    const strays = short.filter((file) => matching(file).filter(({ stage }) => stage !== 'all').length !== 1);
-    expect(strays).to.deep.equal([]);
+  it('has each other test file in exactly one suite that .ci/run runs', () => {
+    const isInCi = ({ name, stage }: Suite) =>
+      stage !== 'all' || new RegExp(`suites\\+?=\\(${name}\\)`).test(readText('.ci/run'));
+    expect(testFiles('.test.ts').filter((file) => suitesOf(file).filter(isInCi).length !== 1)).to.deep.equal([]);
   });
 
-  it('has no pattern that matches nothing', () => {
-    const unused = PATTERNS.filter(({ pattern }) => ![...long, ...short].some((file) => matchesGlob(file, pattern)));
-    expect(unused).to.deep.equal([]);
-  });
-
-  it('has no pattern with braces alone, which mocha would take for the name of a file', () => {
-    expect(PATTERNS.filter(({ pattern }) => pattern.includes('{') && !pattern.includes('*'))).to.deep.equal([]);
+  it('runs each file in full in some suite, if it has long tests or sweeps', () => {
+    const partial = testFiles('.test.ts').filter((file) => /@long|bySuite\(/.test(readText(file)));
+    const isLong = ({ work }: Suite) => work.kind === 'mocha' && !work.isShort;
+    expect(partial.filter((file) => !suitesOf(file).some(isLong))).to.deep.equal([]);
   });
 
   it('has distinct names, and lists each suite below the one that it comes after', () => {

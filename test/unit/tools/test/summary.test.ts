@@ -5,7 +5,7 @@ import { renderSummary } from '../../../../tools/test/summary.js';
 describe('the summary of a test run', () => {
   const files = [
     { file: 'a.test.ts', ms: 1200 },
-    { file: 'b.test.ts', ms: 119_600 },
+    { file: 'b.test.ts', ms: 119_600, cpuMs: 30_000 },
   ];
   const OUTCOMES: readonly Outcome[] = [
     { name: 'build', kind: 'passed', ms: 2500 },
@@ -23,10 +23,10 @@ describe('the summary of a test run', () => {
 
   it('shows the slowest files, the suites and the reasons', () => {
     expect(renderSummary(OUTCOMES).split('\n')).to.deep.equal([
-      'Slowest files    Suite    Time',
-      '---------------  -------  ---------',
-      'b.test.ts        unit     2 min 0 s',
-      'a.test.ts        unit     1.2 s',
+      'Slowest files    Suite    Time       CPU',
+      '---------------  -------  ---------  ------',
+      'b.test.ts        unit     2 min 0 s  30.0 s',
+      'a.test.ts        unit     1.2 s      -',
       '',
       'Suite    Result         Passed    Failed    Skipped    Time',
       '-------  -------------  --------  --------  ---------  ---------',

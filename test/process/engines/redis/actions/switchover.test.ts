@@ -1,4 +1,3 @@
-import { networkInterfaces } from 'node:os';
 import { expect } from 'chai';
 import { Redis } from 'ioredis';
 import { answered, done } from '../../../../kit/contract/engine-contract.js';
@@ -105,8 +104,7 @@ describe('a switchover between Redis servers', () => {
     expect(answered(await toMaster.probe(TIMEOUT_MS)).upstream?.master).to.equal(replica.id);
   });
 
-  it('works with a master at an IPv6 address', async function () {
-    if (!hasIpv6()) this.skip();
+  it('works with a master at an IPv6 address', async () => {
     const port = 20_000 + (process.pid % 10_000);
     const master = await startRedis({ host: '::1', port });
     const replica = await startRedis({ host: freshHost(), port: 6379 });
@@ -124,10 +122,6 @@ describe('a switchover between Redis servers', () => {
     expect(answered(await attach(replica.id).probe(TIMEOUT_MS)).priority).to.equal(0);
   });
 });
-
-function hasIpv6(): boolean {
-  return Object.values(networkInterfaces()).some((addresses) => addresses?.some(({ address }) => address === '::1'));
-}
 
 function keys(name: string): string[] {
   return Array.from({ length: WRITERS }, (_, place) => `${name}-${place}`);

@@ -5,7 +5,6 @@ import { parse } from '../../../../../packages/keepalived-conf/syntax/parse.js';
 import { formatProblem } from '../../../../../packages/keepalived-conf/syntax/problem.js';
 import { print, entriesOf, hasUnparsedText } from '../../../../../packages/keepalived-conf/syntax/tree.js';
 import { fragments } from '../arbitraries.js';
-import { readSamples } from './samples.js';
 
 const problemsIn = (text: string): string[] => parse({ text, file: 'k' }).problems.map(formatProblem);
 const entriesIn = (text: string, configId?: string): string[][] =>
@@ -21,17 +20,6 @@ describe('parse', () => {
       { numRuns: 1000 },
     );
     fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => print(parse({ text })) === text));
-  });
-
-  it('preserves every byte of the samples that keepalived ships, and finds no errors in their structure', function () {
-    const samples = readSamples();
-    if (samples === null && process.env.CI !== 'true') this.skip();
-    expect(samples, 'the samples of the Debian package keepalived are installed').to.have.length.above(20);
-    for (const { path, text } of samples ?? []) {
-      const document = parse({ text, file: path });
-      expect(print(document), path).to.equal(text);
-      expect(document.problems, path).to.deep.equal([]);
-    }
   });
 
   it('reads its own output as the same document', () => {

@@ -1,0 +1,114 @@
+// Real mocha on tiny files. Its output goes to a file, because `.ci/run` would count it as that of these tests.
+
+import { spawnSync } from 'node:child_process';
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { expect } from 'chai';
+import { readProcStat } from '../../../tools/local-hosts/proc-stat.js';
+import { runMocha } from '../../../tools/test/mocha.js';
+import type { Mode } from '../../../tools/test/suites.js';
+import { ROOT } from '../../kit/source/source-tree.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+const HOUR_MS = 3_600_000;
+/** `spend` advances the clock that the plugin reads by an hour, beside which the real time is negligible. */
+const PRELUDE = `
+  import fs from 'node:fs';
+  import { execSync, spawn } from 'node:child_process';
+  function spend() {
+    const now = performance.now.bind(performance);
+    performance.now = () => now() + ${HOUR_MS};
+  }`;
+
+describe('mocha under the test runner', () => {
+  let directory = '';
+  const read = (name: string): string => readFileSync(join(directory, name), 'utf8');
+
+  beforeEach(() => {
+    directory = mkdtempSync(join(tmpdir(), 'quorate-mocha-'));
+  });
+
+  afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+  for (const mode of ['serial', 'parallel', 'isolated'] as const) {
+    it(`counts the tests and measures each file with its hooks, in the mode ${mode}`, async () => {
+      const files = {
+        a: `describe('first', () => { before(spend); it('passes', spend); it('is skipped'); });
+            describe('second', () => { describe('inner', () => { after(spend); it('passes', () => {}); }); });`,
+        b: `describe('third', () => { it('fails', () => { throw new Error('no'); }); });
+            describe('fourth', () => { before(() => { spend(); throw new Error('no'); }); it('is not reached', spend); });`,
+      };
+      const { failure, tally } = await run(files, mode);
+      expect(failure).to.equal(mode === 'isolated' ? `failures in ${join(directory, 'b.ts')}` : 'exit status 2');
+      expect(tally).to.include({ passed: 2, failed: 2, skipped: 1 });
+      const hours = tally.files.map(({ file, ms }) => `${basename(file)} ${Math.round(ms / HOUR_MS)}`);
+      expect(hours).to.have.members(['a.ts 3', 'b.ts 1']);
+      const counts = [...read('output').matchAll(/(\d+) passing/g)].map(([, count]) => Number(count));
+      expect(counts.reduce((sum, count) => sum + count)).to.equal(2);
+    });
+  }
+
+  for (const [what, source, failure] of [
+    ['passes if its tests pass', `describe('a', () => { it('passes', () => {}); });`, null],
+    ['fails if a file cannot be loaded', `throw new Error('no');`, 'exit status 1'],
+    ['fails if a file cannot be compiled', 'describe(', 'the tests cannot be compiled'],
+    ['fails if there is no test', '', 'no test ran'],
+  ] as const) {
+    it(what, async () => {
+      expect((await run({ a: source })).failure).to.equal(failure);
+    });
+  }
+
+  it('runs its exit handlers and leaves no process when it is interrupted', async () => {
+    const a = `describe('a', () => {
+      it('passes', () => {});
+      it('never ends', (done) => {
+        process.once('exit', () => fs.writeFileSync(process.env.SHARED + '/cleaned', 'yes'));
+        const { pid } = spawn('sleep', ['100'], { detached: true, stdio: 'ignore' });
+        fs.writeFileSync(process.env.SHARED + '/server', String(pid));
+      });
+    });`;
+    const stop = new AbortController();
+    const running = run({ a }, 'serial', stop.signal);
+    await waitFor('the server', () => existsSync(join(directory, 'server')), 50_000).finally(() => stop.abort());
+    const { failure, tally } = await running;
+    expect([failure, tally.passed, read('cleaned')]).to.deep.equal(['exit status 130', 1, 'yes']);
+    await waitFor('the end of the server', () => readProcStat(Number(read('server'))) === null);
+  });
+
+  it('gives an isolated file all ports, and leaves no process, namespace, mount or file of it after an interruption', async () => {
+    const server = createServer().listen(6379, '127.0.0.1');
+    const a = `describe('a', () => {
+      it('never ends', (done) => {
+        execSync('redis-server --daemonize yes --dir $TMPDIR && ip netns add left && mkdir $TMPDIR/m && mount -t tmpfs left $TMPDIR/m');
+        execSync('until redis-cli PING; do sleep 0.1; done');
+        fs.writeFileSync(process.env.SHARED + '/ready', process.env.TMPDIR);
+      });
+    });`;
+    const stop = new AbortController();
+    const running = run({ a }, 'isolated', stop.signal);
+    await waitFor('the server', () => existsSync(join(directory, 'ready'))).finally(() => stop.abort());
+    await running.finally(() => server.close());
+    await waitFor('the end of the server', () => spawnSync('pgrep', ['-x', 'redis-server']).status === 1);
+    expect([read('ready'), '/run/netns/left'].filter((path) => existsSync(path))).to.deep.equal([]);
+    expect(readFileSync('/proc/mounts', 'utf8')).not.to.match(/^left /m);
+  });
+
+  async function run(sources: Record<string, string>, mode: Mode = 'serial', stop = new AbortController().signal) {
+    const files = Object.entries(sources).map(([name, source]) => {
+      writeFileSync(join(directory, `${name}.ts`), PRELUDE + source);
+      return join(directory, `${name}.ts`);
+    });
+    const output = openSync(join(directory, 'output'), 'w');
+    try {
+      return await runMocha(
+        { files, mode, node: [process.execPath], flags: [] },
+        { cwd: ROOT, stop, output, env: { SHARED: directory } },
+      );
+    } finally {
+      closeSync(output);
+    }
+  }
+});

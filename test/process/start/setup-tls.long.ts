@@ -1,0 +1,80 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { makeCertificates, type Certificates } from '../../kit/certificates.js';
+import { ROOT } from '../../kit/process/programs.js';
+import { GROUP, Site } from '../../kit/process/site.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+describe('ts setup and ts join with servers that accept only TLS', function () {
+  this.timeout(180_000);
+  let site: Site;
+  let certificates: Certificates;
+  let token = '';
+
+  const etc = (n: number, name = ''): string => join(site.dir, `etc-${n}`, name);
+  const joining = (n: number) => run(n, 'join', site.address(1), token);
+
+  async function run(n: number, ...words: readonly string[]) {
+    const config = ['--config', etc(n, 'quorate.yaml')];
+    const host = ['--address', site.address(n), '--data-dir', site.dataDir(n), ...config];
+    const server = ['--server-config', join(site.server(n).dir, 'redis.conf')];
+    const child = spawn(join(ROOT, 'bin/ts'), [...words, '--yes', '--timeout', '60', ...host, ...server]);
+    let output = '';
+    const isAsked = () => output.includes('Start the monitor now');
+    const read = (bytes: Buffer): void => {
+      const wasAsked = isAsked();
+      output += String(bytes);
+      if (!wasAsked && isAsked()) void site.launch(n, 'quorated', config);
+    };
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', read);
+    const [code] = (await once(child, 'close')) as [number | null];
+    return { n, code, output };
+  }
+
+  before(async () => {
+    site = new Site({ hosts: 5 });
+    certificates = await makeCertificates(site.addresses.slice(0, 3));
+    const { ca, cert, key } = certificates.files;
+    const files = [`tls-cert-file ${cert}`, `tls-key-file ${key}`, `tls-ca-cert-file ${ca}`];
+    const args = ['protected-mode yes', 'port 0', 'tls-port 6379', ...files];
+    const cliArgs = ['--tls', '--cacert', ca, '--cert', cert, '--key', key];
+    await site.startServer(1, { args, cliArgs });
+    for (const n of [2, 3, 4]) await site.startServer(n, { args: [...args, 'tls-replication yes'], cliArgs });
+    await site.startServer(5);
+  });
+
+  after(() => Promise.all([site.close(), certificates.remove()]));
+
+  it('creates a cluster that verifies its servers, after advice that works', async () => {
+    const setUp = () => run(1, 'setup', '--group', GROUP, '--hosts', '1');
+    expect((await setUp()).output).to.include('Run CONFIG SET tls-replication yes and CONFIG REWRITE');
+    await site.server(1).cli('CONFIG', 'SET', 'tls-replication', 'yes');
+    await site.server(1).cli('CONFIG', 'REWRITE');
+    await site.server(1).cli('SET', 'kept', 'yes');
+    const { code, output } = await setUp();
+    expect(code, output).to.equal(0);
+    expect(readFileSync(etc(1, 'quorate.yaml'), 'utf8')).not.to.include('verify');
+    token = / join \S+ (\S{41})$/m.exec(output)?.[1] ?? output;
+  });
+
+  it('refuses a server with a certificate for other hosts, and one without TLS', async () => {
+    const [invalid, plain] = await Promise.all([joining(4), joining(5)]);
+    expect(invalid.output).to.match(/would not accept the certificate.*\n.*valid for 127\.0\.5\.4/);
+    expect(plain.output).to.include('replicates with TLS, but this server does not');
+    expect([4, 5].filter((n) => existsSync(etc(n)))).to.deep.equal([]);
+  });
+
+  it('admits one of two hosts that use a token for one at the same moment, and leaves the other as it was', async () => {
+    const [first, second] = await Promise.all([joining(2), joining(3)]);
+    const [joined, refused] = first.code === 0 ? [first, second] : [second, first];
+    expect(joined.code, joined.output).to.equal(0);
+    expect(refused.output).to.include(`it has been used by ${site.address(joined.n)}`);
+    expect([existsSync(etc(refused.n)), await site.server(refused.n).cli('PING')]).to.deep.equal([false, 'PONG']);
+    const login = ['--no-auth-warning', '-a', readFileSync(etc(1, 'redis-password'), 'utf8').trim()];
+    const copied = async () => (await site.server(joined.n).cli(...login, 'GET', 'kept')) === 'yes';
+    await waitFor("the master's data", copied, 60_000);
+  });
+});

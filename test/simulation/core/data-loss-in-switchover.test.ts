@@ -1,0 +1,37 @@
+import { expect } from 'chai';
+import { isHealthy, writableServers } from '../../../tools/simulator/model/group-health.js';
+import { World } from '../../../tools/simulator/world/world.js';
+import { bySuite } from '../../kit/sweeps.js';
+
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
+const BYTES = 5000;
+
+describe('a master that restarts without its data during a switchover', () => {
+  for (const [what, settings, diskMs, isUndone] of [
+    ['with leases', { lease }, 1, false],
+    ['with leases, if the switchover is rolled back', { lease }, 1, true],
+    ['without leases', {}, 1, false],
+    ['without leases, if the switchover is rolled back', {}, 1, true],
+    ['with 35 ms per disk write, if the switchover is rolled back', { lease }, 35, true],
+    ['with 100 ms per disk write', { lease }, 100, false],
+  ] as const) {
+    it(`is replaced by a server that has the data, ${what}`, () => {
+      for (let afterMs = diskMs - 1; afterMs < diskMs + 20; afterMs += bySuite({ short: 4, long: 1 })) {
+        const world = new World({ settings });
+        world.runUntil('first group state', () => isHealthy(world));
+        world.write(world.server(5), BYTES);
+        world.run(3000);
+        for (const host of world.hosts.values()) host.diskMs = diskMs;
+        world.server(6).failsToPromote = isUndone;
+        world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });
+        world.run(afterMs);
+        world.killServer(5);
+        world.server(5).restart('empty');
+        world.run(2000);
+        world.runUntil(`all are well after a restart at ${afterMs} ms`, () => isHealthy(world));
+        const offsets = writableServers(world).map((id) => world.servers.get(id)?.position.offset);
+        expect(offsets, `restart at ${afterMs} ms`).to.deep.equal([BYTES]);
+      }
+    });
+  }
+});

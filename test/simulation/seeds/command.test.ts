@@ -1,0 +1,107 @@
+import { expect } from 'chai';
+import { runSimulator } from '../../../tools/simulator/command/command.js';
+import { createManualTimers } from '../../kit/manual-timers.js';
+
+describe('npm run simulate', () => {
+  it('prints the result of the seeds, and exits with 0', async () => {
+    const { code, stdout, stderr } = await simulate('--seeds', '3', '--monitors', '3');
+    expect([code, stderr]).to.deep.equal([0, '']);
+    expect(stdout).to.match(
+      /^3 seeds; \d+ failovers; 0 violations; .* seeds\/s; .* failovers\/s\n( {2}excused .*\n)*$/,
+    );
+  });
+
+  it('repeats a seed and prints all its events', async () => {
+    const { code, stdout, stderr } = await simulate('--seed', '3', '--trace');
+    expect(code).to.equal(0);
+    expect(stdout).to.match(/^1 seeds; /);
+    expect(stderr).to.include('all faults end').and.to.include('votes in epoch');
+  });
+
+  it('prints the same result as JSON', async () => {
+    const { stdout } = await simulate('--seeds', '2', '--json');
+    const document: unknown = JSON.parse(stdout);
+    expect(document).to.include({ seeds: 2, violations: 0, violation: null });
+    expect(document).to.have.property('failoversPerSecond');
+  });
+
+  it('rejects --mixed together with a cluster size', async () => {
+    const { code, stderr } = await simulate('--mixed', '--servers', '3');
+    expect(code).to.equal(64);
+    expect(stderr).to.include('--mixed and --servers cannot be used together');
+  });
+
+  it('reports a violation with its seed, a replay command and the end of the trace, and exits with 1', async () => {
+    const words = ['--without', 'persist-before-send', '--monitors', '3', '--from', '7'];
+    const { code, stderr } = await simulate('--seeds', '2', ...words);
+    expect(code).to.equal(1);
+    const [head = '', repeat = '', ...trace] = stderr.trim().split('\n');
+    expect(trace.pop()).to.equal('failed seeds: 7 (persist-before-send), 8 (persist-before-send)');
+    expect(head).to.match(/^seed 7 violates persist-before-send: m\d: /);
+    expect(repeat).to.equal(
+      'reproduce with: npm run simulate -- --seed 7 --monitors 3 --without persist-before-send --trace',
+    );
+    expect(trace.length).to.be.within(5, 61);
+  });
+
+  it('prints a replay command with every option that affects the simulation', async () => {
+    const first = await simulate('--seed', '7', '--fence', 'watchdog', '--sync', '--without', 'persist-before-send');
+    const args = /^reproduce with: npm run simulate -- (.*)$/m.exec(first.stderr)?.[1] ?? '';
+    expect(args).to.equal('--seed 7 --sync --fence watchdog --without persist-before-send --trace');
+    const again = await simulate(...args.split(' '));
+    expect(again.stderr.split('\n')[0]).to.equal(first.stderr.split('\n')[0]);
+  });
+
+  it('counts the cases that the checkers excuse, by reason, as text and as JSON', async () => {
+    const words = ['--seeds', '3', '--leases', 'no', '--monitors', '3'];
+    const [, total, cases] =
+      /; (\d+) cases excused;.*\n {2}excused one-writer\/leases-off: (\d+)/.exec((await simulate(...words)).stdout) ??
+      [];
+    expect(Number(cases)).to.be.within(1, Number(total));
+    const document: unknown = JSON.parse((await simulate(...words, '--json')).stdout);
+    expect(document).to.have.nested.property('excused.one-writer/leases-off.cases', Number(cases));
+  });
+
+  it('explores a small world state by state @long', async () => {
+    const { code, stdout } = await simulate('--exhaustive', '--budget', '3000');
+    expect(code).to.equal(0);
+    expect(stdout).to.match(/^host cut off, one delay: \d+ states, complete, \d+ steps deep, \d+ states\/s$/m);
+  });
+
+  it('finds a violation that the test has planted in the small world, and shows the steps that lead to it', async () => {
+    const { code, stdout } = await simulate('--exhaustive', '--budget', '1200', '--without', 'group-state-on-majority');
+    expect(code).to.equal(1);
+    expect(stdout)
+      .to.include('violates group-state-before-promotion: m6 promotes s6')
+      .and.to.include('\n  m6>m7 voteRequest\n');
+  });
+
+  for (const [words, says] of [
+    [['--seeds', 'many'], '--seeds must be an integer from 1 to 10000000, not "many"'],
+    [['--monitors', '8'], '--monitors must be an integer from 2 to 7, not "8"'],
+    [['--leases', 'maybe'], 'Allowed choices are yes, no'],
+    [['--members', '--leases', 'no'], '--members needs leases'],
+    [['--without', 'gravity'], 'there is no rule "gravity"'],
+    [['--mixed', '--members'], '--mixed and --members cannot be used together'],
+    [['--arbiters', '--monitors', '3', '--servers', '3'], '--arbiters needs more monitors than servers'],
+  ] as const) {
+    it(`refuses ${words.join(' ')}`, async () => {
+      const { code, stderr } = await simulate(...words);
+      expect(code).to.equal(64);
+      expect(stderr).to.include(says);
+    });
+  }
+});
+
+async function simulate(...words: string[]): Promise<{ code: number; stdout: string; stderr: string }> {
+  let [stdout, stderr] = ['', ''];
+  const io = {
+    stdout: { write: (text: string) => (stdout += text) },
+    stderr: { write: (text: string) => (stderr += text) },
+    env: {},
+    // No time passes, so no progress is printed.
+    timers: createManualTimers(),
+  };
+  const code = await runSimulator(words, io);
+  return { code, stdout, stderr };
+}

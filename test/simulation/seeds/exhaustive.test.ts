@@ -1,0 +1,55 @@
+import { expect } from 'chai';
+import { beginSmallWorld } from '../../../tools/simulator/exhaustive/initial-world.js';
+import { explore, type Exploration } from '../../../tools/simulator/exhaustive/explore.js';
+import { runExhaustively } from '../../../tools/simulator/exhaustive/plans.js';
+import type { BreakableRule } from '../../../tools/simulator/model/cluster.js';
+
+describe('a run through all interleavings', () => {
+  it('visits every state of a world whose master is cut off, and finds no violation', () => {
+    const found = go('cut', { faultBudget: { crashes: 0, delays: 1 }, budget: 5000 });
+    expect(found).to.include({ isComplete: true, violation: null });
+    expect(found.states).to.be.above(100);
+  });
+
+  it('finds no violation in the first states of a world whose master is killed, with a crash at any point @long', () => {
+    const found = go('kill', { faultBudget: { crashes: 1, delays: 1 }, budget: 2000 });
+    expect(found).to.include({ isComplete: false, violation: null, states: found.states });
+    expect(found.states).to.be.within(2000, 2100);
+  });
+
+  for (const [rule, loss, shows] of [
+    ['group-state-on-majority', 'kill', 'group-state-before-promotion'],
+    ['persist-before-send', 'kill', 'persist-before-send'],
+    ['fence-before-lease-ends', 'cut', 'one-writer'],
+  ] as const) {
+    it(`finds the steps to a violation when a rule is disabled: ${rule}`, () => {
+      const found = go(loss, { rule, budget: 3000 });
+      expect(found.violation?.rule).to.equal(shows);
+      expect(found.violation?.path[0]).to.equal('the master is lost');
+    });
+  }
+
+  it('stops when its time is over, and reports the number of states for each plan @long', () => {
+    let nowMs = 0;
+    const results = runExhaustively({
+      budget: 100_000,
+      timeoutMs: 60,
+      rules: new Set(),
+      nowMs: () => (nowMs += 1),
+      onProgress: () => undefined,
+    });
+    expect(results.map(({ states }) => states).every((states) => states < 3000)).to.equal(true);
+    expect(results).to.have.length(6);
+  });
+});
+
+interface Given {
+  readonly rule?: BreakableRule;
+  readonly budget: number;
+  readonly faultBudget?: { readonly crashes: number; readonly delays: number };
+}
+
+function go(loss: 'kill' | 'cut', { rule, budget, faultBudget = { crashes: 0, delays: 0 } }: Given): Exploration {
+  const initial = beginSmallWorld(loss, new Set(rule === undefined ? [] : [rule]), faultBudget);
+  return explore({ initial, budget, shouldContinue: () => true });
+}

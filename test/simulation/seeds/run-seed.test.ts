@@ -1,0 +1,134 @@
+import { expect } from 'chai';
+import { runSeed } from '../../../tools/simulator/run-seed.js';
+import { drawScenario, type ScenarioOptions } from '../../../tools/simulator/scenario/scenario.js';
+import { bySuite } from '../../kit/sweeps.js';
+import { ANY_WORLD } from '../../kit/worlds/any-world.js';
+
+describe('a simulated world', () => {
+  // The suite `seeds` tries thousands.
+  for (const [name, worlds, seeds] of [
+    ['leases', {}, 8],
+    ['no leases', { hasLeases: false }, 6],
+    ['arbiters', { hasArbiters: true }, 5],
+    ['synchronous commits', { monitors: 3, isSynchronous: true }, 2],
+    ['synchronous commits and membership changes', { monitors: 3, isSynchronous: true, hasMemberChanges: true }, 2],
+    ['changing settings', { monitors: 3, hasSettingsChanges: true }, 2],
+    ['synchronous commits and changing settings', { monitors: 3, isSynchronous: true, hasSettingsChanges: true }, 2],
+    ['pauses, drains and other policies', { monitors: 3, hasPolicies: true }, 2],
+    ['fencing tokens', { monitors: 3, hasTokens: true }, 2],
+    ['large data', { monitors: 3, hasLargeData: true }, 2],
+    ['a fixed master', { hasFixedMaster: true }, 2],
+    ['the watchdog', { monitors: 3, fence: 'watchdog' }, 3],
+    ['power fencing', { monitors: 3, fence: 'power' }, 3],
+    ['upgrades and downgrades', { hasUpgrades: true }, 8],
+    ['two groups', { monitors: 3, groups: 2 }, 3],
+    ['seven monitors', { monitors: 7 }, 3],
+  ] as const) {
+    it(`violates no rule with ${name}, and recovers`, () => {
+      for (let seed = 1; seed <= bySuite({ short: 1, long: seeds }); seed++) expectNoViolation(seed, worlds);
+    });
+  }
+
+  it('violates no rule in worlds that once exposed a bug @long', () => {
+    for (const seed of [220_000_584, 930_001_977, 930_002_698, 930_003_591, 930_006_578]) expectNoViolation(seed, {});
+    expectNoViolation(202_001_079, { hasMemberChanges: true });
+  });
+
+  for (const [seed, worlds, what] of [
+    [
+      612_265_855,
+      { hasMemberChanges: true },
+      'an old master without a local monitor returns during a membership change',
+    ],
+    [612_267_545, { hasMemberChanges: true }, 'a local monitor starts beside a master that hangs'],
+    [612_254_301, { hasMemberChanges: true }, 'the only voter crashes while it adds a second one'],
+    [612_268_916, {}, 'the master dies soon after an election on slow disks'],
+    [813_001_706, {}, 'the local monitor of the best replica has only just started'],
+    [813_001_710, {}, 'two candidates split the votes on slow links'],
+    [813_007_952, { hasLeases: false }, 'many heartbeats are sent before the first echo comes'],
+    [815_000_479, {}, 'an unfenceable master is cut off while a switchover is rolled back'],
+    [815_000_663, {}, 'a local monitor has not heard that its server was promoted'],
+    [815_002_982, { hasLeases: false }, 'the best replica was cut off until a moment ago'],
+    [815_004_844, { hasLocalActions: true }, 'links get fast again after lost elections'],
+    [817_001_826, {}, 'a host is paused while its master is demoted'],
+    [817_012_562, { hasLeases: false }, 'a master that looks empty has no successor for some time'],
+    [
+      817_016_574,
+      { hasLocalActions: true },
+      'an unfenceable master returns, and only its local monitor could correct it',
+    ],
+    [817_009_399, {}, 'a restarted voter may have promised a long lease'],
+    [817_009_546, {}, 'a local monitor starts beside a replaced master that hangs'],
+    [817_016_861, { hasMemberChanges: true }, 'an old master wakes up while the disk of a voter is full'],
+    [817_018_542, { hasLeases: false }, 'the last report of a new master is from a lineage that it has left'],
+    [
+      901_004_321,
+      { hasMemberChanges: true },
+      'the replica with the most data has lost its link long ago, and the other one was restarted',
+    ],
+    [901_010_680, {}, 'a replica follows before the old master that has the same writes'],
+    [901_013_790, {}, 'one monitor has longer timeouts than the others, and all disks are very slow'],
+    [902_011_177, { hasArbiters: true }, 'the monitor beside the only replica was overloaded, and has exited'],
+    [903_001_406, {}, 'the local monitor has lost its file, and its master does not remember its lineage'],
+    [903_001_985, { hasMemberChanges: true }, 'a single voter adds two hosts right after each other'],
+    [903_018_176, {}, 'a request waits on a monitor that is writing its vote to a very slow disk'],
+    [
+      903_013_235,
+      { hasMemberChanges: true },
+      'the only voter adds a host, and then gets an old group state from a removed one',
+    ],
+    [906_000_185, { hasMemberChanges: true }, 'only the new host remembers that it is being added'],
+    [908_000_515, { hasMemberChanges: true }, 'neither the only voter nor a removed host remembers the new one'],
+    [26_212_468, { isMixed: true }, 'the link of the only local monitor that is not drained has just become slow'],
+    [
+      26_213_338,
+      { isMixed: true },
+      'the quorum is 1, and a monitor was cut off from the master twice before it crashes',
+    ],
+    [27_001_109, { isMixed: true }, 'the master refuses writes, and the only replica could not be unfenced earlier'],
+    [27_102_926, { isMixed: true }, 'the only voter loses its disk, with a group state that nobody else has stored'],
+    [28_000_987, { isMixed: true }, 'an operator asks a monitor that reaches the local monitor only a moment later'],
+    [28_000_660, { isMixed: true }, 'the reply of the local monitor that has promoted its server is lost'],
+    [28_114_651, { isMixed: true }, 'an old master restarts after its successor has lost power and its data'],
+    [28_113_007, { isMixed: true }, 'an old request still waits on a monitor during a switchover'],
+    [28_107_139, { isMixed: true }, 'a switchover starts just after the monitor of a replica has exited'],
+    [28_112_920, { isMixed: true }, 'a synchronous group loses the monitor of a replica, and then its master'],
+    [28_203_670, { isMixed: true }, 'the monitor of a witness has a full disk, and then the master is cut off'],
+    [28_216_646, { isMixed: true }, 'one of two servers wakes up as a master, without its monitor or a watchdog'],
+    [28_306_597, { isMixed: true }, 'a successor loses its monitor and hangs before it is unfenced'],
+    [28_104_838, { isMixed: true }, 'the third loss of a master ends the wait for `confirm_delay`'],
+    [28_117_800, { isMixed: true }, 'the best replica was too slow to be unfenced earlier'],
+    [908_000_582, { hasLeases: false }, 'only one monitor remembers the lineage that the master has left'],
+    [
+      908_002_142,
+      { hasLeases: false },
+      'the monitor of a replica has an old high-water mark, and the others accept the master',
+    ],
+  ] as const) {
+    it(`violates no rule when ${what} @long`, () => expectNoViolation(seed, worlds));
+  }
+
+  it('is deterministic', () => {
+    for (const seed of [3, 14]) {
+      const [first, second] = [0, 1].map(() => runSeed(drawScenario(seed, ANY_WORLD), { isLogged: true }));
+      expect(second).to.deep.equal(first);
+      expect(first?.log.length).to.be.above(20);
+    }
+  });
+
+  it('is not changed by logging', () => {
+    const { log: _log, ...silent } = runSeed(drawScenario(3, ANY_WORLD));
+    expect(runSeed(drawScenario(3, ANY_WORLD), { isLogged: true })).to.deep.include(silent);
+  });
+
+  it('has failovers and acknowledged writes @long', () => {
+    const results = [1, 2, 3, 4, 5, 6].map((seed) => runSeed(drawScenario(seed, ANY_WORLD)));
+    expect(results.reduce((sum, { failovers }) => sum + failovers, 0)).to.be.above(0);
+    expect(results.reduce((sum, { acknowledged }) => sum + acknowledged, 0)).to.be.above(100);
+  });
+});
+
+function expectNoViolation(seed: number, worlds: Partial<ScenarioOptions>): void {
+  const { violation } = runSeed(drawScenario(seed, { ...ANY_WORLD, ...worlds }));
+  expect(violation, `seed ${seed} ${JSON.stringify(worlds)}`).to.equal(null);
+}

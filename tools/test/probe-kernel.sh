@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# Names the first kernel feature that the tests of real servers need and this machine lacks. Requires root.
+set -u
+PATH=$PATH:/usr/sbin:/sbin
+
+probe() {
+  local feature=$1 remedy=$2 error
+  error=$(unshare --net sh -ec "ip link set lo up; $3" 2>&1) && return
+  echo "setup: this kernel has no $feature (${error%%$'\n'*}): $remedy" >&2
+  exit 1
+}
+
+probe 'virtual Ethernet devices' 'run modprobe veth' 'ip link add name probe0 type veth peer name probe1'
+probe 'bridges' 'run modprobe bridge' 'ip link add name probe0 type bridge'
+probe 'nftables' 'run modprobe nf_tables' 'nft add table inet probe; nft add table bridge probe'
+probe 'IPv6' 'boot without ipv6.disable=1' 'ip address add fd00::1/128 dev lo'
