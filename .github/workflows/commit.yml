@@ -18,19 +18,16 @@ jobs:
   check:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
-    container:
-      image: node:20-bookworm
-      options: --privileged --init
+    container: node:20-bookworm
     steps:
       - uses: actions/checkout@v5
-      # Some unit tests have HAProxy and promtool check what Quorate prints for them.
-      - run: node bin/setup --no-build test
+      - run: npm ci
       - run: npm run check
 
   test:
     runs-on: ubuntu-24.04
-    # .ci/run allows the tests 90 minutes after its installations.
-    timeout-minutes: 110
+    # .ci/run allows each of its two parts 40 minutes.
+    timeout-minutes: 85
     container:
       image: node:20-bookworm
       options: --privileged --init

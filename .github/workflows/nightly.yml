@@ -17,10 +17,16 @@ jobs:
       fail-fast: false
       matrix:
         suite:
+          - quick-start
+          - chart
+          - sweeps
+          - variants
+          - install
           - guides
           - packages
           - acceptance
           - engines
+          - conda
           - addresses
           - faults
           - sentinel
