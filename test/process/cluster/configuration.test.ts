@@ -53,6 +53,7 @@ describe('a cluster whose configuration changes while it runs', function () {
       );
     });
     expect(failures).to.deep.equal([]);
+    await run(3, 'config', 'rollback', '1');
   });
 
   it('tells the second of two editors what has changed, and keeps its text', async () => {
