@@ -26,8 +26,13 @@ export class Bed extends Site {
     await this.settle();
   }
 
+  override async recover(): Promise<void> {
+    this.#closeWriters();
+    await super.recover();
+  }
+
   override async close(): Promise<void> {
-    for (const writer of this.#writers) writer.close();
+    this.#closeWriters();
     await super.close();
   }
 
@@ -61,5 +66,9 @@ export class Bed extends Site {
     const writer = new Writer({ monitors, group: GROUP, timers, everyMs: 5, keyPrefix });
     this.#writers.push(writer);
     return writer;
+  }
+
+  #closeWriters(): void {
+    for (const writer of this.#writers.splice(0)) writer.close();
   }
 }

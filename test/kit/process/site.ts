@@ -26,9 +26,9 @@ export class Site {
   readonly #servers = new Map<number, RedisProcess>();
   readonly #monitors = new Map<number, ProcessHandle>();
 
-  /** Hosts are 127.0.5.1, .2 and so on. */
-  constructor({ hosts = 3 } = {}) {
-    this.addresses = Array.from({ length: hosts }, (_, n) => `127.0.5.${n + 1}`);
+  /** Hosts are 127.0.5.1, .2 and so on. A second site of the same test needs another `subnet`. */
+  constructor({ hosts = 3, subnet = 5 } = {}) {
+    this.addresses = Array.from({ length: hosts }, (_, n) => `127.0.${subnet}.${n + 1}`);
   }
 
   address(n: number): string {

@@ -9,7 +9,7 @@ describe('a Redis backup that an arbiter has taken', function () {
   this.timeout(120_000);
   let former: Bed;
   let fresh: Bed;
-  before(() => void ([former, fresh] = [new Bed(), new Bed()]));
+  before(() => void ([former, fresh] = [new Bed(), new Bed({ subnet: 6 })]));
   after(() => Promise.all([former.close(), fresh.close()]));
 
   it('restores the data and the settings on three new hosts', async () => {

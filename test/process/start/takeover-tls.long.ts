@@ -72,7 +72,15 @@ describe('a takeover from Sentinels that use only TLS, with a certificate that n
     }
     await site.server(2).restart();
     const show = () => ts('show', 'server', '--config', site.etc(3, 'quorate.yaml'));
-    await waitFor('a healthy group', async () => (await show()).code === 0, 60_000);
+    await waitFor(
+      'a healthy group',
+      async () => {
+        const { code, stdout, stderr } = await show();
+        if (code !== 0) throw new Error(stdout + stderr);
+        return true;
+      },
+      60_000,
+    );
     expect([await site.master(3), await site.server(2).cli('GET', 'during')]).to.deep.equal([
       site.address(1),
       'takeover',
