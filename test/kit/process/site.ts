@@ -17,8 +17,8 @@ import { waitFor } from '../wait-for.js';
 import { ROOT, ts } from './programs.js';
 
 export const GROUP = 'telemetry';
-/** Also the lease. A fence must succeed within a tenth of it, although other tests share the processors. */
-const DOWN_AFTER_MS = 3000;
+/** The default, and also the lease. A fence must succeed within a tenth of it, although other tests share the processors. */
+const DOWN_AFTER_MS = 5000;
 
 export class Site {
   readonly addresses: readonly string[];

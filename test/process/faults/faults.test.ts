@@ -15,7 +15,7 @@ describe('three hosts with real servers', function () {
 
   before(async () => {
     bed = new Bed();
-    await bed.start({ group: { down_after: '5s' } });
+    await bed.start();
   });
 
   beforeEach(async () => {

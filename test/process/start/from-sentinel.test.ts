@@ -43,7 +43,7 @@ describe('three monitors that replace redis-sentinel', () => {
         quorum: '2',
         'num-slaves': '2',
         'num-other-sentinels': '2',
-        'down-after-milliseconds': '1000',
+        'down-after-milliseconds': '5000',
         'failover-timeout': '180000',
       });
       const replicas = await site.records(n, 'REPLICAS');

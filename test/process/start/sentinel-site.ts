@@ -33,7 +33,7 @@ export class SentinelSite extends Site {
       `dir ${dir}`,
       'protected-mode no',
       `sentinel monitor ${MASTER_NAME} ${this.address(1)} 6379 2`,
-      `sentinel down-after-milliseconds ${MASTER_NAME} 1000`,
+      `sentinel down-after-milliseconds ${MASTER_NAME} 5000`,
       `sentinel failover-timeout ${MASTER_NAME} 10000`,
       `sentinel announce-ip ${endpoint.address}`,
     ];

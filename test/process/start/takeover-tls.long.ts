@@ -70,6 +70,8 @@ describe('a takeover from Sentinels that use only TLS, with a certificate that n
       const { code, output } = await site.replace(n);
       expect(code, output).to.equal(0);
     }
+    // The former master returns unfenced, and is suspended unless it accepts its fence within a tenth of the lease.
+    expect(await ts('config', 'set', 'lease', '30s', '--config', site.etc(3, 'quorate.yaml'))).to.include({ code: 0 });
     await site.server(2).restart();
     const show = () => ts('show', 'server', '--config', site.etc(3, 'quorate.yaml'));
     await waitFor(
