@@ -91,8 +91,7 @@ interface Session extends MochaRun {
 
 async function runTogether(session: Session): Promise<Required<WorkResult>> {
   const { files, mode, compiled, directory, options } = session;
-  // One more than there are processors, because some tests wait for sockets or timers.
-  const jobs = mode === 'parallel' ? ['--parallel', '--jobs', String(availableParallelism() + 1)] : [];
+  const jobs = mode === 'parallel' ? ['--parallel', '--jobs', String(availableParallelism())] : [];
   const tallyFile = join(directory, 'tally');
   const env = { ...options.env, TALLY_FILE: tallyFile };
   const failure = await launch([...commandFor(session, files), ...jobs], { ...options, env });

@@ -38,7 +38,7 @@ interface MochaWork {
 
 /**
  * How the files of a suite share the machine.
- * - `parallel`: in a few processes, each of which takes one file after the other.
+ * - `parallel`: in one process for each processor.
  * - `isolated`: side by side, each in namespaces of its own (`isolate.sh`), without a way to other machines.
  * - `serial`: one after the other, for those that install software or need the machine for themselves.
  */
