@@ -45,7 +45,7 @@ export function mayFollow(state: State, server: ServerId, master: ServerId): boo
  */
 function isLocalMonitorAwaited(state: State, server: ServerId, { isFenced }: ServerReport): boolean {
   const sinceMs = state.corrections.get(server)?.sinceMs ?? state.now;
-  return isFenced === true && !isLocalServer(state, server) && state.now - sinceMs < LOCAL_MONITOR_WAIT_MS;
+  return isFenced !== false && !isLocalServer(state, server) && state.now - sinceMs < LOCAL_MONITOR_WAIT_MS;
 }
 
 /** Whether the server's diverged writes have been saved, or discarded by an operator. */

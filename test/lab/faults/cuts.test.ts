@@ -38,7 +38,9 @@ describe('a master without a majority', () => {
   it('refuses writes within its lease when it is cut off with a client, and is replaced', async () => {
     lab.cut(between([master.number], lab.others(master.number)));
     await expectReplacement();
-    expect(lab.hosts.flatMap(({ dir }) => savedEntriesOf(dir))).not.to.be.empty;
+    // The monitor of the new master reaches the old server before it hears from that host's monitor. Even so, only one of
+    // the two monitors saves the diverged writes.
+    expect(lab.hosts.flatMap(({ dir }) => savedEntriesOf(dir))).to.have.length(1);
     await expectSound(lab);
   });
 

@@ -104,26 +104,31 @@ describe('saving the diverged writes of a returning server', () => {
     expect([...lab.wanted('saveDivergedWrites'), ...lab.wanted('follow')]).to.deep.equal([]);
   });
 
-  it('the master’s local monitor saves the diverged writes of a fenced server only when its local monitor stays absent', () => {
-    const lab = afterReturn(returned(at(1017)), 5);
-    lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
-    const passWithoutLocalMonitor = (ms: number, seen: Parameters<Lab['see']>[1] = returned(at(1017))): void => {
-      for (let passedMs = 0; passedMs < ms; passedMs += 50) {
-        lab.state.peers.set(M(6), { ...peerOf(lab, 6), isLinked: false });
-        lab
-          .hear(7, { ...heartbeatOf(lab) })
-          .see(5, MASTER)
-          .see(6, seen)
-          .pass(50);
-      }
-    };
-    passWithoutLocalMonitor(200);
-    passWithoutLocalMonitor(4000, { kind: 'silent' });
-    passWithoutLocalMonitor(2500);
-    expect([...lab.wanted('saveDivergedWrites'), ...lab.wanted('follow')]).to.deep.equal([]);
-    passWithoutLocalMonitor(1000);
-    expect(lab.wanted('saveDivergedWrites')).to.have.length(1);
-  });
+  for (const [what, report] of [
+    ['a fenced server', returned(at(1017))],
+    ['a replica', strayed(at(1017))],
+  ] as const) {
+    it(`the master’s local monitor saves the diverged writes of ${what} only when its local monitor stays absent`, () => {
+      const lab = afterReturn(report, 5);
+      lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+      const passWithoutLocalMonitor = (ms: number, seen: Parameters<Lab['see']>[1] = report): void => {
+        for (let passedMs = 0; passedMs < ms; passedMs += 50) {
+          lab.state.peers.set(M(6), { ...peerOf(lab, 6), isLinked: false });
+          lab
+            .hear(7, { ...heartbeatOf(lab) })
+            .see(5, MASTER)
+            .see(6, seen)
+            .pass(50);
+        }
+      };
+      passWithoutLocalMonitor(200);
+      passWithoutLocalMonitor(4000, { kind: 'silent' });
+      passWithoutLocalMonitor(2500);
+      expect([...lab.wanted('saveDivergedWrites'), ...lab.wanted('follow')]).to.deep.equal([]);
+      passWithoutLocalMonitor(1000);
+      expect(lab.wanted('saveDivergedWrites')).to.have.length(1);
+    });
+  }
 
   for (const isFenced of [true, false]) {
     it(`without its local monitor ${isFenced ? 'a fenced server follows' : 'an unfenced server has its diverged writes saved'}, if it seems to have no writes of its own`, () => {
