@@ -3,7 +3,7 @@
 import { isEnough, localMonitorOf } from '../members/members.js';
 import { highWaterMarkPeriodMs } from '../members/pace.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { confirmedPosition, furthest, hasDiverged, lagBehind, reachIn } from '../model/position.js';
+import { confirmedPosition, furthest, hasAncestor, hasDiverged, lagBehind, reachIn } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { missingMs, type ServerHealth } from '../state/detector.js';
 import { currentPause } from '../state/pause.js';
@@ -117,6 +117,8 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   const position = health.report?.position ?? null;
   if (!health.isDown || missingMs(health, state.now) > 0 || position === null || !hasLostData(state, health)) return;
   if (isDataReplaced(state)) return;
+  const missed = missedHighWaterMark(state, position);
+  if (missed !== null) return save(state, { highWaterMark: missed });
   if (othersOf(state, health).some((other) => isExpected(state, other))) health.expectedAtMs = state.now;
   const waitedMs = state.now - (health.downSinceMs ?? state.now);
   const isOutvoted = waitedMs > state.config.downAfterMs && isAcceptedByOthers(state, health.server, position);
@@ -128,6 +130,16 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   if (isKnownStale(state, health) || !othersOf(state, health).every(isRestartedToo))
     reportLoss(state, health.server, position);
   save(state, { highWaterMark: position });
+}
+
+/**
+ * The mark of a peer that has seen a promotion which this monitor has missed; null if there is none. By its own mark, this
+ * monitor would take the diverged writes of the former master for writes that the restarted one has lost.
+ */
+function missedHighWaterMark({ peers, record: { highWaterMark } }: State, master: Position): Position | null {
+  if (highWaterMark === null) return null;
+  const marks = [...peers.values()].flatMap(({ heartbeat }) => heartbeat?.highWaterMark ?? []);
+  return marks.find((mark) => hasAncestor(master, mark) && hasAncestor(mark, highWaterMark)) ?? null;
 }
 
 /**

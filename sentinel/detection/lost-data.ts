@@ -8,6 +8,7 @@ import type { ServerHealth } from '../state/detector.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
+import { isReturning } from './activity.js';
 import { canBeHeldBack, isAnswering, lacksData, successors } from './successor.js';
 
 /** If so, a replica that still has the data must be promoted before it resynchronizes from the master. */
@@ -15,7 +16,19 @@ export function hasLostData(state: State, health: ServerHealth): boolean {
   const { report, server } = health;
   if (state.record.groupState?.master !== server || report?.role !== 'master' || isAlone(state)) return false;
   if (lacksData(state, report)) return true;
-  return hasRestarted(state, health) && (isAnotherAhead(state, health) || hasGoneBack(state, health));
+  if (!hasRestarted(state, health)) return false;
+  return isAnotherAhead(state, health) || hasGoneBack(state, health) || awaitsFirstComparison(state, health);
+}
+
+/**
+ * Whether no replica has reported since the master's restart, and one is about to return. The high-water mark is as old as
+ * the master's last report, so only a replica can show that the master has lost later writes.
+ */
+function awaitsFirstComparison(state: State, master: ServerHealth): boolean {
+  if (master.report?.isFenced !== true || !canBeHeldBack(state, master.server)) return false;
+  const [others, restartedAtMs] = [othersOf(state, master), master.restarts?.lastAtMs ?? state.startedAtMs];
+  const isCompared = others.some(({ reportedAtMs }) => reportedAtMs !== null && reportedAtMs >= restartedAtMs);
+  return !isCompared && others.some((other) => isReturning(state, other));
 }
 
 /** Whether the master has lost so little, and its successor so much, that a failover would save nothing. */

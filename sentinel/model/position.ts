@@ -23,8 +23,13 @@ export function lagBehind(reference: Position, position: Position): number | nul
 /** The more advanced position, or the first if they cannot be compared. */
 export function furthest(a: Position | null, b: Position | null): Position | null {
   if (a === null || b === null) return a ?? b;
-  if (b.ancestors.some(({ lineage }) => lineage === a.lineage)) return b;
+  if (hasAncestor(b, a)) return b;
   return (reachIn(a, b) ?? 0) > a.offset ? b : a;
+}
+
+/** Whether the lineage of `position` has forked from that of `earlier`, directly or through others. */
+export function hasAncestor(position: Position, earlier: Position): boolean {
+  return position.ancestors.some(({ lineage }) => lineage === earlier.lineage);
 }
 
 /** Extends the ancestry of `position` with older ancestors from `known`. */

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { inspect, type Effect } from '../../../sentinel/index.js';
 import { isHealthy, writableServers } from '../../../tools/simulator/model/group-health.js';
 import type { ModelServer } from '../../../tools/simulator/model/model-server.js';
+import { injectFault } from '../../../tools/simulator/scenario/faults.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { bySuite } from '../../kit/sweeps.js';
 
@@ -149,6 +150,40 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
     world.server(5).restart();
     world.run(4000);
     expect(writableServers(world)).to.deep.equal([world.server(5).id]);
+  });
+
+  it('waits for a replica while all are restarting, although no monitor has seen the writes that it has lost', () => {
+    const world = started({ lease });
+    const master = Object.assign(world.server(5), { startsFenced: true });
+    world.write(master, UNSAVED);
+    world.run(15);
+    for (const n of [6, 7]) injectFault(world, { kind: 'restartSlowly', n, saveMs: 6000, loadMs: 6000 }, 0);
+    restart(world, master);
+    world.run(5000);
+    expect(inspect(world.state(5)).notes.map(({ kind }) => kind)).to.include('masterStale');
+    world.runUntil('writes', () => writableServers(world).length > 0, 15_000);
+    expect(world.servers.get(writableServers(world)[0] ?? master.id)?.position.offset).to.equal(SAVED + UNSAVED);
+  });
+
+  it('is not held back for the diverged writes of its predecessor by a monitor that has missed its promotion', () => {
+    const world = started({ lease });
+    const { highWaterMark } = world.state(6).record;
+    world.network.cut(5);
+    world.write(world.server(5), UNSAVED);
+    const master = world.server(6);
+    world.runUntil('a successor', () => master.isWritable, 5000);
+    world.run(2000);
+    world.kill(6);
+    const host = world.host(6);
+    host.disk &&= { ...host.disk, highWaterMark };
+    world.killServer(6);
+    world.server(7).priority = 0;
+    world.run(500);
+    world.network.heal();
+    master.startsFenced = true;
+    master.restart();
+    world.start(6);
+    world.runUntil('writes', () => master.isWritable, 8000);
   });
 
   it('accepts writes immediately after two lossless restarts while its replicas are down', () => {

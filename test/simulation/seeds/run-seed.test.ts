@@ -32,6 +32,7 @@ describe('a simulated world', () => {
   it('violates no rule in worlds that once exposed a bug @long', () => {
     for (const seed of [220_000_584, 930_001_977, 930_002_698, 930_003_591, 930_006_578]) expectNoViolation(seed, {});
     expectNoViolation(202_001_079, { hasMemberChanges: true });
+    for (const seed of [6, 37]) expectNoViolation(seed, { monitors: 3, hasLargeData: true });
   });
 
   for (const [seed, worlds, what] of [
