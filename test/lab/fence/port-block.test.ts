@@ -8,7 +8,9 @@ import { Watchdog } from '../../../src/host/fence/watchdog.js';
 import { WatchdogProgram } from '../../../src/host/fence/watchdog-program.js';
 import { openLineCoprocess, type LineCoprocess } from '../../../src/platform/processes/coprocess.js';
 import { launcherFor } from '../../../src/platform/processes/launcher.js';
+import { uptimeAfter } from '../../../src/platform/processes/uptime.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { describePacketFilter } from '../../kit/contract/packet-filter-contract.js';
 import { listLog } from '../../kit/list-log.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Wire } from '../../kit/lab/namespace.js';
@@ -64,14 +66,27 @@ describe('a port block', function () {
     return output.trim() === 'PONG';
   };
   const whoReaches = async (address: string): Promise<string[]> => {
-    const all = [
-      ['monitor', await reaches(wire.near, address)],
-      ['other user', await reaches(wire.near, address, NOBODY)],
-      ['other host', await reaches(wire.far, address)],
-    ] as const;
-    return all.filter(([, does]) => does).map(([who]) => who);
+    const does = await Promise.all([
+      reaches(wire.near, address),
+      reaches(wire.near, address, NOBODY),
+      reaches(wire.far, address),
+    ]);
+    return EVERYBODY.filter((_, index) => does[index]);
   };
   const EVERYBODY = ['monitor', 'other user', 'other host'];
+
+  describePacketFilter(() => {
+    const program = openOn(wire.near);
+    return {
+      server: SERVER4,
+      uptimeAfter,
+      ask: async (request) => {
+        const answer = await program.ask(request, 20_000);
+        return answer.isAnswered ? answer.line : 'no answer';
+      },
+      whoReaches: async () => (await whoReaches('10.99.0.1')).filter((who) => who !== 'other user'),
+    };
+  });
 
   for (const [server, address, other] of [
     [SERVER4, '10.99.0.1', 'fd99::1'],

@@ -9,11 +9,13 @@ import type { ModelServer } from '../../../tools/simulator/model/model-server.js
 import { Network } from '../../../tools/simulator/model/network.js';
 import { SeededRandom } from '../../../tools/simulator/model/seeded-random.js';
 import { modelEngineOf } from '../../../tools/simulator/whole/model-engine.js';
+import { answer } from '../../../tools/simulator/whole/packet-filter.js';
 import { SimulatedProcess } from '../../../tools/simulator/whole/process.js';
 import { Servers } from '../../../tools/simulator/whole/servers.js';
 import { VirtualClock } from '../../../tools/simulator/whole/virtual-clock.js';
 import { describeContracts } from '../../kit/contract/contracts.js';
 import type { ContractServer } from '../../kit/contract/engine-contract.js';
+import { describePacketFilter } from '../../kit/contract/packet-filter-contract.js';
 
 const HOSTS = [1, 2, 3, 4];
 const MONITOR_HOST = 4;
@@ -82,6 +84,21 @@ describe('the model of Redis', () => {
     const host = { clock, network, servers, owner: new SimulatedProcess(clock, MONITOR_HOST) };
     return (modelEngineOf('redis', host) as LedKind).open(SETTINGS, { clientName: 'quorate-test', timers });
   }
+
+  describe('behind the model of the packet filter', () =>
+    describePacketFilter(() => {
+      const server = servers.start(1);
+      return {
+        server: server.id,
+        uptimeAfter: (ms) => String((clock.nowMs() + ms) / 1000),
+        ask: (request) => Promise.resolve(answer(1, servers, request)),
+        whoReaches: () =>
+          Promise.resolve([
+            ...(servers.isOpenToMonitor(1, server) ? ['monitor'] : []),
+            ...(servers.isOpenTo(2, server) ? ['other host'] : []),
+          ]),
+      };
+    }));
 
   describeContracts(
     redisKind,

@@ -19,7 +19,8 @@ export function openPrograms(owner: SimulatedProcess, servers: Servers): Coproce
   };
 }
 
-function answer(n: number, servers: Servers, request: string): string {
+/** The reply of the program on host `n` to one request line. */
+export function answer(n: number, servers: Servers, request: string): string {
   const [verb = '', ...words] = request.split(' ');
   const local = servers.all().filter((server) => server.n === n);
   if (verb === 'list') return `done ${local.flatMap(({ id, isBlocked }) => (isBlocked ? id : [])).join(' ')}`;
