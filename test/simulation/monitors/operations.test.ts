@@ -11,7 +11,7 @@ describe('commands that overlap each other and faults', function () {
   this.timeout(120_000);
 
   for (let seed = 1; seed <= bySuite({ short: 1, long: 10 }); seed++) {
-    it(`never leave two masters, and a cluster that recovers: seed ${seed}`, async () => {
+    it(`leave one master, every replicated write and a cluster that recovers: seed ${seed}`, async () => {
       const { violation, succeeded, trace } = await runOperations(seed);
       expect(violation, trace.slice(-60).join('\n')).to.equal(null);
       expect(succeeded).to.be.above(0);

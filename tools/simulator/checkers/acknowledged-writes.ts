@@ -9,17 +9,19 @@ import { configsOf } from '../model/timeouts.js';
 import { Violation } from '../model/violation.js';
 import { isNewer, newestGroupState } from '../model/voters.js';
 
+type Group = Pick<Cluster, 'servers' | 'excuse'>;
+
 /** Records every write that a server has acknowledged to a client. */
 export class Ledger {
-  readonly observer: Observer = { onWrite: (server) => this.#record(server) };
-  readonly #cluster: Cluster;
+  readonly observer: Observer = { onWrite: (server) => this.record(server) };
+  readonly #cluster: Group;
   readonly #writes: Mark[] = [];
   /** The latest write that all servers have had at the same time. */
   #replicated: (Mark & { readonly origin: string }) | null = null;
   /** The origins of the servers that restarted empty. */
   readonly #emptyOrigins = new Set<string>();
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Group) {
     this.#cluster = cluster;
   }
 
@@ -48,7 +50,8 @@ export class Ledger {
     throw new Violation('acknowledged-writes', text);
   }
 
-  #record(server: ModelServer): void {
+  /** Call it after each write that the server has acknowledged. */
+  record(server: ModelServer): void {
     const previous = this.#writes.at(-1);
     if (previous !== undefined && [...this.#cluster.servers.values()].every((each) => isHeldBy(each, previous))) {
       this.check(server);

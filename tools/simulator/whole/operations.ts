@@ -2,8 +2,9 @@
 // the cluster must become healthy with the commands that an operator would use.
 
 import { errorMessage, EXIT } from '../../../src/platform/errors.js';
+import { Ledger } from '../checkers/acknowledged-writes.js';
 import { Violation } from '../model/violation.js';
-import { SimulatedSite } from './site.js';
+import { PORT, SimulatedSite } from './site.js';
 
 export interface OperationsResult {
   /** The commands that were run, and how many of them succeeded. */
@@ -76,6 +77,10 @@ export async function runOperations(seed: number): Promise<OperationsResult> {
   return { ...run.counts, violation, trace: run.close() };
 }
 
+function refuseExcuse(excuse: string): never {
+  throw new Violation('acknowledged-writes', `whole monitors have no excuse ${excuse}`);
+}
+
 class OperationsRun {
   readonly counts = { commands: 0, succeeded: 0, faults: 0 };
   readonly #site: SimulatedSite;
@@ -88,9 +93,10 @@ class OperationsRun {
     const site = this.#site;
     site.startServers(HOSTS, CACHE_PORT);
     await site.form();
-    this.#keepWriting();
+    const ledgers = [PORT, CACHE_PORT].map((port) => this.#keepWriting(port));
     await Promise.all([this.#issueCommands(), this.#issueCommands(), this.#injectFaults()]);
     await this.#recover();
+    for (const checkMaster of ledgers) checkMaster();
   }
 
   close(): readonly string[] {
@@ -98,10 +104,17 @@ class OperationsRun {
     return this.#site.cluster.trace();
   }
 
-  #keepWriting(): void {
+  /** @returns a function that throws if the master on this port lacks a write that all its servers once had */
+  #keepWriting(port: number): () => void {
     const { clock, servers } = this.#site.cluster;
-    for (const server of servers.all()) servers.write(server);
-    clock.after(WRITE_EVERY_MS, () => this.#keepWriting());
+    const group = HOSTS.map((n) => this.#site.server(n, port));
+    const ledger = new Ledger({ servers: new Map(group.map((each) => [each.id, each])), excuse: refuseExcuse });
+    const write = (): void => {
+      for (const server of group) if (servers.write(server) !== null) ledger.record(server);
+      clock.after(WRITE_EVERY_MS, write);
+    };
+    write();
+    return () => group.filter(({ isWritable }) => isWritable).forEach((master) => ledger.check(master));
   }
 
   /** One operator, who waits for each command. A refusal is no violation. */

@@ -13,7 +13,7 @@ import type { ModelServer } from '../model/model-server.js';
 import { SimulatedCluster, type ClusterOptions, type CommandResult } from './cluster.js';
 
 const GROUP = 'telemetry';
-const PORT = 6379;
+export const PORT = 6379;
 const WAIT_MS = 60_000;
 
 export class SimulatedSite {
