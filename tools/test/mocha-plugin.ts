@@ -20,6 +20,15 @@ prototype.run = function (this: Mocha.Runner, ...args) {
   return run.apply(this, args);
 };
 
+const load = Reflect.get(Mocha.prototype, 'loadFilesAsync');
+
+/** A worker of --parallel loads one file at a time, as an isolated run does. */
+Mocha.prototype.loadFilesAsync = async function (this: Mocha, ...args) {
+  const [startMs, [file, ...others]] = [performance.now(), this.files];
+  await load.apply(this, args);
+  if (file !== undefined && others.length === 0) write({ kind: 'time', file, ms: performance.now() - startMs });
+};
+
 function listen(runner: Mocha.Runner): void {
   let startMs = 0;
   runner.on('pass', () => write({ kind: 'passed' }));

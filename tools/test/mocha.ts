@@ -9,11 +9,13 @@ import {
   openSync,
   readFileSync,
   rmSync,
+  writeFileSync,
   writeSync,
 } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { ROOT } from '../root.js';
 import { compile, type Compiled } from './compile.js';
 import { launch, type LaunchOptions } from './launch.js';
 import { capacityOfThisMachine, runSideBySide } from './side-by-side.js';
@@ -39,7 +41,7 @@ export interface Tally {
 
 export interface FileTime {
   readonly file: string;
-  /** The tests and their hooks, without the loading of the file. */
+  /** The tests and their hooks. It includes the loading of the file, except in a serial suite. */
   readonly ms: number;
   /** The processor time of all its processes. It is known only for an isolated file. */
   readonly cpuMs?: number;
@@ -59,8 +61,7 @@ const TALLY_LINE = z.union([
 export type TallyLine = z.infer<typeof TALLY_LINE>;
 
 const MOCHA = 'node_modules/mocha/bin/mocha.js';
-/** Those of .mocharc.json, without tsx. */
-const SETTINGS = ['--no-config', '--timeout', '60000', '--forbid-only', '--exit'];
+const SETTINGS = '.mocharc.json';
 const PLUGIN = 'tools/test/mocha-plugin.ts';
 const ISOLATE = 'tools/test/isolate.sh';
 const NOTHING: Tally = { passed: 0, failed: 0, skipped: 0, files: [] };
@@ -73,6 +74,9 @@ export async function runMocha(run: MochaRun, options: LaunchOptions): Promise<R
   // Servers run as other users, and keep their files below it.
   chmodSync(directory, 0o755);
   try {
+    // Compiled tests need no tsx.
+    const settings = z.looseObject({}).parse(JSON.parse(readFileSync(join(ROOT, SETTINGS), 'utf8')));
+    writeFileSync(join(directory, SETTINGS), JSON.stringify({ ...settings, import: [] }));
     const session = { ...run, compiled, directory, options };
     const { failure, tally } = run.mode === 'isolated' ? await runIsolated(session) : await runTogether(session);
     return { failure: failure ?? hiddenFailure(tally), tally };
@@ -126,8 +130,8 @@ async function runAlone(session: Session, file: string, prefix: string): Promise
   return { failure, tally: { ...tally, files: tally.files.map((time) => ({ ...time, cpuMs })) } };
 }
 
-function commandFor({ node, flags, compiled }: Session, files: readonly string[]): CommandLine {
-  const mocha = [MOCHA, ...SETTINGS, '--require', compiled.moduleOf(PLUGIN), ...flags];
+function commandFor({ node, flags, compiled, directory }: Session, files: readonly string[]): CommandLine {
+  const mocha = [MOCHA, '--config', join(directory, SETTINGS), '--require', compiled.moduleOf(PLUGIN), ...flags];
   return [...node, '--enable-source-maps', ...mocha, ...files.map(compiled.moduleOf)];
 }
 
