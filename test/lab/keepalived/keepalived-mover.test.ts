@@ -7,9 +7,11 @@ import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { KeepalivedHosts } from './keepalived-hosts.js';
+import { SOON_MS } from '../../kit/soon.js';
 
 const ADVERT_MS = 100;
-const TIMEOUT_MS = 1000;
+/** For a request that must fail. It is longer than a takeover. */
+const GIVE_UP_MS = 1000;
 const LONG_MS = 60_000;
 
 describe('virtual addresses that the real keepalived moves', function () {
@@ -51,7 +53,7 @@ describe('virtual addresses that the real keepalived moves', function () {
     return mover;
   }
 
-  const claim = (name: string, forMs = LONG_MS) => on(name).claim(timers.nowMs() + forMs, TIMEOUT_MS);
+  const claim = (name: string, forMs = LONG_MS) => on(name).claim(timers.nowMs() + forMs, SOON_MS);
 
   it('appear on the host that claims them', async () => {
     expect(await claim('a')).to.deep.equal({ isDone: true });
@@ -59,30 +61,30 @@ describe('virtual addresses that the real keepalived moves', function () {
   });
 
   it('are gone from the old host when its release ends, and appear on the new one', async () => {
-    expect(await on('a').release(TIMEOUT_MS)).to.deep.equal({ isDone: true });
+    expect(await on('a').release(SOON_MS)).to.deep.equal({ isDone: true });
     expect(await hosts.holders()).to.deep.equal([]);
     expect(await claim('b')).to.deep.equal({ isDone: true });
     expect(await hosts.holders()).to.deep.equal(['b']);
   });
 
   it('stay on a host that may have them', async () => {
-    expect(await claim('a'))
+    expect(await on('a').claim(timers.nowMs() + LONG_MS, GIVE_UP_MS))
       .to.have.property('reason')
       .that.includes('keepalived did not add 10.98.0.100/32');
     expect(await hosts.holders()).to.deep.equal(['b']);
-    await on('a').release(TIMEOUT_MS);
+    await on('a').release(SOON_MS);
   });
 
   it('are removed from a host when its lease expires', async () => {
     expect(await claim('b', 500)).to.deep.equal({ isDone: true });
-    await waitFor('nobody holds the address', () => !hosts.isHeldBy('b'), 2000);
+    await waitFor('nobody holds the address', () => !hosts.isHeldBy('b'));
     expect(await hosts.holders()).to.deep.equal([]);
   });
 
   it('stay on a host if keepalived was killed there, and are reported as still present', async () => {
     expect(await claim('b')).to.deep.equal({ isDone: true });
     await hosts.kill(1);
-    expect(await on('b').release(TIMEOUT_MS))
+    expect(await on('b').release(GIVE_UP_MS))
       .to.have.property('reason')
       .that.includes('keepalived did not remove 10.98.0.100/32: check that it is running');
     expect(await hosts.holders()).to.deep.equal(['b']);
@@ -90,7 +92,7 @@ describe('virtual addresses that the real keepalived moves', function () {
 
   it('are removed when keepalived is started there again', async () => {
     hosts.start('b', ADVERT_MS);
-    await waitFor('nobody holds the address', () => !hosts.isHeldBy('b'), 5000);
-    expect(await on('b').release(TIMEOUT_MS)).to.deep.equal({ isDone: true });
+    await waitFor('nobody holds the address', () => !hosts.isHeldBy('b'));
+    expect(await on('b').release(SOON_MS)).to.deep.equal({ isDone: true });
   });
 });

@@ -1,18 +1,26 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
-import { chmodSync, copyFileSync, existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { uptimeAfter } from '../../../src/platform/processes/uptime.js';
-import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { SOON_MS } from '../../kit/soon.js';
 
-/** /proc/uptime has two decimal places. */
-const COARSE_MS = 15;
-/** The delay that is allowed on a busy machine. */
-const LATE_MS = 1000;
+/** The program may be preempted between reading the clock and going to sleep. */
+const OVERSLEEP_SECONDS = 1;
+/** For a deadline before which the test must take another step. */
+const LATER_MS = 3000;
 const NOBODY = 65534;
 
 describe('quorate-hold', () => {
@@ -53,19 +61,32 @@ describe('quorate-hold', () => {
     renameSync(`${file}.new`, file);
   }
 
-  /** @returns the time in the command, on the clock of the test */
-  async function order(afterMs: number): Promise<number> {
-    const dueMs = timers.nowMs() + afterMs;
-    const line = `${uptimeAfter(afterMs)}\n`;
-    child.stdin.write(line);
-    await waitFor('the order to be confirmed', () => said.endsWith(line));
-    return dueMs;
+  /** Sends one command for each delay, in one write. @returns the last deadline, in seconds of /proc/uptime */
+  async function order(...delaysMs: readonly number[]): Promise<number> {
+    const deadlines = delaysMs.map(uptimeAfter);
+    const lines = `${deadlines.join('\n')}\n`;
+    child.stdin.write(lines);
+    await waitFor('the order to be confirmed', () => said.endsWith(lines));
+    return Number(deadlines.at(-1));
   }
 
+  const isAsleep = (): boolean => !hasEnded() && readFileSync(`/proc/${child.pid}/stat`, 'utf8').includes(') S ');
+  const uptime = (): number => Number(uptimeAfter(0));
+
+  /** A busy machine may keep the program waiting for a processor, but cannot make it sleep beyond its deadline. */
+  async function expectAt(deadline: number, what: string, isDone: () => boolean): Promise<void> {
+    let hasOverslept = false;
+    await waitFor(what, () => {
+      hasOverslept ||= uptime() > deadline + OVERSLEEP_SECONDS && isAsleep() && !isDone();
+      return isDone();
+    });
+    expect(uptime()).to.be.at.least(deadline);
+    expect(hasOverslept, 'asleep after the deadline').to.equal(false);
+  }
+  const expectGoneAt = (deadline: number) => expectAt(deadline, 'the file to be removed', () => !existsSync(file));
+
   it('removes the file at the given time, not before, and waits for the next command', async () => {
-    const dueMs = await order(300);
-    await gone();
-    expect(timers.nowMs() - dueMs).to.be.within(-COARSE_MS, LATE_MS);
+    await expectGoneAt(await order(300));
     put('1\n');
     await order(100);
     await gone();
@@ -73,34 +94,30 @@ describe('quorate-hold', () => {
   });
 
   it('follows only the latest command', async () => {
-    await order(1000);
-    const dueMs = await order(1400);
-    await gone();
-    expect(timers.nowMs() - dueMs).to.be.within(-COARSE_MS, LATE_MS);
+    await order(60_000);
+    await expectGoneAt(await order(100, 600));
   });
 
   it('removes a file that was replaced, as long as its monitor runs', async () => {
-    await order(1000);
+    await order(LATER_MS);
     put('1\n');
     await gone();
   });
 
   it('removes the file after its monitor has exited, and then exits', async () => {
-    const dueMs = await order(300);
+    const deadline = await order(300);
     child.stdin.end();
-    await gone();
-    expect(timers.nowMs() - dueMs).to.be.within(-COARSE_MS, LATE_MS);
+    await expectGoneAt(deadline);
     await ended();
     expect([child.exitCode, complaint]).to.deep.equal([0, '']);
   });
 
   it('does not remove a file that another monitor has written since then', async () => {
-    const dueMs = await order(1200);
+    const deadline = await order(LATER_MS);
     child.stdin.end();
-    await waitFor('it to have heard of the end', () => timers.nowMs() > dueMs - 600);
+    await waitFor('it to have heard of the end', () => child.stdin.writableFinished && isAsleep());
     put('1\n');
-    await ended();
-    expect(timers.nowMs() - dueMs).to.be.within(-COARSE_MS, LATE_MS);
+    await expectAt(deadline, 'its end', hasEnded);
     expect(existsSync(file)).to.equal(true);
   });
 

@@ -196,9 +196,8 @@ describe('the fencer', () => {
     await client.ping();
     await server.kill('SIGSTOP');
     const written = client.set('key', 'x').then(String, () => 'lost');
-    const beganAtMs = systemTimers.nowMs();
-    done(await fencer.fence(server.id, { ...FENCE, askMs: 0.45 * TIMEOUT_MS }));
-    expect(systemTimers.nowMs() - beganAtMs).to.be.below(TIMEOUT_MS);
+    // A method counts as done only if it ends before its share of the timeout.
+    done(await fencer.fence(server.id, { ...FENCE, askMs: 100, timeoutMs: 10_000 }));
     expect(bed.methods()).to.deep.equal(['refuse failed', 'kill done']);
     await server.kill('SIGCONT');
     expect(await written).to.equal('lost');
@@ -407,10 +406,9 @@ describe('the fencer', () => {
     const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
     const hanging = { ...nodeFileSystem, writeDurably: () => new Promise<void>(() => undefined) };
     const { fencer } = await bed.start(server, hanging);
-    const beganAtMs = systemTimers.nowMs();
-    const timeoutMs = 5000;
-    done(await fencer.fence(server.id, { askMs: timeoutMs / 2, timeoutMs }));
-    expect(systemTimers.nowMs() - beganAtMs).to.be.below(timeoutMs / 4);
+    // The disk gets a tenth of the timeout. A refusal that waited for a quarter would be reported as failed.
+    done(await fencer.fence(server.id, { askMs: 5000, timeoutMs: 20_000 }));
+    expect(bed.methods()).to.deep.equal(['refuse done', 'disconnect done']);
     done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('3/7');
   });
