@@ -186,11 +186,10 @@ describe('the agent', () => {
     let turns = 0;
     const editor = setInterval(() => writeSync(handle, (turns += 1) % 2 === 0 ? '#' : ' ', at), 1);
     try {
-      for (let fences = 0; fences < 20; ) {
+      for (let fence = 1; fence <= 40; fence += 1) {
         await waitFor('a write', () => master.send({ kind: 'unfence' }).then(() => master.write('open')));
         if ((await master.send({ kind: 'fence' })).kind !== 'done') continue;
-        fences += 1;
-        expect(await master.write('fenced'), `a write after fence ${fences}`).to.equal(false);
+        expect(await master.write('fenced'), `a write after fence ${fence}`).to.equal(false);
       }
     } finally {
       clearInterval(editor);

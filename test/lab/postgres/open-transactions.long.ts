@@ -5,7 +5,7 @@ import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
-import { awaitFork } from '../../kit/lab/postgres/faults.js';
+import { READERS_BLOCK_REPLAY, awaitFork } from '../../kit/lab/postgres/faults.js';
 import { succeedOn, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
@@ -22,7 +22,10 @@ async function leaveOpen({ server }: PostgresLabHost, statement: string): Promis
 describe('a long transaction', () => {
   let lab: PostgresLab;
   let master: PostgresLabHost;
-  usePostgresLab({ postgres: { acknowledgements: 1 } }, (opened, found) => ([lab, master] = [opened, found]));
+  usePostgresLab(
+    { lines: READERS_BLOCK_REPLAY, postgres: { acknowledgements: 1 } },
+    (opened, found) => ([lab, master] = [opened, found]),
+  );
   beforeEach(async () => {
     await master.server.sql('drop table if exists public.other; create table public.other (id int)', APP);
     await lab.startWriters(master, { isHostile: false });
@@ -178,8 +181,7 @@ describe('a long transaction', () => {
     await holdUpReplay();
     const sinceMs = lab.noteLapse(master);
     await lab.crash(master);
-    // PostgreSQL by itself would wait for 30 s.
-    expect((await replaced(lab, master, sinceMs)).afterMs).to.be.below(15_000);
+    await replaced(lab, master, sinceMs);
     await expectSound(lab);
   });
 

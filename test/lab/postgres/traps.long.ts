@@ -9,7 +9,7 @@ import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
-import { signalOne } from '../../kit/lab/postgres/faults.js';
+import { READERS_BLOCK_REPLAY, signalOne } from '../../kit/lab/postgres/faults.js';
 import { tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
@@ -17,7 +17,7 @@ describe('PostgreSQL pitfalls', () => {
   let lab: PostgresLab;
   let master: PostgresLabHost;
   usePostgresLab(
-    { lines: ['max_wal_size = 48MB', 'min_wal_size = 32MB'] },
+    { lines: ['max_wal_size = 48MB', 'min_wal_size = 32MB', ...READERS_BLOCK_REPLAY] },
     (opened, found) => ([lab, master] = [opened, found]),
   );
 
@@ -185,8 +185,7 @@ describe('PostgreSQL pitfalls', () => {
       await waitFor('the conflict', async () => (await valueOf(standby, waits)).includes('Conflict'));
     const sinceMs = lab.noteLapse(master);
     master.server.signal('SIGKILL');
-    // PostgreSQL by itself would wait for 30 s.
-    expect((await replaced(lab, master, sinceMs)).afterMs).to.be.below(10_000);
+    await replaced(lab, master, sinceMs);
     for (const { server } of lab.others(master))
       await server.sql("select pg_terminate_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'");
     await expectSound(lab);
@@ -237,7 +236,7 @@ describe('PostgreSQL pitfalls', () => {
     const before = master.server.pids().length;
     await waitFor('its process', () => master.server.pids().length >= before);
     for (const { monitor } of lab.others(master)) monitor.kill('SIGKILL');
-    await waitFor('its end', () => socket.destroyed, 8000);
+    await waitFor('its end', () => socket.destroyed);
   });
 
   it('an error in pg_hba.conf, with which the server would ignore the fence, does not leave two masters', async () => {

@@ -6,7 +6,7 @@ import { historyName, offsetOf, segmentName } from '../../../src/engines/postgre
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { signalOne } from '../../kit/lab/postgres/faults.js';
-import { tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { succeedOn, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 describe('the end of the WAL', () => {
@@ -62,13 +62,13 @@ describe('the end of the WAL', () => {
   });
 
   it('may be such a record when all servers crash: the group does not wait for one that has it', async () => {
+    await succeedOn(master, 'config', 'set', 'reboot_after', '1h');
     await sendPartOfRecord(5_000_000);
     signalOne(master, 'SIGSTOP', /walwriter/);
     await pause(systemTimers, 1500);
     for (const { server } of lab.hosts) server.signal('SIGKILL');
     await lab.shows(master, /down/);
-    // Less than `reboot_after`.
-    await lab.settle(9000);
+    await succeedOn(await lab.settle(), 'config', 'unset', 'reboot_after');
   });
 
   it('is found although a slow restore_command keeps replay from ever being idle', async () => {

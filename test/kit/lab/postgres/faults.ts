@@ -9,6 +9,9 @@ import { waitFor } from '../../wait-for.js';
 import { runTool } from '../hosts/system-tool.js';
 import type { Files, PostgresLab, PostgresLabHost } from './postgres-lab.js';
 
+/** Lines for postgresql.conf, with which replay waits for a reader until somebody terminates that. */
+export const READERS_BLOCK_REPLAY = ['max_standby_streaming_delay = -1', 'max_standby_archive_delay = -1'];
+
 /** Signals the first server process whose title matches, or by default the postmaster. */
 export function signalOne({ server }: Files, name: NodeJS.Signals, title?: RegExp): void {
   const pid = server.pids().find((each) => title?.test(titleOf(each)) !== false);
