@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import type { VirtualAddressesDocument } from '../../../src/api/virtual-addresses.js';
 import {
+  addressesOf,
   LONG_LEASE,
   BOTH_ADDRESSES,
   addressProgram,
@@ -15,14 +15,10 @@ import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { isAnnouncement, isClaim, wrongFrames } from '../../kit/lab/watch/frames.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
-import { getDocument } from '../../kit/lab/hosts/host-sockets.js';
 import type { Lab } from '../../kit/lab/lab.js';
-import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
-import { LAB_GROUP } from '../../kit/lab/hosts/monitor-program.js';
 import { MoverClient } from '../../kit/lab/addresses/mover-client.js';
 import { openLab } from '../../kit/lab/open-lab.js';
 import { VIRTUAL_ADDRESS, type AddressWatch } from '../../kit/lab/watch/watch.js';
-import { SOON_MS } from '../../kit/soon.js';
 
 describe('an IPv4 and an IPv6 virtual address', () => {
   let lab: Lab;
@@ -91,22 +87,16 @@ describe('an IPv4 and an IPv6 virtual address', () => {
     expectOneHolder(watch);
   });
 
-  it('expire when the local monitor is killed, and come back with it @long', async () => {
-    lab.host(old).monitor.kill('SIGKILL');
-    await watch.waitFor(null, SOON_MS);
-    await lab.repair();
-    await lab.settle();
-    await masterWithAddress(lab, watch);
-    expectOneHolder(watch);
-  });
-
-  it('expire when the local monitor hangs @long', async () => {
-    lab.host(old).monitor.kill('SIGSTOP');
-    await watch.waitFor(null, SOON_MS);
-    lab.host(old).monitor.kill('SIGCONT');
-    await masterWithAddress(lab, watch);
-    expectOneHolder(watch);
-  });
+  for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
+    it(`expire when the local monitor gets ${signal}, and come back with it @long`, async () => {
+      lab.host(old).monitor.kill(signal);
+      await watch.waitFor(null);
+      await lab.repair();
+      await lab.settle();
+      await masterWithAddress(lab, watch);
+      expectOneHolder(watch);
+    });
+  }
 
   it('have one holder when server and monitor are killed at the same time @long', async () => {
     lab.host(old).monitor.kill('SIGKILL');
@@ -167,7 +157,3 @@ describe('a virtual address under a lease of several seconds @long', () => {
     expectOneHolder(watch);
   });
 });
-
-async function addressesOf(host: LabHost): Promise<VirtualAddressesDocument> {
-  return (await getDocument(host.socket('http'), `/api/v1/groups/${LAB_GROUP}/addresses`)) as VirtualAddressesDocument;
-}

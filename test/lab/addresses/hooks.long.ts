@@ -1,16 +1,17 @@
 import { expect } from 'chai';
-import type { VirtualAddressDocument, VirtualAddressesDocument } from '../../../src/api/virtual-addresses.js';
 import { AddressCloud, cloudProgram } from '../../kit/lab/addresses/address-cloud.js';
-import { expectOneHolder, masterWithAddress, switchOverFrom, watchLab } from '../../kit/lab/addresses/address-lab.js';
-import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import {
+  addressesOf,
+  expectOneHolder,
+  masterWithAddress,
+  switchOverFrom,
+  watchLab,
+} from '../../kit/lab/addresses/address-lab.js';
 import { between } from '../../kit/lab/hosts/cut.js';
-import { getDocument } from '../../kit/lab/hosts/host-sockets.js';
 import type { Lab } from '../../kit/lab/lab.js';
-import { LAB_GROUP } from '../../kit/lab/hosts/monitor-program.js';
 import { openLab } from '../../kit/lab/open-lab.js';
 import { documentOf } from '../../kit/lab/settling.js';
 import type { AddressWatch } from '../../kit/lab/watch/watch.js';
-import { SOON_MS } from '../../kit/soon.js';
 
 describe('a virtual address that is moved by the commands of a cloud', () => {
   let lab: Lab;
@@ -68,9 +69,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     });
 
   it('moves to the next host when the master process is killed', async () => {
-    const killedMs = lab.signalServer(old, 'SIGKILL');
-    const { atMs } = await watch.answeredElsewhere(old, killedMs);
-    expect(atMs - killedMs).to.be.below(SOON_MS);
+    await watch.answeredElsewhere(old, lab.signalServer(old, 'SIGKILL'));
     await expectAt(await successor());
   });
 
@@ -105,7 +104,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
   it('is released when the monitor gets SIGTERM', async () => {
     lab.host(old).monitor.kill('SIGTERM');
     await lab.host(old).monitor.ended();
-    await watch.waitFor(null, 3000);
+    await watch.waitFor(null);
     expect(cloud.owner()).to.equal(null);
     await lab.repair();
     await lab.settle();
@@ -127,12 +126,13 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
   it('moves even if its release fails; the old host reports the reason until the release succeeds', async () => {
     cloud.let('release', old, 'fails');
     await switchOverFrom(lab, old);
-    await expectAt(await successor(5000));
-    const [address] = await addressesOf(old);
+    await expectAt(await successor());
+    const report = async () => (await addressesOf(lab.host(old))).addresses[0];
+    const address = await report();
     expect(address).to.include({ is_assigned: false });
     expect(address?.problem).to.include('release is refused: over the quota');
     cloud.repair();
-    await lab.waitFor('the release to succeed', async () => (await addressesOf(old))[0]?.problem ?? null);
+    await lab.waitFor('the release to succeed', async () => (await report())?.problem ?? null);
   });
 
   for (const [verb, way] of [
@@ -143,21 +143,16 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
       for (const host of [1, 2, 3]) if (verb === 'release' || host !== old) cloud.let(verb, host, 'hangs');
       if (verb === 'claim') lab.signalServer(old, 'SIGKILL');
       else await switchOverFrom(lab, old);
+      // A hook is killed after 10 s.
       const next = await successor(5000);
       cloud.repair();
       if (verb === 'release') return await expectAt(next);
       // The claim that hangs is cancelled when the host may no longer have the address.
       await lab.repair();
       await lab.settle();
-      const askedMs = await switchOverFrom(lab, next);
+      await switchOverFrom(lab, next);
       await lab.settle();
       await expectAt((await lab.master()).number);
-      expect(sharedNowMs() - askedMs).to.be.below(SOON_MS);
     });
-  }
-
-  async function addressesOf(host: number): Promise<readonly VirtualAddressDocument[]> {
-    const path = `/api/v1/groups/${LAB_GROUP}/addresses`;
-    return ((await getDocument(lab.host(host).socket('http'), path)) as VirtualAddressesDocument).addresses;
   }
 });

@@ -90,13 +90,10 @@ describe('a host that leads groups of all kinds, from the profiles,', function (
     ]);
     await waitFor('the clients', () => fleet.log(4, 'clients').match(/ writes\n/g)?.length === (plan.hasMongo ? 4 : 3));
     expect(volumes.write('before')).to.equal(true);
-    const beganMs = Date.now();
-    const said = await fleet.order(2, 'drain', fleet.address(1));
-    const tookMs = Date.now() - beganMs;
+    await fleet.order(2, 'drain', fleet.address(1));
     await pause(systemTimers, 3000);
     await clients.stop(60_000);
     const seen = fleet.log(4, 'clients').trim().split('\n').at(-1) ?? '';
-    process.stdout.write(`${said}${tookMs} ms; the clients: ${seen}\n`);
     for (const [kind, each] of Object.entries(JSON.parse(seen))) expect(each, kind).to.include({ lost: 0 });
     expect([work.refused(), work.pieces().at(-1)?.host, volumes.exported()]).to.deep.equal([[], fleet.address(2), [2]]);
     for (const [name, address] of Object.entries(ADDRESSES))

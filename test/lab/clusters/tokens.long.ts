@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
-import { median } from '../../../tools/bench/report.js';
 import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { Work } from '../../kit/fleet/work.js';
 import { between } from '../../kit/lab/hosts/cut.js';
@@ -22,7 +21,7 @@ describe('the leaders of an application group', () => {
     const start = (n: number) =>
       fleet.run(n, GROUP, '--url', `http://${fleet.address(n)}:8080/`, '--', ...work.command(n, 8080));
     const wrappers = await Promise.all(HOSTS.map(start));
-    const faults = Object.entries<(n: number, pid: number) => unknown>({
+    const faults = Object.values<(n: number, pid: number) => unknown>({
       'program killed': (_n, pid) => process.kill(pid, 'SIGKILL'),
       'ts run killed': (n) => wrappers[n - 1]?.kill('SIGKILL'),
       'both hang': (n, pid) => (wrappers[n - 1]?.kill('SIGSTOP'), process.kill(pid, 'SIGSTOP')),
@@ -30,27 +29,20 @@ describe('the leaders of an application group', () => {
       'monitor hangs': (n) => fleet.monitors.get(n)?.kill('SIGSTOP'),
       'host cut off': (n) => fleet.network?.cut(between([n], HOSTS)),
     });
-    const times = new Map(faults.map(([name]) => [name, [] as number[]]));
     for (let round = 0; round < ROUNDS; round += 1) {
       await fleet.settle(GROUP);
       // A monitor votes only one lease after its start.
       await pause(systemTimers, 1000);
-      const [name = '', befall] = faults[round % faults.length] ?? [];
+      const befall = faults[round % faults.length];
       const { host, token, pid } = work.pieces().at(-1) ?? (await work.after(0));
-      const sinceMs = Date.now();
       befall?.(fleet.addresses.indexOf(host) + 1, pid);
       await pause(systemTimers, 300);
-      times.get(name)?.push((await work.after(token)).atUnixMs - sinceMs);
+      await work.after(token);
       fleet.network?.cut([]);
       for (const each of [...wrappers, ...fleet.monitors.values()]) each.kill('SIGCONT');
       await pause(systemTimers, 100);
       await Promise.all([...wrappers, ...fleet.monitors.values()].map((each) => each.restart()));
     }
-    for (const [name, each] of times)
-      process.stdout.write(
-        `      ${name}: another one works after ${median(each)} ms (${Math.min(...each)}-${Math.max(...each)})\n`,
-      );
-    process.stdout.write(`      ${work.pieces().length} pieces of work, ${work.refused().length} with an old token\n`);
     expect(work.refused()).to.deep.equal([]);
   });
 });

@@ -1,6 +1,9 @@
 // Monitor configurations and assertions for lab tests with a virtual address.
 
 import { expect } from 'chai';
+import type { VirtualAddressesDocument } from '../../../../src/api/virtual-addresses.js';
+import { getDocument } from '../hosts/host-sockets.js';
+import type { LabHost } from '../hosts/lab-host.js';
 import { overlapsOf } from '../watch/holdings.js';
 import { sharedNowMs } from '../clients/client-plan.js';
 import { wrongFrames } from '../watch/frames.js';
@@ -45,6 +48,11 @@ export async function masterWithAddress(lab: Lab, watch: AddressWatch): Promise<
   });
   await watch.waitForAnswers(master);
   return master;
+}
+
+/** The virtual addresses as the monitor of a host reports them. */
+export async function addressesOf(host: LabHost): Promise<VirtualAddressesDocument> {
+  return (await getDocument(host.socket('http'), `/api/v1/groups/${LAB_GROUP}/addresses`)) as VirtualAddressesDocument;
 }
 
 /** Fails if two hosts held the same address, or if a host announced one that it did not hold. */
