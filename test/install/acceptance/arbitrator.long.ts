@@ -150,7 +150,7 @@ describe('the arbitrator profile, with a Galera database,', function () {
 
   it('does not take over from a master that is back within the minute', async () => {
     await master.run('systemctl stop poller');
-    await shows(slave, 'appliance', /It will be replaced if it stays down/);
+    await shows(slave, 'appliance', /Members ready: 2\/3[^]*It will be replaced if it stays down/);
     await sleep(CONFIRM_DELAY_MS / 4);
     await master.run('systemctl start poller');
     await polls(master);

@@ -149,16 +149,6 @@ describe('virtual address management, on a real kernel', () => {
     });
   }
 
-  it('resets an idle connection before it removes the address, so that the client notices', async () => {
-    const [mover, other] = [await start(1), await start(2)];
-    await mover.claim(5000);
-    await mover.ask({ do: 'serve' });
-    expect(await other.ask({ do: 'connect', address: ADDRESS })).to.deep.equal({ isConnected: true });
-    const ended = other.next();
-    await mover.release();
-    expect(await ended).to.equal('ECONNRESET');
-  });
-
   for (const address of [ADDRESS, 'fd77::100']) {
     it(`leaves no connection to ${address} open when it releases the address`, async () => {
       const isIpv6 = address.includes(':');
@@ -272,7 +262,7 @@ describe('virtual address management, on a real kernel', () => {
     expect((await mover.findings()).join()).to.include('outside the subnets of eth0 (10.77.0.1/24');
   });
 
-  it('needs no privileges other than CAP_NET_ADMIN and CAP_NET_RAW', async () => {
+  it('resets an idle connection before it removes the address, with only CAP_NET_ADMIN and CAP_NET_RAW', async () => {
     const rights = '-all,+net_admin,+net_raw';
     const nobody = ['--reuid=65534', '--regid=65534', '--clear-groups', '--no-new-privs'];
     const held = [`--bounding-set=${rights}`, `--inh-caps=${rights}`, `--ambient-caps=${rights}`];
@@ -282,7 +272,7 @@ describe('virtual address management, on a real kernel', () => {
     const other = await start(2);
     expect(await mover.claim(5000)).to.deep.equal({ isDone: true });
     await mover.ask({ do: 'serve' });
-    await other.ask({ do: 'connect', address: ADDRESS });
+    expect(await other.ask({ do: 'connect', address: ADDRESS })).to.deep.equal({ isConnected: true });
     const ended = other.next();
     expect((await mover.report())[0]).to.include({ isHere: true, problem: null });
     expect(await mover.release()).to.deep.equal({ isDone: true });

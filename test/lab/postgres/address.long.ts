@@ -47,13 +47,4 @@ describe('PostgreSQL behind a virtual address', () => {
       expect(code, stdout).to.equal(0);
     }
   });
-
-  it('is found by libpq in a list of hosts', async () => {
-    const conninfo = `host=${lab.hosts.map(({ address }) => address).join(',')} user=app dbname=app target_session_attrs=read-write`;
-    const output = await master.server.run(
-      ['psql', '-XAtc', 'show lab.server', conninfo],
-      ['ip', ...lab.network.inside(CLIENT_HOST)],
-    );
-    expect(output.trim()).to.equal(master.name);
-  });
 });

@@ -33,17 +33,6 @@ describe('the profile of a master, a slave and an arbitrator', () => {
   }
   const lastToken = (): number => work.pieces().at(-1)?.token ?? 0;
 
-  it('does nothing when the master is back within the delay', async () => {
-    const { master } = await start([1, 2, 3], 60_000);
-    await fleet.shows(3, GROUP, /\.5 master \.5 \.6 ACTIVE.*\n\.6 slave \.5 - ACTIVE[^]*Members ready: 3\/3/);
-    await master.stop(3000);
-    await fleet.shows(3, GROUP, /Members ready: 2\/3[^]*It will be replaced if it stays down for/);
-    const token = lastToken();
-    await master.restart();
-    expect((await work.after(token)).host).to.equal(fleet.address(1));
-    expect(await fleet.settle(GROUP)).to.equal(1);
-  });
-
   it('takes over after the delay, and keeps the master FAILED until ts rejoin', async () => {
     const { master } = await start([1, 2, 3]);
     const killedMs = Date.now();
