@@ -290,9 +290,7 @@ describe('the agent', () => {
     await promote(next);
     await ahead.files.sql('select pg_wal_replay_pause()');
     await master.files.sql("insert into public.orders (item) values ('late')");
-    const [{ end = '' } = {}] = await master.files.sql('select pg_current_wal_flush_lsn() as end');
-    const query = `select where pg_last_wal_receive_lsn() >= '${end}'`;
-    await waitFor('the WAL', async () => (await ahead.files.sql(query)).length > 0);
+    await ahead.receivesAllOf(master);
     await master.close();
     const [files, server] = [new Map<string, Buffer>(), ahead.attach()];
     const copied = copyInto(files, server, { master: next.id }).finally(() => void server.close());

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
-import { openPostgresLab, tsOn, type Files, type PostgresLab } from '../../kit/lab/postgres/postgres-lab.js';
+import { warningsOn, openPostgresLab, type Files, type PostgresLab } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 describe('misconfigured PostgreSQL hosts', function () {
@@ -19,8 +19,6 @@ describe('misconfigured PostgreSQL hosts', function () {
     lab.close();
   });
 
-  const check = async (host: Files): Promise<string> =>
-    (await tsOn(host, 'check', 'config', `${host.dir}/quorate.yaml`)).stderr;
   const settingsOf = ({ server }: Files): string => {
     const files = [server.hbaFile, join(server.dataDir, 'postgresql.auto.conf')];
     return `${createHash('sha256')
@@ -43,8 +41,8 @@ describe('misconfigured PostgreSQL hosts', function () {
       first,
       /10.77.0.2:5432: it belongs to a different cluster than 10.77.0.1:5432.*10.77.0.3:5432: \S+ is not empty, but contains no database/,
     );
-    expect(await check(second)).to.include('belongs to a different cluster than 10.77.0.1:5432');
-    expect(await check(third)).to.include('is not empty, but contains no database');
+    expect(await warningsOn(second)).to.include('belongs to a different cluster than 10.77.0.1:5432');
+    expect(await warningsOn(third)).to.include('is not empty, but contains no database');
     await lab.writers.start('beside', { on: 1, servers: lab.servers.slice(0, 1) });
     const { endedMs: sinceMs } = await lab.writers.acknowledged('beside');
     await lab.writers.acknowledged('beside', ({ endedMs }) => endedMs > sinceMs + 3000);
@@ -64,7 +62,7 @@ describe('misconfigured PostgreSQL hosts', function () {
     const first = lab.host(1);
     const [pid] = first.server.pids();
     await lab.shows(first, /It needs a restart for listen_addresses, wal_log_hints.*allow_restart/);
-    expect(await check(first)).to.match(
+    expect(await warningsOn(first)).to.match(
       /wal_log_hints = on \(without it an old master cannot be rewound.*restart it afterwards/,
     );
     expect(first.server.pids()[0]).to.equal(pid);
@@ -96,8 +94,8 @@ describe('misconfigured PostgreSQL hosts', function () {
     writeFileSync(first.server.hbaFile, rules);
     await first.server.run(['pg_ctl', 'reload', '-D', first.server.dataDir]);
     await lab.settle();
-    expect(await check(first)).to.include('has logical slots that a failover would lose: feed');
-    expect(await check(lab.host(2)))
+    expect(await warningsOn(first)).to.include('has logical slots that a failover would lose: feed');
+    expect(await warningsOn(lab.host(2)))
       .to.include('is missing the files of installed extensions: elsewhere')
       .and.include('would reject clients that 10.77.0.1:5432 accepts: host shop shop 10.9.0.0');
   });
@@ -123,7 +121,7 @@ describe('misconfigured PostgreSQL hosts', function () {
     runTool('sh', ['-c', `cat /dev/zero > ${filler}; true`]);
     lab.untilRepaired(() => rmSync(filler));
     const { next } = await replaced(lab, master, sinceMs);
-    expect(await check(master)).to.match(/low on disk space|is not running/);
+    expect(await warningsOn(master)).to.match(/low on disk space|is not running/);
     await lab.writers.acknowledged(
       'following',
       ({ server, endedMs }) => server === next.name && endedMs > sharedNowMs() - 100,

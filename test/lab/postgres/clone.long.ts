@@ -19,6 +19,7 @@ import { waitFor } from '../../kit/wait-for.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { useAgentGroups, type AgentGroup } from '../../kit/lab/postgres/agent-group.js';
 import type { AgentHost } from '../../kit/lab/postgres/agent-host.js';
+import { promote } from '../../kit/lab/postgres/commands.js';
 
 const MB = 1024 * 1024;
 const slowly = (rate: string) => ({ pg_basebackup: `set -- --no-sync --max-rate=${rate} "$@"` });
@@ -35,7 +36,6 @@ const SUMS = `select (select sum(hashtext(n || text)) from public.still) as stil
 
 describe('a clone of PostgreSQL', () => {
   const groupOf = useAgentGroups();
-  const inWorkDir = ({ files }: AgentHost, name: string): string => join(`${files.dataDir}.quorate`, name);
   const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
   const fileOf = async ({ files }: AgentHost, table: string): Promise<string> =>
     (await files.sql(`select pg_relation_filepath('public.${table}') as path`))[0]?.['path'] ?? '';
@@ -47,7 +47,7 @@ describe('a clone of PostgreSQL', () => {
     const master = await group.startMaster(TABLES);
     await master.files.sql('vacuum freeze');
     const [standby, file] = [await group.beginClone(group.hosts[1], master), await fileOf(master, 'still')];
-    await waitFor('most of the table', () => sizeOf(inWorkDir(standby, `clone/${file}`)) > 40 * MB, 30_000);
+    await waitFor('most of the table', () => sizeOf(standby.inWorkDir(`clone/${file}`)) > 40 * MB, 30_000);
     await standby.killAgent();
     expect(readdirSync(standby.files.dataDir)).to.deep.equal([]);
     return [master, standby];
@@ -88,9 +88,9 @@ describe('a clone of PostgreSQL', () => {
     const group = groupOf({ before: slowly('20M') });
     const [master, standby] = await interruptClone(group);
     const [still, doomed] = [await fileOf(master, 'still'), await fileOf(master, 'doomed')];
-    const damaged = inWorkDir(standby, `clone/${still}`);
+    const damaged = standby.inWorkDir(`clone/${still}`);
     writeFileSync(damaged, readFileSync(damaged).fill(0, 3 * MB, 3 * MB + 8192), { flag: 'r+' });
-    writeFileSync(inWorkDir(standby, `clone/${doomed}`), 'left over');
+    writeFileSync(standby.inWorkDir(`clone/${doomed}`), 'left over');
     await master.files.sql("update public.still set text = 'changed' where n = 1; drop table public.doomed");
     await master.files.sql('checkpoint');
     await group.beginClone(standby, master);
@@ -113,8 +113,7 @@ describe('a clone of PostgreSQL', () => {
     const successor = await group.beginClone(group.hosts[2], master);
     await successor.answers();
     await master.close();
-    for (const kind of ['promote', 'unfence'] as const)
-      expect(await successor.send({ kind })).to.deep.equal({ kind: 'done' });
+    await promote(successor);
     await group.beginClone(standby, successor);
     await expectSameData(successor, standby);
     expect(amountOf(standby, 'reusedBytes')).to.be.above(38 * MB);
@@ -127,7 +126,7 @@ describe('a clone of PostgreSQL', () => {
     const standby = await group.beginClone(group.hosts[1], master);
     await standby.answers();
     await standby.close();
-    writeFileSync(inWorkDir(standby, 'unusable'), '');
+    writeFileSync(standby.inWorkDir('unusable'), '');
     await master.files.sql('update public.busy set count = 1');
     await group.beginClone(standby, master);
     await expectSameData(master, standby);
@@ -140,17 +139,16 @@ describe('a clone of PostgreSQL', () => {
       const master = await group.startMaster(TABLES);
       const [standby, successor] = [group.hosts[1], await group.beginClone(group.hosts[2], master)];
       await successor.answers();
-      const file = inWorkDir(standby, `clone/${await fileOf(master, 'still')}`);
-      mkdirSync(inWorkDir(standby, 'clone'), { recursive: true });
+      const file = standby.inWorkDir(`clone/${await fileOf(master, 'still')}`);
+      mkdirSync(standby.inWorkDir('clone'), { recursive: true });
       const { uid, gid } = statSync(standby.files.dataDir);
-      for (const name of ['.', 'clone']) chownSync(inWorkDir(standby, name), uid, gid);
+      for (const name of ['.', 'clone']) chownSync(standby.inWorkDir(name), uid, gid);
       await master.killAgent();
       await group.beginClone(standby, master);
       await waitFor('a part of the table', () => sizeOf(file) > 2 * MB, 30_000);
       master.files.signal(signal);
       expect(readdirSync(standby.files.dataDir)).to.deep.equal([]);
-      for (const kind of ['promote', 'unfence'] as const)
-        expect(await successor.send({ kind })).to.deep.equal({ kind: 'done' });
+      await promote(successor);
       await standby.send({ kind: 'follow', master: successor.id, mayDiscard: false });
       await expectSameData(successor, standby);
       expect(amountOf(standby, 'reusedBytes')).to.be.above(MB);
@@ -171,13 +169,12 @@ describe('a clone of PostgreSQL', () => {
     await linkWal(master);
     await master.startAgent();
     await master.answers();
-    for (const kind of ['promote', 'unfence'] as const)
-      expect(await master.send({ kind })).to.deep.equal({ kind: 'done' });
+    await promote(master);
     const standby = await group.beginClone(group.hosts[1], master);
     await expectSameData(master, standby);
     const target = await linkWal(standby);
     writeFileSync(join(target, 'stale'), '');
-    writeFileSync(inWorkDir(standby, 'unusable'), '');
+    writeFileSync(standby.inWorkDir('unusable'), '');
     await master.files.sql('delete from public.keys; update public.busy set count = 1');
     await group.beginClone(standby, master);
     await expectSameData(master, standby);
@@ -199,7 +196,7 @@ describe('a clone of PostgreSQL', () => {
   it('starts over if the master has a loop of links', async () => {
     const [master, standby] = await groupOf().startPair();
     await standby.close();
-    writeFileSync(inWorkDir(standby, 'unusable'), '');
+    writeFileSync(standby.inWorkDir('unusable'), '');
     symlinkSync('.', join(master.files.dataDir, 'pg_twophase', 'loop'));
     await standby.startAgent();
     await standby.send({ kind: 'follow', master: master.id, mayDiscard: false });
@@ -220,8 +217,7 @@ describe('a clone of PostgreSQL', () => {
     await master.write('last');
     await waitFor('the last row', () => standby.has('last'));
     await master.close();
-    for (const kind of ['promote', 'unfence'] as const)
-      expect(await standby.send({ kind })).to.deep.equal({ kind: 'done' });
+    await promote(standby);
     expect(await standby.write('next')).to.equal(true);
   });
 
@@ -249,9 +245,9 @@ describe('a clone of PostgreSQL', () => {
   it('is removed if it is no longer needed', async () => {
     const [, standby] = await groupOf().startPair();
     await standby.killAgent();
-    mkdirSync(inWorkDir(standby, 'clone'));
+    mkdirSync(standby.inWorkDir('clone'));
     await standby.startAgent();
-    await waitFor('the removal', () => !existsSync(inWorkDir(standby, 'clone')));
+    await waitFor('the removal', () => !existsSync(standby.inWorkDir('clone')));
   });
 
   it('does not write into a tablespace that has other files', async () => {
@@ -264,12 +260,12 @@ describe('a clone of PostgreSQL', () => {
     // All hosts of this test share their files, so the standby finds those of the master there.
     const standby = await group.beginClone(group.hosts[1], master);
     await waitFor('the refusal', () => standby.agentLog().includes(`the tablespace ${location} is not empty`));
-    mkdirSync(inWorkDir(standby, 'clone'));
-    chownSync(inWorkDir(standby, 'clone'), master.files.owner.uid, master.files.owner.gid);
+    mkdirSync(standby.inWorkDir('clone'));
+    chownSync(standby.inWorkDir('clone'), master.files.owner.uid, master.files.owner.gid);
     const refusals = (): number => standby.agentLog().split('is not empty').length;
     const before = refusals();
     await waitFor('a refusal to continue', () => refusals() > before + 1);
-    expect(readdirSync(inWorkDir(standby, 'clone'))).to.deep.equal([]);
+    expect(readdirSync(standby.inWorkDir('clone'))).to.deep.equal([]);
   });
 
   it('acknowledges no commit while it is incomplete', async () => {

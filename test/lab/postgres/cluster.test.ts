@@ -2,7 +2,13 @@ import { expect } from 'chai';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
-import { succeedOn, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import {
+  warningsOn,
+  succeedOn,
+  tsOn,
+  type PostgresLab,
+  type PostgresLabHost,
+} from '../../kit/lab/postgres/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 describe('one PostgreSQL with stock settings, and two empty directories', () => {
@@ -12,7 +18,7 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
   usePostgresLab(
     {
       prepare: async ([first]) => {
-        if (first !== undefined) plan = (await tsOn(first, 'check', 'config', `${first.dir}/quorate.yaml`)).stderr;
+        if (first !== undefined) plan = await warningsOn(first);
       },
     },
     (opened, found) => ([lab, master] = [opened, found]),
@@ -28,7 +34,7 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
       expect(plan).to.include(part);
     }
     expect(master.number).to.equal(1);
-    expect((await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`)).stderr).to.equal('');
+    expect(await warningsOn(master)).to.equal('');
     expect(await master.server.sql("select rolsuper from pg_roles where rolname = 'quorate'")).to.deep.equal([
       { rolsuper: 'f' },
     ]);
@@ -45,7 +51,6 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
 
   it('name what a switchover would leave behind, and print no command @long', async () => {
     const next = lab.host(2);
-    const check = async () => (await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`)).stderr;
     const dryRun = async () => (await tsOn(lab.host(3), 'switchover', next.address, '--dry-run')).stdout;
     const run = async (...queries: readonly string[]) => {
       for (const query of [...queries, 'select pg_reload_conf()']) await master.server.sql(query, APP);
@@ -60,7 +65,7 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
       "alter system set work_mem = '7MB'",
     );
     await waitFor('the table in the preview', async () => (await dryRun()).includes('emptied: app.public.cache.'));
-    const [preview, warnings] = [await dryRun(), await check()];
+    const [preview, warnings] = [await dryRun(), await warningsOn(master)];
     await run('drop table public.cache', 'alter system reset restore_command', 'alter system reset work_mem');
     expect(preview)
       .to.match(/These settings .*: restore_command, work_mem\./)

@@ -7,7 +7,6 @@ import type { AgentHost } from '../../kit/lab/postgres/agent-host.js';
 
 describe('the agent and the data directory', () => {
   const groupOf = useAgentGroups();
-  const inWorkDir = ({ files }: AgentHost, name: string): string => join(`${files.dataDir}.quorate`, name);
   const controlOf = ({ files }: AgentHost): Buffer => readFileSync(join(files.dataDir, 'global', 'pg_control'));
   const problemOf = async (host: AgentHost): Promise<string> => {
     const status = await host.send({ kind: 'status', group: null });
@@ -36,7 +35,7 @@ describe('the agent and the data directory', () => {
   it('keeps another database that has taken the place of half-rewound data', async () => {
     const [master, standby] = await groupOf().startPair();
     await standby.close();
-    writeFileSync(inWorkDir(standby, 'unusable'), '');
+    writeFileSync(standby.inWorkDir('unusable'), '');
     empty(standby);
     await initDatabase(standby);
     await standby.files.start();

@@ -98,11 +98,8 @@ describe('PostgreSQL pitfalls that the agent handles by itself', () => {
     for (const key of ['first', 'second'])
       await master.write(key).then(() => master.files.sql('select pg_switch_wal()'));
     await master.write('last');
-    const [{ file, lsn } = {}] = await master.files.sql(
-      'select lsn, pg_walfile_name(lsn) as file from pg_current_wal_flush_lsn() as lsn',
-    );
-    const hasAll = `select where pg_last_wal_receive_lsn() >= '${lsn}'`;
-    await waitFor('the WAL', async () => (await standby.files.sql(hasAll)).length > 0);
+    const [{ file } = {}] = await master.files.sql('select pg_walfile_name(pg_current_wal_flush_lsn()) as file');
+    await standby.receivesAllOf(master);
     const obstacle = join(standby.files.home, 'obstacle');
     writeFileSync(obstacle, '');
     const command = `sleep 0.1; while test %f = ${file} -a -e ${obstacle}; do sleep 0.1; done; false`;
@@ -154,10 +151,7 @@ describe('PostgreSQL pitfalls that the agent handles by itself', () => {
     await paused.files.sql('select pg_wal_replay_pause()');
     await master.files.sql("select pg_create_restore_point('here')");
     await master.write('last');
-    const [{ lsn } = {}] = await master.files.sql('select pg_current_wal_flush_lsn() as lsn');
-    const hasAll = `select where pg_last_wal_receive_lsn() >= '${lsn}'`;
-    for (const { files } of [paused, targeted])
-      await waitFor('the WAL', async () => (await files.sql(hasAll)).length > 0);
+    for (const host of [paused, targeted]) await host.receivesAllOf(master);
     await paused.reports('its pause', ({ concerns }) => concerns?.[0]?.word === 'replay paused');
     await targeted.reports('its target', ({ isUnpromotable }) => isUnpromotable === true);
     expect(JSON.stringify(await targeted.send({ kind: 'promote' }))).to.include('has recovery_target_name set');

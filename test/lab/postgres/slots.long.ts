@@ -8,6 +8,7 @@ import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { startOn } from '../../kit/lab/hosts/lab-host.js';
 import {
+  warningsOn,
   CLIENT_HOST,
   tsOn,
   type Files,
@@ -178,7 +179,7 @@ describe('a logical failover slot on PostgreSQL 18, which needs micromamba', () 
   it('is recommended in place of a plain logical slot, which a switchover would leave behind', async () => {
     await master.server.sql("select pg_create_logical_replication_slot('plain', 'test_decoding')", APP);
     const preview = (await tsOn(master, 'switchover', '--dry-run')).stdout;
-    const warnings = (await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`)).stderr;
+    const warnings = await warningsOn(master);
     await master.server.sql("select pg_drop_replication_slot('plain')", APP);
     expect(preview).to.match(/has no usable copy of these replication slots.*plain\./);
     expect(warnings).to.include('has logical slots that a failover would lose: plain');

@@ -6,7 +6,13 @@ import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { awaitFork, dropNewConnections } from '../../kit/lab/postgres/faults.js';
-import { tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import {
+  warningsOn,
+  succeedOn,
+  tsOn,
+  type PostgresLab,
+  type PostgresLabHost,
+} from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 let lab: PostgresLab;
@@ -118,8 +124,7 @@ describe('PostgreSQL with acknowledgements: 1', () => {
     master.server.signal('SIGKILL');
     await lab.shows(behind, /no replica can be promoted.*acknowledged writes may exist only on.*--accept-loss 1/);
     expect(await behind.server.sql('select pg_is_in_recovery() as is')).to.deep.equal([{ is: 't' }]);
-    const { code, stdout, stderr } = await tsOn(behind, 'failover', '--accept-loss', '1');
-    expect(code, stdout + stderr).to.equal(0);
+    await succeedOn(behind, 'failover', '--accept-loss', '1');
     await lab.repair();
     expect((await lab.settle()).name).to.equal(behind.name);
   });
@@ -130,8 +135,7 @@ describe('PostgreSQL with acknowledgements: 1', () => {
       [0, /^$/],
       [1, /^ANY 1 /],
     ] as const) {
-      const { code, stdout, stderr } = await tsOn(master, 'config', 'set', 'postgres.acknowledgements', `${count}`);
-      expect(code, stdout + stderr).to.equal(0);
+      await succeedOn(master, 'config', 'set', 'postgres.acknowledgements', `${count}`);
       await waitFor(`${count} synchronous standbys`, async () => {
         const [row] = await master.server.sql('show synchronous_standby_names');
         return names.test(String(row?.['synchronous_standby_names']));
@@ -142,9 +146,9 @@ describe('PostgreSQL with acknowledgements: 1', () => {
 
   it('names a role whose commits wait for no standby', async () => {
     await master.server.sql(`alter role ${APP} set synchronous_commit = off`);
-    const { stderr } = await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`);
+    const warnings = await warningsOn(master);
     await master.server.sql(`alter role ${APP} reset synchronous_commit`);
-    expect(stderr).to.include(`synchronous_commit is local or off for: role ${APP}`);
+    expect(warnings).to.include(`synchronous_commit is local or off for: role ${APP}`);
   });
 
   it('lets commits wait without a standby, even after a reset of the setting, and reports it', async () => {

@@ -10,8 +10,9 @@ import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { READERS_BLOCK_REPLAY, signalOne } from '../../kit/lab/postgres/faults.js';
-import { tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { warningsOn, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
+import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 
 describe('PostgreSQL pitfalls', () => {
   let lab: PostgresLab;
@@ -22,7 +23,7 @@ describe('PostgreSQL pitfalls', () => {
   );
 
   const valueOf = async ({ server }: PostgresLabHost, query: string, database = APP): Promise<string> =>
-    Object.values((await server.sql(query, database))[0] ?? {})[0] ?? '';
+    firstValue(await server.sql(query, database)) ?? '';
   const timelineOf = (host: PostgresLabHost) =>
     valueOf(host, 'select substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)');
   const isRunning = (host: PostgresLabHost, text: string) => async () =>
@@ -244,9 +245,7 @@ describe('PostgreSQL pitfalls', () => {
     const { hbaFile } = master.server;
     appendFileSync(hbaFile, 'nonsense\n');
     lab.untilRepaired(() => writeFileSync(hbaFile, readFileSync(hbaFile, 'utf8').replace('nonsense\n', '')));
-    expect((await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`)).stderr).to.include(
-      'pg_hba.conf has errors',
-    );
+    expect(await warningsOn(master)).to.include('pg_hba.conf has errors');
     await replaced(lab, master, lab.cutOff(master));
     await expectSound(lab);
   });

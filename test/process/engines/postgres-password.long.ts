@@ -3,19 +3,15 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { using } from '../../../src/engines/postgres/host/connect.js';
 import { openSession } from '../../../src/engines/postgres/sql/session.js';
-import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { findPostgres, PostgresHost, POSTGRES_PORT } from '../../../tools/local-hosts/postgres/postgres-host.js';
-import { writeRows } from '../../../tools/local-hosts/postgres/row-writer.js';
-import type { ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
+import { POSTGRES_PORT } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { Fleet } from '../../kit/fleet/fleet.js';
-import { ROOT } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { PostgresPair } from '../../kit/fleet/postgres-pair.js';
 
 describe('the password file of a PostgreSQL group', function () {
   this.timeout(120_000);
   let fleet: Fleet;
-  let hosts: PostgresHost[];
-  const agents: ProcessHandle[] = [];
+  let pair: PostgresPair;
   const passwordFile = () => join(fleet.dir, 'password');
 
   /** Replaces the file, as configuration management does. The agent's user cannot read it. */
@@ -26,33 +22,15 @@ describe('the password file of a PostgreSQL group', function () {
   }
 
   before(async () => {
-    fleet = new Fleet();
+    pair = new PostgresPair((fleet = new Fleet()));
     setPassword('first');
-    const servers = fleet.addresses.slice(0, 2);
-    hosts = servers.map(
-      (address, place) =>
-        new PostgresHost({
-          dir: fleet.home(place + 1),
-          binDir: findPostgres(),
-          lines: [`listen_addresses = '${address}'`],
-        }),
-    );
-    await hosts[0]?.create();
-    const auth = { password_file: passwordFile() };
-    await fleet.startMonitors((n) => [{ ...hosts[(n - 1) % 2]?.groupKeys(), name: 'orders', servers, auth }]);
-    for (const n of [1, 2])
-      agents.push(await fleet.start(n, 'agent', [join(ROOT, 'bin/quorate-postgres'), '--config', fleet.configFile(n)]));
-    await fleet.settle('orders', 90_000);
+    await pair.hosts[0].create();
+    await pair.supervise((host) => ({ ...host.groupKeys(), auth: { password_file: passwordFile() } }));
   });
   afterEach(function () {
     fleet?.explain(this.currentTest);
   });
-  after(async () => {
-    await fleet.stop();
-    for (const host of hosts) host.signal('SIGQUIT');
-    await waitFor('the exit of the servers', () => hosts.every((host) => host.pids().length === 0));
-    await fleet.close();
-  });
+  after(() => pair.close());
 
   it('takes effect for the role, the standby and the monitors without a restart', async () => {
     setPassword('second');
@@ -68,13 +46,7 @@ describe('the password file of a PostgreSQL group', function () {
 
   it('is rotated without a failed write, and every login works while that is interrupted', async () => {
     setPassword('second');
-    const outcomes: string[] = [];
-    const control = new AbortController();
-    const servers = [{ host: fleet.address(1), port: POSTGRES_PORT }];
-    const plan = { servers, key: 'rotation', everyMs: 20, timeoutMs: null, isHostile: false, timers };
-    const writing = writeRows({ ...plan, onRow: ({ outcome }) => outcomes.push(outcome) }, control.signal);
-    try {
-      await waitFor('a first write', () => outcomes.length > 0);
+    await pair.expectNoFailedWrite(async () => {
       await fleet.order(3, 'request', 'POST', '/api/v1/rotate', '--data', '{"group": "orders", "step": "add"}');
       // The role gets the new password, while the standby's host still prefers the old one.
       const obstacle = join(fleet.home(2), 'quorate', 'keyring.json.tmp');
@@ -85,16 +57,12 @@ describe('the password file of a PostgreSQL group', function () {
       await reconnectAll();
       expect(await fleet.order(3, 'rotate', 'password')).to.include('All hosts use the new password.');
       await fleet.order(2, 'rotate', 'password', '--finish');
-    } finally {
-      control.abort();
-      await writing;
-    }
-    expect(new Set(outcomes)).to.deep.equal(new Set(['acknowledged']));
+    });
   });
 
   it('stays superseded when the agents restart, and the group still switches over', async () => {
     await fleet.order(3, 'pause', '--for', '5m', '--reason', 'restart');
-    for (const agent of agents) {
+    for (const agent of pair.agents) {
       await agent.stop(3000);
       await agent.restart();
     }
@@ -111,7 +79,7 @@ describe('the password file of a PostgreSQL group', function () {
     expect(readFileSync(passwordFile(), 'utf8')).to.equal('second\n');
   });
 
-  const passfile = () => readFileSync(`${hosts[1]?.dataDir}.quorate/pgpass`, 'utf8');
+  const passfile = () => readFileSync(`${pair.hosts[1].dataDir}.quorate/pgpass`, 'utf8');
   const rotated = (): string =>
     JSON.parse(readFileSync(join(fleet.home(1), 'quorate', 'keyring.json'), 'utf8'))[0].next;
 
@@ -125,12 +93,12 @@ describe('the password file of a PostgreSQL group', function () {
 
   /** The standby and the three monitors each have a replication connection to the primary. */
   async function reconnectAll(): Promise<void> {
-    const [{ now } = {}] = (await hosts[0]?.sql('select now()')) ?? [];
+    const [{ now } = {}] = await pair.hosts[0].sql('select now()');
     const sessions = "from pg_stat_activity where usename = 'quorate' and backend_type = 'walsender'";
-    await hosts[0]?.sql(`select pg_terminate_backend(pid) ${sessions}`);
+    await pair.hosts[0].sql(`select pg_terminate_backend(pid) ${sessions}`);
     await waitFor('new logins of the standby and all monitors', async () => {
-      const rows = await hosts[0]?.sql(`select pid ${sessions} and backend_start > '${now}'`);
-      return (rows?.length ?? 0) >= 4;
+      const rows = await pair.hosts[0].sql(`select pid ${sessions} and backend_start > '${now}'`);
+      return rows.length >= 4;
     });
     expect(await fleet.settle('orders')).to.equal(1);
   }

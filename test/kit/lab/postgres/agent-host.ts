@@ -11,7 +11,7 @@ import { listLog } from '../../list-log.js';
 import { using } from '../../../../src/engines/postgres/host/connect.js';
 import { postgresKind } from '../../../../src/engines/postgres/postgres-kind.js';
 import { isPostgresGroup } from '../../../../src/engines/postgres/host/keys.js';
-import { openSession, type Session } from '../../../../src/engines/postgres/sql/session.js';
+import { firstValue, openSession, type Session } from '../../../../src/engines/postgres/sql/session.js';
 import { writeQuorateConfig } from '../../../../tools/local-hosts/monitor-process.js';
 import {
   APP,
@@ -24,7 +24,7 @@ import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { signal } from '../../../../src/engines/postgres/agent/server/processes.js';
 import type { ContractServer } from '../../contract/engine-contract.js';
 import { waitFor } from '../../wait-for.js';
-import { tsOn } from './postgres-lab.js';
+import { warningsOn } from './postgres-lab.js';
 
 const AGENT = new URL('../../../../bin/quorate-postgres', import.meta.url).pathname;
 const GROUP = 'main';
@@ -180,9 +180,20 @@ export class AgentHost implements ContractServer {
   }
 
   /** The warnings of `ts check config`. */
-  async checkConfig(): Promise<string> {
-    const { dir } = this.#location;
-    return (await tsOn({ inside: [], dir }, 'check', 'config', join(dir, 'quorate.yaml'))).stderr;
+  checkConfig(): Promise<string> {
+    return warningsOn({ inside: [], dir: this.#location.dir });
+  }
+
+  /** Waits until this standby has received all that the master has flushed. */
+  async receivesAllOf(master: AgentHost): Promise<void> {
+    const end = firstValue(await master.files.sql('select pg_current_wal_flush_lsn()'));
+    const query = `select where pg_last_wal_receive_lsn() >= '${end}'`;
+    await waitFor('the WAL', async () => (await this.files.sql(query)).length > 0);
+  }
+
+  /** A path in the agent's working directory. */
+  inWorkDir(name: string): string {
+    return join(`${this.files.dataDir}.quorate`, name);
   }
 
   agentLog(): string {

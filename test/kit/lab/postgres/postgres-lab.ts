@@ -298,3 +298,8 @@ export async function succeedOn(host: Files, ...args: readonly string[]): Promis
   if (code !== 0) throw new Error(`ts ${args.join(' ')} exited with ${code}:\n${stdout}${stderr}`);
   return stdout;
 }
+
+/** The warnings of `ts check config`. */
+export async function warningsOn(host: Pick<Files, 'inside' | 'dir'>): Promise<string> {
+  return (await tsOn(host, 'check', 'config', join(host.dir, 'quorate.yaml'))).stderr;
+}
