@@ -132,7 +132,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     await master.run("ts pause --for 10m --reason 'no monitors'");
     for (const host of site.hosts) await host.run('systemctl stop quorated');
     expect(await master.run('nft list set inet quorate_watchdog armed')).not.to.include('6379');
-    const other = site.host(master.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    const other = site.other(master);
     expect(await other.run(`redis-cli -h ${master.address} ${PASSWORD} SET without monitors`)).to.equal('OK\n');
     await Promise.all(site.hosts.map((host) => host.run('systemctl start quorated')));
     await waitFor('the end of the pause', async () => (await master.attempt('ts resume')).code === 0, 30_000);
@@ -165,7 +165,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
 
   it('let the user of the monitor block the local server, and no other port', async () => {
     const master = await site.master();
-    const other = site.host(master.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    const other = site.other(master);
     const script =
       '$s = IO::Socket::UNIX->new("/run/quorate-rights/quorate-block"); print $s "@ARGV\\n"; print scalar <$s>';
     const ask = (verb: string, port: number) =>
@@ -264,7 +264,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   // These hosts are containers. test/install/device has the device itself.
   it('report if their watchdog device is missing, and keep their master', async () => {
     const master = await site.master();
-    const host = site.host(master.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    const host = site.other(master);
     const edit = (script: string) =>
       host.run(`sed -i '${script}' /etc/quorate/quorate.yaml && systemctl restart quorated`);
     await edit('/^monitor:/a \\  watchdog_device: /dev/watchdog');
@@ -341,7 +341,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
 
   it('fail an upgrade whose monitor does not start, and finish it as its message says', async () => {
     const master = await site.master();
-    const host = site.host(master.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    const host = site.other(master);
     const { code, output } = await host.attempt(`echo 'mistake: 1' >> /etc/quorate/quorate.yaml
       dpkg --install quorate_*.deb`);
     await host.run(`sed -i '/^mistake/d' /etc/quorate/quorate.yaml && systemctl restart quorated
@@ -353,7 +353,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   it('warn and switch over when the package is removed, and leave a Redis that starts after a purge', async () => {
     isInstalled = false;
     const host = await site.master();
-    const other = site.host(host.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    const other = site.other(host);
     const lost = '/var/lib/quorate/lost-and-found/telemetry/saved';
     await host.run(`mkdir -p ${lost}`);
     const removal = await host.run('apt-get remove -y quorate');

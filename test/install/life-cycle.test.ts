@@ -45,11 +45,7 @@ for (const engine of ENGINES) {
     });
     after(() => site?.close());
 
-    async function master(): Promise<DebianHost> {
-      const { output } = await site.host('10.0.0.7').attempt('ts show server');
-      return site.host(/^(\S+) +master /m.exec(output)?.[1] ?? output);
-    }
-
+    const master = () => site.shownMaster();
     const write = (host: DebianHost) => host.attempt(`n=${(count += 1)}; ${engine.write}`);
 
     /** Writes to the host until the task ends. No acknowledged write may be missing on any host afterwards. */

@@ -45,7 +45,7 @@ describe('a database administrator on three stock Debian hosts', function () {
     await first.run(`systemctl start postgresql@15-main && systemctl stop postgresql@15-main
       mv -T ${DATA}/pg_wal /srv/wal && ln -s /srv/wal ${DATA}/pg_wal
       systemctl start postgresql@15-main`);
-    const master = site.host(/^(\S+) +master/m.exec((await first.attempt('ts show server')).output)?.[1] ?? '');
+    const master = await site.shownMaster(first);
     await sql(master, "create tablespace fast location '/srv/fast'");
     await sql(master, 'alter table orders set tablespace fast');
     await site.settle(90_000);

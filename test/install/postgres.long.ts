@@ -144,7 +144,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   });
 
   it('keep a standby down that the operator has stopped, and clone it when its directory is emptied', async () => {
-    const host = site.host((await master()).address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    const host = site.other(await master());
     await host.run(`systemctl stop postgresql@15-main && sleep 4 && test ! -e ${DATA}/postmaster.pid`);
     await host.run(`find ${DATA} -mindepth 1 -delete`);
     await settle();
@@ -153,7 +153,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
 
   it('resume a clone after a power cut, including a tablespace', async () => {
     const first = await master();
-    const host = site.host(first.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    const host = site.other(first);
     for (const each of site.hosts) await each.run(`install -d -o postgres -g postgres ${TABLESPACE}`);
     await first.run(`cd / && runuser -u postgres -- psql -v ON_ERROR_STOP=1 app <<END
       create tablespace fast owner app location '${TABLESPACE}';

@@ -97,6 +97,11 @@ export class InstallSite {
     return host;
   }
 
+  /** One of the guides' hosts, other than this one and the first. */
+  other({ address }: DebianHost): DebianHost {
+    return this.host(address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+  }
+
   /** Builds Quorate's package, and installs it on every host. */
   async installQuorate(): Promise<void> {
     await this.deliver(await builtPackage(), 'quorate.deb');
@@ -170,6 +175,12 @@ export class InstallSite {
     const ask = 'redis-cli -h $(hostname -I | cut -d" " -f1) -p 26379 SENTINEL GET-MASTER-ADDR-BY-NAME telemetry';
     const [address = ''] = (await this.host('10.0.0.7').run(ask)).split('\n');
     return this.host(address);
+  }
+
+  /** The host of the master, as `ts show server` shows it. */
+  async shownMaster(asked = this.host('10.0.0.7')): Promise<DebianHost> {
+    const { output } = await asked.attempt('ts show server');
+    return this.host(/^(\S+) +master /m.exec(output)?.[1] ?? output);
   }
 
   /**

@@ -20,8 +20,7 @@ describe("three stock Debian hosts with Debian's Valkey", function () {
 
   async function master(): Promise<DebianHost> {
     await site.settle();
-    const { output } = await site.host('10.0.0.7').attempt('ts show server');
-    return site.host(/^(\S+) +master /m.exec(output)?.[1] ?? output);
+    return site.shownMaster();
   }
 
   async function replicate(from: DebianHost, key: string): Promise<void> {

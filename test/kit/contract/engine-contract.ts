@@ -41,12 +41,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
   const { timers = systemTimers } = fixture;
   const waitFor = waitOn(timers);
   describe(`engine ${name}`, () => {
-    let attached: EngineServer[] = [];
-    const attach = (id: ServerId): EngineServer => {
-      const server = fixture.createEngine().attach(id);
-      attached.push(server);
-      return server;
-    };
+    const attach = useAttachedServers(fixture);
     const startPair = async () => {
       const master = await fixture.startMaster();
       const replica = await fixture.startReplica(master);
@@ -57,12 +52,6 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       );
       return pair;
     };
-
-    afterEach(async () => {
-      await Promise.all(attached.map((server) => server.close()));
-      attached = [];
-      await fixture.stopAll();
-    });
 
     describe('probe', () => {
       it('reports a master and its replicas', async () => {
@@ -257,6 +246,20 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       expect(answered(await toMaster.probe(TIMEOUT_MS)).upstream?.master).to.equal(replica.id);
     });
   });
+}
+
+/** Returns a function that attaches to a server. After each test, the connections are closed and the servers stopped. */
+export function useAttachedServers(fixture: EngineFixture): (id: ServerId) => EngineServer {
+  const attached: EngineServer[] = [];
+  afterEach(async () => {
+    await Promise.all(attached.splice(0).map((server) => server.close()));
+    await fixture.stopAll();
+  });
+  return (id) => {
+    const server = fixture.createEngine().attach(id);
+    attached.push(server);
+    return server;
+  };
 }
 
 /** The report in a result; fails with the result when there is none. */

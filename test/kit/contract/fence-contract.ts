@@ -1,29 +1,16 @@
 // The fencing behavior that the core requires of an engine, tested against real servers.
 
 import { expect } from 'chai';
-import type { EngineServer } from '../../../src/engines/contract/engine.js';
 import type { LedKind } from '../../../src/engines/contract/engine-kind.js';
-import type { ServerId } from '../../../sentinel/index.js';
 import { waitOn } from '../wait-for.js';
-import { answered, done, type EngineFixture } from './engine-contract.js';
+import { useAttachedServers, answered, done, type EngineFixture } from './engine-contract.js';
 
 const TIMEOUT_MS = 5000;
 
 export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
   const waitFor = waitOn(fixture.timers);
   describe(`the fence of engine ${name}`, () => {
-    let attached: EngineServer[] = [];
-    const attach = (id: ServerId): EngineServer => {
-      const server = fixture.createEngine().attach(id);
-      attached.push(server);
-      return server;
-    };
-
-    afterEach(async () => {
-      await Promise.all(attached.map((server) => server.close()));
-      attached = [];
-      await fixture.stopAll();
-    });
+    const attach = useAttachedServers(fixture);
 
     it('refuses writes, allows reads, is visible in a report, and ends with unfence', async () => {
       const master = await fixture.startMaster();

@@ -21,6 +21,13 @@ export const HOSTS = [1, 2, 3] as const;
 /** The keys of one group in quorate.yaml. */
 export type GroupKeys = Record<string, unknown> & { name: string };
 
+/** After each test that has failed, prints the end of each log. */
+export function explainFailures(fleet: () => Fleet | undefined): void {
+  afterEach(function () {
+    fleet()?.explain(this.currentTest);
+  });
+}
+
 export class Fleet {
   readonly dir: string;
   /** Null on loopback. Its fourth host is for clients. */

@@ -10,6 +10,10 @@ import { waitFor } from '../../kit/wait-for.js';
 
 const ADDRESS = '10.77.0.100';
 const KERNEL_TOLERANCE_MS = 150;
+const FAMILIES = [
+  ['IPv4', ADDRESS, 32],
+  ['IPv6', 'fd77::100', 128],
+] as const;
 const WANTED = { address: ADDRESS, prefix: 32, interfaceName: 'eth0' };
 
 describe('virtual address management, on a real kernel', () => {
@@ -23,7 +27,7 @@ describe('virtual address management, on a real kernel', () => {
   afterEach(async () => {
     for (const mover of movers) mover.kill('SIGKILL');
     movers = [];
-    for (const host of [1, 2]) await waitForAway(host, 8000);
+    for (const host of [1, 2]) await waitForAway(host);
   });
 
   after(() => removeLab(process.pid));
@@ -39,14 +43,7 @@ describe('virtual address management, on a real kernel', () => {
       .split('\n')
       .filter((line) => line.includes(` ${address}/`));
   const isHere = (host: number) => copies(host).length > 0;
-  const waitForAway = (host: number, timeoutMs: number) =>
-    waitUntil({
-      what: 'the address to go',
-      timeoutMs,
-      timers,
-      everyMs: 5,
-      missing: () => (isHere(host) ? 'it is there' : null),
-    });
+  const waitForAway = (host: number) => waitFor('the address to go', () => !isHere(host));
 
   it('adds an address for a limited time, and removes it', async () => {
     const mover = await start(1);
@@ -119,10 +116,7 @@ describe('virtual address management, on a real kernel', () => {
     expect((await mover.findings()).join()).to.include('remove it from the network configuration, or it will return');
   });
 
-  for (const [family, address, prefix] of [
-    ['IPv4', ADDRESS, 32],
-    ['IPv6', 'fd77::100', 128],
-  ] as const) {
+  for (const [family, address, prefix] of FAMILIES) {
     it(`does not take an ${family} address from another machine, and reports the MAC address of that machine`, async () => {
       ip(2, 'addr', 'add', `${address}/${prefix}`, 'dev', 'eth0', ...(prefix === 128 ? ['nodad'] : []));
       const mac = ip(2, '-br', 'link', 'show', 'eth0').split(/\s+/)[2] ?? '';
@@ -142,9 +136,7 @@ describe('virtual address management, on a real kernel', () => {
       const other = await start(2, { address, prefix });
       await mover.claim(5000);
       await other.ask({ do: 'announce', address });
-      const missing = async () =>
-        (await mover.findings()).some((each) => each.startsWith('conflict')) ? null : 'nothing is reported';
-      await waitUntil({ what: 'the conflict to be told', timeoutMs: SOON_MS, timers, missing });
+      await waitFor('the conflict', async () => (await mover.findings()).some((each) => each.startsWith('conflict')));
       await mover.release();
     });
   }
@@ -174,7 +166,7 @@ describe('virtual address management, on a real kernel', () => {
     await mover.claim(5000);
     ip(1, 'addr', 'add', `${ADDRESS}/24`, 'dev', 'eth0');
     ip(2, 'addr', 'add', `${ADDRESS}/24`, 'dev', 'eth0');
-    await waitForAway(2, SOON_MS);
+    await waitForAway(2);
     const one = () => (copies(1).length === 1 ? null : `${copies(1).length} are there`);
     await waitUntil({ what: 'one copy to be left', timeoutMs: SOON_MS, timers, missing: one });
     expect(copies(1).join()).to.include(`${ADDRESS}/32`);
@@ -183,10 +175,7 @@ describe('virtual address management, on a real kernel', () => {
     await mover.release();
   });
 
-  for (const [address, prefix] of [
-    [ADDRESS, 32],
-    ['fd77::100', 128],
-  ] as const) {
+  for (const [, address, prefix] of FAMILIES) {
     it(`adds ${address} again when somebody removes it, and reports that`, async () => {
       const mover = await start(1, { address, prefix });
       await mover.claim(5000);
@@ -205,8 +194,7 @@ describe('virtual address management, on a real kernel', () => {
     expect((await mover.findings()).join()).to.include('the interface eth0 is down');
     await mover.claim(5000);
     network.setLink(1, 'up');
-    const isWell = async () => ((await mover.findings()).at(-1) === 'warning: null' ? null : 'the warning persists');
-    await waitUntil({ what: 'the warning to clear', timeoutMs: 8000, timers, missing: isWell });
+    await waitFor('the warning to clear', async () => (await mover.findings()).at(-1) === 'warning: null');
     expect(await mover.claim(5000)).to.deep.equal({ isDone: true });
     expect((await mover.report())[0]).to.include({ isHere: true, problem: null });
     await mover.release();
@@ -228,15 +216,11 @@ describe('virtual address management, on a real kernel', () => {
     ip(1, 'addr', 'replace', 'fd77::1/64', 'dev', 'eth0', 'nodad');
     ip(1, 'route', 'replace', 'default', 'via', network.address(2));
     ip(1, '-6', 'route', 'replace', 'default', 'via', 'fd77::2');
-    for (const [address, prefix] of [
-      [ADDRESS, 32],
-      ['fd77::100', 128],
-    ] as const) {
+    for (const [, address, prefix] of FAMILIES) {
       const mover = await start(1, { address, prefix });
       ip(2, 'neigh', 'flush', 'dev', 'eth0');
       await mover.claim(5000);
-      const missing = () => (ip(2, 'neigh', 'show', address).includes('lladdr') ? null : 'it has not');
-      await waitUntil({ what: 'the gateway to have learnt the address', timeoutMs: SOON_MS, timers, missing });
+      await waitFor('the gateway to learn the address', () => ip(2, 'neigh', 'show', address).includes('lladdr'));
       await mover.release();
     }
     ip(1, 'route', 'del', 'default');

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { existsSync, rmSync } from 'node:fs';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
-import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
+import { explainFailures, Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { GALERA_LOGIN, GaleraCluster } from '../../kit/fleet/galera-cluster.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -42,9 +42,7 @@ describe('a real Galera cluster with logins and TLS', function () {
     await galera.start((certificates = await makeCertificates(fleet.addresses)));
     await galera.sql(1, 'CREATE DATABASE bank; CREATE TABLE bank.entries (id SERIAL PRIMARY KEY)');
   });
-  afterEach(function () {
-    fleet?.explain(this.currentTest);
-  });
+  explainFailures(() => fleet);
   after(() => Promise.all([fleet?.close(), certificates?.remove()]));
 
   it('names a wrong password, certificate or cluster', async () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Fleet, HOSTS, type GroupKeys } from '../../kit/fleet/fleet.js';
+import { explainFailures, Fleet, HOSTS, type GroupKeys } from '../../kit/fleet/fleet.js';
 import { RabbitCluster } from '../../kit/fleet/rabbit-cluster.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -24,9 +24,7 @@ describe('a real cluster of RabbitMQ', function () {
     await fleet.startMonitors([broker]);
   });
   beforeEach(() => fleet.settle(GROUP, TIMEOUT_MS));
-  afterEach(function () {
-    fleet?.explain(this.currentTest);
-  });
+  explainFailures(() => fleet);
   after(() => fleet?.close());
 
   it('shows all nodes as active, and serves load balancer checks', async () => {

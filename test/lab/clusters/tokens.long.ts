@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
-import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
+import { explainFailures, Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { Work } from '../../kit/fleet/work.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 
@@ -9,9 +9,7 @@ const ROUNDS = 54;
 
 describe('the leaders of an application group', () => {
   let fleet: Fleet;
-  afterEach(function () {
-    fleet?.explain(this.currentTest);
-  });
+  explainFailures(() => fleet);
   after(() => fleet?.close());
 
   it(`never repeat work across ${ROUNDS} kills, hangs and partitions`, async function () {

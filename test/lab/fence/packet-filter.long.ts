@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { prepareRedis } from '../../../tools/local-hosts/redis-process.js';
-import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
+import { explainFailures, Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 const WAIT_MS = 60_000;
@@ -23,9 +23,7 @@ describe('the packet filters of a Redis cluster', function () {
       await fleet.start(n, 'redis', [command, ...args]);
     }
   });
-  afterEach(function () {
-    fleet?.explain(this.currentTest);
-  });
+  explainFailures(() => fleet);
   after(() => fleet?.close());
 
   it('admit the members, and nobody else, with the rules of ts check cluster', async () => {

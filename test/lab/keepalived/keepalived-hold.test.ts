@@ -18,29 +18,26 @@ describe('the number in the track file of a generated keepalived.conf', function
   after(() => hosts?.close());
 
   const isHeldBy = (...names: string[]): Promise<unknown> =>
-    waitFor(
-      `the address is held by ${names.join() || 'nobody'}`,
-      async () => (await hosts.holders()).join() === names.join(),
-    );
+    waitFor(`the address is held by ${names.join() || 'nobody'}`, () => hosts.holders().join() === names.join());
 
   /** Checks repeatedly, for longer than any takeover takes. */
-  async function staysWith(...names: string[]): Promise<void> {
+  function staysWith(...names: string[]): void {
     const end = Date.now() + QUIET_MS;
-    while (Date.now() < end) expect(await hosts.holders()).to.deep.equal(names);
+    while (Date.now() < end) expect(hosts.holders()).to.deep.equal(names);
   }
 
   it('keeps the address off all hosts at first; then only the host with 1 gets it', async () => {
-    await staysWith();
+    staysWith();
     hosts.tell('b', HOLD);
     await isHeldBy('b');
     hosts.tell('a', HOLD);
-    await staysWith('b');
+    staysWith('b');
   });
 
   it('moves the address when it changes to 0 on the current holder', async () => {
     hosts.tell('b', RELEASE);
     await isHeldBy('a');
-    await staysWith('a');
+    staysWith('a');
   });
 
   it('removes the address from a host whose file is missing or has no number', async () => {

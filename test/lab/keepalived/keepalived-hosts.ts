@@ -89,13 +89,8 @@ export class KeepalivedHosts {
   }
 
   /** The hosts that have the virtual address now. */
-  async holders(): Promise<string[]> {
-    const found: string[] = [];
-    for (const name of this.names) {
-      const addresses = await runCommand('ip', ['-n', space(name), '-o', 'address', 'show', 'dev', 'wire']);
-      if (addresses.includes(` ${VIRTUAL}/32 `)) found.push(name);
-    }
-    return found;
+  holders(): readonly string[] {
+    return this.names.filter((name) => this.isHeldBy(name));
   }
 
   async close(): Promise<void> {

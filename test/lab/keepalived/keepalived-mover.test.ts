@@ -57,28 +57,28 @@ describe('virtual addresses that the real keepalived moves', function () {
 
   it('appear on the host that claims them', async () => {
     expect(await claim('a')).to.deep.equal({ isDone: true });
-    expect(await hosts.holders()).to.deep.equal(['a']);
+    expect(hosts.holders()).to.deep.equal(['a']);
   });
 
   it('are gone from the old host when its release ends, and appear on the new one', async () => {
     expect(await on('a').release(SOON_MS)).to.deep.equal({ isDone: true });
-    expect(await hosts.holders()).to.deep.equal([]);
+    expect(hosts.holders()).to.deep.equal([]);
     expect(await claim('b')).to.deep.equal({ isDone: true });
-    expect(await hosts.holders()).to.deep.equal(['b']);
+    expect(hosts.holders()).to.deep.equal(['b']);
   });
 
   it('stay on a host that may have them', async () => {
     expect(await on('a').claim(timers.nowMs() + LONG_MS, GIVE_UP_MS))
       .to.have.property('reason')
       .that.includes('keepalived did not add 10.98.0.100/32');
-    expect(await hosts.holders()).to.deep.equal(['b']);
+    expect(hosts.holders()).to.deep.equal(['b']);
     await on('a').release(SOON_MS);
   });
 
   it('are removed from a host when its lease expires', async () => {
     expect(await claim('b', 500)).to.deep.equal({ isDone: true });
     await waitFor('nobody holds the address', () => !hosts.isHeldBy('b'));
-    expect(await hosts.holders()).to.deep.equal([]);
+    expect(hosts.holders()).to.deep.equal([]);
   });
 
   it('stay on a host if keepalived was killed there, and are reported as still present', async () => {
@@ -87,7 +87,7 @@ describe('virtual addresses that the real keepalived moves', function () {
     expect(await on('b').release(GIVE_UP_MS))
       .to.have.property('reason')
       .that.includes('keepalived did not remove 10.98.0.100/32: check that it is running');
-    expect(await hosts.holders()).to.deep.equal(['b']);
+    expect(hosts.holders()).to.deep.equal(['b']);
   });
 
   it('are removed when keepalived is started there again', async () => {

@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
+import { explainFailures, Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
 import { Work } from '../../kit/fleet/work.js';
 
@@ -25,9 +25,7 @@ describe('active-active web servers next to an application group', () => {
     await Promise.all([...ui, ...core].map((each) => each.restart()));
     for (const group of ['ui', 'core', 'jobs']) await fleet.settle(group);
   });
-  afterEach(function () {
-    fleet?.explain(this.currentTest);
-  });
+  explainFailures(() => fleet);
   after(() => fleet.close());
 
   const probes = (path: string) => Promise.all(HOSTS.map(async (n) => (await fleet.get(n, path)).slice(-3)));

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { Member } from 'quorate-client';
 import { readProcStat } from '../../../tools/local-hosts/proc-stat.js';
-import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
+import { explainFailures, Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { Work } from '../../kit/fleet/work.js';
 import { waitFor } from '../../kit/wait-for.js';
 
@@ -17,9 +17,7 @@ describe('application groups', () => {
   });
   beforeEach(() => void (work = new Work(fleet, `work-${Date.now()}`)));
   afterEach(() => Promise.all(running.splice(0).map((each) => each.stop(3000))));
-  afterEach(function () {
-    fleet?.explain(this.currentTest);
-  });
+  explainFailures(() => fleet);
   after(() => fleet.close());
 
   async function startPair(words: (n: number) => readonly string[]) {

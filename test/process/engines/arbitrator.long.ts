@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Fleet } from '../../kit/fleet/fleet.js';
+import { explainFailures, Fleet } from '../../kit/fleet/fleet.js';
 import { Work } from '../../kit/fleet/work.js';
 import { waitFor } from '../../kit/wait-for.js';
 
@@ -10,9 +10,7 @@ describe('the profile of a master, a slave and an arbitrator', () => {
   let fleet: Fleet;
   let work: Work;
   beforeEach(() => void (work = new Work((fleet = new Fleet()))));
-  afterEach(function () {
-    fleet?.explain(this.currentTest);
-  });
+  explainFailures(() => fleet);
   afterEach(() => fleet.close());
 
   async function start(hosts: readonly number[], delayMs = DELAY_MS) {

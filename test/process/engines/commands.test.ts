@@ -1,7 +1,7 @@
 import { existsSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { Fleet } from '../../kit/fleet/fleet.js';
+import { explainFailures, Fleet } from '../../kit/fleet/fleet.js';
 import { Volumes } from '../../kit/fleet/volumes.js';
 import { waitFor } from '../../kit/wait-for.js';
 
@@ -47,9 +47,7 @@ describe('a pair of shared volumes with the engine command', () => {
     watch = setInterval(() => (doubles += Number(volumes.exported().length > 1 && volumes.exported().length > 1)), 2);
   });
   afterEach(() => expect(doubles, 'moments with two exports').to.equal(0));
-  afterEach(function () {
-    fleet?.explain(this.currentTest);
-  });
+  explainFailures(() => fleet);
   after(() => (clearInterval(watch), fleet.close()));
 
   const served = async (): Promise<number> => {

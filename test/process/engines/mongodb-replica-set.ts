@@ -7,7 +7,7 @@ import { serverId } from '../../../sentinel/index.js';
 import { DirectClient } from '../../../src/engines/mongodb/client.js';
 import { mongodbDefaults } from '../../../src/engines/mongodb/keys.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
+import { explainFailures, Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { askMongo, type MongoSet } from '../../kit/fleet/mongo-set.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -39,9 +39,7 @@ export function describeReplicaSet<Set extends MongoSet>(
       await fleet.startMonitors([group()]);
     });
     beforeEach(async () => void (primary = await fleet.settle(GROUP, 60_000)));
-    afterEach(function () {
-      fleet?.explain(this.currentTest);
-    });
+    explainFailures(() => fleet);
     after(async () => {
       for (const n of HOSTS) await set.kill(n);
       await fleet.close();

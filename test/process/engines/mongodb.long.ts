@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
-import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
+import { explainFailures, Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { askMongo, startMongods, type MongoSet } from '../../kit/fleet/mongo-set.js';
 import { requireMongod } from '../../kit/servers/conda-forge.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -60,9 +60,7 @@ describe('a replica set of MongoDB with access control, TLS and an arbiter', fun
     await watch({ tls: { verify: false } });
   });
   beforeEach(() => fleet.settle(GROUP));
-  afterEach(function () {
-    fleet?.explain(this.currentTest);
-  });
+  explainFailures(() => fleet);
   after(async () => {
     for (const n of HOSTS) await set?.kill(n);
     await fleet?.close();

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { using } from '../../../src/engines/postgres/host/connect.js';
 import { openSession } from '../../../src/engines/postgres/sql/session.js';
 import { POSTGRES_PORT } from '../../../tools/local-hosts/postgres/postgres-host.js';
-import { Fleet } from '../../kit/fleet/fleet.js';
+import { explainFailures, Fleet } from '../../kit/fleet/fleet.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { PostgresPair } from '../../kit/fleet/postgres-pair.js';
 
@@ -27,9 +27,7 @@ describe('the password file of a PostgreSQL group', function () {
     await pair.hosts[0].create();
     await pair.supervise((host) => ({ ...host.groupKeys(), auth: { password_file: passwordFile() } }));
   });
-  afterEach(function () {
-    fleet?.explain(this.currentTest);
-  });
+  explainFailures(() => fleet);
   after(() => pair.close());
 
   it('takes effect for the role, the standby and the monitors without a restart', async () => {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 import type { PostgresHost } from '../../../tools/local-hosts/postgres/postgres-host.js';
-import { Fleet } from '../../kit/fleet/fleet.js';
+import { explainFailures, Fleet } from '../../kit/fleet/fleet.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { PostgresPair } from '../../kit/fleet/postgres-pair.js';
 
@@ -24,9 +24,7 @@ describe('ts release, for PostgreSQL with synchronous replication', function () 
     await master.sql("alter system set wal_receiver_timeout = '45s'");
     await pair.supervise((host) => host.groupKeys({ acknowledgements: 1 }));
   });
-  afterEach(function () {
-    fleet?.explain(this.currentTest);
-  });
+  explainFailures(() => fleet);
   after(() => pair.close());
 
   it('fails no write', async () => {

@@ -4,6 +4,7 @@ import { serverId } from '../../../sentinel/index.js';
 import { Watchdog } from '../../../src/host/fence/watchdog.js';
 import { WatchdogProgram } from '../../../src/host/fence/watchdog-program.js';
 import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
+import type { LineCoprocess } from '../../../src/platform/processes/coprocess.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { answered, done, notDone } from '../../kit/contract/engine-contract.js';
 import { listLog } from '../../kit/list-log.js';
@@ -15,6 +16,25 @@ import { FencerBed, limitsOf } from './fencer-bed.js';
 
 const TIMEOUT_MS = 2000;
 const FENCE = { askMs: TIMEOUT_MS / 2, timeoutMs: TIMEOUT_MS, lastResort: 'kill' } as const;
+
+/** A watchdog under a long lease. Its program gives this reply to every request. */
+function watchdogOf({ id }: RedisProcess, reply: string, device?: string): Watchdog {
+  const timers = systemTimers;
+  const ask = () => Promise.resolve({ isAnswered: true, line: reply } as const);
+  const program = new WatchdogProgram({ open: () => ({ ask }), timers, ...(device && { device }) });
+  const watchdog = new Watchdog({ program, timers, log: listLog([]) });
+  watchdog.follow({ kind: 'renew', server: id, untilMs: timers.nowMs() + 600_000 });
+  return watchdog;
+}
+
+/** A packet filter that confirms every request, and adds its verb to `asked`. */
+function nftablesOf(asked: string[] = []): LineCoprocess {
+  const ask = async (line: string) => {
+    asked.push(line.split(' ')[0] ?? '');
+    return { isAnswered: true, line: 'done as asked' } as const;
+  };
+  return { ask, close: async () => undefined };
+}
 
 describe('the fencer', () => {
   let bed: FencerBed;
@@ -112,12 +132,8 @@ describe('the fencer', () => {
     ['waives no replica of a server with a Unix socket', '2/13', { lines: ['unixsocket local.sock'] }],
   ] as [string, string, { reply?: string; lines?: string[] }][]) {
     it(title, async () => {
-      const [server, timers] = [await startServer(...lines), systemTimers];
-      const ask = () => Promise.resolve({ isAnswered: true, line: reply } as const);
-      const program = new WatchdogProgram({ open: () => ({ ask }), timers });
-      const watchdog = new Watchdog({ program, timers, log: listLog([]) });
-      watchdog.follow({ kind: 'renew', server: server.id, untilMs: timers.nowMs() + 600_000 });
-      bed.options = { watchdogs: [watchdog] };
+      const server = await startServer(...lines);
+      bed.options = { watchdogs: [watchdogOf(server, reply)] };
       const { fencer } = await bed.start(server);
       fencer.require(2, 1);
       done(await fencer.unfence(server.id, TIMEOUT_MS));
@@ -219,8 +235,7 @@ describe('the fencer', () => {
   ] as const) {
     it(title, async () => {
       const server = await startServer(...lines);
-      const ask = async () => ({ isAnswered: true, line: 'done as asked' }) as const;
-      const { fencer } = await bed.start(server, nodeFileSystem, { ask, close: async () => undefined });
+      const { fencer } = await bed.start(server, nodeFileSystem, nftablesOf());
       await server.cli('SET', 'key', 'x');
       await server.kill('SIGSTOP');
       done(await fencer.fence(server.id, { askMs: 100, timeoutMs: 10_000, lastResort }));
@@ -239,12 +254,8 @@ describe('the fencer', () => {
     ['escalates before a watchdog device resets the host', { device: '/dev/watchdog99' }, KILLED],
   ] as [string, { isBusy?: boolean; reply?: string; device?: string }, string[]][]) {
     it(title, async () => {
-      const [server, timers] = [await startServer(), systemTimers];
-      const ask = () => Promise.resolve({ isAnswered: true, line: reply } as const);
-      const program = new WatchdogProgram({ open: () => ({ ask }), timers, ...(device && { device }) });
-      const watchdog = new Watchdog({ program, timers, log: listLog([]) });
-      watchdog.follow({ kind: 'renew', server: server.id, untilMs: timers.nowMs() + 600_000 });
-      bed.options = { watchdogs: [watchdog], isBusy: () => isBusy };
+      const server = await startServer();
+      bed.options = { watchdogs: [watchdogOf(server, reply, device)], isBusy: () => isBusy };
       const { fencer } = await bed.start(server);
       await server.kill('SIGSTOP');
       const fencing = fencer.fence(server.id, FENCE);
@@ -297,12 +308,8 @@ describe('the fencer', () => {
 
   it('reports and renews the block of a server without CONFIG, and lifts it when the server may be unfenced', async () => {
     const asked: string[] = [];
-    const ask = async (line: string) => {
-      asked.push(line.split(' ')[0] ?? '');
-      return { isAnswered: true, line: 'done as asked' } as const;
-    };
     const server = await startServer('rename-command CONFIG ""');
-    const { fencer, toServer } = await bed.start(server, nodeFileSystem, { ask, close: async () => undefined });
+    const { fencer, toServer } = await bed.start(server, nodeFileSystem, nftablesOf(asked));
     const look = async () => answered(fencer.completeProbe(server.id, await toServer.probe(TIMEOUT_MS)));
     done(await fencer.fence(server.id, { askMs: TIMEOUT_MS, timeoutMs: TIMEOUT_MS }));
     expect((await look()).concerns?.[0]?.text).to.include(`Quorate has blocked ${server.id}`);
@@ -342,15 +349,8 @@ describe('the fencer', () => {
   ] as const) {
     it(`blocks a server that it cannot configure, and unblocks it when it ${what}`, async () => {
       const asked: string[] = [];
-      const nftables = {
-        ask: async (line: string) => {
-          asked.push(line.split(' ')[0] ?? '');
-          return { isAnswered: true, line: 'done as asked' } as const;
-        },
-        close: async () => undefined,
-      };
       const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
-      const { fencer, toServer } = await bed.start(server, nodeFileSystem, nftables);
+      const { fencer, toServer } = await bed.start(server, nodeFileSystem, nftablesOf(asked));
       const look = async () => answered(fencer.completeProbe(server.id, await toServer.probe(TIMEOUT_MS)));
       await server.cli('ACL', 'SETUSER', 'default', '-config');
       done(await fencer.fence(server.id, FENCE));

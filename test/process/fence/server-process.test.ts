@@ -78,9 +78,7 @@ describe('the process of a server', () => {
   });
 
   it('is killed, even if it is stopped', async () => {
-    const server = await start();
-    const its = processOf(server.id);
-    its.learn(server.pid);
+    const { server, its } = await startKnown();
     await server.kill('SIGSTOP');
     const { pid } = server;
     expect(await kill(its, 1000)).to.deep.equal({ result: 'done', detail: `process ${pid} was killed` });
@@ -131,18 +129,14 @@ describe('the process of a server', () => {
   });
 
   it('is not killed if another process has replaced it', async () => {
-    const server = await start();
-    const its = processOf(server.id);
-    its.learn(server.pid);
+    const { server, its } = await startKnown();
     await server.restart();
     expect((await kill(its, 1000)).detail).to.include('another process is listening');
     expect(await server.cli('PING')).to.equal('PONG');
   });
 
   it('is not killed after the timeout', async () => {
-    const server = await start();
-    const its = processOf(server.id);
-    its.learn(server.pid);
+    const { server, its } = await startKnown();
     expect((await kill(its, 0)).result).to.equal('failed');
     expect(await server.cli('PING')).to.equal('PONG');
   });
