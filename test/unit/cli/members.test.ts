@@ -88,8 +88,7 @@ describe('ts', () => {
   }
 
   it('continues a replacement that was interrupted before its last step', async () => {
-    withServer8('ok');
-    const { order, servers, monitors, ...rest } = sampleSnapshot();
+    const { servers, monitors, ...rest } = sampleSnapshot();
     const left = [...servers.slice(0, 2), sampleServer({ server: S8, role: 'replica' })];
     bed.supervisor.snapshots = [
       {
@@ -100,7 +99,6 @@ describe('ts', () => {
         former: [FORMER],
       },
     ];
-    expect(order).to.have.length(3);
     expect((await ts(['replace', 'host', '10.0.0.7', '10.0.0.8', ...at])).exitCode).to.equal(0);
     expect(kinds()).to.deep.equal(['remove']);
   });

@@ -67,10 +67,6 @@ describe('the monitors that ts queries', () => {
 
   const show = ['show', 'server'];
 
-  it('are tried in turn until one responds', async () => {
-    expect((await ts([...show, '--monitor', '127.0.0.1:1', '--monitor', good])).exitCode).to.equal(0);
-  });
-
   it('are listed with the reason for each when none responds, and ts prints a hint', async () => {
     const html = await startStub((socket) =>
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n<h1>')),

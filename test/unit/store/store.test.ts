@@ -180,32 +180,16 @@ describe('openStore', () => {
   });
 
   it('ignores a temporary file after a crash, and removes it with the next write', async () => {
-    const crashing: FileSystem = {
-      ...nodeFileSystem,
-      rename: () => Promise.reject(new Error('crash')),
-      remove: () => Promise.reject(new Error('crash')),
-    };
     const before = await open();
     await before.write(recordsOf(1));
     await before.close();
-    await openStoreAndCrash(crashing);
+    writeFileSync(file('state.json.tmp'), formatState({ runId: RUN_ID, sequence: 0, records: recordsOf(2) }));
     expect(readdirSync(directory).sort()).to.deep.equal(['feature-level', 'state.json', 'state.json.tmp']);
     const after = await open();
     expect(after.records.get('telemetry')?.promised).to.equal(1);
     await after.write(recordsOf(3));
     expect(readdirSync(directory).sort()).to.deep.equal(['feature-level', 'lock', 'state.json']);
   });
-
-  async function openStoreAndCrash(fs: FileSystem): Promise<void> {
-    const crashed = await openStore({
-      file: file(),
-      lockFile: join(directory, '..', `lock-${process.pid}`),
-      newRunId: () => RUN_ID,
-    });
-    await crashed.close();
-    await fs.writeDurably(file('state.json.tmp'), formatState({ runId: RUN_ID, sequence: 0, records: recordsOf(2) }));
-    expect(await fs.rename(file('state.json.tmp'), file()).catch(() => 'crashed')).to.equal('crashed');
-  }
 
   it('gives a hint when a write fails, removes the temporary file, and writes again when possible', async () => {
     let fault: string | null = null;

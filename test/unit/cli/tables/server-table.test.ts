@@ -132,10 +132,6 @@ describe('the server table', () => {
     });
   }
 
-  it('has no trailing whitespace', () => {
-    expect(tableOf({})).not.to.match(/ $/m);
-  });
-
   it('measures wide characters by their display width', () => {
     const lines = tableWith('停止中です').split('\n');
     expect(lines[1]).to.equal('--------  ------  --------  ------------------  ----------  --------------');

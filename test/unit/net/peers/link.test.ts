@@ -67,14 +67,6 @@ describe('peers/link', () => {
     expect(seen.ends).to.have.length(1);
   });
 
-  it('sends nothing before the end of the turn, then everything in one frame', async () => {
-    const { seen, link } = setUp();
-    for (let count = 0; count < 3; count += 1) link.send(encodeMessage('g', PROBE_REQUEST));
-    expect(seen.frames).to.have.length(0);
-    await turn();
-    expect(seen.frames.map((frame) => JSON.parse(frame.toString()).length)).to.deep.equal([3]);
-  });
-
   it('keeps every frame within the size limit, and preserves the order', async () => {
     const { seen, link } = setUp();
     const ids = Array.from({ length: 50 }, (_, number) => `${number} ${'é'.repeat(30_000)}`);

@@ -16,22 +16,15 @@ function slowDisk() {
     else ending?.reject(error);
     await settle();
   };
-  return { writer, written, end, settle };
+  return { writer, written, end };
 }
 
 describe('CoalescingWriter', () => {
-  it('writes immediately when idle', async () => {
-    const { writer, written, end } = slowDisk();
-    const done = writer.write(1);
-    expect(written).to.deep.equal([1]);
-    await end();
-    await done;
-  });
-
   it('writes only the latest pending value and resolves every caller', async () => {
     const { writer, written, end } = slowDisk();
     const ended: number[] = [];
     const all = [1, 2, 3, 4].map((value) => writer.write(value).then(() => ended.push(value)));
+    expect(written, 'at once, while idle').to.deep.equal([1]);
     await end();
     expect(ended).to.deep.equal([1]);
     expect(written).to.deep.equal([1, 4]);

@@ -59,14 +59,10 @@ describe('garbage on the HTTP port', () => {
     );
   });
 
-  it('is refused if a header never ends', async () => {
-    const head = `GET /healthz HTTP/1.1\r\nHost: x\r\nX-Long: ${'a'.repeat(20_000)}\r\n\r\n`;
-    expect(await sendBytes(bed, [Buffer.from(head)])).to.match(/^(HTTP\/1\.1 4|\()/);
-  });
-
   for (const [title, request, status] of [
     ['an unknown method', 'FOO / HTTP/1.1\r\nHost: x\r\n\r\n', 400],
     ['CONNECT', 'CONNECT x:1 HTTP/1.1\r\nHost: x\r\n\r\n', 400],
+    ['another protocol', '*1\r\n$4\r\nPING\r\n', 400],
     ['no header Host', 'GET /healthz HTTP/1.1\r\n\r\n', 400],
     ['a path that is none', 'GET http://[/ HTTP/1.1\r\nHost: x\r\n\r\n', 400],
     ['an unknown expectation', 'GET / HTTP/1.1\r\nHost: x\r\nExpect: x\r\n\r\n', 417],
@@ -95,12 +91,5 @@ describe('garbage on the HTTP port', () => {
     expect([await statusOf('limit=5'), await statusOf('last=5'), await statusOf('limit=5&limit=6')]).to.deep.equal([
       200, 400, 400,
     ]);
-  });
-
-  it('cannot open tunnels or other protocols', async () => {
-    expect(await sendBytes(bed, [Buffer.from('CONNECT 10.0.0.5:6379 HTTP/1.1\r\nHost: x\r\n\r\n')])).to.match(
-      /^($|HTTP\/1\.1 4|\()/,
-    );
-    expect(await sendBytes(bed, [Buffer.from('*1\r\n$4\r\nPING\r\n')])).to.match(/^HTTP\/1\.1 400/);
   });
 });

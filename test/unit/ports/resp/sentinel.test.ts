@@ -140,7 +140,7 @@ describe('resp/sentinel-commands', () => {
     expect(silent).to.include({ 'link-pending-commands': '1', 'slave-repl-offset': '1400', 'slave-priority': '100' });
   });
 
-  it('other monitors are named by their run ID', async () => {
+  it('other monitors are named by their run ID, and one without a link counts as down', async () => {
     bed.supervisor.snapshots = [
       groupSnapshot({
         monitors: [
@@ -163,15 +163,9 @@ describe('resp/sentinel-commands', () => {
       runid: '',
       flags: 's_down,sentinel,disconnected',
       's-down-time': '2000',
+      'last-hello-message': '7000',
       'voted-leader': '?',
     });
-  });
-
-  it('a monitor without a link counts as down', async () => {
-    const peer = monitorSnapshot('127.0.0.7:26379', { isLive: false, heardAgoMs: 7000 });
-    bed.supervisor.snapshots = [groupSnapshot({ monitors: [peer] })];
-    const reply = (await client.ask('SENTINEL', 'SENTINELS', 'telemetry')).replace('*1\r\n', '');
-    expect(fieldsOf(reply)).to.include({ flags: 's_down,sentinel,disconnected', 'last-hello-message': '7000' });
   });
 
   it('without a master, no reply names one', async () => {

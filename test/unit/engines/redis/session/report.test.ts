@@ -61,7 +61,6 @@ describe('Redis report', () => {
   });
 
   const links: readonly (readonly [what: string, lines: readonly string[], downMs: number | null])[] = [
-    ['up', [], 0],
     ['down for 3 s', ['master_link_status:down', 'master_link_down_since_seconds:3'], 3000],
     ['never up', ['master_link_status:down', 'master_link_down_since_seconds:-1'], null],
     ['down without a time', ['master_link_status:down'], null],

@@ -28,6 +28,7 @@ describe('a track file', () => {
         await nodeFileSystem.rename(from, to);
       },
     });
+    expect(await file.read(), 'a missing file').to.equal(null);
     expect(await file.write(true)).to.equal(null);
     expect([readFileSync(at(), 'utf8'), await file.read()]).to.deep.equal(['1\n', true]);
     expect(await file.write(false)).to.equal(null);
@@ -49,10 +50,6 @@ describe('a track file', () => {
       expect(await track().read()).to.equal(mayHold);
     });
   }
-
-  it('has no value if it is missing', async () => {
-    expect(await track().read()).to.equal(null);
-  });
 
   it('is not written if its directory is missing, and the directory is not created', async () => {
     rmSync(dir, { recursive: true });

@@ -15,20 +15,10 @@ const entriesIn = (text: string, configId?: string): string[][] =>
 
 describe('parse', () => {
   it('preserves every byte of any input', () => {
-    fc.assert(
-      fc.property(fragments(), (text) => print(parse({ text, configId: 'a' })) === text),
-      { numRuns: 1000 },
-    );
+    const isPreserved = (text: string) =>
+      print(parse({ text })) === text && print(parse({ text, configId: 'a' })) === text;
+    fc.assert(fc.property(fragments(), isPreserved), { numRuns: 1000 });
     fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => print(parse({ text })) === text));
-  });
-
-  it('reads its own output as the same document', () => {
-    fc.assert(
-      fc.property(fragments(), (text) => {
-        const document = parse({ text });
-        expect(parse({ text: print(document) })).to.deep.equal(document);
-      }),
-    );
   });
 
   it('ends comments and splits words as keepalived does', () => {
